@@ -58,11 +58,11 @@ const [one, two] = heads.map((head) => ({ origin: "a", ...head }));
 const none = { origin: "a", size: 0n, root: one.root };
 assert.equal(compared(one, two), undefined, "what takes a proof");
 for (const [older, newer, name, ok] of [
-  [none, two, /was empty .* has 2 leaves now/, true],
-  [two, one, /had 2 leaves .* has 1 leaf now/, false],
-  [two, two, /^No new leaf/, true],
-  [two, { ...two, root: one.root }, /^No new leaf/, false],
-  [two, { ...two, origin: "b" }, /another one/, false],
+  [none, two, /was empty .* now has 2 leaves/, true],
+  [two, one, /had 2 leaves .* now has only 1 leaf/, false],
+  [two, two, /^No new leaves/, true],
+  [two, { ...two, root: one.root }, /^No new leaves/, false],
+  [two, { ...two, origin: "b" }, /another log/, false],
 ]) {
   const found = compared(older, newer);
   assert.match(found.name, name);

@@ -1,5 +1,5 @@
 // The console's story, told to a running node in a real browser:
-//   node story.mjs URL FOLDER-OF-PICTURES MERKLE.wasm WORKLOAD.wasm
+//   node story.mjs URL FOLDER-OF-PICTURES MERKLE.wasm WORKLOAD.wasm FOR-ETHEREUM.wasm
 // with AUREOLE_KEY, AUREOLE_BROWSER (Chromium) and AUREOLE_BROWSER_TOOLS (the packages) in the environment.
 
 import assert from "node:assert/strict";
@@ -8,7 +8,7 @@ import { readFile } from "node:fs/promises";
 
 import { Browser, NARROW } from "./browser.mjs";
 
-const [url, pictures, merkle, workload] = process.argv.slice(2);
+const [url, pictures, merkle, workload, forEthereum] = process.argv.slice(2);
 const { AUREOLE_KEY: key, AUREOLE_BROWSER: executable, AUREOLE_BROWSER_TOOLS: tools } = process.env;
 const HOSTILE = "<img src=x onerror=window.ran=1>";
 
@@ -77,7 +77,7 @@ try {
     browser.expect(/status of 401/);
     await page.getByLabel("Key", { exact: true }).fill("aur_0000000000000000_ключ");
     await button("Log in").click();
-    await page.getByRole("alert").getByText("Character 22 of it").waitFor();
+    await page.getByRole("alert").getByText("Character 22 is invalid").waitFor();
     await browser.isOpenToAll("login");
     await browser.picture("login");
   });
@@ -103,7 +103,7 @@ try {
     await drop("merkle.wasm", await readFile(merkle));
     await page.locator(".upload", { hasText: "merkle.wasm" }).getByText("inspected", { exact: true }).waitFor();
     const told = await page.evaluate(() => [...window.told]);
-    assert.ok(told.some((text) => /^inspection: (compiled|asked|keys)/.test(text)), `no stage was told: ${told.join("; ")}`);
+    assert.ok(told.some((text) => /^inspection: (compiling|reading|making)/.test(text)), `no stage was told: ${told.join("; ")}`);
     await page.getByRole("row", { name: /merkle/ }).waitFor();
     await page.locator("#component").setInputFiles(workload);
     await page.locator(".upload", { hasText: "workload.wasm" }).getByText("inspected", { exact: true }).waitFor();
@@ -159,7 +159,7 @@ try {
     const receipt = JSON.parse(await downloaded("Download the receipt"));
     assert.equal(receipt.leaf.task, done);
     await button("Verify here").click();
-    await page.getByText("Everything that was checked holds.").waitFor();
+    await page.getByText("All checks passed.").waitFor();
     assert.equal(await page.locator("#verdict .checks li.good").count(), 7);
     await browser.isOpenToAll("task");
     await browser.picture("task");
@@ -171,15 +171,15 @@ try {
     await page.getByRole("row", { name: /default parameters/ }).getByRole("link").click();
     await page.getByLabel("start").fill("3");
     await page.getByLabel("mode").selectOption({ label: "unsatisfied" });
-    await page.getByLabel("Show what cells hold").check();
+    await page.getByLabel("Show cell values").check();
     await button("Check").click();
     await page.getByText("The input does not satisfy the circuit.").waitFor();
-    await page.getByRole("table", { name: "What does not hold" }).waitFor();
+    await page.getByRole("table", { name: "Failed constraints" }).waitFor();
     await browser.picture("check");
     await button("Prove").click();
     await state("failed").waitFor();
     await page.getByText("witness.unsatisfied").first().waitFor();
-    await page.getByRole("table", { name: "What does not hold" }).getByText("constraint").first().waitFor();
+    await page.getByRole("table", { name: "Failed constraints" }).getByText("constraint").first().waitFor();
     await page.locator("p.summary").waitFor();
     // Whether it had failed when its submission was answered is a matter of milliseconds.
     browser.allow(/status of 422/);
@@ -189,16 +189,31 @@ try {
     await page.getByRole("row", { name: /witness.unsatisfied/ }).first().waitFor();
     await browser.isOpenToAll("tasks");
     await browser.picture("tasks");
-    await page.getByLabel("Failed with").fill("task.deadline");
+    await page.getByLabel("Error code").fill("task.deadline");
     await button("Show").click();
     await page.getByText("No tasks.", { exact: true }).waitFor();
+  });
+
+  await step("a circuit for Ethereum shows its contract, and its proof has calldata", async () => {
+    await browser.goto("#/plugins", "Plugins");
+    await page.locator("#component").setInputFiles(forEthereum);
+    await page.locator(".upload", { hasText: "preimage-evm.wasm" }).getByText("inspected", { exact: true }).waitFor();
+    await page.getByRole("table", { name: "Plugins by name and version" }).getByRole("link", { name: "preimage-evm", exact: true }).click();
+    await page.getByRole("row", { name: /default parameters/ }).getByRole("link").click();
+    await page.getByText("Gas of a call").waitFor();
+    assert.match(String(await downloaded("Download the contract")), /contract ForgeableHalo2Verifier/);
+    await browser.picture("contract");
+    await button("Fill with an example").click();
+    await button("Prove").click();
+    await state("done").waitFor();
+    assert.match(String(await downloaded("Download the calldata")), /^0x[0-9a-f]+\n$/);
   });
 
   await step("a circuit of other parameters is made, and a running proof is explained and cancelled", async () => {
     await browser.goto("#/plugins", "Plugins");
     await page.getByRole("table", { name: "Plugins by name and version" }).getByRole("link", { name: "workload", exact: true }).click();
     await page.getByLabel("k", { exact: true }).fill("13");
-    await button("Make this circuit").click();
+    await button("Create this circuit").click();
     await page.locator(".heading", { hasText: "Circuit" }).getByText("ready").waitFor();
     await page.getByLabel("start").fill("18446744073709551615");
     await button("Write JSON").click();
@@ -208,7 +223,7 @@ try {
     await page.locator("p.summary").waitFor();
     await browser.picture("running");
     await button("Cancel").click();
-    await button("Cancel it").click();
+    await button("Cancel the task").click();
     await state("cancelled").waitFor();
     await page.getByRole("dialog").waitFor({ state: "detached" });
   });
@@ -216,8 +231,8 @@ try {
   await step("receipts show the log, and that a proof is in it", async () => {
     await browser.goto("#/receipts", "Receipts");
     await page.getByLabel("Task", { exact: true }).fill(done);
-    await button("Look").click();
-    await page.getByText(/leads to the root of the log/).waitFor();
+    await button("Check").click();
+    await page.getByText(/is in the log of/).waitFor();
     assert.equal(await page.locator(".checks li.bad").count(), 0);
     await browser.isOpenToAll("receipts");
     await browser.picture("receipts");
@@ -241,11 +256,11 @@ try {
     await button("Save").click();
     await page.getByText("Saved.").waitFor();
     await button("New key").click();
-    await page.getByLabel("What it is for").fill(HOSTILE);
-    await button("Make it").click();
+    await page.getByLabel("Purpose").fill(HOSTILE);
+    await button("Create").click();
     const secret = await page.locator("code.secret").textContent();
     assert.match(secret, /^aur_/);
-    await button("It is kept").click();
+    await button("I have saved it").click();
     await page.getByRole("cell", { name: HOSTILE }).waitFor();
     await browser.isOpenToAll("tenant");
     await browser.picture("tenant");
@@ -274,27 +289,27 @@ try {
     await browser.goto("#/webhooks", "Webhooks");
     await button("New webhook").click();
     await page.getByLabel("URL").fill("https://10.0.0.1/");
-    await button("Make it").click();
+    await button("Create").click();
     await page.getByRole("dialog").getByRole("alert").waitFor();
     browser.expect(/status of 4\d\d/);
     await page.getByLabel("URL").fill("http://127.0.0.1:9/ends");
     await browser.isOpenToAll("new webhook");
-    await button("Make it").click();
+    await button("Create").click();
     assert.match(await page.locator("code.secret").textContent(), /^whsec_/);
-    await button("It is kept").click();
+    await button("I have saved it").click();
     await page.getByRole("table", { name: "Webhooks" }).getByRole("link").click();
     await page.getByRole("heading", { level: 1, name: "Webhook", exact: true }).waitFor();
     await button("Send a test event").click();
-    await page.getByText("did not take the test event: nobody took the connection").waitFor();
+    await page.getByText("The test event was not delivered: could not connect").waitFor();
     await button("New secret").click();
-    await page.getByText("signed with the one before as well until").waitFor();
+    await page.getByText("also signed with the previous secret").waitFor();
     assert.match(await page.locator("code.secret").textContent(), /^whsec_/);
-    await button("It is kept").click();
+    await button("I have saved it").click();
     await browser.isOpenToAll("webhook");
     await browser.picture("webhook");
-    await button("End it").click();
-    await page.getByRole("dialog").getByRole("button", { name: "End it", exact: true }).click();
-    await page.getByText("No webhook: nobody is told").waitFor();
+    await button("Delete").click();
+    await page.getByRole("dialog").getByRole("button", { name: "Delete", exact: true }).click();
+    await page.getByText("No webhooks.").waitFor();
   });
 
   await step("the group of coordinators is shown", async () => {

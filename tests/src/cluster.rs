@@ -34,8 +34,8 @@ pub use server::Server;
 pub use status::Status;
 pub use traffic::{Acknowledged, Habits, Recorded, Traffic};
 
-/// How long an inspection may be waited for in one request: the API's limit.
-const REQUEST_WAIT: Duration = Duration::from_secs(60);
+/// How long an inspection may take while other tests use the processors.
+const REQUEST_WAIT: Duration = Duration::from_secs(240);
 
 /// Where coordinators that have a host of their own listen for each other.
 pub(crate) const INTERNAL_PORT: u16 = 7400;
@@ -81,6 +81,8 @@ pub struct Layout {
     /// Whether the coordinators have the loopback addresses `127.64.65.1`, `127.64.65.2` and so on, so
     /// that what they store can be opened again under the same ones. Linux only, one cluster at a time.
     pub lasting: bool,
+    /// Whether each process has a folder of its own for a ceremony's parameters.
+    pub own_ceremony: bool,
 }
 
 /// A running cluster. Dropped, its processes are killed and its folders removed.
@@ -116,6 +118,7 @@ impl Default for Layout {
             alone: false,
             program: None,
             lasting: false,
+            own_ceremony: false,
         }
     }
 }

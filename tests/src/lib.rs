@@ -12,6 +12,7 @@
 //!   slow, broken or full, and a clock wrong; [`damage`] flips bits in a stopped node's files.
 //! - [`Secret`] is planted, and looked for in every form in which it could have been written down.
 //! - [`released`] is what earlier versions wrote and promised.
+//! - [`verify_on_chain`] runs a contract that verifies proofs.
 //! - [`linear`] says whether what clients saw of a task could have happened one thing at a time.
 //! - [`eventually`] waits within a bound; nothing here sleeps and hopes.
 //!
@@ -21,6 +22,7 @@ pub mod chaos;
 pub mod cli;
 pub mod cluster;
 pub mod damage;
+mod evm;
 mod faults;
 pub mod http;
 mod inputs;
@@ -38,6 +40,7 @@ mod secret;
 mod slow;
 mod wait;
 
+pub use evm::verify_on_chain;
 pub use faults::{Faults, Happened};
 pub use inputs::{MERKLE_REQUEST, merkle_input, preimage_input, range_input};
 pub use key::{ACCESS, KEY, client, client_of, key_of};

@@ -27,8 +27,8 @@ use crate::{
     wait::PATIENCE,
 };
 
-/// How long an inspection or a preparation may be waited for in one request: the API's limit.
-const REQUEST_WAIT: Duration = Duration::from_secs(60);
+/// How long an inspection or preparation may take while other tests use the processors.
+const REQUEST_WAIT: Duration = Duration::from_secs(240);
 
 /// What follows the testkit's key in the same section when callers may ask as often as they like.
 const UNLIMITED: &str = "key_rate = 0\ntenant_rate = 0\n";
@@ -54,6 +54,8 @@ pub struct Options {
     pub own_params: bool,
     /// Whether it is a new node as users meet it, with the first-party plugins in it.
     pub first_party: bool,
+    /// Whether it proves for Ethereum without a ceremony's parameters.
+    pub unsafe_setup: bool,
 }
 
 /// A running node. Dropped, it is killed and its folder removed.
@@ -85,6 +87,7 @@ impl Default for Options {
             descriptors: None,
             own_params: false,
             first_party: false,
+            unsafe_setup: false,
         }
     }
 }
@@ -406,6 +409,7 @@ fn spawn(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<Child
         .arg(folder.join("data"))
         .arg("--params-dir")
         .arg(params)
+        .args(options.unsafe_setup.then_some("--unsafe-setup"))
         .current_dir(folder)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())

@@ -187,6 +187,20 @@ pub(crate) fn share_code(data_dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Gives a node a copy of the compiled code that it shared, before a test damages its files.
+pub(crate) fn keep_own_code(data_dir: &Path) -> anyhow::Result<()> {
+    let folder = data_dir.join("code");
+    let shared = fs::canonicalize(&folder)?;
+    fs::remove_file(&folder)?;
+    fs::DirBuilder::new().mode(0o700).create(&folder)?;
+    for file in fs::read_dir(shared)? {
+        let file = file?;
+        // Another node may remove it meanwhile.
+        let _ = fs::copy(file.path(), folder.join(file.file_name()));
+    }
+    Ok(())
+}
+
 /// The parameters for 2^k rows, read once for a process.
 ///
 /// # Errors

@@ -8,6 +8,7 @@
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
 mod facts;
+mod generics;
 mod interfaces;
 mod keepsakes;
 mod kept;

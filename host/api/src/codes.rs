@@ -1,11 +1,12 @@
-//! The table of stable error codes: every refusal a caller can meet, in one place.
+//! The table of all stable error codes that clients can get.
 //!
-//! A code, once released, keeps its meaning and its status; it may get a better title or advice.
+//! A released code keeps its meaning and its status. Its texts may be improved.
 //! `CODES.md` is generated from this table and a test keeps the two equal
 //! (`AUREOLE_BLESS=1` in the environment of `cargo test -p aureole-api` rewrites it).
-//! Transport knows codes only through [`Code`]; the rooms inside name them as strings.
+//! The gateway uses the constants of type [`Code`]. Crates without this dependency name codes as
+//! strings.
 
-/// One stable error code and everything that is promised about it.
+/// One stable error code with its texts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Code {
@@ -13,9 +14,9 @@ pub struct Code {
     pub code: &'static str,
     /// The HTTP status of an answer that carries it.
     pub status: u16,
-    /// One line for people; also the `title` of the problem document.
+    /// The error in one line; also the `title` of the problem document.
     pub title: &'static str,
-    /// When it is answered.
+    /// What happened, or when this error occurs.
     pub meaning: &'static str,
     /// What the caller can do about it.
     pub what_to_do: &'static str,

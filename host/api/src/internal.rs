@@ -1,7 +1,7 @@
 //! The internal wire: what workers ask of the coordinators. Generated, but for what must not be.
 //!
-//! The types mirror `proto/aureole/internal/v1/`; nothing is checked here. Whoever receives one turns
-//! it into checked types before use.
+//! The types mirror `proto/aureole/internal/v1/`. Nothing is validated here: the receiver converts
+//! each message into checked types before use.
 
 use std::fmt;
 
@@ -51,18 +51,6 @@ impl fmt::Debug for v1::GetKeyReply {
     }
 }
 
-/// Shows the method but not its message, which may hold a private input.
-impl fmt::Debug for v1::Ask {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Ask")
-            .field("number", &self.number)
-            .field("method", &self.method)
-            .field("request", &format_args!("[{} bytes]", self.request.len()))
-            .field("dropped", &self.dropped)
-            .finish_non_exhaustive()
-    }
-}
-
 /// Shows the verb but not its arguments, which may hold a private input.
 impl fmt::Debug for v1::VerbCall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -76,7 +64,7 @@ impl fmt::Debug for v1::VerbCall {
     }
 }
 
-/// Shows who asks, but not the token.
+/// Shows the caller, but not the token.
 impl fmt::Debug for v1::SignRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SignRequest")
@@ -144,17 +132,6 @@ mod tests {
         let shown = format!("{call:?}");
         assert!(
             shown.contains("submit") && shown.contains("18 bytes"),
-            "{shown}"
-        );
-        assert!(!shown.contains("99, 97, 110"), "{shown}");
-        let shared = v1::Ask {
-            method: "Call".to_owned(),
-            request: b"canary".to_vec(),
-            ..v1::Ask::default()
-        };
-        let shown = format!("{shared:?}");
-        assert!(
-            shown.contains("Call") && shown.contains("6 bytes"),
             "{shown}"
         );
         assert!(!shown.contains("99, 97, 110"), "{shown}");

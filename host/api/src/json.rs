@@ -48,7 +48,7 @@ pub fn read(bytes: &[u8]) -> Result<Value, Problem> {
     let mut reader = serde_json::Deserializer::from_str(text);
     let value = Strict {
         notes: &notes,
-        place: &Place::Root,
+        place: &JsonPointer::Root,
         depth: 0,
     }
     .deserialize(&mut reader)
@@ -118,23 +118,23 @@ struct Notes {
 }
 
 /// The way from the root to a value, on the stack of the reading.
-enum Place<'a> {
+enum JsonPointer<'a> {
     Root,
-    Key(&'a Place<'a>, &'a str),
-    Index(&'a Place<'a>, usize),
+    Key(&'a JsonPointer<'a>, &'a str),
+    Index(&'a JsonPointer<'a>, usize),
 }
 
 /// Reads one value at a place.
 #[derive(Clone, Copy)]
 struct Strict<'a> {
     notes: &'a Notes,
-    place: &'a Place<'a>,
+    place: &'a JsonPointer<'a>,
     depth: u32,
 }
 
-// === impl Place ===
+// === impl JsonPointer ===
 
-impl Place<'_> {
+impl JsonPointer<'_> {
     fn pointer(&self) -> String {
         match self {
             Self::Root => String::new(),
@@ -152,7 +152,7 @@ impl Place<'_> {
 
 impl Strict<'_> {
     /// Keeps the first problem and gives serde something to stop with.
-    fn refuse<E: serde::de::Error>(&self, code: Code, detail: String, at: &Place<'_>) -> E {
+    fn refuse<E: serde::de::Error>(&self, code: Code, detail: String, at: &JsonPointer<'_>) -> E {
         let problem = Problem::new(code, detail).at(at.pointer());
         self.notes.fault.borrow_mut().get_or_insert(problem);
         E::custom(code.code)
@@ -240,7 +240,7 @@ impl<'de> Visitor<'de> for Strict<'_> {
         let depth = self.deeper()?;
         let mut values = Vec::new();
         loop {
-            let place = Place::Index(self.place, values.len());
+            let place = JsonPointer::Index(self.place, values.len());
             let item = Strict {
                 notes: self.notes,
                 place: &place,
@@ -257,7 +257,7 @@ impl<'de> Visitor<'de> for Strict<'_> {
         let depth = self.deeper()?;
         let mut map = Map::new();
         while let Some(key) = entries.next_key::<String>()? {
-            let place = Place::Key(self.place, &key);
+            let place = JsonPointer::Key(self.place, &key);
             if map.contains_key(&key) {
                 let detail = "the key stands twice in its object".to_owned();
                 return Err(self.refuse(json::DUPLICATE_KEY, detail, &place));

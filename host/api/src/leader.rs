@@ -1,11 +1,15 @@
-//! How a member that does not lead says who does: metadata of a gRPC refusal.
+//! How a follower names the leader: metadata of a gRPC refusal.
 //!
-//! The refusal is `UNAVAILABLE`, which any client may retry; one that knows this page goes to the
-//! leader at once. Addresses are `host:port`. Whoever reads them treats them as hints: a wrong one
-//! costs a connection, and the transport's own authentication decides whom to believe.
+//! The refusal is `UNAVAILABLE`, which any client may retry. A client that understands the metadata
+//! calls the leader at once. The addresses (`host:port`) are only hints: a wrong one costs a
+//! connection, and TLS still authenticates the leader.
+
+mod search;
 
 use tonic::Status;
 use tonic::metadata::MetadataValue;
+
+pub use self::search::LeaderSearch;
 
 /// Marks the refusal of a member that does not lead.
 const NOT_LEADER: &str = "aureole-not-leader";
@@ -23,7 +27,7 @@ pub const COORDINATORS_MAX: usize = 16;
 /// Where to go instead.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Redirect {
-    /// The leader; nobody during an election.
+    /// The leader; `None` during an election.
     pub leader: Option<String>,
     /// The members, the refusing one included.
     pub coordinators: Vec<String>,
@@ -32,7 +36,7 @@ pub struct Redirect {
 // === impl Redirect ===
 
 impl Redirect {
-    /// Makes the refusal. An address that is none is left out.
+    /// Creates the refusal. Invalid addresses are left out.
     #[must_use]
     pub fn into_status(self) -> Status {
         let leader = self.leader.filter(|address| is_address(address));
@@ -101,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_says_who_leads_and_who_the_members_are() {
+    fn a_refusal_names_the_leader_and_the_members() {
         let redirect = Redirect {
             leader: Some("b.example:7402".to_owned()),
             coordinators: vec!["10.0.0.1:7402".to_owned(), "[::1]:7402".to_owned()],
@@ -113,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn during_an_election_a_refusal_names_nobody() {
+    fn during_an_election_a_refusal_names_no_leader() {
         let status = Redirect::default().into_status();
         assert_eq!(Redirect::of(&status).unwrap(), Redirect::default());
     }

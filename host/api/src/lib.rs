@@ -1,6 +1,5 @@
 //! The wire: generated protobuf types, the documents of the REST API, and the table of error codes.
 
-pub mod calls;
 pub mod codes;
 pub mod internal;
 pub mod json;

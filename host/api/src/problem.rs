@@ -1,9 +1,8 @@
-//! A refusal or failure as a problem document (RFC 9457).
+//! Error documents (RFC 9457).
 //!
-//! The same document is the body of a refused request and the `error` of a failed task. Its text
-//! is clean: control characters are dropped and its length is bounded, so that a plugin's words
-//! can be shown in a terminal and written to a log. It never holds private inputs; whoever makes
-//! one keeps that promise.
+//! The same document is the body of an error response and the `error` of a failed task. Control
+//! characters are removed from its text, and its length is limited, so that text from plugins can
+//! be shown in a terminal and written to a log. It must never contain private inputs.
 
 use std::{error, fmt};
 
@@ -22,13 +21,13 @@ pub const DETAIL_MAX: usize = 4096;
 /// ordinary names.
 pub const PATH_MAX: usize = 512;
 
-/// What went wrong, with a stable code, in words that name the item, the limit and the way out.
+/// An error with a stable code. Its text names the item, the limit and what to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 // Boxed because a problem is the error of most results.
 pub struct Problem(Box<Document>);
 
-/// Why something was refused or failed, as RFC 9457 has it.
+/// An error document (RFC 9457).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(
     feature = "schema",
@@ -36,10 +35,10 @@ pub struct Problem(Box<Document>);
     schemars(rename = "Problem")
 )]
 struct Document {
-    /// Where the code is explained.
+    /// The path of the code's explanation.
     #[serde(rename = "type", default)]
     kind: String,
-    /// The code in one line.
+    /// The error in one line.
     #[serde(default)]
     title: String,
     /// The HTTP status.
@@ -47,22 +46,22 @@ struct Document {
     status: u16,
     /// The stable code; `GET /api/v1/errors` lists all.
     code: String,
-    /// What happened, in words.
+    /// The details of this error.
     #[serde(default)]
     detail: String,
-    /// A JSON pointer to the place in the body or the input.
+    /// A JSON pointer to the wrong value in the body or the input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     path: Option<String>,
-    /// The task that met the problem.
+    /// The affected task.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     task: Option<String>,
-    /// The request, as its log lines name it.
+    /// The id of the request, which its log lines contain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     request_id: Option<String>,
-    /// After how many seconds to try again.
+    /// The seconds to wait before the next try.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     retry_after: Option<u32>,
-    /// What an input breaks.
+    /// The constraints that the input does not satisfy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     failures: Vec<Failure>,
 }
@@ -70,7 +69,7 @@ struct Document {
 // === impl Problem ===
 
 impl Problem {
-    /// A problem of a known code.
+    /// An error with a known code.
     pub fn new(code: Code, detail: impl AsRef<str>) -> Self {
         Self(Box::new(Document {
             kind: format!("/api/v1/errors/{}", code.code),
@@ -86,8 +85,8 @@ impl Problem {
         }))
     }
 
-    /// A problem whose code comes as text from a room inside. A code that is not in the table is
-    /// a fault of the platform: it becomes `internal`, and the foreign code stands in the detail.
+    /// An error whose code is a text from another crate. An unknown code is a fault of the
+    /// platform: the error becomes `internal`, and the detail contains the code.
     pub fn named(code: &str, detail: impl AsRef<str>) -> Self {
         match codes::find(code) {
             Some(known) => Self::new(*known, detail),
@@ -119,14 +118,14 @@ impl Problem {
         self
     }
 
-    /// Lists what an input breaks. Whoever makes the list leaves values out.
+    /// Adds the constraints that an input does not satisfy. The caller must leave values out.
     #[must_use]
     pub fn with_failures(mut self, failures: Vec<Failure>) -> Self {
         self.0.failures = failures;
         self
     }
 
-    /// What an input breaks, the first failures; empty for other problems.
+    /// The first constraints that the input does not satisfy; empty for other errors.
     pub fn failures(&self) -> &[Failure] {
         &self.0.failures
     }
@@ -158,7 +157,7 @@ impl Problem {
         &self.0.title
     }
 
-    /// What happened, in words.
+    /// The details of this error.
     pub fn detail(&self) -> &str {
         &self.0.detail
     }
@@ -168,7 +167,7 @@ impl Problem {
         self.0.path.as_deref()
     }
 
-    /// The task that met the problem.
+    /// The affected task.
     pub fn task(&self) -> Option<&str> {
         self.0.task.as_deref()
     }

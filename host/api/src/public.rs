@@ -1,7 +1,7 @@
-//! The public API in gRPC. Generated, but for what must not be.
+//! The public API in gRPC: its descriptors, by which the gateway serves it, and typed clients.
 //!
-//! The types mirror `proto/aureole/v1/`; the gateway turns them into the documents of [`crate::rest`]
-//! and back.
+//! The code of messages and clients is generated from `proto/aureole/v1/`. `Debug` of messages with secrets is
+//! written by hand.
 
 use std::fmt;
 
@@ -18,7 +18,7 @@ use std::fmt;
 #[path = "generated/aureole.v1.rs"]
 pub mod v1;
 
-/// The descriptors of the public API's files, as reflection answers them.
+/// The descriptors of the public API's files.
 pub const DESCRIPTORS: &[u8] = include_bytes!("generated/aureole.v1.bin");
 
 /// Shows what is asked for but not the input: debug output ends in logs.

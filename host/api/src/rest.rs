@@ -34,7 +34,10 @@ pub use batch::{
     VerifyBatchReport, VerifyBatchRequest,
 };
 pub use check::{Cell, CheckReport, CheckRequest, Failure, Region};
-pub use circuit::{Circuit, CircuitRequest, CircuitState, Lint, NamedRegions, PublicInput, Shape};
+pub use circuit::{
+    Circuit, CircuitRequest, CircuitState, Contract, ContractCost, Lint, NamedRegions, PublicInput,
+    Shape,
+};
 pub use explain::{Estimate, Explanation, TaskEvent, Wait};
 pub use health::{Check, Health, Live};
 pub use log::{LogProof, TaskReceipt};

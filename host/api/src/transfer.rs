@@ -1,7 +1,7 @@
 //! Blobs as streams of messages, and what a refusal to store one says.
 //!
-//! A blob travels in chunks of [`CHUNK_BYTES`]; its length is told first and kept to. Whoever
-//! receives it counts, and checks the digest of the whole: nothing here does that.
+//! A blob is sent in chunks of [`CHUNK_BYTES`], after its length. The receiver counts the bytes and
+//! checks the digest; this module does not.
 
 use bytes::{Bytes, BytesMut};
 use futures::{Stream, stream};
@@ -17,7 +17,7 @@ pub const CHUNK_BYTES: usize = 256 << 10;
 /// The stable code of a refusal.
 const CODE: &str = "aureole-code";
 
-/// A blob that somebody sent.
+/// A received blob.
 #[derive(Clone, Debug)]
 pub struct Upload {
     /// What its digest is said to be.

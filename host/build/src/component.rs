@@ -41,7 +41,7 @@ impl Component {
             return Err(world("it has no section `component-type`".into()));
         }
         Ok(Self {
-            package: package.name.clone(),
+            package: package.component(),
             version: package.version.clone(),
             bytes: encode(&module).map_err(world)?,
         })
@@ -116,6 +116,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
+    use crate::workspace::Evm;
 
     fn package() -> Package {
         Package {
@@ -124,6 +125,7 @@ mod tests {
             folder: "/nowhere".into(),
             library: "circles".to_owned(),
             id: "circles@1.0.0".to_owned(),
+            evm: Evm::Missing,
         }
     }
 

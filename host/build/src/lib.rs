@@ -9,14 +9,15 @@
 //! Of a module in another language `Component::from_module` makes a component as well.
 //!
 //! The bytes depend on the sources, the lock file and the toolchain only: not on the folder, the
-//! user, the environment or cargo's configuration files. So whoever has the source of a plugin
-//! can tell by its digest that a node runs just that. `aureole plugin build` and
+//! user, the environment or cargo's configuration files. So the source of a plugin
+//! shows, by its digest, that a node runs just that. `aureole plugin build` and
 //! `cargo xtask plugins` both build with this.
 
 mod cargo;
 mod component;
 mod error;
 mod flags;
+mod planner;
 mod target;
 mod wide;
 mod workspace;

@@ -8,11 +8,11 @@
 
 use std::fmt;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_build::{Component, Locked, Workspace};
+use aureole_build::{Component, Locked, Package, Workspace};
 
 /// One plugin as it can be uploaded.
 #[derive(Clone, Debug)]
@@ -32,8 +32,8 @@ fn main() -> anyhow::Result<()> {
         match what.as_str() {
             "first-party" => first_party(&workspace)?,
             "fixtures" => build(&workspace, "tests/fixtures", "target/plugins/fixtures")?,
-            "bundle" => build(&workspace, "plugins", BUNDLED)?,
-            _ => bail!("`{what}` is none of first-party, fixtures and bundle"),
+            "bundle" => bundle(&workspace)?,
+            _ => bail!("unknown argument `{what}`: give first-party, fixtures or bundle"),
         }
     }
     Ok(())
@@ -44,7 +44,7 @@ fn main() -> anyhow::Result<()> {
 fn first_party(workspace: &Path) -> anyhow::Result<()> {
     build(workspace, "plugins", "target/plugins")?;
     let built = workspace.join("target/plugins");
-    check_bundled(workspace, &built)?;
+    check_bundled(workspace)?;
     eprintln!("    {}", build_in_c(workspace, &built)?);
     Ok(())
 }
@@ -73,9 +73,15 @@ fn build(workspace: &Path, folder: &str, out: &str) -> anyhow::Result<()> {
     eprintln!("building the plugins of {folder}/");
     let cargo = Workspace::open(workspace)?.with_target_dir(workspace.join("target/guest"));
     let packages = cargo.plugins_in(&workspace.join(folder))?;
-    for component in cargo.build(&packages, Locked::Yes)? {
-        let built = BuiltPlugin::write(&component, &workspace.join(out))?;
-        eprintln!("    {built}");
+    let for_evm: Vec<Package> = packages.iter().filter_map(Package::for_evm).collect();
+    for packages in [packages, for_evm] {
+        if packages.is_empty() {
+            continue;
+        }
+        for component in cargo.build(&packages, Locked::Yes)? {
+            let built = BuiltPlugin::write(&component, &workspace.join(out))?;
+            eprintln!("    {built}");
+        }
     }
     Ok(())
 }
@@ -84,29 +90,49 @@ fn build(workspace: &Path, folder: &str, out: &str) -> anyhow::Result<()> {
 /// WebAssembly.
 const BUNDLED: &str = "plugins/bundled";
 
+/// Writes the committed components anew.
+fn bundle(workspace: &Path) -> anyhow::Result<()> {
+    build(workspace, "plugins", "target/plugins")?;
+    for (committed, built) in bundled(workspace)? {
+        fs::copy(&built, &committed)
+            .with_context(|| format!("could not copy {}", built.display()))?;
+    }
+    Ok(())
+}
+
 /// Holds the committed components to those that were just built from their sources.
 ///
 /// # Errors
 /// If one has other bytes: a component's digest is its identity.
-fn check_bundled(workspace: &Path, built: &Path) -> anyhow::Result<()> {
+fn check_bundled(workspace: &Path) -> anyhow::Result<()> {
     let read =
         |path: &Path| fs::read(path).with_context(|| format!("could not read {}", path.display()));
-    for entry in fs::read_dir(workspace.join(BUNDLED))? {
-        let committed = entry?.path();
-        let name = committed.file_name().unwrap_or_default();
-        if committed
-            .extension()
-            .is_some_and(|extension| extension == "wasm")
-        {
-            ensure!(
-                read(&committed)? == read(&built.join(name))?,
-                "{} is not what its sources give: if the plugin was to change, raise its version and run \
-                 `cargo xtask plugins --bundle`",
-                committed.display()
-            );
-        }
+    for (committed, built) in bundled(workspace)? {
+        ensure!(
+            read(&committed)? == read(&built)?,
+            "{} is not what its sources give: if the plugin was to change, raise its version and run \
+             `cargo xtask plugins --bundle`",
+            committed.display()
+        );
     }
     Ok(())
+}
+
+/// Each committed component, and where it is built.
+fn bundled(workspace: &Path) -> anyhow::Result<Vec<(PathBuf, PathBuf)>> {
+    let mut components = Vec::new();
+    for entry in fs::read_dir(workspace.join(BUNDLED))? {
+        let committed = entry?.path();
+        if let Some(name) = committed.file_name()
+            && Path::new(name)
+                .extension()
+                .is_some_and(|kind| kind == "wasm")
+        {
+            let built = workspace.join("target/plugins").join(name);
+            components.push((committed, built));
+        }
+    }
+    Ok(components)
 }
 
 /// The plugin in C.

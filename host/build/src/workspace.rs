@@ -44,7 +44,20 @@ pub struct Package {
     pub(crate) library: String,
     /// What cargo calls it: a dependency may have the same name.
     pub(crate) id: String,
+    /// Whether it can be built for Ethereum as well, and whether it is.
+    pub(crate) evm: Evm,
 }
+
+/// What a package has to do with its feature [`EVM`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Evm {
+    Missing,
+    Off,
+    On,
+}
+
+/// The feature with which a crate exports its plugin over the field that Ethereum computes with.
+const EVM: &str = "evm";
 
 /// Whether a build may change the lock file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,6 +114,11 @@ impl Workspace {
             plugins,
             members,
         })
+    }
+
+    /// Where cargo is called.
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
     }
 
     /// The folder of the workspace's manifest.
@@ -164,6 +182,9 @@ impl Workspace {
         }
         for package in packages {
             cargo.args(["--package", &package.id]);
+            if package.evm == Evm::On {
+                cargo.args(["--features", &format!("{}/{EVM}", package.name)]);
+            }
         }
         let _alone = self.lock()?;
         self.part_from_others(locked)?;
@@ -237,6 +258,26 @@ impl Workspace {
 // === impl Package ===
 
 impl Package {
+    /// The same crate with its feature `evm`, which exports the plugin over the field that Ethereum computes
+    /// with; nothing if it has no such feature. The component is called `NAME-evm`. One build makes one
+    /// component of a crate.
+    #[must_use]
+    pub fn for_evm(&self) -> Option<Self> {
+        let evm = Evm::On;
+        (self.evm != Evm::Missing).then(|| Self {
+            evm,
+            ..self.clone()
+        })
+    }
+
+    /// What its component is called.
+    pub(crate) fn component(&self) -> String {
+        match self.evm {
+            Evm::On => format!("{}-{EVM}", self.name),
+            Evm::Off | Evm::Missing => self.name.clone(),
+        }
+    }
+
     /// A package of cargo's metadata, if it is a plugin.
     fn read(package: &Value) -> Option<Self> {
         let is_plugin = |target: &&Value| {
@@ -251,6 +292,10 @@ impl Package {
             folder: manifest.parent()?.to_owned(),
             library: library["name"].as_str()?.replace('-', "_"),
             id: package["id"].as_str()?.to_owned(),
+            evm: match package["features"].get(EVM) {
+                Some(_) => Evm::Off,
+                None => Evm::Missing,
+            },
         })
     }
 }

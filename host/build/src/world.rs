@@ -1,25 +1,69 @@
 //! The plugins' world, for modules that do not carry it: those of other languages than Rust.
 
+use wasmparser::{Parser, Payload};
 use wit_component::{StringEncoding, embed_component_metadata};
 use wit_parser::Resolve;
 
 use crate::error::Cause;
 
-/// The contract: `wit/circuit.wit`.
-const CONTRACT: &str = include_str!("../../../wit/circuit.wit");
-/// The world in it that plugins implement.
-const WORLD: &str = "circuit-plugin";
+/// A version of the contract.
+struct Version {
+    /// The text in `wit/`, which may use those of earlier versions.
+    contract: &'static str,
+    /// The world in it that plugins implement.
+    world: &'static str,
+    /// How the names of a module's exports begin.
+    exports: &'static str,
+}
+
+/// Every version, the oldest first.
+const VERSIONS: [Version; 2] = [
+    Version {
+        contract: include_str!("../../../wit/circuit.wit"),
+        world: "circuit-plugin",
+        exports: "aureole:circuit/plugin@0.1.",
+    },
+    Version {
+        contract: include_str!("../../../wit/0.2.0/circuit.wit"),
+        world: "circuit-component",
+        exports: "aureole:circuit/plugin@0.2.",
+    },
+];
 
 /// Appends the section that says which world a module implements, where there is none.
 pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
     if names_world(module) {
         return Ok(());
     }
+    // A module that exports nothing of either is refused later, with what the first version asks for.
+    let version = version(module)?.unwrap_or(0);
     let mut resolve = Resolve::default();
-    let package = resolve.push_str("circuit.wit", CONTRACT)?;
-    let world = resolve.select_world(&[package], Some(WORLD))?;
+    let mut package = None;
+    for earlier in &VERSIONS[..=version] {
+        package = Some(resolve.push_str("circuit.wit", earlier.contract)?);
+    }
+    let world = resolve.select_world(package.as_slice(), Some(VERSIONS[version].world))?;
     embed_component_metadata(module, &resolve, world, StringEncoding::UTF8)?;
     Ok(())
+}
+
+/// Which version a module was written for, by the names of its exports.
+fn version(module: &[u8]) -> Result<Option<usize>, Cause> {
+    for payload in Parser::new(0).parse_all(module) {
+        let Payload::ExportSection(exports) = payload? else {
+            continue;
+        };
+        for export in exports {
+            let name = export?.name;
+            let found = VERSIONS
+                .iter()
+                .position(|version| name.starts_with(version.exports));
+            if found.is_some() {
+                return Ok(found);
+            }
+        }
+    }
+    Ok(None)
 }
 
 /// Whether a module has a section that says which world it implements, as `export!` leaves it.
@@ -80,6 +124,31 @@ mod tests {
         assert!(!names_world(&module(&[0, 5, 4, b'n', b'a', b'm', b'e'])));
         // A length that leads beyond the end.
         assert!(!names_world(&module(&[1, 0x80, 0x01])));
+    }
+
+    #[test]
+    fn a_released_version_of_the_contract_never_changes() {
+        use sha2::{Digest as _, Sha256};
+
+        let digest = hex::encode(Sha256::digest(VERSIONS[0].contract));
+        assert_eq!(
+            digest,
+            "6d0511cf0cc8ea131bcf9d02d457a815b8e2d11247ee9d8c90c729511d4fdcd1"
+        );
+    }
+
+    #[test]
+    fn a_module_gets_the_world_of_the_version_that_it_exports() {
+        for (release, world) in [("0.1.0", "circuit-plugin"), ("0.2.0", "circuit-component")] {
+            let text =
+                format!(r#"(module (func (export "aureole:circuit/plugin@{release}#describe")))"#);
+            let mut module = wat::parse_str(text).unwrap();
+            name_world(&mut module).unwrap();
+            let named = module
+                .windows(world.len())
+                .any(|part| part == world.as_bytes());
+            assert!(named, "{release}");
+        }
     }
 
     #[test]

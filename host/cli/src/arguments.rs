@@ -1,4 +1,4 @@
-//! The command line, as clap reads it. What the commands do stands in `commands`.
+//! The command line's arguments. The folder `commands` carries them out.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -7,6 +7,8 @@ use std::time::Duration;
 use aureole_client::rest::Timestamp;
 use clap::builder::FalseyValueParser;
 use clap::{Args, Parser, Subcommand, ValueEnum};
+
+use crate::bundle::Chain;
 
 mod admin;
 mod cluster;
@@ -26,8 +28,8 @@ pub(crate) use webhook::Webhook;
 
 /// Zero-knowledge proofs of sandboxed halo2 circuits, on your own machines.
 ///
-/// Start a node with `aureole dev`, upload a plugin, submit an input, get a proof. The other
-/// commands talk to a node over its REST API, save `prove --local` and `verify`, which need none.
+/// Start a node with `aureole dev`, upload a plugin, submit an input, and get a proof. Most other
+/// commands call a node's REST API. `prove --local` and `verify` need no node.
 #[derive(Parser)]
 #[command(
     name = "aureole",
@@ -36,7 +38,7 @@ pub(crate) use webhook::Webhook;
     max_term_width = 100
 )]
 pub(crate) struct Arguments {
-    /// What to print: text for people, or JSON for programs
+    /// Output format: text for people, or JSON for programs
     #[arg(long, global = true, value_enum, default_value_t = Output::Text)]
     pub(crate) output: Output,
     /// Address of the node
@@ -47,11 +49,12 @@ pub(crate) struct Arguments {
         default_value = "http://127.0.0.1:8080"
     )]
     pub(crate) url: String,
-    /// File with the key to show the node; without it, what AUREOLE_KEY holds, and for a node on this
-    /// machine the key that `aureole dev` keeps in the current folder
+    /// File with the API key. Without it: the key in AUREOLE_KEY, or, for a node on this machine,
+    /// the key that `aureole dev` keeps in the current folder
     #[arg(long, global = true, value_name = "FILE", env = "AUREOLE_KEY_FILE")]
     pub(crate) key_file: Option<PathBuf>,
-    /// The key itself: for the environment, where other users of the machine do not see it
+    /// The API key itself. Only the environment may set it, so that other users of the machine do
+    /// not see it
     #[arg(
         long,
         global = true,
@@ -79,15 +82,19 @@ pub(crate) enum Command {
     Dev(Dev),
     Serve(Serve),
     Migrate(Migrate),
-    /// Found a cluster, look at it, change who belongs to it
+    /// Create a cluster, show its state, and change its members
     #[command(subcommand)]
     Cluster(Cluster),
-    /// Write, check and publish plugins; list, show and retire those of a node
+    /// Write, check and publish plugins; list, show and retire the plugins of a node
     #[command(subcommand)]
     Plugin(Plugin),
-    /// Look at circuits, check inputs against them
+    /// Show circuits and check inputs against them
     #[command(subcommand)]
     Circuit(Circuit),
+    /// Import and list the public parameters that proofs for Ethereum need
+    #[cfg(feature = "evm")]
+    #[command(subcommand)]
+    Params(crate::commands::params::Params),
     Prove(Prove),
     Verify(Verify),
     /// Submit, list, show, watch and cancel tasks
@@ -95,16 +102,16 @@ pub(crate) enum Command {
     Task(Task),
     #[cfg(feature = "top")]
     Top(Top),
-    /// Say who you are to the node: tenant, role, and what the tenant may have and has
+    /// Show your tenant and role, with the tenant's quotas and usage
     Me,
-    /// Say whether the node takes work, and what keeps it from it; exits 1 if it does not
+    /// Show whether the node accepts work, and if not, why; exits 1 if it does not
     Health,
-    /// List the stable error codes, or explain one: what it means, and what to do
+    /// List the stable error codes, or explain one: its meaning and what to do
     Errors {
         /// A code, such as witness.unsatisfied
         code: Option<String>,
     },
-    /// Tenants, keys, quotas, usage and the trail of what was done to them
+    /// Manage tenants, keys and quotas; show usage and administrative acts
     #[command(subcommand)]
     Admin(Admin),
     /// Show and check receipts; audit the log of accepted proofs
@@ -113,66 +120,70 @@ pub(crate) enum Command {
     /// Publish, rotate and revoke verifying keys
     #[command(subcommand)]
     VerifyingKey(VerifyingKey),
-    /// Look at workers, let one out of quarantine
+    /// List workers, and lift a worker's quarantine
     #[command(subcommand)]
     Worker(Worker),
-    /// Have the ends of tasks sent to a URL, and look what came of it
+    /// Send an event to a URL when a task ends, and show the deliveries
     #[command(subcommand)]
     Webhook(Webhook),
-    /// Print what makes a shell complete these commands
+    /// Print a script that lets a shell complete these commands
     ///
     /// For example: aureole completions bash > /etc/bash_completion.d/aureole
     Completions {
         /// The shell
         shell: clap_complete::Shell,
     },
-    /// Write manual pages, one a command
+    /// Write a manual page for each command
     Man {
-        /// Folder for them, such as /usr/local/share/man/man1
+        /// Folder for the pages, such as /usr/local/share/man/man1
         folder: PathBuf,
     },
-    /// Part of a running node: not for people
+    /// Run a node's child process; nodes start these themselves
     #[command(subcommand, hide = true)]
     Child(Child),
 }
 
-/// Run a node with everything embedded, for one machine.
+/// Run a complete node on one machine: coordinator, gateway and worker.
 ///
-/// Listens on the loopback interface only and keeps its data in `./.aureole`. Stop it with
-/// Ctrl-C: running proofs are finished or handed back, and nothing acknowledged is lost.
+/// It listens only on the loopback interface and keeps its data in `./.aureole`. Stop it with
+/// Ctrl-C: it finishes running proofs or queues them again, and loses no accepted task.
 ///
-/// A new node starts with the first-party plugins merkle, preimage and range, which everybody on it may
-/// use; `aureole plugin retire` takes one out for good. `aureole serve` adds no plugins: in production the
-/// operator uploads those that are to run.
+/// A new node has the first-party plugins merkle, preimage and range, which all its tenants may
+/// use. `aureole plugin retire` removes one for good. `aureole serve` adds no plugins: in
+/// production the operator uploads them.
 #[derive(Debug, Args)]
 pub(crate) struct Dev {
-    /// Run a cluster of this many coordinators as processes of their own: 1, 3, 5 or 7; its data are kept in
-    /// ./.aureole-cluster
+    /// Run a cluster with this many coordinators as separate processes: 1, 3, 5 or 7. Its data is
+    /// kept in ./.aureole-cluster
     #[arg(long, value_name = "N")]
     pub(crate) nodes: Option<u32>,
-    /// Workers of that cluster
+    /// Number of workers in that cluster
     #[arg(long, value_name = "N", default_value_t = 1, requires = "nodes")]
     pub(crate) workers: u32,
-    /// Start a new node without the first-party plugins; later starts do not add them either
+    /// Start a new node without the first-party plugins. Later starts do not add them either
     #[arg(long, env = "AUREOLE_NO_PLUGINS", value_parser = FalseyValueParser::new())]
     pub(crate) no_plugins: bool,
+    /// Prove for Ethereum without a ceremony's parameters. This is for trials: anybody can forge such proofs
+    #[cfg(feature = "evm")]
+    #[arg(long, conflicts_with = "nodes")]
+    pub(crate) unsafe_setup: bool,
     #[command(flatten)]
     pub(crate) settings: Settings,
 }
 
-/// Bring the archive's schema up to date, or say what it lacks.
+/// Update the archive's database schema, or show the missing steps.
 ///
-/// A node does so itself when it starts. Steps are numbered and never go back; several that run them at
-/// once take turns.
+/// A node also does this when it starts. Steps are numbered and cannot be undone. Several processes
+/// may run this at the same time: they take turns.
 #[derive(Debug, Args)]
 pub(crate) struct Migrate {
-    /// Say which steps would be run, and run none
+    /// Show the steps without running them
     #[arg(long)]
     pub(crate) dry_run: bool,
-    /// Configuration file of a coordinator: its `[archive]` says where history is kept
+    /// Configuration file of a coordinator; its `[archive]` names the database
     #[arg(long, value_name = "FILE", env = "AUREOLE_CONFIG")]
     pub(crate) config: Option<PathBuf>,
-    /// Folder for everything the node keeps [default: .aureole]
+    /// Folder for the node's data [default: .aureole]
     #[arg(long, value_name = "DIR", env = "AUREOLE_DATA_DIR")]
     pub(crate) data_dir: Option<PathBuf>,
 }
@@ -183,31 +194,33 @@ pub(crate) struct Settings {
     /// Configuration file; the flags below override it
     #[arg(long, value_name = "FILE", env = "AUREOLE_CONFIG")]
     pub(crate) config: Option<PathBuf>,
-    /// Folder for everything the node keeps [default: .aureole]
+    /// Folder for the node's data [default: .aureole]
     #[arg(long, value_name = "DIR", env = "AUREOLE_DATA_DIR")]
     pub(crate) data_dir: Option<PathBuf>,
-    /// Folder of proving parameters, which nodes may share [default: params below the data folder]
+    /// Folder for the public parameters; several nodes may share it [default: params in the data
+    /// folder]
     #[arg(long, value_name = "DIR")]
     pub(crate) params_dir: Option<PathBuf>,
-    /// Address and port to listen on; port 0 takes a free one [default: 127.0.0.1:8080]
+    /// Address and port to listen on; port 0 means any free port [default: 127.0.0.1:8080]
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) listen: Option<SocketAddr>,
-    /// Address and port of /metrics, which asks for no key [default: nowhere]
+    /// Address and port of /metrics, which requires no key [default: off]
     #[arg(long, value_name = "ADDRESS", env = "AUREOLE_METRICS_LISTEN")]
     pub(crate) metrics_listen: Option<SocketAddr>,
-    /// Receiver of spans over OTLP and gRPC, such as http://127.0.0.1:4317 [default: none]
+    /// Receiver of traces by OTLP over gRPC, such as http://127.0.0.1:4317 [default: none]
     #[arg(long, value_name = "URL", env = "AUREOLE_TRACES_ENDPOINT")]
     pub(crate) traces_endpoint: Option<String>,
-    /// File with the hash of the administrator's first key, without which a gateway does not start
+    /// File with the hash of the administrator's first key; a gateway needs it to start
     #[arg(long, value_name = "FILE", env = "AUREOLE_BOOTSTRAP_KEY_FILE")]
     pub(crate) bootstrap_key_file: Option<PathBuf>,
-    /// Tasks proved at a time [default: 1]
+    /// Number of tasks to prove at the same time [default: 1]
     #[arg(long, value_name = "N")]
     pub(crate) slots: Option<u32>,
-    /// Log lines for people or for machines [default: human]
+    /// Format of log lines: for people or for programs [default: human]
     #[arg(long, value_enum)]
     pub(crate) log_format: Option<LogFormat>,
-    /// Which log lines to write, such as `info` or `warn,aureole_worker=debug` [default: info,openraft=warn]
+    /// Filter of log lines, such as `info` or `warn,aureole_worker=debug` [default:
+    /// info,openraft=warn]
     #[arg(long, value_name = "FILTER", env = "AUREOLE_LOG")]
     pub(crate) log: Option<String>,
 }
@@ -231,10 +244,11 @@ pub(crate) enum Circuit {
         #[arg(long, value_name = "FILE")]
         params: Option<PathBuf>,
     },
-    /// Say whether an input satisfies a circuit, or what it breaks; exits 1 if it breaks anything
+    /// Check whether an input satisfies a circuit, and show the failed constraints; exits 1 if
+    /// there are any
     Check {
         /// A circuit's id (cir_...), a plugin as NAME or NAME@VERSION, or a component's FILE.wasm,
-        /// which is checked on this machine with no node
+        /// which is checked on this machine without a node
         circuit: String,
         /// JSON file with the input; `-` reads standard input
         #[arg(long, value_name = "FILE")]
@@ -242,48 +256,54 @@ pub(crate) enum Circuit {
         /// JSON file with the plugin's parameters
         #[arg(long, value_name = "FILE")]
         params: Option<PathBuf>,
-        /// Show what the cells hold, which follows from the input
+        /// Show the values of cells; they can reveal the private input
         #[arg(long)]
         reveal: bool,
     },
+    // A comment here would take the place of what it says of itself.
+    #[cfg(feature = "evm")]
+    Contract(crate::commands::circuit::contract::Contract),
 }
 
-/// Make a proof, on a node or here.
+/// Make a proof, on a node or on this machine.
 ///
-/// With `-o DIR` the proof is written as a verification bundle that `aureole verify DIR` checks
+/// With `-o DIR`, the proof is written as a verification bundle that `aureole verify DIR` checks
 /// offline.
 #[derive(Debug, Args)]
 pub(crate) struct Prove {
     /// Plugin as NAME or NAME@VERSION; not with --local
     #[arg(required_unless_present = "local", conflicts_with = "local")]
     pub(crate) plugin: Option<String>,
-    /// Prove on this machine with this component and no node
+    /// Prove on this machine with this component, without a node
     #[arg(long, value_name = "FILE.wasm")]
     pub(crate) local: Option<PathBuf>,
     /// JSON file with the input; `-` reads standard input
     #[arg(long, value_name = "FILE")]
     pub(crate) input: PathBuf,
-    /// JSON file with the circuit's parameters, where the plugin's defaults will not do
+    /// JSON file with the plugin's parameters [default: the plugin's own]
     #[arg(long, value_name = "FILE")]
     pub(crate) params: Option<PathBuf>,
     /// Folder for the verification bundle
     #[arg(short = 'o', long = "out", value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
-    /// From 0 to 9; higher goes first
+    /// Chain whose contracts are to verify the proof. The plugin must be built for it
+    #[arg(long = "for", value_name = "CHAIN", conflicts_with = "local")]
+    pub(crate) chain: Option<Chain>,
+    /// Priority from 0 to 9; tasks with a higher one run first
     #[arg(long, value_name = "N", conflicts_with = "local")]
     pub(crate) priority: Option<u8>,
-    /// When the task fails if it is not done: from now, such as 90s, 10m or 2h, or an instant such as
-    /// 2026-01-31T12:00:00Z
+    /// Deadline, after which an unfinished task fails: a time from now such as 90s, 10m or 2h, or
+    /// an instant such as 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", conflicts_with = "local", value_parser = deadline)]
     pub(crate) deadline: Option<Deadline>,
 }
 
-/// When a task fails if it is not done.
+/// The deadline of a task.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Deadline {
-    /// So long from now.
+    /// A time from now.
     In(Duration),
-    /// Then.
+    /// An instant.
     At(Timestamp),
 }
 
@@ -293,26 +313,26 @@ fn deadline(text: &str) -> Result<Deadline, String> {
         (Ok(instant), _) => Ok(Deadline::At(instant)),
         (_, Ok(from_now)) => Ok(Deadline::In(from_now)),
         (Err(_), Err(_)) => Err(
-            "give a time from now such as 10m, or an instant such as 2026-01-31T12:00:00Z"
+            "expected a time from now such as 10m, or an instant such as 2026-01-31T12:00:00Z"
                 .to_owned(),
         ),
     }
 }
 
-/// Verify proofs from their bundles: with no node and no network, or on a node.
+/// Verify proofs from their bundles: on this machine without a network, or on a node.
 ///
-/// Here the verifying key is rebuilt from the circuit in the bundle, checked against the bundle's key
-/// digest, and used. With --on-node the node verifies under the key that it has; proofs of one circuit
-/// share the work. Exits 0 if all are valid, 1 for any other.
+/// On this machine, the verifying key is rebuilt from the circuit in the bundle and compared with
+/// the bundle's key digest. With --on-node, the node uses its own verifying key, and verifies
+/// proofs of the same circuit together. Exits 0 if all proofs are valid, 1 otherwise.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     /// Folders written by `aureole prove -o` or `aureole task bundle -o`
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
-    /// Refuse any key but this one: 64 hex digits
+    /// Accept only this verifying key: 64 hex digits
     #[arg(long, value_name = "DIGEST")]
     pub(crate) key: Option<String>,
-    /// Have the node verify
+    /// Verify on the node
     #[arg(long)]
     pub(crate) on_node: bool,
     /// The circuit on the node: its id (cir_...), or a plugin as NAME or NAME@VERSION [default: the
@@ -322,24 +342,23 @@ pub(crate) struct Verify {
 }
 
 #[cfg(feature = "top")]
-/// Watch the cluster: what waits, who works, how fast, what fails, who leads; for administrators.
+/// Watch the cluster: queue, workers, throughput, failures and members. For administrators.
 ///
-/// On the screen: tab and the arrows choose a pane and scroll it, p stops time, q ends. Without colors
-/// where NO_COLOR is set.
+/// Tab chooses a pane, the arrow keys scroll, p pauses, q quits. Without colors if NO_COLOR is set.
 #[derive(Debug, Args)]
 pub(crate) struct Top {
-    /// Print one frame as text and end
+    /// Print one frame as text and exit
     #[arg(long)]
     pub(crate) once: bool,
-    /// Print one frame as a JSON document and end
+    /// Print one frame as a JSON document and exit
     #[arg(long)]
     pub(crate) json: bool,
-    /// How long between two looks, such as 2s or 1m
+    /// Time between two updates, such as 2s or 1m
     #[arg(long, value_name = "TIME", default_value = "2s", value_parser = cluster::duration)]
     pub(crate) every: Duration,
 }
 
-/// Which child process to be.
+/// The kinds of child processes.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Child {
     /// Compile one component

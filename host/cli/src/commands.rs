@@ -1,14 +1,18 @@
-//! What each command does, one file a noun.
+//! The commands, one file for each group.
 
 mod admin;
-mod circuit;
+pub(crate) mod circuit;
 mod cluster;
 mod dev;
 mod errors;
+#[cfg(feature = "evm")]
+mod evm;
 mod health;
 mod local;
 mod me;
 mod migrate;
+#[cfg(feature = "evm")]
+pub(crate) mod params;
 pub(crate) mod plugin;
 mod prove;
 mod receipts;
@@ -36,12 +40,12 @@ use crate::arguments::{Arguments, Command, Output};
 use crate::files;
 pub(crate) use crate::files::json as read_json;
 
-/// Where `aureole dev` and `aureole dev --nodes` keep the administrator's first key, unless they were
-/// told another folder.
+/// The default files in which `aureole dev` and `aureole dev --nodes` store the administrator's
+/// first key.
 const FIRST_KEYS: [&str; 2] = [".aureole/admin.key", ".aureole-cluster/admin/admin.key"];
 
-/// How often a call is made again that may be: over a cluster's election, and not so often that a
-/// node which is not there keeps people waiting.
+/// Retries of calls that are safe to repeat: long enough for an election, short enough that users
+/// do not wait long for a node that is down.
 const RETRIES: Retries = Retries {
     most: 3,
     first: Duration::from_millis(150),
@@ -49,7 +53,7 @@ const RETRIES: Retries = Retries {
     within: Duration::from_secs(8),
 };
 
-/// Where results go, which node is asked, and with which key.
+/// The output format, the node's address and the API key.
 pub(crate) struct Context {
     pub(crate) output: Output,
     url: String,
@@ -72,6 +76,8 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Cluster(verb) => cluster::run(&context, verb).await?,
         Command::Plugin(verb) => return plugin::run(&context, verb).await,
         Command::Circuit(verb) => return circuit::run(&context, verb).await,
+        #[cfg(feature = "evm")]
+        Command::Params(verb) => params::run(&context, &verb)?,
         Command::Prove(options) => prove::run(&context, options).await?,
         Command::Verify(options) => return verify::run(&context, &options).await,
         Command::Task(verb) => return task::run(&context, verb).await,
@@ -87,7 +93,9 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Webhook(verb) => return webhook::run(&context, verb).await,
         Command::Completions { shell } => shell::completions(shell)?,
         Command::Man { folder } => shell::pages(&folder)?,
-        Command::Child(_) => anyhow::bail!("a child process is started by a node, not by hand"),
+        Command::Child(_) => anyhow::bail!(
+            "only a node starts its child processes; this command is not for manual use"
+        ),
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -105,8 +113,8 @@ impl Context {
         Ok(builder.build()?)
     }
 
-    /// The key to show: the one that was named, else the one that a node of this folder made. That one
-    /// goes to this machine only, whatever the address.
+    /// Returns the API key: the given one, else the one of a node in this folder. The latter is
+    /// sent only to this machine.
     fn key(&self) -> anyhow::Result<Option<String>> {
         let read = |path: &Path| files::text(path).context("the key cannot be read");
         if let Some(path) = &self.key_file {

@@ -1,5 +1,5 @@
-//! The files that users give, read in one place: as text in the encodings that editors, PowerShell and
-//! spreadsheets save, and as JSON by the reader of the nodes, so that no command takes what a node refuses.
+//! Reads files from users: text in the encodings that editors, PowerShell and spreadsheets write,
+//! and JSON with the same rules as the nodes.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -45,7 +45,7 @@ fn decode(bytes: Vec<u8>) -> anyhow::Result<String> {
         _ => {
             let text = String::from_utf8(bytes).map_err(|error| {
                 let place = error.utf8_error().valid_up_to();
-                anyhow::anyhow!("byte {place} has another encoding: save the file as UTF-8")
+                anyhow::anyhow!("byte {place} is not valid UTF-8: save the file as UTF-8")
             })?;
             Ok(match text.strip_prefix('\u{feff}') {
                 Some(plain) => plain.to_owned(),
@@ -61,7 +61,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> anyhow::Result<String> {
     let text = String::from_utf16(&units).ok().filter(|_| rest.is_empty());
     ensure!(
         text.is_some(),
-        "it begins as UTF-16 and does not go on so: save the file as UTF-8"
+        "it is damaged UTF-16: save the file as UTF-8"
     );
     Ok(text.unwrap_or_default())
 }

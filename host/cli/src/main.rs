@@ -1,4 +1,5 @@
-//! `aureole`, the one binary: a node, its child processes, and the commands that talk to a node.
+//! `aureole`: the program for nodes, for their child processes, and for the commands that call a
+//! node.
 
 use std::process::ExitCode;
 
@@ -34,6 +35,8 @@ fn main() -> ExitCode {
             Child::Prover => aureole_worker::child::Kind::Prover,
         });
     }
+    #[cfg(feature = "evm")]
+    allow_high_degrees();
     let output = arguments.output;
     match run(arguments) {
         Ok(code) => code,
@@ -42,6 +45,17 @@ fn main() -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Lets halo2-axiom make keys for every circuit that Aureole accepts. It reads the highest degree from the
+/// environment, and stops at 5 without it.
+#[cfg(feature = "evm")]
+#[expect(unsafe_code, reason = "halo2-axiom has no other setting for it")]
+fn allow_high_degrees() {
+    let limits = aureole_ir::Limits::default();
+    let degree = limits.degree_max.max(limits.degree_small_max);
+    // SAFETY: no other thread runs yet, so none reads the environment meanwhile.
+    unsafe { std::env::set_var("MAX_DEGREE", degree.to_string()) };
 }
 
 fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {

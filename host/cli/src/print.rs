@@ -1,7 +1,7 @@
-//! Printing: text for people, or one JSON document on standard output.
+//! Prints results as text, or as one JSON document on standard output.
 //!
-//! Whoever reads it may go at any time (`aureole plugin list | head -1`). A command has no more to do
-//! then and ends without a word; a node goes on.
+//! The reader may close the output early (`aureole plugin list | head -1`). Then a command ends
+//! silently, and a node keeps running.
 
 mod admin;
 
@@ -15,6 +15,7 @@ use serde::Serialize;
 
 pub(crate) use self::admin::{audit, key, me, tenant, usage};
 use crate::arguments::Output;
+use crate::bundle::CALLDATA;
 
 /// The exit status of a command whose reader went: 128 and the number of SIGPIPE, as a shell shows a
 /// command that the signal ended.
@@ -24,8 +25,9 @@ const READER_GONE: i32 = 141;
 const NOT_WRITTEN: i32 = 74;
 
 /// How this program is given a key: the table of codes speaks of requests.
-const SHOW_A_KEY: &str = "Name the file with the key as --key-file FILE or AUREOLE_KEY_FILE, or put the key into \
-    AUREOLE_KEY. `aureole dev` keeps its first one in .aureole/admin.key, below the folder that it was started in.";
+const SHOW_A_KEY: &str = "Give the file with the key in --key-file or AUREOLE_KEY_FILE, or the \
+     key itself in AUREOLE_KEY. `aureole dev` stores its first key in .aureole/admin.key, in the \
+     folder where it was started.";
 
 /// Prints a line of a command's result, formatted.
 macro_rules! say {
@@ -45,7 +47,7 @@ pub(crate) fn result<T: Serialize>(
     Ok(())
 }
 
-/// Prints a line of a command's result. Where nobody reads any more the command ends here.
+/// Prints a line of a command's result. If the reader has closed the output, the command ends here.
 pub(crate) fn line(text: impl Display) {
     let Err(error) = out(text) else {
         return;
@@ -59,7 +61,7 @@ pub(crate) fn line(text: impl Display) {
     std::process::exit(NOT_WRITTEN);
 }
 
-/// Prints what a node says of itself; where nobody reads that it runs on.
+/// Prints a node's messages. If the reader has closed the output, the node continues.
 pub(crate) fn announce(text: impl Display) {
     let _ = out(text);
 }
@@ -77,7 +79,7 @@ pub(crate) fn announcement<T: Serialize>(
     Ok(())
 }
 
-/// Prints a line beside the result, to standard error; there is nobody to tell where that is closed.
+/// Prints a remark to standard error. Errors are ignored.
 pub(crate) fn remark(text: impl Display) {
     let _ = writeln!(io::stderr(), "{text}");
 }
@@ -293,6 +295,14 @@ pub(crate) fn tasks(page: &rest::TaskPage) {
 pub(crate) fn written(folder: &Path) {
     let folder = folder.display();
     say!("bundle written; verify it with `aureole verify {folder}`");
+}
+
+/// Where the bytes are that a contract is called with.
+pub(crate) fn call(folder: &Path) {
+    say!(
+        "call the contract with the bytes in {}",
+        folder.join(CALLDATA).display()
+    );
 }
 
 fn lints(lints: &[rest::Lint]) {

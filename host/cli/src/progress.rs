@@ -1,4 +1,4 @@
-//! Progress on terminals; silence everywhere else.
+//! Progress bars, on terminals only.
 
 use std::io::IsTerminal as _;
 use std::time::Duration;

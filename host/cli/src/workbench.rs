@@ -1,4 +1,4 @@
-//! A node's sandbox, prover and verifier on this machine, with no node.
+//! Runs a node's sandbox, prover and verifier on this machine, without a node.
 
 use std::path::PathBuf;
 
@@ -24,9 +24,9 @@ pub(crate) struct Workbench {
 
 impl Workbench {
     pub(crate) fn open() -> anyhow::Result<Self> {
-        let folder = tempfile::tempdir().context("could not make a temporary folder")?;
+        let folder = tempfile::tempdir().context("could not create a temporary folder")?;
         let depot = Depot::open(&folder.path().join("depot"))?;
-        let command = ChildCommand::current().context("could not find this program")?;
+        let command = ChildCommand::current().context("could not find the path of this program")?;
         let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
         let threads = u32::try_from(cores).unwrap_or(1);
         let provers = || {
@@ -37,7 +37,7 @@ impl Workbench {
         };
         let sandboxes = |code_dir| {
             let mut config = SandboxesConfig::new(command.clone(), code_dir);
-            // The user who reads the panic wrote the input.
+            // Safe to show: the user who reads the panic message wrote the input.
             config.show_panics = true;
             Sandboxes::new(config, depot.clone().into())
         };
@@ -90,7 +90,9 @@ fn cache_dir() -> anyhow::Result<PathBuf> {
         (Some(cache), _) => PathBuf::from(cache),
         (None, Some(home)) => PathBuf::from(home).join(".cache"),
         (None, None) => {
-            anyhow::bail!("set AUREOLE_PARAMS_DIR: there is no HOME to keep parameters in")
+            anyhow::bail!(
+                "set AUREOLE_PARAMS_DIR to a folder for public parameters: HOME is not set"
+            )
         }
     };
     Ok(cache.join("aureole"))

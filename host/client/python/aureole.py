@@ -1,7 +1,7 @@
 """A client of an Aureole node: proofs of sandboxed halo2 circuits.
 
 One file, the standard library only, Python 3.9 and later. Documents are plain dictionaries with the
-fields of the REST API; a refusal is an `AureoleError` with a stable code.
+fields of the REST API. Errors are raised as `AureoleError` with a stable code.
 
     node = Aureole("http://localhost:8080", key="aur_...")
     task = node.prove("merkle", {"leaves": ["0x" + "01" * 32], "leaf_index": 0})
@@ -9,8 +9,8 @@ fields of the REST API; a refusal is an `AureoleError` with a stable code.
 
 In inputs and parameters `bytes` are sent as `0x` and hex digits, and integers of any size keep every digit.
 
-A call is made again only when doing it twice does what doing it once does: reads, registrations and
-cancels by their nature, submissions because each carries an idempotency key.
+The client retries only calls that are safe to repeat: reads, registrations and cancels, and submissions,
+because each has an idempotency key.
 """
 
 import base64
@@ -33,7 +33,7 @@ __all__ = ["Aureole", "AureoleError", "TaskFailed", "verify_webhook"]
 _ANSWER_MAX = 256 * 1024 * 1024
 _EVENT_MAX = 1024 * 1024
 _POLL = 20.0
-# The longest wait that one call asks for: proxies cut after a minute. A longer one takes several calls.
+# The longest wait of one request: proxies close connections after a minute. Longer waits take several.
 _WAIT_MAX = 50.0
 _FINAL = ("done", "failed", "cancelled")
 _GOES_ON = ("inspecting", "preparing")
@@ -42,10 +42,10 @@ _PASSING = (None, 502, 503, 504)
 
 
 class AureoleError(Exception):
-    """A call without its answer.
+    """A failed call.
 
-    `code` is the stable code of a refusal (`GET /api/v1/errors/{code}` explains it), or None when no
-    node answered. `status` is the HTTP status, `problem` the whole document.
+    `code` is the stable error code (`GET /api/v1/errors/{code}` explains it), or None if no node
+    answered. `status` is the HTTP status, `problem` the whole error document.
     """
 
     def __init__(self, message, code=None, status=None, problem=None, retry_after=None):
@@ -57,7 +57,7 @@ class AureoleError(Exception):
 
     @property
     def path(self):
-        """Where in the input or the body it went wrong, as a JSON pointer."""
+        """The wrong value in the input or the body, as a JSON pointer."""
         return self.problem.get("path")
 
 
@@ -80,15 +80,14 @@ class _NoRedirect(urllib.request.HTTPRedirectHandler):
 
 
 class Aureole:
-    """A node, from outside. Threads may share one."""
+    """A client of one node. Threads may share it."""
 
     def __init__(self, url, key=None, timeout=30.0, retries=4):
-        """`key` may be a key file's text, line end and all. `timeout` is how long an answer may take
-        beyond what the node was asked to wait; `retries` how often a call that may be made twice is
-        made again."""
+        """`key` is the API key or the text of a key file. `timeout` is the time for an answer in seconds,
+        in addition to any `wait`. `retries` is the number of retries of calls that are safe to repeat."""
         parts = urllib.parse.urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
-            raise ValueError("%r is no address of a node: expected http://host:port" % url)
+            raise ValueError("%r is not the address of a node: expected http://host:port" % url)
         if parts.path not in ("", "/") or parts.query or parts.fragment:
             raise ValueError("%r must end after host and port" % url)
         self._base = "%s://%s" % (parts.scheme, parts.netloc)
@@ -108,13 +107,17 @@ class Aureole:
         """Every plugin."""
         return self._json("GET", "/plugins")["plugins"]
 
+    def versions(self, plugin):
+        """Every version of a plugin, the newest first."""
+        return self._json("GET", "/plugins/" + _quoted(plugin) + "/versions")["plugins"]
+
     def plugin(self, plugin, wait=0):
         """One plugin by name, name@version or digest."""
         return self._json("GET", "/plugins/" + _plugin_path(plugin), wait=wait)
 
     def upload(self, component, wait=60, signature=None):
-        """Uploads a component, bytes or a path, and waits for its inspection. `signature` is
-        its author's, `ed25519:KEY:SIGNATURE` in hex digits."""
+        """Uploads a component (bytes or a path) and waits for its inspection. `signature` is the
+        publisher's signature: `ed25519:KEY:SIGNATURE` in hex digits."""
         if not isinstance(component, (bytes, bytearray)):
             with open(component, "rb") as file:
                 component = file.read()
@@ -124,13 +127,13 @@ class Aureole:
         return self._registered("/plugins", wait, raw=bytes(component), fields=fields)
 
     def share(self, plugin, visibility, tenants=None):
-        """Says who may use a plugin beside its uploader: `private`, `public`, or `shared` with the
-        `tenants` that are named."""
+        """Shares a plugin with other tenants: `private` with none, `public` with all, `shared` with the
+        given `tenants`."""
         body = dict({"visibility": visibility}, **({"with": list(tenants)} if tenants else {}))
         return self._json("PUT", "/plugins/%s/visibility" % _quoted(plugin), body=body)
 
     def retire(self, plugin):
-        """Takes a plugin, named exactly, out of use."""
+        """Retires a plugin, given as name@version or digest."""
         return self._json("DELETE", "/plugins/" + _plugin_path(plugin))
 
     def register(self, plugin, params=None, wait=60):
@@ -146,8 +149,13 @@ class Aureole:
         """A circuit's canonical bytes."""
         return self._call("GET", "/circuits/%s/ir" % _quoted(circuit))
 
+    def contract(self, circuit):
+        """The contract that verifies a circuit's proofs on Ethereum: `solidity`, how to compile it, and its cost.
+        A task's `proof["calldata"]` is what to call it with."""
+        return self._json("GET", "/circuits/%s/contract" % _quoted(circuit))
+
     def check(self, circuit, input, reveal=False):
-        """Says whether an input satisfies a circuit, without a task."""
+        """Checks whether an input satisfies a circuit, without creating a task."""
         body = {"input": input, "reveal": reveal}
         path = "/circuits/%s/check" % _quoted(circuit)
         return self._json("POST", path, body=body, patience=60)
@@ -155,24 +163,24 @@ class Aureole:
     # Verifying keys
 
     def circuit_key(self, circuit):
-        """The identity of a circuit's key, the names it has, and whether it is revoked."""
+        """A circuit's verifying key: its digest, its published names, and whether it is revoked."""
         return self._json("GET", "/circuits/%s/key" % _quoted(circuit))
 
     def verifying_keys(self):
-        """Every published name with its versions, and the revocations of usable keys."""
+        """All published names with their versions, and the revoked keys."""
         return self._json("GET", "/verifying-keys")
 
     def verifying_key(self, name):
-        """The versions under a name, newest first: the first is the current one."""
+        """The versions of a name, newest first. The first is the current one."""
         return self._json("GET", "/verifying-keys/" + _quoted(name))
 
     def publish_key(self, name, circuit):
-        """Publishes a circuit's key under a name, or rotates the name to it; proofs under the one
-        before go on verifying."""
+        """Publishes a circuit's key as the current one of a name. Earlier keys of the name still verify
+        their proofs."""
         return self._json("PUT", "/verifying-keys/" + _quoted(name), body={"circuit": circuit})
 
     def revoke_verifying_key(self, circuit, reason):
-        """Revokes a circuit's key for ever: no proof under it is valid any more."""
+        """Revokes a circuit's key: all proofs under it become invalid. This cannot be undone."""
         path = "/circuits/%s/revocation" % _quoted(circuit)
         return self._json("POST", path, body={"reason": reason})
 
@@ -189,8 +197,8 @@ class Aureole:
         deadline=None,
         idempotency_key=None
     ):
-        """Submits a task and answers at once. The same `idempotency_key` with the same request is
-        the same task; one is made for each call unless given."""
+        """Submits a task without waiting for its proof. Repeating a request with the same
+        `idempotency_key` creates no second task. By default each call has a new key."""
         body = _given(
             plugin=plugin, circuit=circuit, params=params, priority=priority, deadline=_instant(deadline)
         )
@@ -199,25 +207,25 @@ class Aureole:
 
     def submit_all(self, tasks, *, idempotency_key=None):
         """Submits 1 to 100 tasks at once, each a dictionary with `input` and the options of `submit`.
-        The answer has an item for each, in their order: `status`, and `task` or `problem`."""
+        Returns one item for each task, in the same order: `status`, and `task` or `problem`."""
         body = {"tasks": [dict(task, **_given(deadline=_instant(task.get("deadline")))) for task in tasks]}
         key = idempotency_key or _fresh_key()
         return self._json("POST", "/tasks:batch", body=body, key=key, patience=60)["items"]
 
     def task(self, task, wait=0):
-        """One task; while it is not final, the node waits, at most 50 s."""
+        """One task. If it is unfinished, the node answers after up to `wait` seconds, at most 50."""
         return self._json("GET", "/tasks/" + _quoted(task), wait=wait)
 
     def tasks(self, **filters):
-        """A page of tasks: those of a `state`, `plugin` or `circuit`, that failed with a `code`, of a
-        `tenant` (an administrator sees every one's), submitted `since` (inclusive) and `until`
-        (exclusive), each a datetime or as the API writes it; `sort` is `newest`, unless given, or
-        `oldest`, or `ended`, what ended last first, which goes with `tenant` alone; at most
-        `limit`, after the page whose `next` was `before`."""
+        """One page of tasks. Filters: `state`, `plugin`, `circuit`, `code` (of the error), `tenant` (for
+        administrators), `since` (inclusive) and `until` (exclusive), each a datetime or an ISO 8601
+        text. `sort` is `newest` (the default), `oldest`, or `ended` (last ended first), which allows
+        only the filter `tenant`. `limit` is the size of the page, and `before` the `next` value of the
+        previous page."""
         return self._json("GET", "/tasks", query=filters)
 
     def all_tasks(self, **filters):
-        """Every task, page after page."""
+        """Iterates over all matching tasks, page by page."""
         while True:
             page = self.tasks(**filters)
             yield from page["tasks"]
@@ -226,8 +234,8 @@ class Aureole:
             filters["before"] = page["next"]
 
     def events(self, task, within=300.0):
-        """Where a task stands, at once and whenever that changes, with an estimate of what remains;
-        its end is the last. Goes on over restarts of the node, and tells nothing twice."""
+        """Iterates over the task's progress until it ends, with an estimate of the remaining time.
+        Reconnects when the node restarts, without repeating events."""
         path = "/api/v1/tasks/%s/events" % _quoted(task)
         end, last, turn = time.monotonic() + within, None, 0
         while True:
@@ -245,12 +253,13 @@ class Aureole:
                 if error.status not in _PASSING + (429,) or turn >= self._retries:
                     raise
             if time.monotonic() >= end:
-                raise AureoleError("the task %s is not finished after %g s; it goes on" % (task, within))
+                raise AureoleError("the task %s is not finished after %g s; it continues" % (task, within))
             turn += 1
             time.sleep(min(5.0, 0.1 * 2**turn))
 
     def wait(self, task, within=300.0, seen=None):
-        """Waits until a task is final, over restarts of the node. `seen` gets it at each look."""
+        """Waits until a task has ended, even if the node restarts. `seen` is called with every state of the
+        task that the client reads."""
         end = time.monotonic() + within
         while True:
             left = max(0.0, end - time.monotonic())
@@ -260,10 +269,10 @@ class Aureole:
             if found["state"] in _FINAL:
                 return found
             if time.monotonic() >= end:
-                raise AureoleError("the task %s is not finished after %g s; it goes on" % (task, within))
+                raise AureoleError("the task %s is not finished after %g s; it continues" % (task, within))
 
     def prove(self, plugin, input, within=300.0, **options):
-        """Submits and waits; the done task, or `TaskFailed`."""
+        """Submits a task, waits, and returns the finished task. Raises `TaskFailed` if it has no proof."""
         task = self.submit(plugin, input, **options)
         task = self.wait(task["id"], within)
         if task["state"] != "done":
@@ -271,40 +280,41 @@ class Aureole:
         return task
 
     def cancel(self, task):
-        """Stops a task."""
+        """Cancels a task."""
         return self._json("DELETE", "/tasks/" + _quoted(task))
 
     def explain(self, task):
-        """Why a task waits, and for how long it should."""
+        """Explains why a task waits, with an estimate of the time."""
         return self._json("GET", "/tasks/%s/explain" % _quoted(task))
 
     def proof(self, task):
-        """A done task's proof; its digest is checked."""
+        """The proof of a finished task. The client checks its digest."""
         found = self.task(task)
         if not found.get("proof"):
             raise TaskFailed(found)
         proof = self._call("GET", "/tasks/%s/proof" % _quoted(task))
         digest = hashlib.sha256(proof).hexdigest()
         if digest != found["proof"]["digest"]:
-            raise AureoleError("the proof has the digest %s, announced was another" % digest)
+            expected = found["proof"]["digest"]
+            raise AureoleError("the proof has the digest %s, expected %s" % (digest, expected))
         return proof
 
     def verify(self, circuit, public_inputs, proof):
-        """Has a proof verified: the verdict, `valid` or not."""
+        """Verifies a proof on the node. `valid` in the result is the verdict."""
         body = dict(_claim(public_inputs, proof), circuit=circuit)
         return self._json("POST", "/proofs/verify", body=body)
 
     def verify_all(self, circuit, proofs):
-        """Has 1 to 64 proofs of one circuit verified, pairs of public inputs and bytes, which is less
-        work than one by one: `valid` if all are, and the `verdicts` in their order."""
+        """Verifies 1 to 64 proofs of one circuit together, which is faster than one by one. `proofs` are
+        pairs of public inputs and bytes. `valid` is true if all are valid; `verdicts` has each result."""
         claims = [_claim(public_inputs, proof) for public_inputs, proof in proofs]
         body = {"circuit": circuit, "proofs": claims}
         return self._json("POST", "/proofs/verify:batch", body=body, patience=60)
 
-    # Receipts: what a node says here is checked by `aureole receipts`, or by any reader of C2SP logs
+    # Receipts. `aureole receipts` and other readers of C2SP logs can check these answers.
 
     def receipt(self, task):
-        """The receipt of a done task's proof: it verifies offline, with the log's key."""
+        """The receipt of a task's proof. It can be verified offline with the log's key."""
         return self._json("GET", "/tasks/%s/receipt" % _quoted(task))
 
     def checkpoint(self):
@@ -312,7 +322,7 @@ class Aureole:
         return self._call("GET", "/log/checkpoint").decode("utf-8")
 
     def log_key(self):
-        """What the node says is its log's key; whoever trusts it has got it another way."""
+        """The log's key. To check receipts without trusting the node, get this key in another way."""
         return self._call("GET", "/log/key").decode("utf-8").strip()
 
     def inclusion(self, index, size=None):
@@ -320,17 +330,18 @@ class Aureole:
         return self._json("GET", "/log/inclusion", query={"index": index, "size": size})
 
     def consistency(self, start, to=None):
-        """The proof that the log of `to` leaves, or of the newest checkpoint, goes on from `start`."""
+        """The proof that the log of `to` leaves, or of the newest checkpoint, continues that of `start`
+        leaves."""
         return self._json("GET", "/log/consistency", query={"from": start, "to": to})
 
     def tile(self, path):
-        """A tile of the log, or a bundle of its entries, by its path below `tile/`."""
+        """A tile of the log, or a bundle of its entries, by its path after `tile/`."""
         return self._call("GET", "/log/tile/" + urllib.parse.quote(path))
 
     # Webhooks
 
     def create_webhook(self, url, events=None, public_inputs=False):
-        """Subscribes a URL to the ends of tasks; `secret` is in this answer only."""
+        """Creates a webhook: events are sent to the URL when tasks end. Only this answer has the `secret`."""
         body = _given(url=url, events=events)
         body["public_inputs"] = public_inputs
         return self._json("POST", "/webhooks", body=body, key=_fresh_key())
@@ -344,30 +355,30 @@ class Aureole:
         return self._json("GET", "/webhooks/" + _quoted(webhook))
 
     def delete_webhook(self, webhook):
-        """Ends a webhook."""
+        """Deletes a webhook."""
         self._call("DELETE", "/webhooks/" + _quoted(webhook), again=False)
 
     def rotate_webhook_secret(self, webhook):
-        """Makes a new `secret`, in this answer only; for a day the one before signs events, too."""
+        """Creates a new `secret`, which only this answer has. For one day, events are signed with both."""
         return self._json("POST", "/webhooks/%s/secret" % _quoted(webhook), body={})
 
     def test_webhook(self, webhook):
-        """Sends a test event now and says what came of it; one that arrives enables a disabled webhook."""
+        """Sends a test event now and returns the result. A delivered one enables a disabled webhook."""
         return self._json("POST", "/webhooks/%s/test" % _quoted(webhook), body={}, again=False)
 
     def deliveries(self, webhook):
-        """What is to be delivered, and what came of the rest."""
+        """The waiting events and the past deliveries."""
         return self._json("GET", "/webhooks/%s/deliveries" % _quoted(webhook))["deliveries"]
 
     def replay(self, webhook, task):
-        """Delivers the end of a task again."""
+        """Sends the event of a task again."""
         path = "/webhooks/%s/deliveries/%s/replay" % (_quoted(webhook), _quoted(task))
         return self._json("POST", path, body={})
 
-    # Tenants, keys and workers: for administrators, but `me`
+    # Tenants, keys and workers: for administrators, except `me`
 
     def me(self):
-        """Whose key this is, its role, and what the tenant has used and may have."""
+        """This key's tenant and role, with the tenant's usage and quotas."""
         return self._json("GET", "/me")
 
     def tenants(self):
@@ -379,13 +390,13 @@ class Aureole:
         return self._json("GET", "/admin/tenants/" + _quoted(tenant))
 
     def put_tenant(self, tenant, weight=None, quotas=None, suspended=None):
-        """Makes a tenant, or changes what is given of it; `quotas` are all of them at once:
-        `live_tasks`, `queued_bytes`, `stored_bytes`, `core_seconds` in an hour."""
+        """Creates a tenant, or changes the given fields. `quotas` replaces all quotas: `live_tasks`,
+        `queued_bytes`, `stored_bytes`, and `core_seconds` in each hour."""
         body = _given(weight=weight, quotas=quotas, suspended=suspended)
         return self._json("PUT", "/admin/tenants/" + _quoted(tenant), body=body)
 
     def usage(self, tenant):
-        """What a tenant has used and has."""
+        """A tenant's usage."""
         return self._json("GET", "/admin/tenants/%s/usage" % _quoted(tenant))
 
     def keys(self, tenant=None):
@@ -393,36 +404,36 @@ class Aureole:
         return self._json("GET", "/admin/keys", query={"tenant": tenant})["keys"]
 
     def create_key(self, tenant, role, label=None, expires_at=None):
-        """Makes an API key: `admin`, `author`, `submitter` or `auditor`; `secret` is in this answer
-        only."""
+        """Creates an API key with the role `admin`, `author`, `submitter` or `auditor`. Only this answer
+        has the `secret`."""
         body = _given(tenant=tenant, role=role, label=label, expires_at=_instant(expires_at))
         return self._json("POST", "/admin/keys", body=body, key=_fresh_key())
 
     def revoke_key(self, key):
-        """Makes a key, named by its public part, open nothing any more."""
+        """Revokes an API key, given by its public part."""
         return self._json("DELETE", "/admin/keys/" + _quoted(key))
 
     def audit(self, **page):
-        """A page of the trail of administrative acts, newest first: at most `limit`, after the page
-        whose `next` was `before`."""
+        """One page of administrative acts, newest first. `limit` is the size of the page, and `before` the
+        `next` value of the previous page."""
         return self._json("GET", "/admin/audit", query=page)
 
     def overview(self):
-        """The cluster at one moment: what waits and for whom, who works, who leads."""
+        """The state of the cluster: queue, tenants, workers and coordinators."""
         return self._json("GET", "/admin/overview")
 
     def workers(self):
-        """The workers that are joined, or that something is held against."""
+        """The workers that are connected or have delivered invalid proofs."""
         return self._json("GET", "/workers")["workers"]
 
     def trust_worker(self, worker):
-        """Takes a worker out of quarantine."""
+        """Lifts a worker's quarantine."""
         return self._json("DELETE", "/workers/%s/quarantine" % _quoted(worker))["workers"]
 
     # The node
 
     def errors(self):
-        """Every stable code, with what it means and what to do."""
+        """All stable error codes, with their meaning and what to do."""
         return self._json("GET", "/errors")["errors"]
 
     def error(self, code):
@@ -430,11 +441,11 @@ class Aureole:
         return self._json("GET", "/errors/" + _quoted(code))
 
     def live(self):
-        """Whether the process runs; a node that does not answer is an `AureoleError`."""
+        """True if the node's process runs. Raises `AureoleError` if it does not answer."""
         return json.loads(self._once("GET", "/health/live", {}, None, self._timeout))["live"]
 
     def ready(self):
-        """How the node is, ready or not."""
+        """The node's health, whether it is ready or not."""
         try:
             return json.loads(self._once("GET", "/health/ready", {}, None, self._timeout))
         except AureoleError as error:
@@ -442,11 +453,11 @@ class Aureole:
                 return error.problem
             raise
 
-    # One place that sends
+    # Requests
 
     def _registered(self, path, wait, **options):
-        """Registers something, and again while the node works on it and time is left: that changes
-        nothing."""
+        """Registers something and waits for it. Repeats the request, which is harmless, until the node has
+        finished or the time is over."""
         while True:
             found = self._json("POST", path, wait=wait, **options)
             if found.get("state") not in _GOES_ON or wait <= _WAIT_MAX:
@@ -458,7 +469,7 @@ class Aureole:
         try:
             return json.loads(answer)
         except ValueError:
-            raise AureoleError("%s gave an answer that is not Aureole's" % self._base) from None
+            raise AureoleError("%s did not answer like an Aureole node" % self._base) from None
 
     def _call(
         self,
@@ -504,7 +515,7 @@ class Aureole:
             return _read(answer)
 
     def _events(self, path, last, end):
-        """The events of one connection: kind, id and document of each. None after `end`."""
+        """Iterates over the events of one connection: kind, id and document."""
         headers = {"accept": "text/event-stream"}
         if last:
             headers["last-event-id"] = last
@@ -539,11 +550,11 @@ class Aureole:
 
 
 def verify_webhook(secret, headers, body, tolerance=300.0, now=None):
-    """Checks the signature of an event and reads it.
+    """Checks the signature of a webhook event and returns the event.
 
-    `headers` is any mapping with the request's fields, `body` its bytes as they came. Raises
-    `ValueError` when the signature is not the secret's or its time is too far away. The caller
-    ignores an event whose `webhook-id` it has had.
+    `headers` is any mapping with the request's headers, `body` the unchanged bytes of its body. Raises
+    `ValueError` if the signature is invalid, or its time differs too much from the current time. An
+    event may arrive twice: the caller ignores those whose `webhook-id` it already knows.
     """
     fields = {str(name).lower(): value for name, value in headers.items()}
     try:
@@ -551,22 +562,22 @@ def verify_webhook(secret, headers, body, tolerance=300.0, now=None):
         signatures = fields["webhook-signature"].split(" ")
         seconds = int(stamp)
     except (KeyError, ValueError):
-        raise ValueError("the request carries no signature") from None
+        raise ValueError("the request has no signature") from None
     if abs((time.time() if now is None else now) - seconds) > tolerance:
-        raise ValueError("the signature's time is too far away")
+        raise ValueError("the signature is too old, or one of the clocks is wrong")
     if not secret.startswith("whsec_"):
-        raise ValueError("a webhook's secret begins with whsec_")
+        raise ValueError("a webhook's secret must begin with whsec_")
     key = base64.b64decode(secret[len("whsec_") :])
     signed = message.encode() + b"." + stamp.encode() + b"." + body
     expected = "v1," + base64.b64encode(hmac.new(key, signed, hashlib.sha256).digest()).decode()
     # As bytes: of texts only plain ones can be compared so, and anybody can send others.
     if not any(hmac.compare_digest(expected.encode(), given.encode()) for given in signatures):
-        raise ValueError("the signature is not the secret's")
+        raise ValueError("the signature is invalid for this secret")
     return json.loads(body)
 
 
 def _is_here(host):
-    """Whether a URL's host is this machine, whatever a resolver says."""
+    """True if a URL's host is this machine, without asking a resolver."""
     name = host[:-1] if host.endswith(".") else host
     if name == "localhost" or name.endswith(".localhost"):
         return True
@@ -593,7 +604,7 @@ def _refusal(refusal):
     except ValueError:
         problem = None
     if not isinstance(problem, dict):
-        message = "status %d, and no document of a node" % refusal.code
+        message = "status %d, and the answer does not come from an Aureole node" % refusal.code
         # Something between answered: not worth another try unless it says so by its status.
         return AureoleError(message, None, refusal.code, None, retry_after)
     message = problem.get("detail") or problem.get("title") or "status %d" % refusal.code

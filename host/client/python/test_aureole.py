@@ -66,6 +66,7 @@ class Proving(unittest.TestCase):
     def test_a_component_becomes_a_plugin_and_an_input_a_proof_that_verifies(self):
         self.assertEqual((self.plugin["name"], self.plugin["state"]), ("merkle", "ready"))
         self.assertIn("merkle", [plugin["name"] for plugin in self.node.plugins()])
+        self.assertIn("merkle", [plugin["name"] for plugin in self.node.versions("merkle")])
         with open(COMPONENT, "rb") as file:
             again = self.node.upload(file.read())
         self.assertEqual(again["digest"], self.plugin["digest"])
@@ -81,6 +82,9 @@ class Proving(unittest.TestCase):
         other = bytes([proof[0] ^ 1]) + proof[1:]
         self.assertFalse(self.node.verify(task["circuit"], task["public_inputs"], other)["valid"])
         self.assertEqual(self.node.circuit(task["circuit"])["state"], "ready")
+        with self.assertRaises(AureoleError) as refused:
+            self.node.contract(task["circuit"])
+        self.assertEqual(refused.exception.code, "circuit.no_contract")
         self.assertTrue(self.node.circuit_ir(task["circuit"]))
         self.assertTrue(self.node.check(task["circuit"], INPUT)["satisfied"])
 

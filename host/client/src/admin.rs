@@ -1,4 +1,4 @@
-//! Calls of administrators, and who the caller is.
+//! Calls for administrators, and the caller's own identity.
 
 use std::time::Duration;
 
@@ -17,15 +17,15 @@ use crate::{
 // === impl Client ===
 
 impl Client {
-    /// Who the caller is, and what its tenant has.
+    /// Returns the key's tenant and role, with the tenant's usage and quotas.
     ///
     /// # Errors
-    /// See [`Error`]; so with every call.
+    /// See [`Error`]; the same applies to every call.
     pub async fn me(&self) -> Result<Me, Error> {
         self.http.get(&path(&["me"]), &[], Duration::ZERO).await
     }
 
-    /// Says who may use a plugin beside its uploader; it is named as name, name@version or digest.
+    /// Shares a plugin with other tenants. The plugin is given as name, name@version or digest.
     pub async fn share_plugin(&self, plugin: &str, sharing: &Sharing) -> Result<Plugin, Error> {
         let path = path(&["plugins", plugin, "visibility"]);
         let request = self.http.request(Method::PUT, &path).json(sharing);
@@ -35,19 +35,19 @@ impl Client {
             .document()
     }
 
-    /// Every tenant.
+    /// Lists all tenants.
     pub async fn tenants(&self) -> Result<TenantList, Error> {
         let path = path(&["admin", "tenants"]);
         self.http.get(&path, &[], Duration::ZERO).await
     }
 
-    /// One tenant.
+    /// Returns a tenant.
     pub async fn tenant(&self, tenant: &str) -> Result<Tenant, Error> {
         let path = path(&["admin", "tenants", tenant]);
         self.http.get(&path, &[], Duration::ZERO).await
     }
 
-    /// Makes or changes a tenant.
+    /// Creates or changes a tenant.
     pub async fn put_tenant(&self, tenant: &str, change: &TenantRequest) -> Result<Tenant, Error> {
         let path = path(&["admin", "tenants", tenant]);
         let request = self.http.request(Method::PUT, &path).json(change);
@@ -57,13 +57,13 @@ impl Client {
             .document()
     }
 
-    /// What a tenant has used and has.
+    /// Returns a tenant's usage.
     pub async fn usage(&self, tenant: &str) -> Result<Usage, Error> {
         let path = path(&["admin", "tenants", tenant, "usage"]);
         self.http.get(&path, &[], Duration::ZERO).await
     }
 
-    /// Keys: of one tenant, or all.
+    /// Lists the API keys of one tenant or of all.
     pub async fn keys(&self, tenant: Option<&str>) -> Result<KeyList, Error> {
         let query = tenant.map(|tenant| ("tenant", tenant.to_owned()));
         let query: Vec<_> = query.into_iter().collect();
@@ -71,7 +71,7 @@ impl Client {
         self.http.get(&path, &query, Duration::ZERO).await
     }
 
-    /// Makes a key; its secret is in the answer and nowhere else.
+    /// Creates an API key. Only this answer has its secret.
     pub async fn create_key(&self, request: &KeyRequest) -> Result<NewKey, Error> {
         let mut sent = self.http.request(Method::POST, &path(&["admin", "keys"]));
         let name = self.fresh_key()?;
@@ -86,7 +86,7 @@ impl Client {
         answer.await?.document()
     }
 
-    /// Makes a key open nothing more; it is named by its public part.
+    /// Revokes an API key, given by its public part.
     pub async fn revoke_key(&self, key: &str) -> Result<Key, Error> {
         let path = path(&["admin", "keys", key]);
         let request = self.http.request(Method::DELETE, &path);
@@ -96,20 +96,20 @@ impl Client {
             .document()
     }
 
-    /// The cluster at one moment: what waits, who works, who leads.
+    /// Returns the state of the cluster: queue, tenants, workers and coordinators.
     pub async fn overview(&self) -> Result<Overview, Error> {
         let path = path(&["admin", "overview"]);
         self.http.get(&path, &[], Duration::ZERO).await
     }
 
-    /// The newest administrative acts.
+    /// Returns the newest administrative acts.
     pub async fn audit(&self) -> Result<AuditTrail, Error> {
         let path = path(&["admin", "audit"]);
         self.http.get(&path, &[], Duration::ZERO).await
     }
 
-    /// Administrative acts, newest first, at most `limit` of them: those before a number, which is the
-    /// `next` of the page before.
+    /// Returns at most `limit` administrative acts, newest first. `before` is the `next` value of
+    /// the previous page.
     pub async fn audit_page(&self, before: Option<u64>, limit: u32) -> Result<AuditTrail, Error> {
         let path = path(&["admin", "audit"]);
         let mut query = vec![("limit", limit.to_string())];

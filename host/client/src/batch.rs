@@ -1,4 +1,4 @@
-//! Many at once: tasks to be submitted, proofs to be verified.
+//! Batches: submits several tasks, or verifies several proofs, in one request.
 
 use std::time::Duration;
 
@@ -16,15 +16,15 @@ use crate::{
 // === impl Client ===
 
 impl Client {
-    /// Submits up to [`BATCH_TASKS_MAX`] tasks at once and answers at once, with an item for each in
-    /// the order given. What one is refused for stops no other.
+    /// Submits up to [`BATCH_TASKS_MAX`] tasks in one request, without waiting for their proofs.
+    /// Returns one item for each task, in the same order. A refused task does not affect the
+    /// others.
     ///
-    /// A client that makes calls again gives the batch an idempotency key of its own, so that the
-    /// node does each once.
+    /// A client with retries adds an idempotency key, so that the node creates each task once.
     ///
     /// # Errors
-    /// [`Error::Problem`] when the batch itself is refused: then nothing of it was submitted. See
-    /// [`Error`] for the rest.
+    /// [`Error::Problem`] when the whole batch is refused: then no task was created. See [`Error`]
+    /// for the rest.
     ///
     /// [`BATCH_TASKS_MAX`]: aureole_api::rest::BATCH_TASKS_MAX
     pub async fn submit_batch(&self, tasks: Vec<TaskRequest>) -> Result<BatchReport, Error> {
@@ -32,9 +32,9 @@ impl Client {
         self.submitted_batch(tasks, key.as_deref()).await
     }
 
-    /// Submits a batch under a key of the caller's, 1 to 124 visible characters: the same key with
-    /// the same batch gives the same tasks, also after a restart of the caller. Items that were
-    /// refused for a reason that has passed are taken then.
+    /// Submits a batch with the caller's own idempotency key, 1 to 124 visible characters.
+    /// Repeating the batch with the same key returns the same tasks, even after the caller has
+    /// restarted. Tasks that were refused earlier are tried again.
     ///
     /// # Errors
     /// As [`Client::submit_batch`].
@@ -66,11 +66,11 @@ impl Client {
         answer.await?.document()
     }
 
-    /// Has up to [`BATCH_PROOFS_MAX`] proofs of one circuit verified at once, which costs little more
-    /// than one; each has its verdict, in the order given.
+    /// Verifies up to [`BATCH_PROOFS_MAX`] proofs of one circuit together, which takes little
+    /// longer than a single one. Returns one verdict for each proof, in the same order.
     ///
     /// # Errors
-    /// See [`Error`]. A proof that does not verify is an answer.
+    /// See [`Error`]. An invalid proof is a result, not an error.
     ///
     /// [`BATCH_PROOFS_MAX`]: aureole_api::rest::BATCH_PROOFS_MAX
     pub async fn verify_batch(

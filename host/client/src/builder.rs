@@ -1,10 +1,10 @@
-//! A client's settings, before it is one.
+//! The settings of a client.
 
 use std::time::Duration;
 
 use crate::{Client, Error, Retries, http::Http};
 
-/// Makes a [`Client`].
+/// Builds a [`Client`].
 #[derive(Clone)]
 #[must_use]
 pub struct Builder {
@@ -28,39 +28,39 @@ impl Builder {
         }
     }
 
-    /// The API key (`aur_...`) that each request carries. White space around it is dropped: a file
-    /// with a key ends in a new line.
+    /// The API key (`aur_...`). White space around it is removed, so the text of a key file can be
+    /// used.
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.key = Some(key.into());
         self
     }
 
-    /// The authorities, in PEM, that an `https` node is to be believed by: those of this machine (or of
-    /// the file that `SSL_CERT_FILE` names) unless given.
+    /// The certificate authorities, in PEM, for `https` nodes. Default: those of this machine, or
+    /// of the file in `SSL_CERT_FILE`.
     pub fn authorities(mut self, pem: impl Into<Vec<u8>>) -> Self {
         self.authorities = Some(pem.into());
         self
     }
 
-    /// How long an answer may take beyond what the node was asked to wait: 30 s unless set. A stream
-    /// of events that is silent for as long counts as broken; a node is never for more than ten
-    /// seconds.
+    /// The time for an answer, in addition to any wait. Default: 30 s. An event stream that is
+    /// silent for this time counts as broken; a node sends something at least every ten seconds.
     pub const fn patience(mut self, patience: Duration) -> Self {
         self.patience = Some(patience);
         self
     }
 
-    /// How often a call that may be made twice is made again: a few times unless set.
+    /// The number of retries of calls that are safe to repeat. Default: a few.
     pub const fn retries(mut self, retries: Retries) -> Self {
         self.retries = retries;
         self
     }
 
-    /// Makes the client; it connects when it is used.
+    /// Builds the client. It connects with the first call.
     ///
     /// # Errors
-    /// [`Error::Address`] when the text is no address of a node, [`Error::Key`] when the key cannot
-    /// stand in a header, [`Error::Authorities`] when what was given as such holds no certificate.
+    /// [`Error::Address`] when the text is not the address of a node, [`Error::Key`] when the key
+    /// has invalid characters, [`Error::Authorities`] when the given authorities contain no
+    /// certificate.
     pub fn build(self) -> Result<Client, Error> {
         let mut http = Http::new(&self.base, self.authorities.as_deref())?;
         if let Some(key) = self.key.as_deref().map(str::trim) {

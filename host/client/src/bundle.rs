@@ -1,4 +1,4 @@
-//! Downloading what is needed to verify a proof with no node at all.
+//! Downloads everything that is needed to verify a proof offline.
 
 use std::time::Duration;
 
@@ -8,30 +8,30 @@ use sha2::{Digest as _, Sha256};
 
 use crate::{Client, Error};
 
-/// A done task with everything that verifying its proof takes. Whoever verifies trusts none of
-/// it: the key is rebuilt from the circuit's bytes.
+/// A finished task with everything that is needed to verify its proof. A verifier need not trust
+/// the node: it rebuilds the key from the circuit's bytes.
 #[derive(Clone, Debug)]
 pub struct Bundle {
     /// The task, with its public inputs by name.
     pub task: Task,
     /// Its circuit, with digests and the order of the public inputs.
     pub circuit: Circuit,
-    /// The circuit's canonical bytes; they have the circuit digest.
+    /// The circuit's canonical bytes. Their digest was checked.
     pub circuit_bytes: Bytes,
-    /// The proof; it has the digest that the task shows.
+    /// The proof. Its digest was checked.
     pub proof: Bytes,
-    /// That the circuit's key is revoked, and why: the proof is worth nothing then.
+    /// Set if the circuit's key is revoked, with the reason. Then the proof is not valid.
     pub revoked: Option<Revocation>,
 }
 
 // === impl Client ===
 
 impl Client {
-    /// Downloads a done task's bundle and checks the digests of what came.
+    /// Downloads the bundle of a finished task and checks the digests.
     ///
     /// # Errors
-    /// [`Error::NoProof`] when the task is not done, [`Error::Digest`] when bytes do not have the
-    /// digest they were announced with; see [`Error`] for the rest.
+    /// [`Error::NoProof`] when the task has no proof, [`Error::Digest`] when downloaded bytes do
+    /// not have the expected digest; see [`Error`] for the rest.
     pub async fn bundle(&self, task: &str) -> Result<Bundle, Error> {
         let task = self.task(task, Duration::ZERO).await?;
         let (Some(proof), Some(circuit)) = (&task.proof, &task.circuit) else {

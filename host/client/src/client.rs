@@ -1,10 +1,10 @@
-//! The calls, one method a route.
+//! The client: one method for each route of the REST API.
 
 use std::time::Duration;
 
 use aureole_api::rest::{
-    CheckReport, CheckRequest, Circuit, CircuitRequest, Explanation, Health, Plugin, PluginList,
-    Task, TaskRequest, Verdict, VerifyRequest,
+    CheckReport, CheckRequest, Circuit, CircuitRequest, Contract, Explanation, Health, Plugin,
+    PluginList, Task, TaskRequest, Verdict, VerifyRequest,
 };
 use bytes::Bytes;
 use reqwest::{Method, StatusCode};
@@ -12,19 +12,20 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{Builder, Error, Retries, http::Http, retry::Twice};
 
-/// The prefix of every route but health.
+/// The prefix of every route except the health checks.
 const API: [&str; 2] = ["api", "v1"];
 
-/// The header of a submission that may be made twice.
+/// The header that makes a submission safe to repeat.
 pub(crate) const IDEMPOTENCY_KEY: &str = "idempotency-key";
 
-/// The longest wait that one call asks for: proxies cut after a minute. A longer one takes several calls.
+/// The longest wait of one request: proxies close connections after a minute. Longer waits take
+/// several.
 pub(crate) const WAIT_MAX: Duration = Duration::from_secs(50);
 
-/// How long a node takes for a check at the most: it answers `node.busy` then.
+/// The longest time that a node takes for a check. After it, the node answers `node.busy`.
 const CHECK_WAIT: Duration = Duration::from_secs(60);
 
-/// A node, from outside. Cheap to clone; clones share their connections.
+/// A client of one node. Cheap to clone; clones share their connections.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) http: Http,
@@ -33,58 +34,65 @@ pub struct Client {
 // === impl Client ===
 
 impl Client {
-    /// A client of the node at an address such as `http://localhost:8080`, without a key, that makes
-    /// each call once. [`Client::builder`] makes one with more.
+    /// Creates a client of the node at an address such as `http://localhost:8080`, without a key
+    /// and without retries. [`Client::builder`] has more settings.
     ///
     /// # Errors
-    /// [`Error::Address`] when the text is no address of a node.
+    /// [`Error::Address`] when the text is not the address of a node.
     pub fn new(base: &str) -> Result<Self, Error> {
         Self::builder(base).retries(Retries::NONE).build()
     }
 
-    /// The settings of a client of the node at an address; unless told otherwise it makes calls
-    /// again that may be.
+    /// Returns the settings of a client for this address. By default the client retries calls that
+    /// are safe to repeat.
     pub fn builder(base: &str) -> Builder {
         Builder::new(base)
     }
 
-    /// The same client with a key, which goes with every request.
+    /// Returns the client with an API key, which it sends with every request.
     #[must_use]
     pub fn with_key(mut self, key: &str) -> Self {
         self.http.set_key(key);
         self
     }
 
-    /// The same client with another patience: how long an answer may take beyond what the node
-    /// was asked to wait. 30 s unless set; an upload over a thin line needs more.
+    /// Returns the client with another timeout: the time for an answer, in addition to any wait.
+    /// The default is 30 s. An upload over a slow connection needs more.
     #[must_use]
     pub fn with_patience(mut self, patience: Duration) -> Self {
         self.http.set_patience(patience);
         self
     }
 
-    /// The node's address, for people and for curl lines; it ends with a slash.
+    /// The node's address. It ends with a slash.
     pub fn base(&self) -> &str {
         self.http.base().as_str()
     }
 
-    /// Every plugin.
+    /// Lists all plugins.
     ///
     /// # Errors
-    /// See [`Error`]; so with every call.
+    /// See [`Error`]; the same applies to every call.
     pub async fn plugins(&self) -> Result<PluginList, Error> {
         self.http
             .get(&path(&["plugins"]), &[], Duration::ZERO)
             .await
     }
 
-    /// One plugin by name, name@version or digest. While it is being inspected, the node waits.
+    /// Lists all versions of a plugin, the newest first.
+    pub async fn versions(&self, plugin: &str) -> Result<PluginList, Error> {
+        let path = path(&["plugins", plugin, "versions"]);
+        self.http.get(&path, &[], Duration::ZERO).await
+    }
+
+    /// Returns a plugin by name, name@version or digest. While it is being inspected, the node
+    /// waits before it answers.
     pub async fn plugin(&self, plugin: &str, wait: Duration) -> Result<Plugin, Error> {
         self.settled(&plugin_path(plugin), wait, Plugin::is_settled)
             .await
     }
 
-    /// A document, once it is settled or the wait is over.
+    /// Reads a document, and waits until its state is final or the time is over.
     async fn settled<T: DeserializeOwned>(
         &self,
         segments: &[&str],
@@ -102,7 +110,7 @@ impl Client {
         }
     }
 
-    /// Retires a plugin, named exactly: name@version or digest.
+    /// Retires a plugin, given as name@version or digest.
     pub async fn retire_plugin(&self, plugin: &str) -> Result<Plugin, Error> {
         let request = self
             .http
@@ -113,8 +121,8 @@ impl Client {
             .document()
     }
 
-    /// Registers a plugin's circuit and has its keys made, waiting for that. `true` says that it
-    /// is new.
+    /// Registers a plugin's circuit and waits for its keys. The returned `bool` is true if the
+    /// circuit is new.
     pub async fn put_circuit(
         &self,
         request: &CircuitRequest,
@@ -135,14 +143,14 @@ impl Client {
         }
     }
 
-    /// One circuit. While it is being prepared, the node waits.
+    /// Returns a circuit. While it is being prepared, the node waits before it answers.
     pub async fn circuit(&self, id: &str, wait: Duration) -> Result<Circuit, Error> {
         self.settled(&["circuits", id], wait, Circuit::is_settled)
             .await
     }
 
-    /// A circuit's canonical bytes. They are checked against nothing here; see
-    /// [`Client::bundle`].
+    /// Returns a circuit's canonical bytes without checking their digest; [`Client::bundle`] checks
+    /// it.
     pub async fn circuit_ir(&self, id: &str) -> Result<Bytes, Error> {
         let request = self
             .http
@@ -153,7 +161,13 @@ impl Client {
             .raw()
     }
 
-    /// Checks an input against a ready circuit, without a task.
+    /// Returns the contract that verifies a circuit's proofs on Ethereum.
+    pub async fn contract(&self, id: &str) -> Result<Contract, Error> {
+        let path = path(&["circuits", id, "contract"]);
+        self.http.get(&path, &[], Duration::ZERO).await
+    }
+
+    /// Checks whether an input satisfies a circuit, without creating a task.
     pub async fn check(&self, id: &str, request: &CheckRequest) -> Result<CheckReport, Error> {
         self.http
             .post(
@@ -167,20 +181,20 @@ impl Client {
             .document()
     }
 
-    /// Submits a task and answers at once. A client that makes calls again gives it an idempotency
-    /// key of its own, so that the node does it once.
+    /// Submits a task without waiting for its proof. A client with retries adds an idempotency key,
+    /// so that the node creates it once.
     pub async fn submit(&self, request: &TaskRequest) -> Result<Task, Error> {
         let key = self.fresh_key()?;
         self.submitted(&["tasks"], request, key.as_deref()).await
     }
 
-    /// Submits a task under a key of the caller's: the same key with the same request is the same
-    /// task, also after a restart of the caller. 1 to 128 visible characters.
+    /// Submits a task with the caller's own idempotency key, 1 to 128 visible characters. Repeating
+    /// the request with the same key returns the same task, even after the caller has restarted.
     pub async fn submit_once(&self, key: &str, request: &TaskRequest) -> Result<Task, Error> {
         self.submitted(&["tasks"], request, Some(key)).await
     }
 
-    /// Submits an input to a plugin's default circuit and answers at once.
+    /// Submits an input for a plugin's default circuit, without waiting for the proof.
     pub async fn submit_to<T: Serialize + Sync + ?Sized>(
         &self,
         plugin: &str,
@@ -215,7 +229,7 @@ impl Client {
             .document()
     }
 
-    /// A key that nobody else has, where calls are made again.
+    /// Returns a random idempotency key if the client retries calls.
     pub(crate) fn fresh_key(&self) -> Result<Option<String>, Error> {
         if !self.http.retries() {
             return Ok(None);
@@ -225,20 +239,20 @@ impl Client {
         Ok(Some(hex::encode(bytes)))
     }
 
-    /// One task. While it is not final, the node waits.
+    /// Returns a task. While it is unfinished, the node waits before it answers.
     pub async fn task(&self, id: &str, wait: Duration) -> Result<Task, Error> {
         let is_final = |task: &Task| task.state.is_final();
         self.settled(&["tasks", id], wait, is_final).await
     }
 
-    /// One task, asked for once: whoever waits asks again anyway.
+    /// Returns a task without retries, for callers that ask repeatedly anyway.
     pub(crate) async fn task_once(&self, id: &str, wait: Duration) -> Result<Task, Error> {
         let request = self.http.request(Method::GET, &path(&["tasks", id]));
         let request = request.query(&wait_query(wait));
         self.http.send_once(request, wait).await?.document()
     }
 
-    /// Why a task waits, and for how long it should.
+    /// Explains why a task waits, with an estimate of the time.
     pub async fn explain(&self, id: &str) -> Result<Explanation, Error> {
         self.http
             .get(&path(&["tasks", id, "explain"]), &[], Duration::ZERO)
@@ -254,7 +268,8 @@ impl Client {
             .document()
     }
 
-    /// A done task's proof, raw. Its digest is checked by [`Client::bundle`].
+    /// Returns the bytes of a task's proof without checking their digest; [`Client::bundle`] checks
+    /// it.
     pub async fn proof(&self, id: &str) -> Result<Bytes, Error> {
         let request = self
             .http
@@ -265,7 +280,7 @@ impl Client {
             .raw()
     }
 
-    /// Has a proof verified.
+    /// Verifies a proof on the node.
     pub async fn verify(&self, request: &VerifyRequest) -> Result<Verdict, Error> {
         self.http
             .post(
@@ -279,7 +294,7 @@ impl Client {
             .document()
     }
 
-    /// Whether the process answers.
+    /// Returns whether the node's process answers.
     pub async fn live(&self) -> Result<(), Error> {
         let request = self.http.request(Method::GET, &["health", "live"]);
         self.http
@@ -289,7 +304,7 @@ impl Client {
             .map(drop)
     }
 
-    /// Whether the node takes work; a node that does not is an answer too, not an error.
+    /// Returns the node's health. A node that is not ready is a result, not an error.
     pub async fn ready(&self) -> Result<Health, Error> {
         let request = self.http.request(Method::GET, &["health", "ready"]);
         self.http

@@ -1,16 +1,16 @@
-//! What can go wrong between a client and a node.
+//! Errors of the client.
 
 use aureole_api::Problem;
 use thiserror::Error;
 
-/// Why a call did not give its answer.
+/// Why a call failed.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The address given is not one of a node.
-    #[error("{url:?} is no address of a node: {reason}")]
+    /// The given text is not the address of a node.
+    #[error("{url:?} is not the address of a node: {reason}")]
     Address {
-        /// The text given.
+        /// The given text.
         url: String,
         /// What is wrong with it.
         reason: &'static str,
@@ -24,36 +24,36 @@ pub enum Error {
         #[source]
         source: reqwest::Error,
     },
-    /// The node was reached and did not answer in time.
+    /// The node was reached but did not answer in time.
     #[error("{url} did not answer within {seconds} s")]
     Timeout {
         /// The node's address.
         url: String,
-        /// How long the call waited.
+        /// How long the client waited.
         seconds: u64,
     },
-    /// The key holds what no header may.
-    #[error("the API key holds characters that no key has")]
+    /// The API key has characters that are not allowed in a header.
+    #[error("the API key has invalid characters")]
     Key,
-    /// The authorities given cannot be used.
-    #[error("the authorities that a node is to be believed by cannot be used: {reason}")]
+    /// The given certificate authorities cannot be used.
+    #[error("the certificate authorities cannot be used: {reason}")]
     Authorities {
         /// What is wrong with them.
         reason: String,
     },
-    /// The machine gave no randomness for an idempotency key.
-    #[error("no randomness for an idempotency key")]
+    /// The system returned no random bytes for an idempotency key.
+    #[error("the system returned no random bytes for an idempotency key")]
     Randomness,
-    /// The node refused, with a stable code.
+    /// The node returned an error with a stable code.
     #[error("{problem}")]
     Problem {
         /// The document.
         problem: Problem,
-        /// When the node wants to be asked again.
+        /// When to try again.
         retry_after: Option<std::time::Duration>,
     },
-    /// The answer is not what an Aureole node says.
-    #[error("{url} gave an answer that is not Aureole's (status {status}): {reason}")]
+    /// The answer does not come from an Aureole node.
+    #[error("{url} did not answer like an Aureole node (status {status}): {reason}")]
     Foreign {
         /// The node's address.
         url: String,
@@ -62,20 +62,20 @@ pub enum Error {
         /// What is wrong with it.
         reason: String,
     },
-    /// The answer is larger than any that a node gives.
+    /// The answer is larger than the limit.
     #[error("the answer has more than {max} bytes")]
     TooLarge {
         /// The limit.
         max: u64,
     },
-    /// Downloaded bytes do not have the digest they were announced with.
-    #[error("the {what} has the digest {found}, announced was {expected}")]
+    /// Downloaded bytes do not have the expected digest.
+    #[error("the {what} has the digest {found}, expected {expected}")]
     Digest {
-        /// Which bytes.
+        /// The name of the bytes.
         what: &'static str,
-        /// The digest that the node announced.
+        /// The expected digest.
         expected: String,
-        /// The digest of what came.
+        /// The digest of the received bytes.
         found: String,
     },
     /// The task ended without a proof.
@@ -83,17 +83,17 @@ pub enum Error {
     NoProof {
         /// The task.
         task: String,
-        /// How it ended, or where it stands.
+        /// Its state.
         state: aureole_api::rest::TaskState,
         /// Why it failed.
         problem: Option<Problem>,
     },
-    /// The wait ended before the task did; the task goes on.
-    #[error("the task {task} is not finished after {seconds} s; it goes on")]
+    /// The time to wait is over, but the task continues.
+    #[error("the task {task} is not finished after {seconds} s; it continues")]
     Unfinished {
         /// The task.
         task: String,
-        /// How long the call waited.
+        /// How long the client waited.
         seconds: u64,
     },
 }
@@ -115,7 +115,7 @@ impl Error {
         self.problem().map(Problem::code)
     }
 
-    /// When the node wants to be asked again.
+    /// When to try again.
     pub const fn retry_after(&self) -> Option<std::time::Duration> {
         match self {
             Self::Problem { retry_after, .. } => *retry_after,
@@ -123,7 +123,8 @@ impl Error {
         }
     }
 
-    /// Whether the same call may succeed in a moment: the node is away or busy, or a proxy lost it.
+    /// Returns whether the same call may succeed soon: the node is not reachable or busy, or a
+    /// proxy lost the connection to it.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Connect { .. } | Self::Timeout { .. } => true,
@@ -133,8 +134,8 @@ impl Error {
         }
     }
 
-    /// Whether it is certain that the call did nothing: nobody was there, or it was refused for
-    /// coming too often.
+    /// Returns whether the call certainly had no effect: the node was not reachable, or refused it
+    /// because of a rate limit.
     pub fn never_arrived(&self) -> bool {
         match self {
             Self::Connect { source, .. } => source.is_connect(),

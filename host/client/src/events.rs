@@ -1,4 +1,4 @@
-//! A task's events as they come over one connection.
+//! Reads a task's events from one connection.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use tokio::time::timeout;
 use crate::{
     Client, Error,
     client::path,
-    sse::{Parser, Told},
+    sse::{Parser, ServerEvent},
 };
 
-/// The header of a reader that comes back.
+/// The header with the last event's id, for reconnecting.
 const LAST_EVENT_ID: &str = "last-event-id";
 
 /// An open stream.
@@ -20,20 +20,19 @@ const LAST_EVENT_ID: &str = "last-event-id";
 pub(crate) struct Events {
     response: Response,
     parser: Parser,
-    /// How long nothing may come, not even the sign of life of a node, which it gives every ten
-    /// seconds.
+    /// How long the stream may be silent. The node sends a sign of life every ten seconds.
     silence: Duration,
     url: String,
 }
 
-/// What a node says of a task.
+/// A message of the node about a task.
 #[derive(Debug)]
 pub(crate) enum News {
-    /// Where it stands, and the name of that.
+    /// The task's progress, and the id of the event.
     Stands(Option<String>, Box<TaskEvent>),
-    /// The reader was too slow and has missed some; it should look again.
+    /// The client was too slow and has missed events; it should read the task again.
     Lagged,
-    /// The stream has ended, though the task perhaps has not: the node stops, or the connection
+    /// The stream has ended, but perhaps not the task: the node is stopping, or the connection
     /// broke.
     Over,
 }
@@ -41,7 +40,8 @@ pub(crate) enum News {
 // === impl Events ===
 
 impl Events {
-    /// Opens a task's events for a reader that has the one it names; `None` says that it has all.
+    /// Opens the event stream of a task after the given event. `None` means that there are no later
+    /// events.
     pub(crate) async fn open(
         client: &Client,
         task: &str,
@@ -62,14 +62,15 @@ impl Events {
         }))
     }
 
-    /// What comes next.
+    /// Waits for the next message.
     ///
     /// # Errors
     /// [`Error::Timeout`] when the stream is silent, [`Error::Problem`] when the task cannot be
-    /// watched further, [`Error::Foreign`] and [`Error::TooLarge`] when it is no stream of a node's.
+    /// watched any longer, [`Error::Foreign`] and [`Error::TooLarge`] when the answer does not come
+    /// from a node.
     ///
     /// # Cancel safety
-    /// Nothing is lost.
+    /// Cancel safe.
     pub(crate) async fn next(&mut self) -> Result<News, Error> {
         loop {
             while let Some(told) = self.parser.next()? {
@@ -83,15 +84,15 @@ impl Events {
             };
             match timeout(self.silence, self.response.chunk()).await {
                 Ok(Ok(Some(bytes))) => self.parser.push(&bytes),
-                // It broke off, or it ended: the difference is nothing to whoever comes back.
+                // An interrupted and an ended stream are treated the same: the caller reconnects.
                 Ok(Ok(None) | Err(_)) => return Ok(News::Over),
                 Err(elapsed) => return Err(silent(elapsed)),
             }
         }
     }
 
-    /// What an event means; `None` for one that this reader does not know.
-    fn read(&self, told: Told) -> Result<Option<News>, Error> {
+    /// Interprets an event; `None` if this version does not know its type.
+    fn read(&self, told: ServerEvent) -> Result<Option<News>, Error> {
         let foreign = |error: serde_json::Error| Error::Foreign {
             url: self.url.clone(),
             status: 200,

@@ -1,4 +1,4 @@
-//! Requests and answers: one place that sends, bounds, and tells a refusal from a foreign answer.
+//! Sends HTTP requests, limits their answers, and recognises errors.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -21,13 +21,13 @@ use crate::{
 /// below a quarter of this.
 pub(crate) const ANSWER_MAX: u64 = 256 * 1024 * 1024;
 
-/// How long a connection may take.
+/// The time for establishing a connection.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
-/// How long an answer may take beyond what it was asked to wait, unless the caller says otherwise.
+/// The default time for an answer, in addition to any wait.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// An HTTP client bound to one node.
+/// An HTTP client for one node.
 #[derive(Clone)]
 pub(crate) struct Http {
     inner: reqwest::Client,
@@ -37,12 +37,12 @@ pub(crate) struct Http {
     retries: Retries,
 }
 
-/// An answer that was no refusal.
+/// A successful answer.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     pub(crate) bytes: Bytes,
-    /// The validator of the document.
+    /// The document's ETag.
     tag: Option<String>,
     url: String,
 }
@@ -58,20 +58,20 @@ impl Http {
         let url =
             Url::parse(base).map_err(|_| refuse("expected a form such as http://host:8080"))?;
         if !matches!(url.scheme(), "http" | "https") {
-            return Err(refuse("this client speaks http and https"));
+            return Err(refuse("this client supports http and https"));
         }
         if url.host_str().is_none_or(str::is_empty) {
-            return Err(refuse("it names no host"));
+            return Err(refuse("it has no host"));
         }
         if !url.username().is_empty() || url.password().is_some() {
             return Err(Error::Address {
                 // Without them: errors end up in logs.
                 url: url.origin().ascii_serialization(),
-                reason: "no user name or password may stand before the host; a node asks for a key",
+                reason: "remove the user name and password: nodes use API keys",
             });
         }
         if !matches!(url.path(), "" | "/") || url.query().is_some() || url.fragment().is_some() {
-            return Err(refuse("it must end after host and port"));
+            return Err(refuse("remove everything after host and port"));
         }
         let builder = reqwest::Client::builder()
             .connect_timeout(CONNECT_MAX)
@@ -179,8 +179,8 @@ impl Http {
         self.read(response, limit).await
     }
 
-    /// Opens an answer of a kind that goes on: its head comes within the client's patience, its
-    /// body whenever it comes. `None` says that there is none.
+    /// Opens a streaming answer. Its headers must arrive within the timeout; its body may take any
+    /// time. `None` means that there is no content.
     pub(crate) async fn open(
         &self,
         request: RequestBuilder,
@@ -199,7 +199,7 @@ impl Http {
             let answer = self.read(response, limit).await?;
             match answer.status {
                 StatusCode::NO_CONTENT => Ok(None),
-                _ => Err(answer.foreign(format!("no {kind}"))),
+                _ => Err(answer.foreign(format!("expected {kind}"))),
             }
         };
         let late = |_| Error::Timeout {
@@ -250,7 +250,7 @@ impl Http {
             _ => false,
         };
         if is_proxys {
-            return Err(answer.foreign("a proxy answered in the node's place"));
+            return Err(answer.foreign("a proxy answered instead of the node"));
         }
         Ok(answer)
     }
@@ -341,7 +341,7 @@ impl Answer {
         let answer = self.success()?;
         match &answer.tag {
             Some(tag) => Ok((answer.json()?, tag.clone())),
-            None => Err(answer.foreign("a document without an entity tag")),
+            None => Err(answer.foreign("the document has no ETag")),
         }
     }
 

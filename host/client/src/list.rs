@@ -1,4 +1,4 @@
-//! Lists of tasks: which, in which order, page by page or as one stream.
+//! Lists tasks, page by page or as one stream.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -10,25 +10,25 @@ use crate::{Client, Error, client::path};
 /// Which tasks to list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TaskQuery {
-    /// In this state only.
+    /// Only tasks in this state.
     pub state: Option<TaskState>,
-    /// Of this plugin only: name, name@version or digest.
+    /// Only tasks of this plugin: name, name@version or digest.
     pub plugin: Option<String>,
-    /// Of this circuit only, by its id.
+    /// Only tasks of this circuit, by its id.
     pub circuit: Option<String>,
-    /// Those that failed with this code only.
+    /// Only tasks that failed with this code.
     pub code: Option<String>,
-    /// Of this tenant only; an administrator sees every one's.
+    /// Only tasks of this tenant; for administrators.
     pub tenant: Option<String>,
-    /// Submitted then or later.
+    /// Only tasks submitted at this time or later.
     pub since: Option<Timestamp>,
-    /// Submitted before then.
+    /// Only tasks submitted before this time.
     pub until: Option<Timestamp>,
-    /// In which order.
+    /// The order of the list.
     pub sort: Sort,
-    /// The `next` of an earlier page.
+    /// The `next` value of the previous page.
     pub before: Option<String>,
-    /// How many a page at most, up to 200; the node's default when absent.
+    /// The size of a page, up to 200. `None` means the node's default.
     pub limit: Option<u32>,
 }
 
@@ -40,16 +40,16 @@ pub enum Sort {
     Newest,
     /// The oldest first.
     Oldest,
-    /// What ended last first, and nothing that has not ended. Only without a state, plugin, circuit,
-    /// code and times.
+    /// Last ended first, without unfinished tasks. Not together with a state, plugin, circuit, code
+    /// or times.
     Ended,
 }
 
-/// A list being read.
+/// The state of a stream over all pages.
 #[derive(Debug)]
 struct Reading {
     client: Client,
-    /// What to ask next; `None` after the last page.
+    /// The next page; `None` after the last.
     query: Option<TaskQuery>,
     page: VecDeque<Task>,
 }
@@ -57,7 +57,7 @@ struct Reading {
 // === impl Client ===
 
 impl Client {
-    /// A page of tasks.
+    /// Returns one page of tasks.
     ///
     /// # Errors
     /// See [`Error`].
@@ -67,8 +67,8 @@ impl Client {
             .await
     }
 
-    /// All tasks, a page at a time as they are taken. A task that is submitted or ends meanwhile is
-    /// seen once or, if it was submitted later, perhaps not at all.
+    /// Returns a stream of all matching tasks, which reads page after page. Tasks that are
+    /// submitted meanwhile may be missing.
     ///
     /// # Errors
     /// An error is the stream's last item; see [`Error`].

@@ -1,4 +1,4 @@
-//! The log of accepted proofs, verifying keys, and workers.
+//! Calls for the log of proofs, verifying keys and workers.
 
 use std::time::Duration;
 
@@ -18,26 +18,29 @@ use crate::{Client, Error};
 // === impl Client ===
 
 impl Client {
-    /// The receipt of a task's proof: a JSON document that verifies offline under the log's key.
+    /// Returns the receipt of a task's proof: a JSON document that can be verified offline with the
+    /// log's key.
     ///
     /// # Errors
-    /// See [`Error`]; so with every call.
+    /// See [`Error`]; the same applies to every call.
     pub async fn receipt(&self, task: &str) -> Result<Value, Error> {
         let segments = path(&["tasks", task, "receipt"]);
         self.http.get(&segments, &[], Duration::ZERO).await
     }
 
-    /// The newest signed checkpoint of the log. Nothing of it is checked here.
+    /// Returns the newest signed checkpoint of the log, without checking it.
     pub async fn log_checkpoint(&self) -> Result<Bytes, Error> {
         self.log_bytes(&["checkpoint"]).await
     }
 
-    /// What the node says is the key of its log. Whoever trusts it has got it another way.
+    /// Returns the log's key. To check receipts without trusting the node, get this key in another
+    /// way.
     pub async fn log_key(&self) -> Result<Bytes, Error> {
         self.log_bytes(&["key"]).await
     }
 
-    /// A tile or entry bundle of the log by its path, `tile/...`; `None` if the log has none.
+    /// Returns a tile or entry bundle of the log by its path, `tile/...`; `None` if the log does
+    /// not have it.
     pub async fn log_tile(&self, tile: &str) -> Result<Option<Bytes>, Error> {
         let segments: Vec<&str> = tile.split('/').collect();
         match self.log_bytes(&segments).await {
@@ -55,15 +58,15 @@ impl Client {
             .raw()
     }
 
-    /// The proof that a leaf is in the log as it was with so many leaves, or as it is at its newest
-    /// checkpoint. Nothing of it is checked here.
+    /// Returns the proof that a leaf is in the log of the given size, or of the newest checkpoint,
+    /// without checking it.
     pub async fn log_inclusion(&self, index: u64, size: Option<u64>) -> Result<LogProof, Error> {
         self.log_proof("inclusion", ("index", index), ("size", size))
             .await
     }
 
-    /// The proof that the log, as it was with `to` leaves or is at its newest checkpoint, only grew
-    /// since it had `from`. Nothing of it is checked here.
+    /// Returns the proof that the log of `to` leaves, or of the newest checkpoint, continues the
+    /// log of `from` leaves, without checking it.
     pub async fn log_consistency(&self, from: u64, to: Option<u64>) -> Result<LogProof, Error> {
         self.log_proof("consistency", ("from", from), ("to", to))
             .await
@@ -81,19 +84,20 @@ impl Client {
         self.http.get(&segments, &query, Duration::ZERO).await
     }
 
-    /// The keys that are published, and those that are revoked.
+    /// Lists the published keys and the revoked ones.
     pub async fn verifying_keys(&self) -> Result<VerifyingKeyList, Error> {
         let segments = path(&["verifying-keys"]);
         self.http.get(&segments, &[], Duration::ZERO).await
     }
 
-    /// The keys under a name.
+    /// Returns the keys of a name.
     pub async fn verifying_key(&self, name: &str) -> Result<VerifyingKey, Error> {
         let segments = path(&["verifying-keys", name]);
         self.http.get(&segments, &[], Duration::ZERO).await
     }
 
-    /// Makes a circuit's key the current one under a name; those before it go on verifying.
+    /// Publishes a circuit's key as the current one of a name. Earlier keys of the name still
+    /// verify their proofs.
     pub async fn publish_verifying_key(
         &self,
         name: &str,
@@ -110,13 +114,13 @@ impl Client {
             .document()
     }
 
-    /// A circuit's key, and whether it is revoked.
+    /// Returns a circuit's key, and whether it is revoked.
     pub async fn circuit_key(&self, circuit: &str) -> Result<CircuitKey, Error> {
         let segments = path(&["circuits", circuit, "key"]);
         self.http.get(&segments, &[], Duration::ZERO).await
     }
 
-    /// Revokes a circuit's key for good.
+    /// Revokes a circuit's key. This cannot be undone.
     pub async fn revoke_verifying_key(
         &self,
         circuit: &str,
@@ -133,13 +137,13 @@ impl Client {
         answer.document()
     }
 
-    /// The workers that are joined or in quarantine.
+    /// Lists the workers that are connected or in quarantine.
     pub async fn workers(&self) -> Result<WorkerList, Error> {
         let segments = path(&["workers"]);
         self.http.get(&segments, &[], Duration::ZERO).await
     }
 
-    /// Ends a worker's quarantine.
+    /// Lifts a worker's quarantine.
     pub async fn trust_worker(&self, worker: &str) -> Result<WorkerList, Error> {
         let segments = path(&["workers", worker, "quarantine"]);
         let request = self.http.request(Method::DELETE, &segments);

@@ -1,8 +1,8 @@
-//! Which calls are made again, and when.
+//! Decides which calls are retried, and when.
 //!
-//! A call is made again only when doing it twice does what doing it once does: a read, a registration
-//! or a cancel by its nature, a submission because it carries an idempotency key. Anything else is
-//! made again only when it certainly did not arrive.
+//! The client retries only calls that are safe to repeat: reads, registrations and cancels, and
+//! submissions with an idempotency key. It retries other calls only if they certainly did not reach
+//! the node.
 
 use std::time::Duration;
 
@@ -11,29 +11,29 @@ use tokio::time::Instant;
 
 use crate::Error;
 
-/// How often a call is made again.
+/// The schedule of retries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retries {
-    /// How many times at the most, beside the first.
+    /// The number of retries.
     pub most: u32,
-    /// The first wait; each is about twice the one before, with jitter.
+    /// The first pause; each is about twice the previous one, with jitter.
     pub first: Duration,
-    /// The longest wait, before jitter. A longer `Retry-After` is not waited for.
+    /// The longest pause, before jitter. If `Retry-After` is longer, the call fails.
     pub longest: Duration,
-    /// No try begins later than this after the first.
+    /// No retry begins later than this after the first try.
     pub within: Duration,
 }
 
-/// What happens when a call is made twice.
+/// Whether a call is safe to repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Twice {
-    /// The same as once.
+    /// Safe: repeating it changes nothing.
     Same,
-    /// Perhaps something else.
+    /// Not safe.
     Differs,
 }
 
-/// The tries of one call.
+/// The retries of one call.
 #[derive(Debug)]
 pub(crate) struct Tries {
     retries: Retries,
@@ -45,7 +45,7 @@ pub(crate) struct Tries {
 // === impl Retries ===
 
 impl Retries {
-    /// Every call is made once.
+    /// No retries.
     pub const NONE: Self = Self {
         most: 0,
         first: Duration::ZERO,
@@ -55,7 +55,7 @@ impl Retries {
 }
 
 impl Default for Retries {
-    /// Four times within half a minute: a cluster has another leader within seconds.
+    /// Four retries within half a minute: a cluster elects a new leader within seconds.
     fn default() -> Self {
         Self {
             most: 4,
@@ -83,7 +83,7 @@ impl Tries {
         }
     }
 
-    /// How long to wait before the call is made again after a failure; `None` when it is not.
+    /// Returns the pause before the next try after an error; `None` if the call is not retried.
     pub(crate) fn after(&mut self, error: &Error) -> Option<Duration> {
         let may = match self.twice {
             Twice::Same => error.is_transient(),

@@ -1,34 +1,33 @@
-//! Server-sent events: the text of a stream cut into events. Pure; where the bytes come from is
-//! [`crate::events`]' business.
+//! Splits a stream of text into server-sent events. [`crate::events`] does the I/O.
 //!
-//! Lines end with a line feed, with or without a carriage return before it, as a node writes them.
+//! Nodes end lines with a line feed, with or without a carriage return before it.
 
 use crate::Error;
 
-/// Bytes of one event, and of a line that has not ended. A node's largest, the end of a failed task,
-/// is a few kilobytes.
+/// The limit for the bytes of one event. The largest that a node sends, the end of a failed task,
+/// has a few kilobytes.
 pub(crate) const EVENT_MAX: usize = 256 * 1024;
 
 /// One event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Told {
-    /// The name of it, by which a reader that comes back says what it has.
+pub(crate) struct ServerEvent {
+    /// Its id. A client that reconnects sends the last one it has received.
     pub(crate) id: Option<String>,
-    /// What kind of event.
+    /// Its type.
     pub(crate) kind: String,
-    /// What it says.
+    /// Its data.
     pub(crate) data: String,
 }
 
-/// Cuts a stream into events.
+/// Splits a stream into events.
 #[derive(Debug, Default)]
 pub(crate) struct Parser {
-    /// What came and is not read yet.
+    /// Received bytes that are not processed yet.
     unread: Vec<u8>,
     /// Bytes of `unread` that are known to hold no line feed.
     searched: usize,
     /// The event whose end has not come.
-    begun: Told,
+    begun: ServerEvent,
 }
 
 // === impl Parser ===
@@ -43,14 +42,14 @@ impl Parser {
     ///
     /// # Errors
     /// [`Error::TooLarge`] when an event does not end within [`EVENT_MAX`].
-    pub(crate) fn next(&mut self) -> Result<Option<Told>, Error> {
+    pub(crate) fn next(&mut self) -> Result<Option<ServerEvent>, Error> {
         while let Some(line) = self.line() {
             if !line.is_empty() {
                 self.read(&line);
             } else if !self.begun.data.is_empty() {
                 return Ok(Some(std::mem::take(&mut self.begun)));
             } else {
-                self.begun = Told::default();
+                self.begun = ServerEvent::default();
             }
             self.check()?;
         }
@@ -105,17 +104,17 @@ impl Parser {
 mod tests {
     //! Streams cut at every place.
 
-    use super::{EVENT_MAX, Parser, Told};
+    use super::{EVENT_MAX, Parser, ServerEvent};
 
-    fn told(id: &str, kind: &str, data: &str) -> Told {
-        Told {
+    fn told(id: &str, kind: &str, data: &str) -> ServerEvent {
+        ServerEvent {
             id: (!id.is_empty()).then(|| id.to_owned()),
             kind: kind.to_owned(),
             data: data.to_owned(),
         }
     }
 
-    fn all(parser: &mut Parser) -> Vec<Told> {
+    fn all(parser: &mut Parser) -> Vec<ServerEvent> {
         std::iter::from_fn(|| parser.next().ok().flatten()).collect()
     }
 

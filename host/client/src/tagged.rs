@@ -1,4 +1,4 @@
-//! Documents with their validators: acts that are done only if nobody changed the document since.
+//! Documents with their ETags, and calls that fail if the document has changed since.
 
 use std::{fmt, time::Duration};
 
@@ -11,16 +11,16 @@ use crate::{
     retry::Twice,
 };
 
-/// A document and the name of the state it is in.
+/// A document with its ETag.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tagged<T> {
     /// The document.
     pub document: T,
-    /// The name of exactly this state of it.
+    /// The ETag of this version.
     pub tag: EntityTag,
 }
 
-/// The name of a document's state, as the node gave it.
+/// The ETag of a document, as the node sent it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct EntityTag(String);
 
@@ -33,28 +33,29 @@ impl fmt::Display for EntityTag {
 // === impl Client ===
 
 impl Client {
-    /// A task as it is now, with its tag.
+    /// Returns a task with its ETag.
     ///
     /// # Errors
-    /// See [`Error`]; so with every call.
+    /// See [`Error`]; the same applies to every call.
     pub async fn task_tagged(&self, id: &str) -> Result<Tagged<Task>, Error> {
         self.tagged(&["tasks", id]).await
     }
 
-    /// A plugin as it is now, with its tag; named as name, name@version or digest.
+    /// Returns a plugin with its ETag, by name, name@version or digest.
     pub async fn plugin_tagged(&self, plugin: &str) -> Result<Tagged<Plugin>, Error> {
         self.tagged(&plugin_path(plugin)).await
     }
 
-    /// Cancels a task if it still is as it was.
+    /// Cancels a task, unless it has changed since.
     ///
     /// # Errors
-    /// [`Error::Problem`] with `request.precondition` when it is not; see [`Error`] for the rest.
+    /// [`Error::Problem`] with `request.precondition` when it has changed; see [`Error`] for the
+    /// rest.
     pub async fn cancel_if(&self, id: &str, tag: &EntityTag) -> Result<Task, Error> {
         self.delete_if(&["tasks", id], tag).await
     }
 
-    /// Retires a plugin, named exactly, if it still is as it was.
+    /// Retires a plugin, given as name@version or digest, unless it has changed since.
     ///
     /// # Errors
     /// As [`Client::cancel_if`].
@@ -73,8 +74,7 @@ impl Client {
         Ok(Tagged { document, tag })
     }
 
-    /// Done twice, the second finds what the first has changed: it is made again only when it
-    /// certainly did not arrive.
+    /// Not safe to repeat: the second call would fail because the first has changed the document.
     async fn delete_if<T: serde::de::DeserializeOwned>(
         &self,
         segments: &[&str],

@@ -1,4 +1,4 @@
-//! Whom a client believes to be a node: the authorities of this machine, or those it was given.
+//! TLS settings: which certificate authorities the client trusts.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring, pki_types:
 
 use crate::Error;
 
-/// TLS towards a node. Authorities are read only where they are needed.
+/// Builds the TLS settings. Reads the certificate authorities only if they are needed.
 pub(crate) fn tls(secure: bool, authorities: Option<&[u8]>) -> Result<ClientConfig, Error> {
     let mut roots = RootCertStore::empty();
     match authorities {
@@ -34,7 +34,7 @@ fn add_all(roots: &mut RootCertStore, pem: &[u8]) -> Result<(), Error> {
             .map_err(|error| failed(error.to_string()))?;
     }
     if roots.is_empty() {
-        return Err(failed("there is no certificate in them".to_owned()));
+        return Err(failed("they contain no certificate".to_owned()));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Uploading a component, with progress.
+//! Uploads a component and reports the progress.
 
 use std::time::Duration;
 
@@ -13,18 +13,19 @@ use crate::{
     retry::Twice,
 };
 
-/// Bytes handed to the connection at a time: small enough for a progress bar to move, large
-/// enough to cost nothing.
+/// Bytes written to the connection at a time: small enough for a smooth progress bar, large enough
+/// for full speed.
 const CHUNK: usize = 64 * 1024;
 
 // === impl Client ===
 
 impl Client {
-    /// Uploads a component and waits for its inspection. `true` says that it is new here.
+    /// Uploads a component and waits for its inspection. The returned `bool` is true if the node
+    /// did not have it before.
     ///
-    /// `progress` gets the bytes handed to the connection so far and the total; a component that
-    /// is refused early may never reach its total. A plugin that is still being inspected after
-    /// `wait` is an answer, not an error.
+    /// `progress` is called with the number of sent bytes and the total. If the node refuses the
+    /// component early, it may never reach the total. If the inspection takes longer than `wait`,
+    /// the plugin is returned in its current state.
     ///
     /// # Errors
     /// [`Error::Problem`] when the component is refused; see [`Error`] for the rest.
@@ -40,8 +41,8 @@ impl Client {
     /// Uploads a component as [`Client::upload_plugin`] does, with its publisher's signature.
     ///
     /// # Errors
-    /// As [`Client::upload_plugin`]; a signature that the node refuses is a
-    /// [`Error::Problem`] with `plugin.signature` or `plugin.signer_untrusted`.
+    /// As [`Client::upload_plugin`]. A refused signature is an [`Error::Problem`] with
+    /// `plugin.signature` or `plugin.signer_untrusted`.
     pub async fn publish_plugin(
         &self,
         component: Bytes,

@@ -1,4 +1,4 @@
-//! Waiting for a task over restarts of the node.
+//! Waits for a task, even if the node restarts.
 
 use std::time::Duration;
 
@@ -7,29 +7,29 @@ use tokio::time::{Instant, sleep};
 
 use crate::{Client, Error};
 
-/// How long one long poll waits. It ends at once when the task does; between, half a second lets
-/// `seen` follow the stages, which last for seconds at most sizes.
+/// The duration of one long poll. It ends early when the task ends. It is short, so that `seen`
+/// gets most of the stages.
 pub(crate) const POLL: Duration = Duration::from_millis(500);
 
-/// The first pause after a node that does not answer; it doubles up to [`PAUSE_MAX`].
+/// The first pause when the node does not answer. It doubles up to [`PAUSE_MAX`].
 pub(crate) const PAUSE_FIRST: Duration = Duration::from_millis(100);
 
-/// A restarting node is back within seconds.
+/// The longest pause: a restarting node is back within seconds.
 pub(crate) const PAUSE_MAX: Duration = Duration::from_secs(2);
 
 // === impl Client ===
 
 impl Client {
-    /// Waits until a task is final. `seen` gets the task whenever its state, stage or number of
-    /// attempts changed, the first and the final state included. A node that is away or busy
-    /// meanwhile is asked again until `within` has passed.
+    /// Waits until a task has ended. Calls `seen` with the task whenever its state, stage or number
+    /// of attempts has changed, including the first and the last state. If the node is not
+    /// reachable or busy, the client tries again until `within` has passed.
     ///
     /// # Errors
-    /// [`Error::Unfinished`] after `within`; the last error when the node is away at the end;
-    /// a refusal at once.
+    /// [`Error::Unfinished`] after `within`, or the last connection error if the node is still not
+    /// reachable then. Other errors are returned at once.
     ///
     /// # Cancel safety
-    /// Dropping the call stops the waiting only; the task goes on.
+    /// Dropping the call only stops the waiting; the task continues.
     pub async fn wait_task(
         &self,
         id: &str,

@@ -1,4 +1,4 @@
-//! Following a task as a stream: by the node's events, and by asking where there are none.
+//! Follows a task as a stream: through the node's events, or by polling a node that sends no events.
 //!
 //! ```text
 //!           ┌── ended, stopping, lagged: come back with Last-Event-ID ──┐
@@ -22,11 +22,10 @@ use crate::{
     wait::{PAUSE_FIRST, PAUSE_MAX, POLL},
 };
 
-/// How long a node that has no place for one more watcher, or is away, is asked before its events
-/// are tried again.
+/// How long the client polls a busy or unreachable node before it tries the event stream again.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// One task followed.
+/// The state of following one task.
 #[derive(Debug)]
 struct Watch {
     client: Client,
@@ -34,49 +33,50 @@ struct Watch {
     within: Duration,
     begun: Instant,
     source: Source,
-    /// The name of the last event, for the next connection.
+    /// The id of the last event, for reconnecting.
     heard: Option<String>,
-    /// What was given last.
+    /// The last progress that was returned.
     given: Option<TaskEvent>,
-    /// What the node did not answer with last, if it did not.
+    /// The last connection error, if the last call failed.
     failure: Option<Error>,
     pause: Duration,
     ended: bool,
 }
 
-/// Where news come from.
+/// The source of updates.
 #[derive(Debug)]
 enum Source {
-    /// From questions, until the events are tried again.
+    /// Polling, until the event stream is tried again.
     Shut { until: Instant },
-    /// From an open stream.
+    /// An open event stream.
     Open(Box<Events>),
-    /// From questions for good: what is between has no events.
+    /// Only polling: a proxy does not support event streams.
     Asked,
 }
 
-/// What one step gave.
+/// The result of one step.
 #[derive(Debug)]
 enum Step {
     News(Box<TaskEvent>),
     Nothing,
-    /// Nothing, and the next step is not to be made at once.
+    /// Nothing; pause before the next step.
     Rest,
 }
 
 // === impl Client ===
 
 impl Client {
-    /// Follows a task: a stream of where it stands, with an estimate of what remains, its end last.
+    /// Follows a task: returns a stream of its progress, with an estimate of the remaining time,
+    /// until it has ended.
     ///
-    /// The node tells it as it happens, over one connection. One that breaks is made again and says
-    /// what was heard; a node that has no place for one more watcher, or something between that
-    /// passes no events, is asked instead, and such news come without an estimate. It goes on over
-    /// restarts of the node, and dropping it stops the watching, not the task.
+    /// The node sends the progress over one connection. If it breaks, the client reconnects and
+    /// continues after the last event. If the node has too many watchers, or a proxy does not
+    /// support event streams, the client polls instead; such updates have no estimate. The stream
+    /// continues when the node restarts. Dropping it does not affect the task.
     ///
     /// # Errors
-    /// An error is the stream's last item: [`Error::Unfinished`] after `within`, or the last failure
-    /// when the node is away then; a refusal at once.
+    /// An error is the stream's last item: [`Error::Unfinished`] after `within`, or the last
+    /// connection error if the node is not reachable then. Other errors end the stream at once.
     pub fn watch(
         &self,
         task: &str,
@@ -179,7 +179,7 @@ impl Watch {
         Ok(Step::Nothing)
     }
 
-    /// What was heard on an open stream.
+    /// Handles a message of the event stream.
     fn hear(&mut self, news: Result<News, Error>) -> Result<Step, Error> {
         match news {
             Ok(News::Stands(id, event)) => {
@@ -232,7 +232,7 @@ impl Watch {
     }
 }
 
-/// Whether what answered knows no events: an older node, or something between that passes none.
+/// Returns whether the other side does not support event streams: an older node or a proxy.
 fn has_no_events(error: &Error) -> bool {
     match error {
         Error::Foreign { .. } => true,
@@ -241,7 +241,7 @@ fn has_no_events(error: &Error) -> bool {
     }
 }
 
-/// Where a task stands, as an event says it.
+/// Reads the progress from an event.
 fn stands(task: Task) -> TaskEvent {
     TaskEvent {
         task: task.id,

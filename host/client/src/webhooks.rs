@@ -1,4 +1,4 @@
-//! Webhooks: who is told of the ends of tasks.
+//! Webhooks: events that the node sends when tasks end.
 
 use std::time::Duration;
 
@@ -16,11 +16,11 @@ use crate::{
 // === impl Client ===
 
 impl Client {
-    /// Makes a webhook; its secret is in this answer only.
+    /// Creates a webhook. Only this answer has its secret.
     ///
     /// # Errors
-    /// [`Error::Problem`] with `webhook.url_denied` when the URL may not be called; see [`Error`]
-    /// for the rest. So with every call.
+    /// [`Error::Problem`] with `webhook.url_denied` when the URL is not allowed; see [`Error`] for
+    /// the rest. The same applies to every call.
     pub async fn create_webhook(&self, request: &WebhookRequest) -> Result<Webhook, Error> {
         let mut sent = self.http.request(Method::POST, &path(&["webhooks"]));
         let key = self.fresh_key()?;
@@ -35,28 +35,29 @@ impl Client {
         answer.await?.document()
     }
 
-    /// Every webhook.
+    /// Lists the webhooks.
     pub async fn webhooks(&self) -> Result<WebhookList, Error> {
         self.http
             .get(&path(&["webhooks"]), &[], Duration::ZERO)
             .await
     }
 
-    /// One webhook.
+    /// Returns a webhook.
     pub async fn webhook(&self, id: &str) -> Result<Webhook, Error> {
         self.http
             .get(&path(&["webhooks", id]), &[], Duration::ZERO)
             .await
     }
 
-    /// Ends a webhook, and what was to be delivered to it. Made once: a second would not find it.
+    /// Deletes a webhook and its waiting events. Not retried: a second call would not find it.
     pub async fn delete_webhook(&self, id: &str) -> Result<(), Error> {
         let request = self.http.request(Method::DELETE, &path(&["webhooks", id]));
         let answer = self.http.send(request, Duration::ZERO, Twice::Differs);
         answer.await?.raw().map(drop)
     }
 
-    /// Makes a new secret, which is in this answer only. For a day events are signed with the one before, too.
+    /// Creates a new secret, which only this answer has. For one day, events are signed with the
+    /// previous secret too.
     pub async fn rotate_webhook_secret(&self, id: &str) -> Result<Webhook, Error> {
         let request = self
             .http
@@ -66,8 +67,7 @@ impl Client {
         answer.await?.document()
     }
 
-    /// Sends a test event now and says what came of it. A receiver that takes it has a disabled webhook enabled
-    /// again.
+    /// Sends a test event now and returns the result. A delivered one enables a disabled webhook.
     pub async fn test_webhook(&self, id: &str) -> Result<WebhookTest, Error> {
         let request = self
             .http
@@ -76,13 +76,13 @@ impl Client {
         answer.await?.document()
     }
 
-    /// What is to be delivered to a webhook, and what came of the rest.
+    /// Lists a webhook's waiting events and past deliveries.
     pub async fn deliveries(&self, id: &str) -> Result<DeliveryList, Error> {
         let path = path(&["webhooks", id, "deliveries"]);
         self.http.get(&path, &[], Duration::ZERO).await
     }
 
-    /// Delivers the end of a task again.
+    /// Sends the event of a task again.
     pub async fn replay(&self, id: &str, task: &str) -> Result<Delivery, Error> {
         let path = path(&["webhooks", id, "deliveries", task, "replay"]);
         let request = self.http.request(Method::POST, &path);

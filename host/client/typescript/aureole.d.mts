@@ -5,14 +5,14 @@ export type Role = "admin" | "author" | "submitter" | "auditor";
 export type EventKind = "task.done" | "task.failed" | "task.cancelled";
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 /**
- * What an input or a parameter may hold. A `number` beyond 2^53 is refused with a `RangeError`, because it may
- * have lost digits: give a `bigint`. Bytes are sent as `0x` and hex digits.
+ * A value of an input or a parameter. A `number` beyond 2^53 throws a `RangeError`, because it may have lost
+ * digits: use a `bigint`. Bytes are sent as `0x` and hex digits.
  */
 export type Sent = null | boolean | number | bigint | string | Uint8Array | Sent[] | { [key: string]: Sent };
 /** Field elements by the name of the public input: `0x` and 64 hex digits, big-endian. */
 export type PublicInputs = Record<string, string | string[]>;
 
-/** Why something was refused or failed: `application/problem+json`. */
+/** An error document: `application/problem+json`. */
 export interface Problem {
   code: string;
   status: number;
@@ -52,11 +52,33 @@ export interface Circuit {
   registered_at: string;
   circuit_digest?: string;
   key_digest?: string;
+  contract?: ContractCost;
   problem?: Problem;
   [key: string]: unknown;
 }
 
-/** Who may use a plugin beside those who uploaded it. */
+/** What a contract takes on Ethereum, and what its proofs depend on. */
+export interface ContractCost {
+  code_bytes: number;
+  code_bytes_max: number;
+  calldata_bytes: number;
+  gas: number;
+  params_digest: string;
+  /** Whether anybody can forge proofs: the node was started with `--unsafe-setup`. */
+  forgeable: boolean;
+}
+
+/** The contract that verifies a circuit's proofs on Ethereum. */
+export interface Contract {
+  solidity: string;
+  abi: Json;
+  solc_version: string;
+  solc_settings: Json;
+  key_digest: string;
+  cost: ContractCost;
+}
+
+/** Which tenants may use a plugin besides its owner. */
 export type Sharing = { visibility: "private" | "public" } | { visibility: "shared"; with: string[] };
 
 export interface Revocation {
@@ -69,7 +91,7 @@ export interface CircuitKey {
   circuit: string;
   key_digest: string;
   circuit_digest: string;
-  /** Where the circuit's canonical bytes are; whoever verifies makes the key of them. */
+  /** The path of the circuit's canonical bytes, from which a verifier makes the key. */
   url: string;
   proof_bytes: number;
   names: string[];
@@ -102,6 +124,8 @@ export interface ProofRecord {
   bytes: number;
   url: string;
   base64?: string;
+  /** What to call the circuit's contract on Ethereum with: `0x` and hex digits. */
+  calldata?: string;
 }
 
 export interface Task {
@@ -124,7 +148,7 @@ export interface Task {
   [key: string]: unknown;
 }
 
-/** Where a task stands, with an estimate of what remains. */
+/** The progress of a task, with an estimate of the remaining time. */
 export interface TaskEvent {
   task: string;
   state: TaskState;
@@ -146,49 +170,49 @@ export interface TaskFilter {
   state?: TaskState;
   plugin?: string;
   circuit?: string;
-  /** Failed with this code. */
+  /** Only tasks that failed with this code. */
   code?: string;
-  /** Of this tenant; an administrator sees every one's. */
+  /** Only tasks of this tenant; for administrators. */
   tenant?: string;
-  /** Submitted then or later. */
+  /** Only tasks submitted at this time or later. */
   since?: string | Date;
-  /** Submitted before then. */
+  /** Only tasks submitted before this time. */
   until?: string | Date;
-  /** `newest` first unless given; `ended` is what ended last first, and goes with no condition but `tenant`. */
+  /** Default: `newest`. `ended` means last ended first, and allows only the filter `tenant`. */
   sort?: "newest" | "oldest" | "ended";
   before?: string;
   limit?: number;
 }
 
-/** What came of one submission of a batch. */
+/** The result of one submission of a batch. */
 export interface BatchItem {
   status: number;
   task?: Task;
   problem?: Problem;
 }
 
-/** Exactly one of `plugin` and `circuit` is given. */
+/** Exactly one of `plugin` and `circuit` is required. */
 export interface TaskRequest {
   plugin?: string;
   circuit?: string;
   params?: Sent;
   input: Sent;
-  /** 0 to 9; 9 goes first. */
+  /** 0 to 9; tasks with 9 run first. */
   priority?: number;
-  /** When the proof is of no use any more. */
+  /** After this time an unfinished task fails. */
   deadline?: string | Date;
 }
 
 export interface Verdict {
   valid: boolean;
-  /** Whether the proof verifies, be its key revoked or not. Older nodes do not say. */
+  /** Whether the proof itself is valid, regardless of a revoked key. Older nodes leave this out. */
   verifies?: boolean;
   reason?: string;
   /** The circuit's key is revoked, so no proof under it is valid. */
   revoked?: Revocation;
 }
 
-/** A proof about the log, to be checked against the checkpoint beside it. */
+/** A proof about the log. Check it against the checkpoint in the same answer. */
 export interface LogProof {
   of: number;
   size: number;
@@ -197,12 +221,12 @@ export interface LogProof {
   checkpoint: string;
 }
 
-/** Without a number there is no limit but the cluster's. */
+/** A missing quota means that only the cluster's limits apply. */
 export interface Quotas {
   live_tasks?: number;
   queued_bytes?: number;
   stored_bytes?: number;
-  /** Within an hour. */
+  /** In each hour. */
   core_seconds?: number;
 }
 
@@ -284,7 +308,7 @@ export interface Worker {
   quarantined_at?: string;
 }
 
-/** A stable code and what is promised about it. */
+/** A stable error code with its texts. */
 export interface Code {
   code: string;
   status: number;
@@ -308,13 +332,13 @@ export interface Webhook {
   created_at: string;
   /** Events that wait to be delivered. */
   pending: number;
-  /** Events that were not queued, because too many waited. */
+  /** Events that were dropped because too many were waiting. */
   missed: number;
-  /** Since when nothing is sent, because the receiver answered 410; a test event that it takes ends that. */
+  /** Since when the webhook is disabled, because the receiver answered 410. A delivered test event enables it. */
   disabled_at?: string;
-  /** When the secret before the newest one stops signing events. */
+  /** Until this time, events are also signed with the previous secret. */
   previous_secret_until?: string;
-  /** Only in the answer that made it. */
+  /** Only in the answer that created it. */
   secret?: string;
 }
 
@@ -339,7 +363,7 @@ export interface WebhookTest {
   took_ms: number;
 }
 
-/** What a receiver of webhooks reads. */
+/** An event, as a webhook's receiver gets it. */
 export interface Event {
   type: EventKind | "test";
   timestamp: string;
@@ -356,33 +380,33 @@ export interface Health {
 export interface Options {
   /** The API key, `aur_...`. */
   key?: string;
-  /** How long an answer may take beyond what the node was asked to wait, in ms; 30,000 unless given. */
+  /** Time for an answer in ms, in addition to any `wait`. Default: 30,000. */
   timeout?: number;
-  /** How often a call that may be made twice is made again; 4 unless given. */
+  /** Number of retries of calls that are safe to repeat. Default: 4. */
   retries?: number;
   fetch?: typeof globalThis.fetch;
 }
 
 export interface Waiting {
-  /** Milliseconds. One answer waits at most 50,000; `upload` and `register` ask again until their time is over. */
+  /** Milliseconds, at most 50,000 for one answer. `upload` and `register` repeat the request until the time is over. */
   wait?: number;
 }
 
 export interface Following {
-  /** Milliseconds; 300,000 unless given. */
+  /** Milliseconds. Default: 300,000. */
   within?: number;
   signal?: AbortSignal;
 }
 
-/** A call without its answer. */
+/** A failed call. */
 export class AureoleError extends Error {
-  /** The stable code of a refusal; absent when no node answered. */
+  /** The stable error code; missing if no node answered. */
   readonly code?: string;
   readonly status?: number;
   readonly problem?: Problem;
-  /** Milliseconds after which the node wants to be asked again. */
+  /** Milliseconds to wait before the next try. */
   readonly retryAfter?: number;
-  /** Where in the input or the body it went wrong, as a JSON pointer. */
+  /** The wrong value in the input or the body, as a JSON pointer. */
   get path(): string | undefined;
 }
 
@@ -391,10 +415,11 @@ export class TaskFailed extends AureoleError {
   readonly task: Task;
 }
 
-/** A node, from outside. */
+/** A client of one node. */
 export class Aureole {
   constructor(url: string, options?: Options);
   plugins(): Promise<Plugin[]>;
+  versions(plugin: string): Promise<Plugin[]>;
   plugin(plugin: string, options?: Waiting): Promise<Plugin>;
   /** Uploads a component and waits for its inspection; `signature` is `ed25519:KEY:SIGNATURE` in hex digits. */
   upload(component: Uint8Array | ArrayBuffer, options?: Waiting & { signature?: string }): Promise<Plugin>;
@@ -404,28 +429,30 @@ export class Aureole {
   register(plugin: string, options?: Waiting & { params?: Sent }): Promise<Circuit>;
   circuit(circuit: string, options?: Waiting): Promise<Circuit>;
   circuitIr(circuit: string): Promise<Uint8Array>;
-  /** Says whether an input satisfies a circuit, without a task. */
+  /** A task's `proof.calldata` is what to call this contract with. */
+  contract(circuit: string): Promise<Contract>;
+  /** Checks whether an input satisfies a circuit, without creating a task. */
   check(circuit: string, input: Sent, options?: { reveal?: boolean }): Promise<CheckReport>;
   circuitKey(circuit: string): Promise<CircuitKey>;
   verifyingKeys(): Promise<{ keys: VerifyingKey[]; revocations: Revocation[] }>;
   verifyingKey(name: string): Promise<VerifyingKey>;
-  /** Publishes a circuit's key under a name, or rotates the name to it; proofs under the one before verify. */
+  /** Publishes a circuit's key as the current one of a name. Earlier keys still verify their proofs. */
   publishKey(name: string, circuit: string): Promise<VerifyingKey>;
-  /** Revokes a circuit's key for ever: no proof under it is valid any more. */
+  /** Revokes a circuit's key: all proofs under it become invalid. This cannot be undone. */
   revokeVerifyingKey(circuit: string, reason: string): Promise<CircuitKey>;
-  /** Submits a task and answers at once; the same key with the same request is the same task. */
+  /** Submits a task without waiting for its proof. Repeating it with the same key creates no second task. */
   submit(request: TaskRequest, options?: { idempotencyKey?: string }): Promise<Task>;
-  /** Submits 1 to 100 tasks at once; each has an item in the answer, in their order. */
+  /** Submits 1 to 100 tasks at once. Returns one item for each, in the same order. */
   submitAll(tasks: TaskRequest[], options?: { idempotencyKey?: string }): Promise<BatchItem[]>;
   task(task: string, options?: Waiting & { signal?: AbortSignal }): Promise<Task>;
   tasks(filter?: TaskFilter): Promise<TaskPage>;
   allTasks(filter?: TaskFilter): AsyncGenerator<Task, void, void>;
-  /** The task as it changes, its end last; goes on over restarts of the node. */
+  /** The task after every change, until it has ended. Continues when the node restarts. */
   watch(task: string, options?: Following): AsyncGenerator<Task, void, void>;
-  /** Where the task stands, as the node tells it by server-sent events; nothing twice, its end last. */
+  /** The task's progress from server-sent events, without repetitions, until it has ended. */
   events(task: string, options?: Following): AsyncGenerator<TaskEvent, void, void>;
   wait(task: string, options?: Following): Promise<Task>;
-  /** Submits and waits; throws `TaskFailed` when there is no proof at the end. */
+  /** Submits a task and waits until it has ended. Throws `TaskFailed` if it has no proof. */
   prove(
     plugin: string,
     input: Sent,
@@ -433,52 +460,52 @@ export class Aureole {
   ): Promise<Task>;
   cancel(task: string): Promise<Task>;
   explain(task: string): Promise<{ [key: string]: unknown }>;
-  /** A done task's proof; its digest is checked. */
+  /** The proof of a finished task. The client checks its digest. */
   proof(task: string): Promise<Uint8Array>;
   verify(circuit: string, publicInputs: PublicInputs, proof: Uint8Array): Promise<Verdict>;
-  /** Has 1 to 64 proofs of one circuit verified, which is less work than one by one. */
+  /** Verifies 1 to 64 proofs of one circuit together, which is faster than one by one. */
   verifyAll(
     circuit: string,
     proofs: Iterable<[PublicInputs, Uint8Array]>,
   ): Promise<{ valid: boolean; verdicts: Verdict[] }>;
-  /** The receipt of a done task's proof: it verifies offline, with the log's key. */
+  /** The receipt of a task's proof. It can be verified offline with the log's key. */
   receipt(task: string): Promise<{ [key: string]: unknown }>;
   /** The newest signed checkpoint of the log, a signed note. */
   checkpoint(): Promise<string>;
-  /** What the node says is its log's key; whoever trusts it has got it another way. */
+  /** The log's key. To check receipts without trusting the node, get this key in another way. */
   logKey(): Promise<string>;
   inclusion(index: number, options?: { size?: number }): Promise<LogProof>;
   consistency(from: number, options?: { to?: number }): Promise<LogProof>;
-  /** A tile of the log, or a bundle of its entries, by its path below `tile/`. */
+  /** A tile of the log, or a bundle of its entries, by its path after `tile/`. */
   tile(path: string): Promise<Uint8Array>;
-  /** Subscribes a URL to the ends of tasks; `secret` is in this answer only. */
+  /** Creates a webhook: events are sent to the URL when tasks end. Only this answer has the `secret`. */
   createWebhook(url: string, options?: { events?: EventKind[]; publicInputs?: boolean }): Promise<Webhook>;
   webhooks(): Promise<Webhook[]>;
   webhook(webhook: string): Promise<Webhook>;
   deleteWebhook(webhook: string): Promise<void>;
-  /** Makes a new `secret`, in this answer only; for a day the one before signs events, too. */
+  /** Creates a new `secret`, which only this answer has. For one day, events are signed with both. */
   rotateWebhookSecret(webhook: string): Promise<Webhook>;
-  /** Sends a test event now and says what came of it; one that arrives enables a disabled webhook. */
+  /** Sends a test event now and returns the result. A delivered one enables a disabled webhook. */
   testWebhook(webhook: string): Promise<WebhookTest>;
   deliveries(webhook: string): Promise<Delivery[]>;
-  /** Delivers the end of a task again. */
+  /** Sends the event of a task again. */
   replay(webhook: string, task: string): Promise<Delivery>;
   me(): Promise<Me>;
   tenants(): Promise<Tenant[]>;
   tenant(tenant: string): Promise<Tenant>;
-  /** Makes a tenant, or changes what is given of it; quotas are all of them at once. */
+  /** Creates a tenant, or changes the given fields. `quotas` replaces all quotas. */
   putTenant(tenant: string, change?: { weight?: number; quotas?: Quotas; suspended?: boolean }): Promise<Tenant>;
   usage(tenant: string): Promise<Usage>;
   keys(options?: { tenant?: string }): Promise<Key[]>;
-  /** Makes an API key; its secret is in this answer only. */
+  /** Creates an API key. Only this answer has its secret. */
   createKey(request: KeyRequest): Promise<{ key: Key; secret: string }>;
   revokeKey(key: string): Promise<Key>;
-  /** A page of the trail, newest first; its `next` is the `before` of the page after it, absent on the last. */
+  /** One page of administrative acts, newest first. `next` is the `before` of the next page; the last has none. */
   audit(page?: { before?: number; limit?: number }): Promise<{ acts: AuditEntry[]; next?: number }>;
-  /** The cluster at one moment: what waits and for whom, who works, who leads. */
+  /** The state of the cluster: queue, tenants, workers and coordinators. */
   overview(): Promise<Overview>;
   workers(): Promise<Worker[]>;
-  /** Takes a worker out of quarantine. */
+  /** Lifts a worker's quarantine. */
   trustWorker(worker: string): Promise<Worker[]>;
   errors(): Promise<Code[]>;
   error(code: string): Promise<Code>;
@@ -486,7 +513,7 @@ export class Aureole {
   ready(): Promise<Health>;
 }
 
-/** Checks the signature of an event and reads it; throws when it is not the secret's. */
+/** Checks the signature of a webhook event and returns the event. Throws if the signature is invalid. */
 export function verifyWebhook(
   secret: string,
   headers: Headers | Record<string, string | string[] | undefined>,

@@ -2,14 +2,14 @@
  * A client of an Aureole node: proofs of sandboxed halo2 circuits.
  *
  * One module, no dependencies, no build step: `fetch` and Web Crypto, as Node 20, Deno, Bun and
- * browsers have them. Types stand in `aureole.d.mts`. A refusal is an `AureoleError` with a stable code.
+ * browsers have them. `aureole.d.mts` has the types. Errors are thrown as `AureoleError` with a stable code.
  *
- * A call is made again only when doing it twice does what doing it once does: reads, registrations and
- * cancels by their nature, submissions because each carries an idempotency key.
+ * The client retries only calls that are safe to repeat: reads, registrations and cancels, and submissions,
+ * because each has an idempotency key.
  */
 
 const ANSWER_MAX = 256 * 1024 * 1024;
-/** The longest wait that one call asks for: proxies cut after a minute. A longer one takes several calls. */
+/** The longest wait of one request, because proxies close connections after a minute. Longer waits take several. */
 const WAIT_MAX = 50_000;
 /** How long a call may take that works before it answers. */
 const WORK_MAX = 60_000;
@@ -21,7 +21,7 @@ const GOES_ON = new Set(["inspecting", "preparing"]);
 /** A proxy that lost the node for a moment, or a node that is busy. */
 const PASSING = new Set([502, 503, 504]);
 
-/** A call without its answer. */
+/** A failed call. */
 export class AureoleError extends Error {
   constructor(message, { code, status, problem, retryAfter, cause } = {}) {
     super(message, cause === undefined ? undefined : { cause });
@@ -32,7 +32,7 @@ export class AureoleError extends Error {
     this.retryAfter = retryAfter;
   }
 
-  /** Where in the input or the body it went wrong, as a JSON pointer. */
+  /** The wrong value in the input or the body, as a JSON pointer. */
   get path() {
     return this.problem?.path;
   }
@@ -53,7 +53,7 @@ export class TaskFailed extends AureoleError {
   }
 }
 
-/** A node, from outside. */
+/** A client of one node. */
 export class Aureole {
   #base;
   #key;
@@ -66,10 +66,10 @@ export class Aureole {
     try {
       parts = new URL(url);
     } catch {
-      throw new TypeError(`${url} is no address of a node: expected http://host:port`);
+      throw new TypeError(`${url} is not the address of a node: expected http://host:port`);
     }
     if (!["http:", "https:"].includes(parts.protocol)) {
-      throw new TypeError(`${url} is no address of a node: expected http://host:port`);
+      throw new TypeError(`${url} is not the address of a node: expected http://host:port`);
     }
     if (parts.pathname !== "/" || parts.search || parts.hash || parts.username || parts.password) {
       throw new TypeError(`${url} must end after host and port`);
@@ -86,6 +86,10 @@ export class Aureole {
 
   async plugins() {
     return (await this.#json("GET", "/plugins")).plugins;
+  }
+
+  async versions(plugin) {
+    return (await this.#json("GET", `/plugins/${quoted(plugin)}/versions`)).plugins;
   }
 
   plugin(plugin, { wait = 0 } = {}) {
@@ -116,6 +120,10 @@ export class Aureole {
 
   circuitIr(circuit) {
     return this.#call("GET", `/circuits/${quoted(circuit)}/ir`);
+  }
+
+  contract(circuit) {
+    return this.#json("GET", `/circuits/${quoted(circuit)}/contract`);
   }
 
   check(circuit, input, { reveal = false } = {}) {
@@ -175,7 +183,7 @@ export class Aureole {
     } while (before !== undefined);
   }
 
-  /** The task as it changes, its end last. */
+  /** The task after every change, until it has ended. */
   async *watch(task, { within = 300_000, signal } = {}) {
     const end = performance.now() + within;
     let known;
@@ -188,12 +196,12 @@ export class Aureole {
       if (FINAL.has(found.state)) return;
       known = mark;
       if (performance.now() >= end) {
-        throw new AureoleError(`the task ${task} is not finished after ${within} ms; it goes on`);
+        throw new AureoleError(`the task ${task} is not finished after ${within} ms; it continues`);
       }
     }
   }
 
-  /** Where the task stands, as the node tells it; its end last. */
+  /** The task's progress, from the node's events, until it has ended. */
   async *events(task, { within = 300_000, signal } = {}) {
     const end = performance.now() + within;
     const path = `/api/v1/tasks/${quoted(task)}/events`;
@@ -216,7 +224,7 @@ export class Aureole {
         if (!passes || signal?.aborted || turn >= this.#retries) throw error;
       }
       if (performance.now() >= end) {
-        throw new AureoleError(`the task ${task} is not finished after ${within} ms; it goes on`);
+        throw new AureoleError(`the task ${task} is not finished after ${within} ms; it continues`);
       }
       await sleep(Math.min(5_000, 200 * 2 ** turn), signal);
     }
@@ -249,7 +257,7 @@ export class Aureole {
     const proof = await this.#call("GET", `/tasks/${quoted(task)}/proof`);
     const digest = hex(await crypto.subtle.digest("SHA-256", proof));
     if (digest !== found.proof.digest) {
-      throw new AureoleError(`the proof has the digest ${digest}, announced was another`);
+      throw new AureoleError(`the proof has the digest ${digest}, expected ${found.proof.digest}`);
     }
     return proof;
   }
@@ -265,7 +273,7 @@ export class Aureole {
     return this.#json("POST", "/proofs/verify:batch", { body, patience: WORK_MAX });
   }
 
-  // Receipts: what a node says here is checked by `aureole receipts`, or by any reader of C2SP logs
+  // Receipts. `aureole receipts` and other readers of C2SP logs can check these answers.
 
   receipt(task) {
     return this.#json("GET", `/tasks/${quoted(task)}/receipt`);
@@ -327,7 +335,7 @@ export class Aureole {
     return this.#json("POST", path, { body: {} });
   }
 
-  // Tenants, keys and workers: for administrators, but `me`
+  // Tenants, keys and workers: for administrators, except `me`
 
   me() {
     return this.#json("GET", "/me");
@@ -365,7 +373,7 @@ export class Aureole {
     return this.#json("GET", "/admin/audit", { query: page });
   }
 
-  /** The cluster at one moment: what waits and for whom, who works, who leads. */
+  /** The state of the cluster: queue, tenants, workers and coordinators. */
   overview() {
     return this.#json("GET", "/admin/overview");
   }
@@ -403,9 +411,9 @@ export class Aureole {
     }
   }
 
-  // One place that sends
+  // Requests
 
-  /** Registers something, and again while the node works on it and time is left: that changes nothing. */
+  /** Registers something and waits for it. Repeats the request, which is harmless, until the node has finished. */
   async #registered(path, options, wait) {
     for (let left = wait; ; left -= WAIT_MAX) {
       const found = await this.#json("POST", path, { ...options, wait: left });
@@ -418,7 +426,7 @@ export class Aureole {
     try {
       return JSON.parse(text(answer));
     } catch (cause) {
-      throw new AureoleError(`${this.#base} gave an answer that is not Aureole's`, { cause });
+      throw new AureoleError(`${this.#base} did not answer like an Aureole node`, { cause });
     }
   }
 
@@ -488,7 +496,7 @@ export class Aureole {
       }
     } catch (cause) {
       if (cause instanceof AureoleError || signal?.aborted) throw cause;
-      throw new AureoleError(`the events of ${this.#base} broke off: ${cause.message}`, { cause });
+      throw new AureoleError(`the event stream of ${this.#base} was interrupted: ${cause.message}`, { cause });
     } finally {
       clearTimeout(timer);
       limit.abort();
@@ -523,7 +531,7 @@ export class Aureole {
 }
 
 /**
- * Checks the signature of an event and reads it. `headers` is a `Headers`, or an object of a request's
+ * Checks the signature of a webhook event and returns the event. `headers` is a `Headers`, or an object of a request's
  * fields, such as Node's; `body` its bytes or text as they came. The caller ignores an event whose
  * `webhook-id` it has had.
  */
@@ -535,12 +543,12 @@ export async function verifyWebhook(secret, headers, body, { tolerance = 300_000
   const stamp = fields.get("webhook-timestamp");
   const signatures = fields.get("webhook-signature");
   if (id === null || signatures === null || !/^\d+$/.test(stamp ?? "")) {
-    throw new AureoleError("the request carries no signature");
+    throw new AureoleError("the request has no signature");
   }
   if (Math.abs(now - Number(stamp) * 1000) > tolerance) {
-    throw new AureoleError("the signature's time is too far away");
+    throw new AureoleError("the signature is too old, or one of the clocks is wrong");
   }
-  if (!secret.startsWith("whsec_")) throw new AureoleError("a webhook's secret begins with whsec_");
+  if (!secret.startsWith("whsec_")) throw new AureoleError("a webhook's secret must begin with whsec_");
   const bytes = typeof body === "string" ? new TextEncoder().encode(body) : new Uint8Array(body);
   const head = new TextEncoder().encode(`${id}.${stamp}.`);
   const signed = new Uint8Array(head.length + bytes.length);
@@ -559,7 +567,7 @@ export async function verifyWebhook(secret, headers, body, { tolerance = 300_000
     }
     if (await crypto.subtle.verify("HMAC", key, tag, signed)) return JSON.parse(text(bytes));
   }
-  throw new AureoleError("the signature is not the secret's");
+  throw new AureoleError("the signature is invalid for this secret");
 }
 
 /**
@@ -572,8 +580,8 @@ function written(value, path = "") {
     return BigInt.asIntN(64, value) === value || BigInt.asUintN(64, value) === value ? `${value}` : `"${value}"`;
   }
   if (typeof value === "number" && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER)) {
-    const instead = "give a BigInt (123n) or a string of digits";
-    throw new RangeError(`${path}: ${value} is no number that JavaScript holds exactly: ${instead}`);
+    const instead = "use a BigInt (123n) or a string of digits";
+    throw new RangeError(`${path}: ${value} cannot be represented exactly in JavaScript: ${instead}`);
   }
   if (value instanceof Date) return `"${value.toISOString()}"`;
   if (value instanceof Uint8Array) return `"0x${hex(value)}"`;
@@ -626,7 +634,7 @@ function refusal(answer, bytes) {
     problem = undefined;
   }
   if (typeof problem !== "object" || problem === null) {
-    return new AureoleError(`status ${status}, and no document of a node`, { status, retryAfter });
+    return new AureoleError(`status ${status}, and the answer does not come from an Aureole node`, { status, retryAfter });
   }
   const code = problem.code;
   const detail = problem.detail ?? problem.title ?? `status ${status}`;

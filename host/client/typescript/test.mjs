@@ -37,6 +37,7 @@ test("a component becomes a plugin and an input a proof that verifies", async ()
   assert.equal(plugin.name, "merkle");
   assert.equal(plugin.state, "ready");
   assert.ok((await node.plugins()).some((each) => each.name === "merkle"));
+  assert.ok((await node.versions("merkle")).some((each) => each.digest === plugin.digest));
   assert.equal((await node.upload(wasm)).digest, plugin.digest);
   const submitted = await node.submit({ plugin: "merkle", input: INPUT });
   const states = [];
@@ -49,6 +50,7 @@ test("a component becomes a plugin and an input a proof that verifies", async ()
   proof[0] ^= 1;
   assert.equal((await node.verify(task.circuit, task.public_inputs, proof)).valid, false);
   assert.equal((await node.circuit(task.circuit)).state, "ready");
+  await assert.rejects(node.contract(task.circuit), (error) => error.code === "circuit.no_contract");
   assert.ok((await node.circuitIr(task.circuit)).length > 0);
   assert.equal((await node.check(task.circuit, INPUT)).satisfied, true);
 });

@@ -22,16 +22,18 @@ const GENERATED: &str = "host/api/src/generated";
 const HEADER: &str =
     "//! Generated from `proto/` by `cargo xtask codegen`: change the proto, not this file.\n\n";
 
-/// The descriptors of the public API, which a node answers by reflection.
+/// The descriptors of the public API. The gateway serves gRPC and reflection by them.
 const DESCRIPTORS: &str = "aureole.v1.bin";
 
 /// The folder of the public API's sources, from the root of the sources.
 const PUBLIC: &str = "aureole/v1";
 
+/// The package of the public API.
+const PUBLIC_PACKAGE: &str = "aureole.v1";
+
 /// Messages that carry a secret. Their `Debug` is written by hand, in `host/api/src/internal.rs`
 /// and `host/api/src/public.rs`.
-const SECRET_MESSAGES: [&str; 12] = [
-    ".aureole.internal.v1.Ask",
+const SECRET_MESSAGES: [&str; 11] = [
     ".aureole.internal.v1.GetKeyReply",
     ".aureole.internal.v1.Prove",
     ".aureole.internal.v1.PutKeyRequest",
@@ -101,14 +103,21 @@ fn generate(workspace: &Path) -> anyhow::Result<BTreeMap<String, Vec<u8>>> {
     }
     let descriptors = protox::compile(&sources, [&root]).context("compiling proto/")?;
     let out = tempfile::tempdir().context("making a temporary folder")?;
-    let config = tonic_prost_build::configure();
-    let config = SHARED_BYTES.into_iter().fold(config, Builder::bytes);
-    config
-        .out_dir(out.path())
-        .emit_rerun_if_changed(false)
-        .skip_debug(SECRET_MESSAGES)
-        .compile_fds(descriptors)
-        .context("generating the wire code")?;
+    for is_public in [true, false] {
+        let mut package = descriptors.clone();
+        let files = &mut package.file;
+        files.retain(|file| (file.package() == PUBLIC_PACKAGE) == is_public);
+        let config = tonic_prost_build::configure();
+        let config = SHARED_BYTES.into_iter().fold(config, Builder::bytes);
+        config
+            .out_dir(out.path())
+            .emit_rerun_if_changed(false)
+            .skip_debug(SECRET_MESSAGES)
+            // The gateway serves the public API by its descriptors.
+            .build_server(!is_public)
+            .compile_fds(package)
+            .context("generating the wire code")?;
+    }
     let mut files = read_folder(out.path())?;
     for text in files.values_mut() {
         text.splice(0..0, HEADER.bytes());

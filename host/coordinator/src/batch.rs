@@ -1,7 +1,7 @@
-//! Commands that share a log entry: as they are, and as they are encoded.
+//! Commands that share a log entry, in decoded and encoded form.
 //!
-//! A command is encoded once, by its proposer, and decoded once by each other member. What lies between
-//! (the log, the messages, the ledger) hands both on without a copy.
+//! The proposer encodes a command once, and each other member decodes it once. The log, the network
+//! and the ledger pass both forms on without copying them.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use aureole_ledger::Command;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-/// Commands that share a log entry, in order. Cheap to clone.
+/// Commands that share a log entry, in decoded and encoded form.
 #[derive(Clone)]
 pub(crate) struct Batch(Arc<Both>);
 
@@ -92,10 +92,11 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
     use super::*;
+    use aureole_ledger::commands::RaiseLevel;
 
     #[test]
     fn a_batch_with_a_byte_too_many_is_refused() {
-        let command = Command::RaiseLevel { level: 1 };
+        let command = Command::from(RaiseLevel { level: 1 });
         let encoded = command.encode().unwrap();
         let batch = Batch::of(vec![command], &[encoded]);
         let mut bytes = batch.bytes().to_vec();

@@ -1,4 +1,4 @@
-//! Bytes and keys on a majority of the members.
+//! Stores blobs and input keys on a majority of the members.
 //!
 //! ```text
 //!              put                           get
@@ -11,8 +11,8 @@
 //!                what it has, destroys keys of tasks that have ended, collects what nothing refers to
 //! ```
 //!
-//! Any member can put: what is named by its digest needs no order. Nothing here is in Raft's log;
-//! the ledger only says which bytes matter.
+//! Any member can store a blob: blobs are named by their digest, so no order is needed. They are
+//! not in Raft's log; the ledger only refers to them.
 
 mod client;
 mod collect;

@@ -1,8 +1,7 @@
-//! Chance for Raft: when a member stands for election is drawn at its start, from the system or, in a
-//! simulation, from a seed.
+//! Random numbers for Raft's election timeout, from the system or, in a simulation, from a seed.
 //!
-//! openraft takes chance from its asynchronous runtime by a function without arguments; this runtime
-//! is tokio in everything else.
+//! openraft gets random numbers from its asynchronous runtime through a function without arguments.
+//! Otherwise this runtime is the same as tokio.
 
 use std::future::Future;
 use std::hash::{BuildHasher as _, RandomState};

@@ -1,5 +1,5 @@
-//! The time of a member's proposals: its own clocks, and never behind what the facts know. While another
-//! leads it is that one's.
+//! The clock for proposals. It is based on this machine's clocks, and is never behind the newest
+//! time in the ledger. Followers follow the leader's clock.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -51,7 +51,8 @@ impl LedgerClock {
             tracing::warn!(
                 wall_ms = reading.wall,
                 cluster_ms = now,
-                "this machine's clock and the cluster's differ: set the machine's, or find whose was wrong"
+                "this machine's clock and the cluster's differ: synchronise this clock, or find \
+                 the machine whose clock is wrong"
             );
         }
         steady.told = wrong;

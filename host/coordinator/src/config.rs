@@ -1,4 +1,4 @@
-//! What a coordinator is told at start, and where it takes the time from.
+//! The configuration of a coordinator, and its source of time.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use aureole_ledger::{Millis, Reading};
 use aureole_telemetry::LeaderMeters;
 
-/// What a coordinator is told at start.
+/// The configuration of a coordinator, and its source of time.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Name of the cluster, the same on every member and in no other cluster: messages of another
@@ -20,8 +20,8 @@ pub struct Config {
     pub address: String,
     /// How the group comes about. Only looked at while the folder is empty. Default alone.
     pub founding: Founding,
-    /// Why this member must stay a group of one, if it must: said to whoever would add another.
-    /// Default none.
+    /// Why this member must remain a group of one, if it must. Shown to operators who try to add
+    /// another member. Default: none.
     pub stays_alone: Option<String>,
     /// Folder of the log and the snapshot, this coordinator's alone.
     pub dir: PathBuf,
@@ -36,7 +36,7 @@ pub struct Config {
     pub snapshot_every: u64,
     /// What is counted while this member leads. Default silent.
     pub meters: LeaderMeters,
-    /// Set in a simulated world only. Default none: a process that serves anybody has none.
+    /// Only for simulations. Default: none.
     pub simulation: Option<Simulation>,
 }
 

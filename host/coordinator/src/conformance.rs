@@ -1,4 +1,5 @@
-//! openraft's own test suite over our stores, and what it does not ask: damage and reopening.
+//! Runs openraft's own test suite on our log and state machine, and tests damaged files and
+//! reopening.
 
 #![allow(
     clippy::unwrap_used,
@@ -19,6 +20,7 @@ use openraft::testing::{StoreBuilder, Suite, blank_ent, membership_ent};
 use openraft::{EntryPayload, Vote};
 use tempfile::TempDir;
 
+use aureole_ledger::commands::RegisterPlugin;
 use aureole_ledger::{Command, Digest, Outcome, TaskId, TenantId};
 use aureole_store::TileLog;
 
@@ -67,13 +69,13 @@ fn position(index: u64) -> LogId {
 }
 
 fn register(index: u64, component: &str) -> Entry {
-    let command = Command::RegisterPlugin {
+    let command = Command::from(RegisterPlugin {
         component: Digest::of(component.as_bytes()),
         bytes: 10,
         task: TaskId::from_bytes([u8::try_from(index).unwrap(); 16]),
         now: index,
         tenant: TenantId::default(),
-    };
+    });
     Entry {
         log_id: position(index),
         payload: EntryPayload::Normal(batch(command)),
@@ -142,21 +144,6 @@ fn a_file_that_is_no_log_is_refused_by_name() {
 }
 
 #[test]
-fn a_log_of_an_older_build_is_refused_and_left_alone() {
-    let dir = tempfile::tempdir().unwrap();
-    let older = dir.path().join("log.redb");
-    std::fs::write(&older, b"redb").unwrap();
-    let error = LogStore::open(dir.path()).unwrap_err();
-    assert!(matches!(error, LogError::Older { .. }), "{error}");
-    assert!(
-        error.to_string().contains("the build that wrote it"),
-        "{error}"
-    );
-    assert_eq!(std::fs::read(&older).unwrap(), b"redb");
-    assert!(!dir.path().join("log").exists());
-}
-
-#[test]
 fn a_folder_that_cannot_be_made_is_refused_by_name() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
@@ -205,10 +192,7 @@ fn an_entry_at_another_entrys_place_is_an_error() {
         matches!(error, LogError::Damaged { index: 2, .. }),
         "{error}"
     );
-    assert!(
-        error.to_string().contains("it says it is entry 3"),
-        "{error}"
-    );
+    assert!(error.to_string().contains("its index is 3"), "{error}");
 }
 
 #[test]

@@ -1,16 +1,15 @@
-//! One member of the group, as the rest of the process sees it.
+//! A coordinator: one member of the Raft group, with its public interface.
 
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_server::MembersServer;
 use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_api::internal::v1::workers_server::WorkersServer;
+use aureole_api::leader::Redirect;
 use aureole_ledger::{
-    Act, AttemptRef, Command, Millis, Outcome, Stage, State, StateError, TaskId, TaskRecord,
-    WorkerView,
+    Act, Command, Millis, Outcome, Stage, State, StateError, TaskId, TaskRecord, WorkerView,
 };
 use aureole_store::{SharedBlobs, TileLog};
 use tokio::runtime::Handle;
@@ -20,25 +19,21 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::blobs::{Fate, KeyRing, Links, Membership, Upkeep, UpkeepSeen};
-use crate::clock::LedgerClock;
 use crate::config::{Clock, Config};
 use crate::dial::Dial;
 use crate::events::Event;
-use crate::group::{Behind, Group, LeaderWatch, Reads};
+use crate::group::{Behind, LeaderWatch};
 use crate::hub::{Hub, WorkerStatus};
-use crate::journeys::Journeys;
+use crate::inner::Inner;
 use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
-use crate::machine::Facts;
-use crate::members::{Asked, ClusterStatus, MemberError, MembersService, Scribe, Verb};
+use crate::members::{AuditRecorder, ClusterStatus, MemberError, MembersService, Origin, Verb};
 use crate::network::RaftService;
 use crate::planner;
-use crate::proposer::{ProposeError, Proposer};
+use crate::proposer::ProposeError;
 use crate::raft::Metrics;
-use crate::runtime::RaftRuntime;
 use crate::start::{self, StartError, Started};
-use crate::tally::{Note, count_times};
-use crate::turns::Turns;
-use crate::verify::{InputKeys, Verifier};
+use crate::traces::TraceContexts;
+use crate::verify::{InputKeys, SharedVerifier, Verifier};
 use crate::workers::WorkersService;
 
 /// A task and what it is doing right now.
@@ -59,28 +54,6 @@ pub struct DiskUse {
     pub snapshot_bytes: u64,
 }
 
-/// What the parts of a coordinator share.
-pub(crate) struct Inner {
-    pub(crate) config: Config,
-    pub(crate) clock: Arc<LedgerClock>,
-    pub(crate) facts: Arc<Facts>,
-    pub(crate) hub: Hub,
-    pub(crate) journeys: Journeys,
-    pub(crate) turns: Arc<Turns>,
-    pub(crate) proposer: Proposer,
-    pub(crate) scribe: Scribe,
-    pub(crate) depot: SharedBlobs,
-    pub(crate) verifier: Arc<dyn Verifier>,
-    pub(crate) keys: Arc<dyn InputKeys>,
-    pub(crate) group: Arc<Group>,
-    pub(crate) reads: Reads,
-    pub(crate) leader: LeaderWatch,
-    /// Of this member's disk.
-    pub(crate) upkeep: UpkeepSeen,
-    /// Last: what runs on it ends when everybody has let go of this member.
-    pub(crate) runtime: RaftRuntime,
-}
-
 /// One member of the group. Cheap to clone; all clones are one member.
 #[derive(Clone)]
 pub struct Coordinator {
@@ -97,63 +70,17 @@ impl fmt::Debug for Coordinator {
     }
 }
 
-// === impl Inner ===
-
-impl Inner {
-    /// Says whether this member leads the group, as far as it knows.
-    pub(crate) fn is_leader(&self) -> bool {
-        self.group.leads()
-    }
-
-    /// Proposes, counts what came of it, and tells workers to stop what the outcome ended.
-    pub(crate) async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
-        let meters = &self.config.meters;
-        let note = match meters.is_silent() {
-            true => Note::Nothing,
-            false => Note::of(&command),
-        };
-        let outcome = self.proposer.propose(command).await?;
-        if let Some(done) = note.count(&outcome, meters) {
-            self.facts.read(|state| count_times(state, done, meters));
-        }
-        for attempt in outcome.to_stop() {
-            self.stop_attempt(*attempt);
-        }
-        Ok(outcome)
-    }
-
-    /// Tells the worker that has, or had, an attempt to stop it. A worker that is not
-    /// reached learns it from its next heartbeat.
-    fn stop_attempt(&self, attempt: AttemptRef) {
-        let worker = self.facts.read(|state| {
-            let task = state.task(&attempt.task)?;
-            let mut records = task.attempts.iter();
-            let record = records.find(|record| record.attempt == attempt.attempt)?;
-            Some(record.worker.clone())
-        });
-        if let Some(worker) = worker {
-            let cancel = v1::assignment::Assignment::Cancel(crate::wire::attempt_id(attempt));
-            self.hub.send(
-                &worker,
-                v1::Assignment {
-                    assignment: Some(cancel),
-                },
-            );
-        }
-    }
-}
-
 // === impl Coordinator ===
 
 impl Coordinator {
     /// Starts a member.
     ///
-    /// With [`Founding::Alone`] it returns when this member leads and has applied its whole log; the
-    /// first start in a folder makes a group of one, later ones continue it. Else it returns at once,
-    /// and the group comes about, or this member into it, while the services of
+    /// With [`Founding::Alone`], it returns when this member is the leader and has applied its
+    /// whole log. The first start in a folder creates a group of one; later starts continue it.
+    /// Otherwise it returns at once, and the group forms while the services of
     /// [`Self::raft_service`] and [`Self::members_service`] are reachable at `config.address`.
-    /// Leases of the process before stay with their workers, who have a whole lease from the election to
-    /// come back.
+    /// Leases from before a restart stay valid, and their workers have one lease period after the
+    /// election to reconnect.
     ///
     /// # Errors
     /// [`StartError`]: the folder is in use, damaged, another member's or not writable, or there is
@@ -176,15 +103,15 @@ impl Coordinator {
         } = start::member(&config, clock, dial).await?;
         let clock = Arc::clone(&group.clock);
         let inner = Arc::new(Inner {
-            scribe: Scribe::new(Arc::clone(&group), proposer.clone(), Arc::clone(&clock)),
+            audit: AuditRecorder::new(Arc::clone(&group), proposer.clone(), Arc::clone(&clock)),
             clock,
             facts,
             hub: Hub::default(),
-            journeys: Journeys::default(),
+            traces: TraceContexts::default(),
             turns: Arc::default(),
             proposer,
             depot,
-            verifier,
+            verifier: Arc::new(SharedVerifier::new(verifier)),
             keys,
             group,
             reads,
@@ -211,8 +138,8 @@ impl Coordinator {
     ///
     /// # Cancel safety
     /// A proposal whose future is dropped may or may not be committed.
-    pub async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
-        self.inner.propose(command).await
+    pub async fn propose(&self, command: impl Into<Command>) -> Result<Outcome, ProposeError> {
+        self.inner.propose(command.into()).await
     }
 
     /// Says whether every member's build knows what came with a level, such as that of a command.
@@ -223,18 +150,17 @@ impl Coordinator {
         self.inner.group.permits(level)
     }
 
-    /// Puts on the trail what somebody did to the cluster by this member, whoever leads. What was done
-    /// stands in any case: returns when the act is on the trail, or when it is logged that it is not,
-    /// after six seconds at the latest.
+    /// Records an administrative act that happened on this member. The act itself has already
+    /// happened. Returns when it is recorded, or after six seconds with a message in the log.
     pub async fn record(&self, act: Act, actor: &str) {
-        self.inner.scribe.record(act, actor).await;
+        self.inner.audit.record(act, actor).await;
     }
 
     /// Notes which trace a task belongs to that is about to be submitted, if to any: its leases and its
     /// wait are told as parts of it.
     pub fn follow(&self, task: TaskId, traceparent: Option<String>) {
         if let Some(traceparent) = traceparent {
-            self.inner.journeys.follow(task, traceparent);
+            self.inner.traces.follow(task, traceparent);
         }
     }
 
@@ -298,6 +224,11 @@ impl Coordinator {
         self.task(id)
     }
 
+    /// Names the leader and the members to a process that asked this member instead.
+    pub fn redirect(&self) -> Redirect {
+        self.inner.redirect()
+    }
+
     /// Returns the service for workers.
     pub fn workers_service(&self) -> WorkersServer<WorkersService> {
         WorkersServer::new(WorkersService::new(Arc::clone(&self.inner)))
@@ -335,12 +266,12 @@ impl Coordinator {
         self.inner.reads.linearizable().await
     }
 
-    /// The same on any member: waits until everything that was committed before this call is applied here.
-    /// Whoever takes a missing fact for one that never was must ask first: a member that has just started
-    /// may know none of what stands in its own log.
+    /// The same on any member: waits until everything that was committed before this call is
+    /// applied here. Call it before treating a missing record as nonexistent, because a member that
+    /// has just started may not have read its own log yet.
     ///
     /// # Errors
-    /// [`Behind`]: nobody leads, the leader does not answer, or this member does not catch up in half a
+    /// [`Behind`]: there is no leader, the leader does not answer, or this member does not catch up in half a
     /// minute.
     pub async fn caught_up(&self) -> Result<(), Behind> {
         self.inner.group.caught_up().await
@@ -351,20 +282,20 @@ impl Coordinator {
         self.inner.group.leads()
     }
 
-    /// Says whether this member leads and its facts have everything that was committed before its reign.
-    /// A leader that was just elected may still show what stood in its last snapshot: whoever acts on what
-    /// is yet to be done asks this.
+    /// Returns whether this member is the leader and has applied everything that was committed
+    /// before its election. A newly elected leader may still show an old snapshot, so callers that
+    /// act on pending work must check this.
     pub fn presides(&self) -> bool {
         self.is_leading() && *self.inner.hub.presides().borrow()
     }
 
-    /// Follows who leads, as far as this member knows.
+    /// Follows the leader, as far as this member knows it.
     pub fn leader(&self) -> LeaderWatch {
         self.inner.leader.clone()
     }
 
-    /// Tells blob and key replication who the members are and which inputs are still needed. Called
-    /// once, right after the start: until then nothing has a majority.
+    /// Connects blob and key replication to the members and to the ledger. Called once, right after
+    /// the start: until then nothing has a majority.
     pub fn attach(&self, links: &Links, keys: &KeyRing) {
         let (me, metrics) = (self.id(), self.inner.group.raft.metrics());
         links.attach(move || {
@@ -423,7 +354,7 @@ impl Coordinator {
         MembersServer::new(MembersService::new(
             Arc::clone(&self.inner.group),
             Arc::clone(&self.inner.facts),
-            self.inner.scribe.clone(),
+            self.inner.audit.clone(),
             Arc::clone(&self.inner.upkeep),
         ))
     }
@@ -439,7 +370,7 @@ impl Coordinator {
         self.inner.group.status(false).await
     }
 
-    /// Tells how the group stands as this member sees it, without asking anybody.
+    /// Returns the state of the group from this member's own view.
     pub fn standing(&self) -> ClusterStatus {
         ClusterStatus::of(&self.inner.group)
     }
@@ -477,7 +408,7 @@ impl Coordinator {
     /// Makes another member the leader. Proposals wait for the fraction of a second that it takes.
     ///
     /// # Errors
-    /// [`MemberError`]. Whoever leads then, nothing is lost.
+    /// [`MemberError`]. No data is lost in any case.
     pub async fn transfer_leader(&self, id: u64) -> Result<ClusterStatus, MemberError> {
         self.member_verb(Verb::Transfer { id }).await
     }
@@ -488,21 +419,21 @@ impl Coordinator {
         let Some(heir) = self.inner.group.heir() else {
             return;
         };
-        tracing::info!(heir, "handing leadership over");
+        tracing::info!(heir, "handing leadership to another member");
         if let Err(error) = self.transfer_leader(heir).await {
-            tracing::warn!(%error, heir, "leadership was not handed over");
+            tracing::warn!(%error, heir, "could not hand leadership to another member");
         }
     }
 
-    /// Carries a verb out, or passes it on. A caller that goes away does not end it half-way. It is no
-    /// person's act: nobody asked for it by a certificate.
+    /// Carries out a change, or forwards it. It completes even if the caller goes away. It is not
+    /// recorded as a person's act, because no certificate was shown for it.
     async fn member_verb(&self, verb: Verb) -> Result<ClusterStatus, MemberError> {
         let group = Arc::clone(&self.inner.group);
         let done = self
             .inner
             .runtime
             .handle()
-            .spawn(async move { group.carry_out(verb, &Asked::default()).await.0 });
+            .spawn(async move { group.carry_out(verb, &Origin::default()).await.0 });
         done.await.unwrap_or_else(|error| {
             Err(MemberError::Stopped {
                 reason: error.to_string(),
@@ -577,7 +508,7 @@ impl Coordinator {
         if let Some(planner) = planner
             && let Err(error) = planner.await
         {
-            tracing::error!(%error, "the planner did not end well");
+            tracing::error!(%error, "the scheduler failed while it stopped");
         }
         self.inner.group.halt.end(&self.inner.group.raft).await;
     }

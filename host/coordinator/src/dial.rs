@@ -1,4 +1,4 @@
-//! How one member reaches another: whoever assembles the process knows about TLS, this crate does not.
+//! Connects members with each other. The process provides the TLS settings.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use tonic::transport::Channel;
 
 /// An address is not one that can be dialled.
 #[derive(Debug, Error)]
-#[error("the address {address:?} cannot be dialled: {reason}")]
+#[error("cannot connect to the address {address:?}: {reason}")]
 pub struct DialError {
     /// The address.
     pub address: String,
@@ -35,7 +35,7 @@ impl Dial for DialNothing {
     fn channel(&self, address: &str) -> Result<Channel, DialError> {
         Err(DialError {
             address: address.to_owned(),
-            reason: "this node runs alone and dials no other".to_owned(),
+            reason: "this node runs alone and connects to no other".to_owned(),
         })
     }
 }

@@ -1,13 +1,14 @@
-//! From a lease in the ledger to an assignment in a worker's stream.
+//! Sends leased tasks to their workers.
 
 use std::time::{Duration, UNIX_EPOCH};
 
 use aureole_api::internal::v1;
+use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
     AttemptRef, CircuitState, Command, Digest, Problem, State, TaskId, TaskKind, WorkerId, codes,
 };
 
-use crate::coordinator::Inner;
+use crate::inner::Inner;
 use crate::wire;
 
 /// What a lease is for, read from the ledger.
@@ -48,7 +49,7 @@ impl Inner {
                 if sent.is_none_or(|sent| sent) {
                     return;
                 }
-                let detail = format!("worker {worker} left before it had the lease");
+                let detail = format!("worker {worker} disconnected before it received the task");
                 Undeliverable {
                     problem: Problem::new(codes::HANDED_BACK, detail),
                     retryable: true,
@@ -58,20 +59,20 @@ impl Inner {
         };
         let Undeliverable { problem, retryable } = undeliverable;
         tracing::warn!(task = %attempt.task, attempt = attempt.attempt, worker = %worker,
-            code = problem.code, detail = problem.detail, "a lease could not be handed out");
+            code = problem.code, detail = problem.detail, "a task could not be sent to its worker");
         let AttemptRef { task, attempt } = attempt;
         let now = self.clock.now();
-        let command = Command::FailAttempt {
+        let command = Command::from(FailAttempt {
             task,
             attempt,
             worker,
             problem,
             retryable,
             now,
-        };
+        });
         // Without an outcome the lease ends by its deadline.
         if let Err(error) = self.propose(command).await {
-            tracing::warn!(%task, %error, "a lease could not be given back");
+            tracing::warn!(%task, %error, "a task could not be taken back from its worker");
         }
     }
 
@@ -81,9 +82,10 @@ impl Inner {
     ) -> Result<Option<v1::Assignment>, Undeliverable> {
         let found = self.facts.read(|state| {
             let lease = state.task(&attempt.task)?.lease_of(attempt.attempt)?;
-            Some((work(state, attempt)?, lease.threads))
+            let ceremony = state.ceremony().map(|params| params.digest);
+            Some((work(state, attempt)?, lease.threads, ceremony))
         });
-        let Some((work, threads)) = found else {
+        let Some((work, threads, ceremony)) = found else {
             return Ok(None);
         };
         let work = match work {
@@ -94,16 +96,17 @@ impl Inner {
                 v1::lease::Work::Prove(prove)
             }
         };
-        let journey = self.journeys.of(&attempt.task);
-        if let Some(journey) = &journey {
-            self.tell_wait(attempt, journey);
+        let trace = self.traces.of(&attempt.task);
+        if let Some(trace) = &trace {
+            self.tell_wait(attempt, trace);
         }
         let lease = v1::Lease {
-            traceparent: journey.unwrap_or_default(),
+            traceparent: trace.unwrap_or_default(),
             attempt: Some(wire::attempt_id(attempt)),
             lease_ms: self.config.lease_ms(),
             threads,
             work: Some(work),
+            ceremony: ceremony.map_or_else(Vec::new, |digest| digest.as_bytes().to_vec()),
         };
         let assignment = v1::assignment::Assignment::Lease(lease);
         Ok(Some(v1::Assignment {
@@ -113,7 +116,7 @@ impl Inner {
 
     /// Tells the task's wait for this attempt as a span: from its submission, or from the end of the
     /// attempt before.
-    fn tell_wait(&self, attempt: AttemptRef, journey: &str) {
+    fn tell_wait(&self, attempt: AttemptRef, trace: &str) {
         let times = self.facts.read(|state| {
             let task = state.task(&attempt.task)?;
             let lease = task.lease_of(attempt.attempt)?;
@@ -127,20 +130,20 @@ impl Inner {
                 ("task", attempt.task.to_string()),
                 ("attempt", attempt.attempt.to_string()),
             ];
-            aureole_telemetry::past(journey, "queue", (at(since), at(until)), &attributes);
+            aureole_telemetry::past(trace, "queue", (at(since), at(until)), &attributes);
         }
     }
 
     async fn input_key(&self, task: TaskId, input: &[u8]) -> Result<Vec<u8>, Undeliverable> {
         let Some(input) = Digest::from_slice(input) else {
-            return Err(unreadable("the task names no input"));
+            return Err(unreadable("the task has no valid input"));
         };
         match self.keys.key(task, input).await {
             Ok(Some(key)) => Ok(key.to_vec()),
             Ok(None) => Err(Undeliverable {
                 problem: Problem::new(
                     "task.input_lost",
-                    "the key of the task's sealed input is gone; submit the task again",
+                    "the key of the task's encrypted input is lost; submit the task again",
                 ),
                 retryable: false,
             }),
@@ -181,7 +184,7 @@ fn work(state: &State, attempt: AttemptRef) -> Option<Work> {
 
 fn unreadable(reason: &str) -> Undeliverable {
     tracing::error!(reason, "the key of an input could not be read");
-    let detail = "the key of the task's sealed input could not be read; see the node's log";
+    let detail = "the key of the task's encrypted input could not be read; see the node's log";
     Undeliverable {
         problem: Problem::new("node.input_key", detail),
         retryable: true,

@@ -1,5 +1,9 @@
-//! What changed, for those who wait. Events are hints: whoever misses one reads the facts.
+//! Notifies waiting tasks of changes. Notifications may be missed; then the task reads the state.
 
+use aureole_ledger::commands::{
+    CancelTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, OutgrowWorker, RefuseTask,
+    SubmitTask,
+};
 use aureole_ledger::{
     CircuitId, Command, Completion, Digest, Outcome, Stage, State, TaskId, TaskKind,
 };
@@ -32,43 +36,38 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         return Vec::new();
     }
     match command {
-        Command::RegisterPlugin {
-            component, task, ..
-        } => {
-            vec![Event::PluginChanged(*component), Event::TaskChanged(*task)]
-        }
-        Command::RegisterCircuit { task, .. } => {
-            let mut events = vec![Event::TaskChanged(*task)];
+        Command::RegisterPlugin(register) => vec![
+            Event::PluginChanged(register.component),
+            Event::TaskChanged(register.task),
+        ],
+        Command::RegisterCircuit(register) => {
+            let mut events = vec![Event::TaskChanged(register.task)];
             if let Outcome::CircuitRegistered { circuit, .. } = outcome {
                 events.push(Event::CircuitChanged(*circuit));
             }
             events
         }
-        Command::SubmitTask { task, .. }
-        | Command::LeaseTask { task, .. }
-        | Command::ExpireTask { task, .. }
-        | Command::CancelTask { task, .. } => vec![Event::TaskChanged(*task)],
-        Command::CompleteTask {
-            task, completion, ..
-        } => ended(state, *task, Some(completion)),
-        Command::FailAttempt { task, .. }
-        | Command::ExpireLease { task, .. }
-        | Command::OutgrowWorker { task, .. }
-        | Command::RefuseTask { task, .. } => ended(state, *task, None),
-        Command::RetirePlugin { component, .. } => {
-            let mut events = vec![Event::PluginChanged(*component)];
-            if let Some(plugin) = state.plugin(component) {
+        Command::SubmitTask(SubmitTask { task, .. })
+        | Command::LeaseTask(LeaseTask { task, .. })
+        | Command::ExpireTask(ExpireTask { task, .. })
+        | Command::CancelTask(CancelTask { task, .. }) => vec![Event::TaskChanged(*task)],
+        Command::CompleteTask(done) => ended(state, done.task, Some(&done.completion)),
+        Command::FailAttempt(FailAttempt { task, .. })
+        | Command::ExpireLease(ExpireLease { task, .. })
+        | Command::OutgrowWorker(OutgrowWorker { task, .. })
+        | Command::RefuseTask(RefuseTask { task, .. }) => ended(state, *task, None),
+        Command::RetirePlugin(retire) => {
+            let mut events = vec![Event::PluginChanged(retire.component)];
+            if let Some(plugin) = state.plugin(&retire.component) {
                 events.push(Event::TaskChanged(plugin.task));
             }
             events
         }
-        Command::SignPlugin { component, .. } | Command::SharePlugin { component, .. } => {
-            vec![Event::PluginChanged(*component)]
-        }
-        // Nobody waits for what these change; a forgotten task has no record to read.
+        Command::SignPlugin(sign) => vec![Event::PluginChanged(sign.component)],
+        Command::SharePlugin(share) => vec![Event::PluginChanged(share.component)],
+        // No task waits for these changes; a forgotten task has no record to read.
         Command::RenewLeases { .. }
         | Command::ForgetTasks { .. }
-        | Command::OldForgetTasks { .. }
         | Command::ReserveWorker { .. }
         | Command::CreateWebhook { .. }
         | Command::DeleteWebhook { .. }
@@ -80,17 +79,18 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::CreateKey { .. }
         | Command::RevokeKey { .. }
         | Command::PublishVerifyingKey { .. }
-        | Command::OldPublishVerifyingKey { .. }
         | Command::ArchiveActs { .. }
         | Command::RecordAct { .. }
         | Command::MarkArchive { .. }
         | Command::RaiseLevel { .. }
         | Command::TrustWorker { .. }
-        | Command::OldTrustWorker { .. } => Vec::new(),
+        | Command::KeepParams { .. }
+        | Command::Unused10(_)
+        | Command::Unused19(_)
+        | Command::Unused20(_)
+        | Command::Unused21(_) => Vec::new(),
         // Any number of tasks may have failed by it.
-        Command::RevokeVerifyingKey { .. } | Command::OldRevokeVerifyingKey { .. } => {
-            vec![Event::Replaced]
-        }
+        Command::RevokeVerifyingKey { .. } => vec![Event::Replaced],
     }
 }
 

@@ -1,5 +1,5 @@
-//! This member's part in the group: who it is, its Raft, the way to the others, and whether it had
-//! to stop.
+//! This member's view of the group: its identity, Raft, the network, and the reason if it had to
+//! stop.
 
 mod candidacy;
 mod founding;
@@ -34,7 +34,8 @@ use crate::proposer::ProposeError;
 use crate::raft::{Member, Metrics, Raft, Vote};
 use crate::snapshot::SnapshotFile;
 
-/// This member's part in the group.
+/// This member's view of the group: its identity, Raft, the network, and the reason if it had to
+/// stop.
 pub(crate) struct Group {
     pub(crate) identity: Arc<Identity>,
     /// Where the others reach this member.
@@ -59,7 +60,8 @@ pub(crate) struct Group {
     pub(crate) halt: Halt,
     /// Held while the members change or leadership is handed over: one such thing at a time.
     pub(crate) changing: Mutex<()>,
-    /// Shared by those who write to the log; a hand-over, which needs it to stand still, has it alone.
+    /// Shared by writers to the log. A transfer of leadership locks it exclusively, because the log
+    /// must not change meanwhile.
     pub(crate) writing: Arc<RwLock<()>>,
 }
 

@@ -1,8 +1,8 @@
-//! The workers that are joined: their streams, slots and progress. The leader's memory only; all of
-//! it may be lost at any time, workers join again.
+//! The connected workers: their streams, slots and progress. Kept only in the leader's memory. It
+//! may be lost at any time, because workers join again.
 //!
-//! A hub presides while its member leads: it has workers only then. What it knows of the reign before
-//! is which leases it inherited; see `planner.rs`.
+//! The hub has workers only while this member is the leader. From the previous leader it knows only
+//! which leases it took over; see `planner.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -91,7 +91,8 @@ struct Missed {
 #[derive(Debug, Default)]
 struct Inner {
     sessions: BTreeMap<WorkerId, Session>,
-    /// Those without a session who had one in this reign. Some may have been away for too long.
+    /// Workers without a session that had one under this leader. Some may have been away for too
+    /// long.
     missed: BTreeMap<WorkerId, Missed>,
     joined: u64,
     quiet: bool,
@@ -277,7 +278,7 @@ impl Hub {
         true
     }
 
-    /// Gives nobody any further assignments.
+    /// Stops all assignments.
     pub(crate) fn quiesce(&self) {
         self.lock().quiet = true;
     }
@@ -291,8 +292,8 @@ impl Hub {
         inner.sessions.clear();
     }
 
-    /// Returns the workers as the plan sees them: those that are here, and as draining those that may be
-    /// back in a moment, so that nothing is refused that they are large enough for. Where nobody is here
+    /// Returns the workers for the planner: the connected ones, and as draining those that may soon
+    /// return, so that no task is refused that they could run. Without any connected worker,
     /// nothing is refused anyway.
     pub(crate) fn views(&self, now: Millis) -> Vec<WorkerView> {
         let inner = self.lock();
@@ -325,7 +326,8 @@ impl Hub {
             .collect()
     }
 
-    /// Puts an assignment into a worker's stream. False when there is none, or it is full.
+    /// Puts an assignment into a worker's stream. Returns false if there is no stream or it is
+    /// full.
     pub(crate) fn send(&self, worker: &WorkerId, assignment: v1::Assignment) -> bool {
         let inner = self.lock();
         let session = inner.sessions.get(worker);
@@ -338,7 +340,7 @@ impl Hub {
         self.lock().on_their_way.insert(attempt);
     }
 
-    /// Says whether a lease is on its way to its worker, who cannot have it then.
+    /// Returns whether a lease is still being sent to its worker, which cannot have it yet.
     pub(crate) fn is_on_its_way(&self, attempt: &AttemptRef) -> bool {
         self.lock().on_their_way.contains(attempt)
     }
@@ -348,8 +350,8 @@ impl Hub {
         self.lock().on_their_way.remove(attempt);
     }
 
-    /// Puts a lease into its worker's stream. False when there is none, it is full, or the worker has said
-    /// meanwhile that it stops, and may not read it any more: then the lease is still on its way.
+    /// Puts a lease into its worker's stream. Returns false if there is no stream, if it is full,
+    /// or if the worker has reported that it stops: then the lease still counts as not delivered.
     pub(crate) fn hand_over(
         &self,
         attempt: &AttemptRef,

@@ -1,11 +1,11 @@
-//! Who a member is: its cluster, its id, and which disk it is the member of.
+//! The identity of a member: its cluster, its id, and the incarnation of its disk.
 //!
-//! The log's folder keeps the identity. A folder cannot be started as another member, and a member
-//! whose folder is new cannot pass for the one that lost it: the incarnation differs.
+//! The identity is stored in the log's folder. So a folder cannot be started as another member, and
+//! a member with a new folder has another incarnation than the one that lost its disk.
 
 use serde::{Deserialize, Serialize};
 
-/// Who a member is.
+/// The identity of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     /// The cluster it belongs to.

@@ -1,4 +1,4 @@
-//! Replicates the ledger by Raft and hands out leases.
+//! Replicates the ledger with Raft and gives tasks to workers.
 //!
 //! A [`Coordinator`] is one member of the group: commands go through [`Coordinator::propose`], which
 //! returns when they are committed, on disk and applied; facts are read with [`Coordinator::read`].
@@ -21,7 +21,7 @@ mod events;
 mod group;
 mod hub;
 mod identity;
-mod journeys;
+mod inner;
 mod limits;
 mod log;
 mod machine;
@@ -39,6 +39,7 @@ mod runtime;
 mod snapshot;
 mod start;
 mod tally;
+mod traces;
 mod turns;
 mod verify;
 mod wire;
@@ -56,5 +57,5 @@ pub use network::RaftService;
 pub use proposer::ProposeError;
 pub use snapshot::SnapshotError;
 pub use start::StartError;
-pub use verify::{CircuitKey, InputKeys, KeyError, Verdict, Verifier, VerifyError};
+pub use verify::{CircuitKey, Claim, InputKeys, KeyError, Verdict, Verifier, VerifyError};
 pub use workers::WorkersService;

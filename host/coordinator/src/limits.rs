@@ -1,4 +1,4 @@
-//! Every number of the coordinator, each with its reason.
+//! The limits of the coordinator, each with its reason.
 
 use std::time::Duration;
 
@@ -9,9 +9,10 @@ pub(crate) const BATCH_MAX: usize = aureole_ledger::limits::ENTRY_COMMANDS_MAX;
 /// worked on. Fewer would be entries that cost more than they carry; at most two are under way.
 pub(crate) const BESIDE_MIN: usize = 16;
 
-/// How often the task that frees the way for the next entry steps back first, so that proposers who were
-/// just answered and propose again share that entry: some tens of microseconds, beside the several hundred
-/// that an entry costs whatever is in it. Measured with 64 proposers: 32 commands an entry in place of 23.
+/// How often the proposing task yields before it writes the next entry, so that callers that were
+/// just answered can share that entry with their next command. It costs some tens of microseconds,
+/// compared with several hundred for an entry. With 64 callers it raised the commands in an entry
+/// from 23 to 32.
 pub(crate) const REGROUP_YIELDS: u32 = 4;
 
 /// Proposals that wait for the log. A proposer beyond it waits, and holds nothing while it does.
@@ -65,6 +66,14 @@ pub(crate) const STAGES_REMEMBERED_MAX: usize = 16 * 1024;
 /// of the default limits can have in their instance columns' declared rows.
 pub(crate) const PUBLIC_INPUT_BYTES_MAX: u64 = 1024 * 1024;
 
+/// Proofs that are verified together. By then what they share is a small part of the work, and the verifier
+/// takes no more in one call.
+pub(crate) const VERIFY_BATCH_MAX: usize = 64;
+
+/// How long proofs may take together before each is verified alone: half of what a worker waits for the
+/// answer to its result. The largest batches take a second.
+pub(crate) const VERIFY_BATCH_PATIENCE: Duration = Duration::from_secs(30);
+
 /// Log entries between snapshots: the ledger says how many.
 pub(crate) const SNAPSHOT_EVERY: u64 = aureole_ledger::limits::SNAPSHOT_ENTRIES as u64;
 
@@ -95,8 +104,8 @@ pub(crate) const CANDIDACY_PATIENCE: Duration = Duration::from_millis(500);
 /// others may follow another. Twice the lease.
 pub(crate) const QUORUM_SILENCE_MAX: Duration = Duration::from_millis(2 * ELECTION_MAX_MS);
 
-/// How long a proposal may wait for a majority before its caller is told that nobody knows. Longer
-/// than two elections; a caller that waits for a gateway has 30 s.
+/// How long a proposal may wait for a majority before its caller is told that the result is
+/// unknown. Longer than two elections; a caller that waits for a gateway has 30 s.
 pub(crate) const PROPOSE_PATIENCE: Duration = Duration::from_secs(5);
 
 /// How long a read waits for a majority to confirm the leader. Three confirmations of one heartbeat
@@ -122,10 +131,6 @@ pub(crate) const APPEND_BYTES_MIN: usize = 64 * 1024;
 /// Bytes of one message between members: an append and what surrounds it.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Appends on their way to a member whose answers nobody waits for. One a commit, and an append that is
-/// waited for comes at the latest with the next beat.
-pub(crate) const APPENDS_UNREAD_MAX: usize = 8;
-
 /// Appends that a member takes before its Raft has answered the first: what a leader sends anew meanwhile
 /// is told to wait, and costs at most this many times `APPEND_BYTES_MAX`. One is usual, and one more for reads;
 /// a leader that gives up waiting, or its successor, brings others.
@@ -133,10 +138,6 @@ pub(crate) const APPENDS_AT_ONCE: usize = 8;
 
 /// How recently a member must have answered a leader's beats to count as one that answers.
 pub(crate) const MEMBER_SILENCE_MAX: Duration = Duration::from_secs(2);
-
-/// How recently a member must have answered for news of a commit to be taken as received: half a beat, so
-/// that every beat of a leader without work is waited for.
-pub(crate) const NEWS_TRUST: Duration = Duration::from_millis(HEARTBEAT_MS / 2);
 
 /// Bytes of a snapshot in one part of its stream: small enough that beats pass between two parts.
 pub(crate) const SNAPSHOT_PART_BYTES: usize = 256 * 1024;
@@ -155,7 +156,7 @@ pub(crate) const SILENCES_MAX: u32 = 3;
 /// back is noticed.
 pub(crate) const BACKOFF: Duration = Duration::from_millis(400);
 
-/// How long a member is given to answer who it is.
+/// The timeout for asking a member for its identity.
 pub(crate) const HELLO_PATIENCE: Duration = Duration::from_secs(2);
 
 /// The pause before a leader asks the members again for the levels of their builds, while one of them has
@@ -177,8 +178,9 @@ pub(crate) const TRANSFER_PATIENCE: Duration = Duration::from_secs(5);
 /// How long a request that was passed on to the leader may take: the longest of its verbs.
 pub(crate) const FORWARD_PATIENCE: Duration = Duration::from_secs(200);
 
-/// How long it is tried to put an act on the trail: an election is over by then, also where provers take
-/// every core. Whoever joins by a token has its certificate afterwards, and waits ten seconds for it.
+/// How long the member tries to record an administrative act. An election is over by then, even
+/// when provers use every core. A process that joins by a token gets its certificate afterwards,
+/// and waits ten seconds for it.
 pub(crate) const RECORD_PATIENCE: Duration = Duration::from_secs(6);
 
 /// The pause between two tries: a member that does not lead says so at once.
@@ -195,8 +197,8 @@ pub(crate) const RAFT_THREADS: usize = 1;
 /// Priority of Raft's threads, where the system permits one above normal. Provers have 10.
 pub(crate) const RAFT_NICE: i32 = -10;
 
-/// How often Raft's thread lets others run, before it has the facts changed elsewhere because somebody
-/// is reading them: a look at one task is over by then.
+/// How often Raft's thread yields to readers of the state before it applies an entry on another
+/// thread. Reading one task is over by then.
 pub(crate) const READERS_PATIENCE: u32 = 16;
 
 /// How long a start waits for a folder that another process, or this one, is just letting go.
@@ -206,8 +208,8 @@ pub(crate) const FOLDER_PATIENCE: Duration = Duration::from_secs(2);
 /// synchronised clocks are a hundred times closer, and a person comparing logs is misled by more.
 pub(crate) const CLOCK_WRONG_MS: u64 = 5_000;
 
-/// How long a start waits for a leader and for the log to be applied; as long as whoever must know all
-/// facts.
+/// How long a start waits for a leader and for the log to be applied. Also used by callers that
+/// need the complete state.
 pub(crate) const START_PATIENCE: Duration = Duration::from_secs(30);
 
 /// Bytes of the newest entries that the log keeps in memory, as they are encoded: sixteen hundred of 64
@@ -225,16 +227,16 @@ pub(crate) const LOG_REWRITE_BYTES_MIN: u64 = 4 * 1024 * 1024;
 /// it has written itself it reads whatever its size.
 pub(crate) const SNAPSHOT_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
-/// How often the log's leaves go to disk and its checkpoint is signed: whoever watches the log sees a
-/// proof a second after it was accepted. A receipt that needs one sooner has it signed at once.
+/// How often leaves are written to disk and a checkpoint is signed. So a proof appears in the log
+/// within a second. A receipt that is needed sooner triggers it at once.
 pub(crate) const CHECKPOINT_EVERY: Duration = Duration::from_secs(1);
 
 /// How often a member reads its whole log to find rot: a million leaves are 250 MB, half a minute's
 /// reading in the background.
 pub(crate) const AUDIT_EVERY: Duration = Duration::from_secs(3600);
 
-/// Rounds of the log's upkeep between two audits that suspicion asks for: ten seconds. An audit reads
-/// everything, and whoever asks for a bad tile may ask a thousand times a second.
+/// The minimum number of maintenance rounds between two extra audits: ten seconds. An audit reads
+/// everything, and a client could request a damaged tile a thousand times a second.
 pub(crate) const AUDITS_APART: u32 = 10;
 
 /// How long a member may take to send a tile or a checkpoint: fifty KiB over a slow link.
@@ -244,6 +246,6 @@ pub(crate) const LOG_CALL_PATIENCE: Duration = Duration::from_secs(5);
 /// longest sleep of the planner is `Config::tick`, and the shortest this.
 pub(crate) const TICK_MIN: Duration = Duration::from_millis(1);
 
-/// Tasks whose traces are remembered: at some 100 bytes each a MiB, and more than are queued while
-/// anybody looks at one of them.
-pub(crate) const JOURNEYS_MAX: usize = 10_000;
+/// The number of tasks whose traces are remembered: at some 100 bytes each they take a MiB, which
+/// covers all tasks that a person follows.
+pub(crate) const TRACES_MAX: usize = 10_000;

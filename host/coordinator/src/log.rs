@@ -1,9 +1,9 @@
-//! The log and the vote on disk, in one file that only grows.
+//! Stores the log and the vote on disk, in one append-only file.
 //!
-//! When a write returns, it has been fsynced. A process may be killed between any two instructions, and
-//! power may go: an unfinished record is dropped, because what it would have said was not acknowledged
-//! yet. Anything else that is not what was written keeps the log from opening (`sectors.rs` says how
-//! the two are told apart). Writes run on a thread of the log's own: an fsync takes milliseconds.
+//! When a write returns, it has been fsynced. The process may be killed and power may fail at any
+//! moment: an unfinished record is dropped, because it was never acknowledged. Any other damage
+//! keeps the log from opening (`sectors.rs` explains how the two are distinguished). A separate
+//! thread writes the log, because an fsync takes milliseconds.
 //!
 //! ```text
 //! log.rs       openraft's view of it
@@ -46,16 +46,13 @@ pub(crate) use self::entry::{decode_entry, encode_entry};
 pub use self::error::LogError;
 pub(crate) use self::journal::FILE;
 use self::journal::Fresh;
-use self::memory::{Found, Memory};
+use self::memory::{EntrySource, Memory};
 use self::reader::Reader;
 use self::writer::{Contents, Job, Shared, Writer, locked};
 use crate::identity::Identity;
 use crate::limits::FOLDER_PATIENCE;
 use crate::raft::{Entry, LogId, StorageError, Types, Vote};
 use crate::runtime::{prefer, prompt};
-
-/// Names of the files that builds before this one wrote.
-const OLDER: &str = "log.redb";
 
 /// The log. Cheap to clone; all clones are one log, which is closed with the last of them.
 #[derive(Clone)]
@@ -102,10 +99,6 @@ impl LogStore {
         };
         std::fs::create_dir_all(dir).map_err(folder)?;
         let held = hold(dir)?;
-        let older = dir.join(OLDER);
-        if older.try_exists().map_err(folder)? {
-            return Err(LogError::Older { path: older });
-        }
         let path = dir.join(FILE);
         if !path.try_exists().map_err(folder)? {
             Fresh::begin(dir)?.finish()?;
@@ -192,7 +185,9 @@ impl LogStore {
             let range = (range.start_bound().cloned(), range.end_bound().cloned());
             (contents.memory.range(range), contents.cold())
         };
-        let entries = found.into_iter().map(|found: Found| cold.entry(found));
+        let entries = found
+            .into_iter()
+            .map(|found: EntrySource| cold.entry(found));
         entries.collect()
     }
 }

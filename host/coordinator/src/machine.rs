@@ -1,7 +1,8 @@
-//! The ledger as openraft's state machine: applied in memory, persistent by snapshot and log.
+//! The ledger as openraft's state machine: kept in memory, and persisted by snapshots and the log.
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError};
 
+use aureole_ledger::commands::{CompleteTask, ExpireLease, FailAttempt, OutgrowWorker, RefuseTask};
 use aureole_ledger::{Command, Digest, Outcome, State, StateError, TaskId, TaskKind};
 use aureole_store::{TileLog, TileLogError};
 use openraft::storage::{RaftStateMachine, Snapshot};
@@ -22,7 +23,7 @@ pub(crate) struct Applied {
     membership: StoredMembership,
 }
 
-/// The applied facts, shared by everybody in this process who reads them.
+/// The applied state, shared by all readers in this process.
 #[derive(Debug)]
 pub(crate) struct Facts {
     applied: RwLock<Applied>,
@@ -55,7 +56,7 @@ impl Facts {
         self.applied.write().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Applies entries, unless somebody goes on reading.
+    /// Applies entries, unless a reader keeps the state locked.
     fn try_apply(&self, entries: Vec<Entry>) -> Result<(Vec<Answers>, Vec<Event>), Vec<Entry>> {
         for _ in 0..READERS_PATIENCE {
             match self.applied.try_write() {
@@ -90,7 +91,7 @@ impl Facts {
     }
 
     pub(crate) fn publish(&self, event: Event) {
-        // An error says that nobody listens.
+        // An error means that there are no subscribers.
         let _ = self.events.send(event);
     }
 }
@@ -128,7 +129,8 @@ impl Machine {
 }
 
 impl Applied {
-    /// The log has each leaf before anybody else sees the facts: a snapshot of them waits for it.
+    /// Each leaf is added before the new state becomes visible, because a snapshot of the state
+    /// waits for its leaves.
     fn apply_all(&mut self, entries: Vec<Entry>, log: &TileLog) -> (Vec<Answers>, Vec<Event>) {
         let mut events = Vec::new();
         let entries = entries.into_iter();
@@ -177,11 +179,11 @@ impl Applied {
 /// Returns the tasks that may fail by a command, for it may end the preparation of their circuit: for good,
 /// or with a key that is revoked.
 fn waiting_for_preparation(state: &State, command: &Command) -> Vec<TaskId> {
-    let (Command::CompleteTask { task, .. }
-    | Command::FailAttempt { task, .. }
-    | Command::ExpireLease { task, .. }
-    | Command::OutgrowWorker { task, .. }
-    | Command::RefuseTask { task, .. }) = command
+    let (Command::CompleteTask(CompleteTask { task, .. })
+    | Command::FailAttempt(FailAttempt { task, .. })
+    | Command::ExpireLease(ExpireLease { task, .. })
+    | Command::OutgrowWorker(OutgrowWorker { task, .. })
+    | Command::RefuseTask(RefuseTask { task, .. })) = command
     else {
         return Vec::new();
     };
@@ -191,9 +193,9 @@ fn waiting_for_preparation(state: &State, command: &Command) -> Vec<TaskId> {
     }
 }
 
-/// Brings the leaves to disk that the log of entries is about to be purged of. A member that lacks
-/// leaves before them gets all of them from the others, who have them by the same rule; one without
-/// others keeps the entries, for nobody else has what they bring.
+/// Writes leaves to disk before the Raft log purges their entries. A member that lacks earlier
+/// leaves gets all of them from the other members, which follow the same rule. A member without
+/// others keeps the entries, because it has the only copy.
 fn settle(log: &TileLog, has_others: bool) -> Result<(), SnapshotError> {
     match log.settle() {
         Ok(_) => Ok(()),
@@ -226,7 +228,7 @@ impl RaftStateMachine<Types> for Machine {
         let last = entries.last().map(|entry| entry.log_id);
         let applied = match self.facts.try_apply(entries) {
             Ok(applied) => applied,
-            // Somebody reads at length: this thread has beats to send meanwhile.
+            // A reader takes long, and this thread must send heartbeats meanwhile.
             Err(entries) => {
                 let facts = Arc::clone(&self.facts);
                 let applied = apart(move || facts.writing().apply_all(entries, &facts.log)).await;
@@ -292,13 +294,13 @@ impl RaftStateMachine<Types> for Machine {
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>, StorageError> {
         let file = self.file.clone();
-        // Only what stands before the state: openraft asks again and again for a member that does not answer,
-        // and nothing is applied meanwhile. Whoever sends the state reads and checks it.
+        // Only the header: openraft repeats this call for a member that does not answer, and no
+        // entry is applied meanwhile. The state itself is read and checked when it is sent.
         let meta = match blocking(move || file.read_meta()).await {
             // The disk changed what was written. The facts in memory are right: they replace it, and
             // no member gets it.
             Err(error @ (SnapshotError::Damaged { .. } | SnapshotError::State { .. })) => {
-                tracing::error!(%error, "the snapshot on disk is damaged and is written anew");
+                tracing::error!(%error, "the snapshot on disk is damaged; writing a new one");
                 let mut builder = self.get_snapshot_builder().await;
                 return builder.build_snapshot().await.map(Some);
             }
@@ -314,7 +316,7 @@ impl RaftStateMachine<Types> for Machine {
 /// A copy of the state, to be written as a snapshot while the original moves on.
 #[derive(Debug)]
 pub(crate) struct Builder {
-    /// Taken by who writes it.
+    /// Locked by the writer.
     applied: Option<Applied>,
     file: SnapshotFile,
     log: Arc<TileLog>,

@@ -1,19 +1,21 @@
-//! The members of the group: how it stands, and who is to belong to it.
+//! Shows and changes the members of the group.
 //!
-//! Every verb is carried out by the leader; another member passes it on, once. A new member is a
-//! learner until it has caught up, and votes by joint consensus: no moment has two majorities.
+//! The leader carries out every change; other members forward it once. A new member is a learner
+//! until it has caught up. Then it becomes a voter by joint consensus, so there are never two
+//! independent majorities.
 //!
-//! Joint consensus takes two entries in the log. A leader that is lost between them, or a majority that
-//! is slow, leaves the group with the first: everything then needs a majority of the old voters and one
-//! of the new. `MemberStatus::will_vote` tells of whom, and the same verb again writes the second.
+//! Joint consensus takes two log entries. If the leader is lost between them, or the majority is
+//! slow, only the first is written. Then every decision needs a majority of both the old and the
+//! new voters. `MemberStatus::will_vote` shows this state, and repeating the same change writes the
+//! second entry.
 //!
 //! A member that lost its disk no longer knows what it voted for and what it acknowledged. It may
 //! not go on under its old id as if nothing had happened: the group knows it by its incarnation, and
 //! refuses the new one. It comes back under a new id, or by being removed and added: both bring it
 //! what it lost before it votes again.
 //!
-//! What somebody had changed is an act on the ledger's trail, under the name in their certificate. A
-//! member that passes a request on says whose it is.
+//! Each change is recorded as an administrative act, with the name in the caller's certificate. A
+//! member that forwards a request also sends that name.
 
 mod asker;
 mod change;
@@ -31,11 +33,11 @@ use std::time::Duration;
 use thiserror::Error;
 
 pub use self::asker::Asker;
-pub(crate) use self::forward::{Asked, Verb};
+pub(crate) use self::forward::{Origin, Verb};
 pub(crate) use self::level::keep_level;
 pub use self::serve::MembersService;
 pub use self::status::{ClusterStatus, MemberStatus};
-pub(crate) use self::trail::Scribe;
+pub(crate) use self::trail::AuditRecorder;
 use crate::dial::DialError;
 use crate::network::PeerError;
 
@@ -44,7 +46,7 @@ use crate::network::PeerError;
 #[non_exhaustive]
 pub enum MemberError {
     /// Nobody leads now.
-    #[error("the group has no leader now; try again")]
+    #[error("the cluster has no leader at the moment; try again")]
     NoLeader,
     /// There is no such member.
     #[error("member {id} does not belong to the group")]
@@ -70,7 +72,7 @@ pub enum MemberError {
     #[error("this node was started without an internal address: no other member could reach it")]
     NoAddress,
     /// The group keeps something that no other member could reach.
-    #[error("this node stays alone: {reason}")]
+    #[error("this node cannot have other members: {reason}")]
     StaysAlone {
         /// What, and what to do.
         reason: String,
@@ -97,7 +99,7 @@ pub enum MemberError {
     },
     /// The member to be added has a log of its own.
     #[error(
-        "member {id} at {address} has data of a group already: empty its folder before it is added"
+        "member {id} at {address} already has data of a group: empty its folder before you add it"
     )]
     NotEmpty {
         /// Its id.
@@ -107,8 +109,8 @@ pub enum MemberError {
     },
     /// The member to be added has an earlier build than the cluster needs.
     #[error(
-        "member {id} at {address} runs a build of level {level}, and the cluster is of level {cluster}: \
-         start it with the build of the others"
+        "member {id} at {address} runs a build of level {level}, and the cluster has level \
+         {cluster}: start it with the build of the other members"
     )]
     Earlier {
         /// Its id.
@@ -122,8 +124,8 @@ pub enum MemberError {
     },
     /// The id is that of a member with another disk.
     #[error(
-        "member {id} belongs to the group with another disk: if that is lost, remove member {id} \
-         first; its votes must not be forgotten"
+        "member {id} belongs to the group with another disk: if that disk is lost, remove member \
+         {id} first, then add it again"
     )]
     LostDisk {
         /// The id.
@@ -136,7 +138,10 @@ pub enum MemberError {
         id: u64,
     },
     /// A member does not catch up.
-    #[error("member {id} still lacked {lag} entries after {} s; it stays a learner, try again", waited.as_secs())]
+    #[error(
+        "member {id} still lacked {lag} entries after {} s; it remains a learner, try again",
+        waited.as_secs()
+    )]
     Behind {
         /// Its id.
         id: u64,
@@ -166,10 +171,10 @@ pub enum MemberError {
         waited: Duration,
     },
     /// The leader's address cannot be dialled.
-    #[error("the leader's address")]
+    #[error("the leader's address cannot be used")]
     Dial(#[from] DialError),
     /// The leader answered with an error.
-    #[error("member {leader} leads and answered: {message}")]
+    #[error("the leader, member {leader}, answered: {message}")]
     Leader {
         /// Who leads.
         leader: u64,

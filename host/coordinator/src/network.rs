@@ -1,19 +1,15 @@
-//! The way to other members: one channel to each, shared by appends and votes; snapshots have their
-//! own, so that a beat never waits behind one. A channel does its work on the runtime that it was made on:
-//! that is always Raft's, also where somebody else is the first who asks a member for something.
+//! Calls to the other members. Appends and votes share one channel for each member. Snapshots have
+//! a separate one, so that heartbeats never wait for them. All channels are created on Raft's
+//! runtime, because a channel works only on the runtime that created it.
 //!
-//! Appends go over a stream from the second on; a read that asks once whether its leader still leads is a
-//! call of its own. News of a commit alone, to a member that has just answered, is not waited for: the
-//! entry behind it would wait too. It is not even sent where the next entry, which brings the same news,
-//! is in the log already. Openraft takes either for an answer, and believes that the member was heard up
-//! to `NEWS_TRUST` later than it was. Nothing but `QUORUM_SILENCE_MAX` is counted from that.
+//! Each call is one request and its answer. An `Ok` is always an answer that the member gave.
 //!
-//! What openraft is told decides what it does next. *Unreachable* makes it wait `BACKOFF`: nobody
-//! answers, or the one who does is not the member meant. *Timeout* is tried again at the next beat.
-//! *Network* is tried again at once: the message was damaged on the way. A *remote error* is the
-//! member's own: its Raft has stopped.
+//! openraft decides by the kind of error what it does next:
+//! - *unreachable*: it waits `BACKOFF`. There is no answer, or another member answers at that address.
+//! - *timeout*: it tries again at the next heartbeat.
+//! - *network*: it tries again at once. The message was damaged on its way.
+//! - *remote error*: the member's Raft has stopped.
 
-mod appends;
 pub(crate) mod message;
 mod serve;
 mod snapshots;
@@ -43,14 +39,13 @@ use tokio::time::Instant;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
-use self::appends::{Answer, Appends, Unanswered};
 use self::message::{HandOver, MessageError, ReadIndex, decode, encode, encode_append};
 pub use self::serve::RaftService;
 use crate::dial::{Dial, DialError};
 use crate::identity::Identity;
 use crate::limits::{
     APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, CANDIDACY_PATIENCE, HELLO_PATIENCE,
-    MEMBER_SILENCE_MAX, MESSAGE_BYTES_MAX, NEWS_TRUST, SILENCES_MAX,
+    MEMBER_SILENCE_MAX, MESSAGE_BYTES_MAX, SILENCES_MAX,
 };
 use crate::log::Newest;
 use crate::raft::{LogId, Member, Types, Vote};
@@ -85,7 +80,7 @@ pub(crate) enum PeerError {
         source: SnapshotError,
     },
     /// What was said is no message.
-    #[error("a message to or from member {target}")]
+    #[error("a message to or from member {target} is malformed")]
     Message {
         target: u64,
         #[source]
@@ -121,18 +116,14 @@ pub(crate) struct Peer {
     target: u64,
     member: Member,
     network: Network,
-    appends: Option<Appends>,
-    /// Whether its build has no streams of appends.
-    is_older: bool,
-    /// When an append that it answered was sent.
-    heard: Option<Instant>,
-    /// Up to where it has said that its log is the leader's.
-    matched: Option<LogId>,
-    /// The commit that it was told last.
-    told: Option<LogId>,
+    /// Whether it has answered an append of this connection.
+    has_answered: bool,
     /// Bytes of entries that the way to it passes in time, as far as is known.
     append_bytes: usize,
 }
+
+/// What a member's Raft says to an append.
+type Answer = Result<AppendEntriesResponse<u64>, Fatal<u64>>;
 
 type RpcError = RPCError<u64, Member, RaftError<u64>>;
 
@@ -174,11 +165,7 @@ impl Network {
             target,
             member: member.clone(),
             network: self.clone(),
-            appends: None,
-            is_older: false,
-            heard: None,
-            matched: None,
-            told: None,
+            has_answered: false,
             append_bytes: APPEND_BYTES_MAX,
         }
     }
@@ -305,53 +292,17 @@ impl Peer {
         refused(self.target, &self.member.address, status)
     }
 
-    /// Says whether an append brings nothing but news of a commit, to a member that has just answered.
-    ///
-    /// What it asks must be known: an append without entries may also ask whether the member's log is the
-    /// leader's up to some place, and openraft counts an entry as held by whoever says yes to that.
-    fn is_news(&self, append: &AppendEntriesRequest<Types>) -> bool {
-        append.entries.is_empty()
-            && append.prev_log_id.is_some()
-            && append.prev_log_id == self.matched
-            && append.leader_commit > self.told
-            && self.heard.is_some_and(|sent| sent.elapsed() < NEWS_TRUST)
-    }
-
     /// Sends an append and waits for its answer.
-    async fn ask(
+    async fn append(
         &mut self,
         patience: Duration,
         request: v1::RaftRequest,
     ) -> Result<Answer, PeerError> {
         let sent = Instant::now();
-        // Put back only in good order: an answer that nobody waited for is not the next append's, and a
-        // member whose Raft has stopped may start anew elsewhere.
-        let open = self.appends.take();
-        let tries = self.heard.is_some() && !self.is_older;
-        let exchange = |mut client: RaftClient<Channel>| async move {
-            let opened = match open {
-                Some(appends) => Some(appends),
-                None if tries => opened(client.clone()).await?,
-                None => None,
-            };
-            let Some(mut appends) = opened else {
-                let reply = client.append(request).await.map_err(Unanswered::Status)?;
-                let answer = decode(&reply.into_inner().payload).map_err(Unanswered::Message)?;
-                return Ok((answer, None, tries));
-            };
-            let answer: Answer = appends.ask(request).await?;
-            let kept = Some(appends).filter(|appends| answer.is_ok() && appends.is_even());
-            Ok((answer, kept, false))
-        };
-        let (answer, appends, is_older) = match self.within(patience, exchange).await? {
-            Ok(exchanged) => exchanged,
-            Err(Unanswered::Status(status)) => return Err(self.refused(&status)),
-            Err(Unanswered::Message(source)) => return Err(self.failed(source)),
-        };
-        self.appends = appends;
-        self.is_older |= is_older;
+        let send = |mut client: RaftClient<Channel>| async move { client.append(request).await };
+        let answer: Answer = self.call(patience, send).await?;
         if answer.is_ok() {
-            self.heard = Some(sent);
+            self.has_answered = true;
             let answers = self.network.answers.lock();
             let mut answers = answers.unwrap_or_else(PoisonError::into_inner);
             answers.insert(self.target, sent);
@@ -373,7 +324,7 @@ impl Peer {
         let hello = answer.map_err(|status| self.refused(&status))?;
         let hello = hello.into_inner();
         if (hello.member, hello.incarnation) != (self.target, self.member.incarnation) {
-            let message = "another member answers there, or one that has lost its disk";
+            let message = "another member answers at this address, or the member has lost its disk";
             return Err(self.refused(&Status::failed_precondition(message)));
         }
         Ok(hello)
@@ -444,24 +395,12 @@ impl RaftNetwork<Types> for Peer {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<u64>, RpcError> {
         let action = RPCTypes::AppendEntries;
-        let is_news = self.is_news(&rpc);
-        if is_news && self.network.newest.position() > rpc.prev_log_id {
-            return Ok(AppendEntriesResponse::Success);
-        }
         let encoded = encode_append(&rpc, self.append_bytes)
             .map_err(|source| self.rpc_error(action, &self.failed(source)))?;
         let payload = encoded.map_err(PayloadTooLarge::new_entries_hint)?;
         let (bytes, asked) = (payload.len(), Instant::now());
         let request = self.request(payload);
-        let end = rpc.entries.last().map(|entry| entry.log_id);
-        self.told = rpc.leader_commit;
-        if is_news
-            && let Some(appends) = &mut self.appends
-            && appends.tell(&request)
-        {
-            return Ok(AppendEntriesResponse::Success);
-        }
-        let answer = self.ask(option.soft_ttl(), request).await;
+        let answer = self.append(option.soft_ttl(), request).await;
         self.append_bytes = match &answer {
             // Entries that did not pass in time would not the next time either.
             Err(PeerError::Silent { .. }) if !rpc.entries.is_empty() => {
@@ -470,15 +409,11 @@ impl RaftNetwork<Types> for Peer {
             Ok(_) if bytes > self.append_bytes / 2 => (2 * self.append_bytes).min(APPEND_BYTES_MAX),
             _ => self.append_bytes,
         };
-        if answer.is_err() && self.heard.is_none() {
-            // A read asks every member by a way of its own, and openraft writes an error into the log for each that
-            // fails before a majority has said yes: one member that is down would be a line for each read.
+        if answer.is_err() && !self.has_answered {
+            // openraft asks every member over a new connection for each read, and logs an error for each that fails
+            // before a majority has answered: one member that is down would be a log line for each read.
             tokio::time::sleep_until(asked + option.soft_ttl()).await;
         }
-        self.matched = match answer {
-            Ok(Ok(AppendEntriesResponse::Success)) => end.or(rpc.prev_log_id),
-            _ => None,
-        };
         self.answered(answer.map_err(|error| self.rpc_error(action, &error))?)
     }
 
@@ -520,15 +455,6 @@ impl RaftNetwork<Types> for Peer {
 
     fn backoff(&self) -> Backoff {
         Backoff::new(std::iter::repeat(BACKOFF))
-    }
-}
-
-/// Opens a stream of appends; none to a member whose build has none yet.
-async fn opened(client: RaftClient<Channel>) -> Result<Option<Appends>, Unanswered> {
-    match Appends::open(client).await {
-        Ok(appends) => Ok(Some(appends)),
-        Err(status) if status.code() == Code::Unimplemented => Ok(None),
-        Err(status) => Err(Unanswered::Status(status)),
     }
 }
 

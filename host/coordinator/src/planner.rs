@@ -1,11 +1,11 @@
-//! The leader's loop: plan, propose, hand out, sleep until something changes.
+//! The scheduler: on the leader, it plans, proposes the changes, sends tasks to workers, and sleeps
+//! until something changes.
 //!
-//! There is no tick on the hot path: an applied command, a worker that joins and a lease that is given
-//! back each wake the loop. It sleeps until the next deadline in the facts, and at most `Config::tick`,
-//! for a clock that jumped.
+//! It does not poll. An applied command, a new worker and a returned lease each wake it. Otherwise
+//! it sleeps until the next deadline, at most `Config::tick`, in case the clock jumped.
 //!
-//! What a lease is handed out with may have to be looked for at other members. That is done beside the
-//! loop, which plans on: see `Deliveries`.
+//! The data for a lease may have to be fetched from other members. This happens concurrently, while
+//! planning continues: see `Deliveries`.
 //!
 //! # When leadership changes
 //! A new leader knows no worker, so it leases to none before they join. The leases it finds are the
@@ -19,6 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_ledger::commands::{LeaseTask, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{AttemptRef, Command, Millis, Outcome, PlanOptions, State, WorkerId, plan};
 use futures::future::join_all;
@@ -27,7 +28,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio_util::sync::CancellationToken;
 
 use crate::config::Founding;
-use crate::coordinator::Inner;
+use crate::inner::Inner;
 use crate::limits::TICK_MIN;
 
 /// Leases on their way to their workers. Each is one of the leases in the facts, which bounds them. They
@@ -42,7 +43,7 @@ impl Deliveries {
         // Those that have ended are forgotten here.
         while let Some(ended) = self.0.try_join_next() {
             if let Err(error) = ended {
-                tracing::error!(%error, "a delivery did not end well");
+                tracing::error!(%error, "sending a task to its worker failed");
             }
         }
         let inner = Arc::clone(inner);
@@ -53,7 +54,7 @@ impl Deliveries {
 
 /// Starts it. An `async fn` is compiled where it is awaited: here, and not in every program.
 pub(crate) fn start(inner: Arc<Inner>, stop: CancellationToken) -> JoinHandle<()> {
-    // A group of one has applied its whole log by now, and nobody has proposed anything yet.
+    // A group of one has applied its whole log by now, and there were no new proposals.
     let has_plugins = inner.facts.read(|state| state.plugins().next().is_some());
     let is_first = inner.config.founding == Founding::Alone && !has_plugins;
     tokio::spawn(run(inner, stop, is_first))
@@ -124,28 +125,30 @@ impl Inner {
     async fn accede(self: &Arc<Self>) -> bool {
         // What was committed before must be applied before it is looked at.
         if let Err(error) = self.reads.linearizable().await {
-            tracing::warn!(%error, "a new leader was not confirmed");
+            tracing::warn!(%error, "a majority has not confirmed this leader yet; trying again");
             tokio::time::sleep(TICK_MIN).await;
             return false;
         }
         let leases = self.facts.read(leases);
         let inherited: BTreeSet<AttemptRef> = leases.values().flatten().copied().collect();
-        tracing::info!(leases = inherited.len(), "this member leads");
+        tracing::info!(leases = inherited.len(), "this member is now the leader");
         self.hub.preside(inherited);
         let now = self.clock.now();
         let expires_at = now.saturating_add(self.config.lease_ms());
         let renewals = leases.iter().flat_map(|(worker, leases)| {
             let parts = leases.chunks(RENEWALS_MAX);
-            parts.map(|leases| Command::RenewLeases {
-                worker: worker.clone(),
-                leases: leases.to_vec(),
-                expires_at,
-                now,
+            parts.map(|leases| {
+                Command::from(RenewLeases {
+                    worker: worker.clone(),
+                    leases: leases.to_vec(),
+                    expires_at,
+                    now,
+                })
             })
         });
         for renewed in join_all(renewals.map(|command| self.propose(command))).await {
             if let Err(error) = renewed {
-                tracing::warn!(%error, "leases of the reign before were not renewed");
+                tracing::warn!(%error, "the leases from the previous leader could not be renewed");
                 return self.is_leader();
             }
         }
@@ -200,7 +203,7 @@ impl Inner {
             }
             Ok(_) => true,
             Err(error) => {
-                tracing::warn!(%error, "a planned command was not committed");
+                tracing::warn!(%error, "a change by the scheduler could not be stored");
                 false
             }
         }
@@ -236,12 +239,12 @@ fn leases(state: &State) -> BTreeMap<WorkerId, Vec<AttemptRef>> {
 
 fn granted(command: &Command) -> Option<(AttemptRef, WorkerId)> {
     match command {
-        Command::LeaseTask {
+        Command::LeaseTask(LeaseTask {
             task,
             attempt,
             worker,
             ..
-        } => Some((
+        }) => Some((
             AttemptRef {
                 task: *task,
                 attempt: *attempt,

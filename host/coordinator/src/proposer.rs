@@ -1,8 +1,8 @@
-//! Proposals: concurrent ones share a log entry, and so an fsync.
+//! Proposes commands. Concurrent ones share a log entry, and so an fsync.
 //!
-//! One task takes what waits and writes it as one entry. What arrives while an entry is under way is the
-//! next one, for an entry costs much the same whatever is in it; it goes beside the first where enough
-//! waits. A single proposal is not delayed.
+//! One task collects the waiting commands and writes them as one entry. Commands that arrive
+//! meanwhile form the next entry, because an entry costs about the same regardless of its size. If
+//! many are waiting, the next entry is written concurrently. A single command is not delayed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,21 +19,24 @@ use crate::limits::{
 };
 use crate::raft::{Batch, Raft, Types};
 
-/// Why a proposal has no outcome.
+/// Why a proposed command has no outcome.
 #[derive(Clone, Debug, Error)]
 #[non_exhaustive]
 pub enum ProposeError {
     /// The command breaks a limit and was not proposed.
-    #[error("the command is not acceptable")]
+    #[error("the command is invalid")]
     Invalid(#[from] CommandError),
     /// This member does not lead the group; nothing was changed.
-    #[error("member {} leads", leader.map_or_else(|| "none".to_owned(), |id| id.to_string()))]
+    #[error(
+        "this member is not the leader; the leader is {}",
+        leader.map_or_else(|| "unknown".to_owned(), |id| format!("member {id}"))
+    )]
     NotLeader {
-        /// Who does, if that is known.
+        /// The leader, if known.
         leader: Option<u64>,
     },
     /// Not every member's build knows the command yet; nothing was changed.
-    #[error("this needs a cluster of level {needed}, and it is of level {level}: {why}")]
+    #[error("this needs level {needed}, and the cluster has level {level}: {why}")]
     Level {
         /// The command's level.
         needed: u32,
@@ -103,7 +106,7 @@ impl Proposer {
         self.write(command).await
     }
 
-    /// Proposes a command without asking who knows it: the caller has.
+    /// Proposes a command without checking the members' levels: the caller has done that.
     pub(crate) async fn write(&self, command: Command) -> Answer {
         let encoded = command.encode()?;
         self.group.may_propose()?;

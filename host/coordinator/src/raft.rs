@@ -1,5 +1,5 @@
-//! The types openraft works on: an entry is a batch of commands, its answer a batch of outcomes, a
-//! node is an address and an incarnation.
+//! The types for openraft: an entry is a batch of commands, its response a batch of outcomes, and a
+//! node is an address with an incarnation.
 
 use aureole_ledger::Outcome;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ pub(crate) struct Answers(pub(crate) Vec<Outcome>);
 /// Where a member is, and which one it is. Stands in the log's membership entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Member {
-    /// host:port of its internal address; empty in a group of one that nobody dials.
+    /// The internal address (host:port). Empty in a group of one.
     pub(crate) address: String,
     /// Drawn when its folder was made. A member that lost its disk draws another, and is refused by
     /// the group under its old id: it no longer knows what it voted for.

@@ -1,4 +1,4 @@
-//! The log of accepted proofs on each member: its tiles are complete, its checkpoints signed.
+//! The log of proofs on each member: completes its tiles and signs its checkpoints.
 //!
 //! ```text
 //! apply ──▸ TileLog (memory) ── every second, and before each snapshot ──▸ disk

@@ -1,5 +1,5 @@
-//! What members say that this one must not believe: envelopes for others, messages of other versions,
-//! damaged ones, and commands of a newer build.
+//! Tests messages from other members that must be refused: for another recipient, with another
+//! version, damaged, or with commands of a newer version.
 
 #![allow(
     clippy::unwrap_used,
@@ -31,7 +31,7 @@ use crate::start::{Started, member};
 
 type Client = RaftClient<RaftServer<RaftService>>;
 
-/// A member alone, and whoever talks to it.
+/// A member on its own, and a client that sends it messages.
 struct Alone {
     started: Started,
     client: Client,
@@ -152,7 +152,7 @@ async fn a_message_of_another_version_or_with_damage_changes_nothing() {
     for damaged in [Vec::new(), good[..good.len() - 1].to_vec()] {
         let (code, message) = alone.append(damaged).await;
         assert_eq!(code, Code::DataLoss);
-        assert!(message.contains("no message"), "{message}");
+        assert!(message.contains("is malformed"), "{message}");
     }
     let (index, mut bytes) = encode_for_tests(&entry(1));
     bytes[9] ^= 1;
@@ -179,6 +179,14 @@ async fn an_append_behind_many_that_wait_for_the_disk_is_put_off() {
         payload,
     };
     alone.client.clone().append(request).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_leader_of_release_646502ce_is_told_to_send_single_appends() {
+    let mut client = Alone::at("").await.client;
+    let appends = futures::stream::empty::<v1::RaftRequest>();
+    let refused = client.appends(appends).await.unwrap_err();
+    assert_eq!(refused.code(), Code::Unimplemented);
 }
 
 #[tokio::test]

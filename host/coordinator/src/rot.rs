@@ -1,6 +1,6 @@
-//! A log's file that is not what was written. One flipped bit anywhere: the log does not open. A newest
-//! record of which sectors were not written: the log is what it was before it, which nobody had
-//! acknowledged. A sector that is gone anywhere else, or a file that was cut: the log does not open.
+//! Tests with damaged log files. With one flipped bit anywhere, the log does not open. If some
+//! sectors of the newest record are missing, the log opens without that record, which was never
+//! acknowledged. If any other sector is missing, or the file is truncated, the log does not open.
 
 #![allow(
     clippy::unwrap_used,
@@ -11,6 +11,7 @@
 
 use std::path::Path;
 
+use aureole_ledger::commands::RegisterPlugin;
 use aureole_ledger::{Command, Digest, TaskId, TenantId};
 use openraft::storage::{RaftLogStorage as _, RaftLogStorageExt as _};
 use openraft::{EntryPayload, RaftLogReader as _, Vote};
@@ -50,13 +51,13 @@ async fn append(log: &mut LogStore, index: u64, commands: u64) {
 
 fn command(index: u64, number: u64) -> Command {
     let task = Digest::of(&[index.to_be_bytes(), number.to_be_bytes()].concat());
-    Command::RegisterPlugin {
+    Command::from(RegisterPlugin {
         component: task,
         bytes: 10,
         task: TaskId::from_slice(&task.as_bytes()[..16]).unwrap(),
         now: index,
         tenant: TenantId::default(),
-    }
+    })
 }
 
 /// A generator that says where; its seed is shown when a flip goes unnoticed.

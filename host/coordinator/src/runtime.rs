@@ -1,10 +1,11 @@
-//! Raft's own runtime: a thread that nothing else runs on, at a priority above everybody's.
+//! The runtime for Raft: one thread with a high priority.
 //!
-//! Beats must leave in time while provers burn every core and the gateway is busy. Where the system
-//! does not permit a priority above normal it runs at the normal one; the provers' is lower.
+//! Heartbeats must be sent in time even if provers use all cores and the gateway is busy. If the
+//! system does not allow a high priority, the thread runs with the normal one; provers have a lower
+//! one.
 //!
-//! A simulation has one thread, and a clock that stands while that thread works: there Raft is a guest
-//! of the caller's runtime, and what would block is done, or waited for, on the spot.
+//! A simulation has a single thread, whose clock stops while it works. There, Raft runs on the
+//! caller's runtime, and blocking work is done in place.
 
 use std::future::Future;
 use std::io;
@@ -77,8 +78,9 @@ pub(crate) async fn apart<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await
 }
 
-/// Runs long work that nobody waits for on a thread of its own, at the usual priority: a snapshot of many
-/// tasks would keep Raft from a core, as it keeps everybody else. `None` if the thread could not end.
+/// Runs long background work on a separate thread with normal priority. On Raft's thread, a
+/// snapshot of many tasks would delay Raft and other processes. Returns `None` if the thread
+/// failed.
 pub(crate) async fn behind<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Option<T> {
@@ -88,7 +90,7 @@ pub(crate) async fn behind<T: Send + 'static>(
     let (done, ended) = oneshot::channel();
     let run = move || {
         give_way();
-        // Nobody may be there any more.
+        // The receiver may be gone.
         let _ = done.send(work());
     };
     thread::Builder::new()

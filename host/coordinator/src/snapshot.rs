@@ -41,7 +41,7 @@ const HEAD_BYTES: u64 = 12;
 #[non_exhaustive]
 pub enum SnapshotError {
     /// The file system refused.
-    #[error("the snapshot {}", path.display())]
+    #[error("cannot read or write the snapshot {}", path.display())]
     Io {
         /// The file.
         path: PathBuf,
@@ -57,7 +57,7 @@ pub enum SnapshotError {
         reason: String,
     },
     /// The state inside is not what was written, or a newer build's.
-    #[error("the snapshot {}{}", path.display(), whose(source))]
+    #[error("the snapshot {} cannot be used{}", path.display(), whose(source))]
     State {
         /// The file.
         path: PathBuf,
@@ -66,8 +66,8 @@ pub enum SnapshotError {
     },
     /// The leaves of the log of proofs cannot be written, which the snapshot stands on.
     #[error(
-        "the log of proofs behind the snapshot: without other members its files must be put back, see \
-         the check `receipts` of this member's health"
+        "the log of proofs, which the snapshot needs, cannot be written: without other members \
+         its files must be restored, see the check `receipts` of this member's health"
     )]
     Tiles(#[source] TileLogError),
     /// The runtime is shutting down.
@@ -78,7 +78,7 @@ pub enum SnapshotError {
 /// Says of a state that does not decode what to do, where that is not what helps against damage.
 const fn whose(error: &StateError) -> &'static str {
     match error.is_newer() {
-        true => " was written by a newer build: start this member with that one",
+        true => ", because a newer build wrote it: start this member with the newer build",
         false => "",
     }
 }
@@ -148,8 +148,8 @@ impl SnapshotFile {
         }
     }
 
-    /// Waits until nobody replaces the snapshot. What a panic left is a temporary file, which the next
-    /// write begins anew.
+    /// Waits until no other thread replaces the snapshot. A panic leaves only a temporary file,
+    /// which the next write replaces.
     fn lock(&self) -> MutexGuard<'_, Written> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -279,10 +279,12 @@ impl SnapshotFile {
             if last(&received) < purged {
                 return Err(SnapshotError::Damaged {
                     path: self.dir.join(FILE),
-                    reason: "the log is purged of entries that it lacks".to_owned(),
+                    reason: "it lacks entries that the log no longer has".to_owned(),
                 });
             }
-            tracing::info!("the process before ended while it installed a snapshot");
+            tracing::info!(
+                "the previous process ended while it installed a snapshot; installing it now"
+            );
             self.promote()?;
             stored = received;
         } else if let Err(source) = std::fs::remove_file(self.dir.join(RECEIVED))
@@ -317,8 +319,8 @@ impl SnapshotFile {
         Ok(stored)
     }
 
-    /// Keeps what the leader sent, before openraft decides about it. On disk when it returns. Whoever calls
-    /// it says with [`Self::decided`] when openraft has.
+    /// Stores the snapshot that the leader sent, before openraft decides whether to install it. It
+    /// is on disk when this returns. The caller reports the decision with [`Self::decided`].
     pub(crate) fn receive(&self, stored: &Stored) -> Result<(), SnapshotError> {
         let mut written = self.lock();
         let last = stored.meta.last_log_id;

@@ -1,4 +1,4 @@
-//! Starting a member: its folder, its Raft, and its place in a group.
+//! Starts a member: opens its folder, starts Raft, and joins the group.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -34,27 +34,27 @@ use crate::snapshot::{SnapshotError, SnapshotFile};
 pub enum StartError {
     /// The log does not open, or is damaged.
     #[error(
-        "the coordinator's log; if it is damaged, this member must not vote by it: with other \
-         members alive, empty its folder, remove it from the group and add it again"
+        "the coordinator's log cannot be used (if it is damaged and other members run: remove \
+         this member from the group, empty its folder and add it again)"
     )]
     Log(#[from] LogError),
     /// The snapshot does not load.
     #[error(
-        "the coordinator's snapshot; if it is damaged, this member must not vote by it: with other \
-         members alive, empty its folder, remove it from the group and add it again"
+        "the coordinator's snapshot cannot be used (if it is damaged and other members run: \
+         remove this member from the group, empty its folder and add it again)"
     )]
     Snapshot(#[from] SnapshotError),
     /// The folder of the log of proofs cannot be used.
-    #[error("the coordinator's log of proofs")]
+    #[error("the coordinator's log of proofs cannot be used")]
     Tiles(#[from] TileLogError),
     /// The configuration contradicts itself, or the folder.
-    #[error("the coordinator's configuration: {reason}")]
+    #[error("the coordinator's configuration is invalid: {reason}")]
     Config {
         /// How.
         reason: String,
     },
     /// Raft does not start.
-    #[error("the coordinator's group: {reason}")]
+    #[error("the coordinator cannot join its group: {reason}")]
     Raft {
         /// What was met.
         reason: String,
@@ -99,8 +99,8 @@ pub(crate) async fn member(
     })
 }
 
-/// What a member has once it has found its place.
-type Place = (Arc<Group>, Arc<Facts>, Proposer, Reads);
+/// The parts of a member that has joined its group.
+type MemberParts = (Arc<Group>, Arc<Facts>, Proposer, Reads);
 
 /// Opens the folder, starts Raft, and finds the member's place.
 ///
@@ -111,7 +111,7 @@ fn joined(
     raft_config: Arc<openraft::Config>,
     clock: Arc<dyn Clock>,
     dial: Arc<dyn Dial>,
-) -> BoxFuture<'static, Result<Place, StartError>> {
+) -> BoxFuture<'static, Result<MemberParts, StartError>> {
     Box::pin(async move {
         let (log, machine, snapshots, identity) = open(&config).await?;
         let facts = Arc::clone(&machine.facts);
@@ -146,7 +146,7 @@ fn joined(
         tokio::spawn(stand_when_leaderless(Arc::clone(&group)));
         let proposer = Proposer::start(Arc::clone(&group));
         if config.founding == Founding::Alone {
-            // Nobody else is asked: it has its level before anything is proposed.
+            // No other member is asked: a group of one has its level before the first proposal.
             group.raise_level(&proposer).await;
         }
         tokio::spawn(keep_level(Arc::clone(&group), proposer.clone()));

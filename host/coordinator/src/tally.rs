@@ -1,14 +1,15 @@
-//! Counting: what a carried-out command means to those who watch the cluster.
+//! Counts applied commands for the metrics.
 //!
-//! A note is taken before a command is proposed and counted after its outcome is known, so that what
-//! was refused or lost counts nothing. Only a leader proposes: a follower's meters stand still.
+//! The values are read before a command is proposed and counted after its outcome is known, so that
+//! refused or lost commands are not counted. Only the leader proposes, so the metrics of followers
+//! do not change.
 
 use std::time::Duration;
 
 use aureole_ledger::{Command, Expiry, Outcome, State, TaskId};
 use aureole_telemetry::LeaderMeters;
 
-/// What a command is about, as far as somebody counts it.
+/// The subject of a command, for the metrics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Note {
     /// It queues a task of this kind.
@@ -19,9 +20,9 @@ pub(crate) enum Note {
     Completes(TaskId),
     /// It ends an attempt without a result, for this reason.
     Loses(String),
-    /// It ends a task, or several, by somebody's word or by a deadline.
+    /// It ends one or more tasks, by a request or a deadline.
     Ends,
-    /// Nobody counts it.
+    /// Not counted.
     Nothing,
 }
 
@@ -35,16 +36,14 @@ impl Note {
             Command::RegisterPlugin { .. } => Self::Submits("inspect"),
             Command::RegisterCircuit { .. } => Self::Submits("prepare"),
             Command::LeaseTask { .. } => Self::Leases,
-            Command::CompleteTask { task, .. } => Self::Completes(*task),
-            Command::FailAttempt { problem, .. } | Command::OutgrowWorker { problem, .. } => {
-                Self::Loses(problem.code.clone())
-            }
-            Command::ExpireLease { reason, .. } => Self::Loses(lapse(*reason).to_owned()),
+            Command::CompleteTask(complete) => Self::Completes(complete.task),
+            Command::FailAttempt(fail) => Self::Loses(fail.problem.code.clone()),
+            Command::OutgrowWorker(outgrow) => Self::Loses(outgrow.problem.code.clone()),
+            Command::ExpireLease(expire) => Self::Loses(lapse(expire.reason).to_owned()),
             Command::CancelTask { .. }
             | Command::ExpireTask { .. }
             | Command::RefuseTask { .. }
-            | Command::RevokeVerifyingKey { .. }
-            | Command::OldRevokeVerifyingKey { .. } => Self::Ends,
+            | Command::RevokeVerifyingKey { .. } => Self::Ends,
             _ => Self::Nothing,
         }
     }
@@ -111,6 +110,7 @@ mod tests {
     //! A repeated or refused command counts nothing, and a lost attempt counts by its reason.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+    use aureole_ledger::commands::{CancelTask, ExpireLease, FailAttempt};
     use aureole_ledger::{Problem, Refusal, Stage, WorkerId, codes};
     use aureole_telemetry::{Meters, Sheet};
 
@@ -119,14 +119,14 @@ mod tests {
     const TASK: TaskId = TaskId::from_bytes([7; 16]);
 
     fn failing() -> Command {
-        Command::FailAttempt {
+        Command::from(FailAttempt {
             task: TASK,
             attempt: 1,
             worker: WorkerId::new("w").unwrap(),
             problem: Problem::new(codes::PROOF_INVALID, "the words stay here"),
             retryable: true,
             now: 1,
-        }
+        })
     }
 
     fn page(counted: &[(Command, Outcome)]) -> String {
@@ -143,12 +143,12 @@ mod tests {
             requeued,
             stop: Vec::new(),
         };
-        let lapsed = Command::ExpireLease {
+        let lapsed = Command::from(ExpireLease {
             task: TASK,
             attempt: 1,
             reason: Expiry::Deadline,
             now: 1,
-        };
+        });
         let page = page(&[(failing(), ended(true)), (lapsed, ended(false))]);
         for line in [
             "aureole_attempts_lost_total{reason=\"proof.invalid\",retried=\"true\"} 1",
@@ -162,7 +162,7 @@ mod tests {
 
     #[test]
     fn what_was_refused_or_known_before_counts_nothing() {
-        let cancel = Command::CancelTask { task: TASK, now: 1 };
+        let cancel = Command::from(CancelTask { task: TASK, now: 1 });
         let refused = Outcome::Refused(Refusal::UnknownTask(TASK));
         let known = Outcome::TaskSubmitted {
             task: TASK,

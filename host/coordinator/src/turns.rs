@@ -1,8 +1,8 @@
-//! One completion at a time for each proof.
+//! Handles results with the same proof one after another.
 //!
-//! Whether the same bytes were taken for another task is read from the facts, which know a proof once its
-//! completion is applied. A second completion with them waits until the first is decided, and is looked at
-//! then. That is memory of the leader, who alone proposes completions.
+//! The ledger knows whether a proof was already accepted for another task, but only after the first
+//! result was applied. So a second result with the same proof waits until the first is decided.
+//! This is kept in memory on the leader, which handles all results.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
     taken: Mutex<BTreeSet<Digest>>,
-    /// Tells those who wait that a turn has ended, whosever it was: hardly anybody ever waits.
+    /// Wakes all waiting tasks when a turn has ended. There are hardly ever any.
     ended: Notify,
 }
 

@@ -1,4 +1,7 @@
-//! What the coordinator needs of others: a verifier, and the keys of sealed inputs.
+//! The interfaces that the coordinator needs from its process: a verifier, and the keys of sealed
+//! inputs.
+
+mod shared;
 
 use std::error::Error;
 use std::fmt;
@@ -6,6 +9,17 @@ use std::fmt;
 use async_trait::async_trait;
 use aureole_ledger::{Digest, TaskId};
 use thiserror::Error;
+
+pub(crate) use self::shared::SharedVerifier;
+
+/// A proof, and the public inputs that it is said to be of.
+#[derive(Clone, Debug)]
+pub struct Claim {
+    /// 32 bytes each, in the circuit's order.
+    pub public_inputs: Vec<u8>,
+    /// The proof's bytes.
+    pub proof: Vec<u8>,
+}
 
 /// What a verifier says of a proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +44,7 @@ pub struct CircuitKey {
 
 /// The verifier has no answer; whatever it was asked about may be well.
 #[derive(Debug, Error)]
-#[error("the verifier has no answer: {reason}")]
+#[error("the verifier failed: {reason}")]
 pub struct VerifyError {
     /// What happened.
     pub reason: String,
@@ -49,14 +63,9 @@ pub trait Verifier: Send + Sync + fmt::Debug + 'static {
     /// worker says of a circuit's key is believed once the verifier has made the same.
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError>;
 
-    /// Verifies a proof of the circuit whose canonical bytes have this digest. The public inputs are
-    /// 32 bytes each, in the circuit's order.
-    async fn verify(
-        &self,
-        circuit: Digest,
-        public_inputs: Vec<u8>,
-        proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError>;
+    /// Verifies up to 64 proofs of the circuit whose canonical bytes have this digest, together where that is
+    /// cheaper. Returns a verdict for each, in order: a bad proof changes no other's.
+    async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError>;
 }
 
 /// A key could not be read; it may exist.

@@ -1,4 +1,5 @@
-//! Wire to domain and back: everything a worker sends is checked here, once.
+//! Converts between protobuf messages and the ledger's types, and validates everything that workers
+//! send.
 
 use std::collections::BTreeSet;
 
@@ -148,7 +149,7 @@ pub(crate) fn stage(number: i32) -> Result<Stage, WireError> {
         Ok(v1::Stage::Verify) => Ok(Stage::Verify),
         Ok(v1::Stage::Unspecified) | Err(_) => Err(wrong(
             "stage",
-            format!("{number} is no stage of this version"),
+            format!("this version has no stage {number}"),
         )),
     }
 }

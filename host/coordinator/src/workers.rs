@@ -1,7 +1,7 @@
-//! The service for workers: who they are, what they run, what came of it.
+//! The gRPC service for workers: joining, heartbeats, progress and results.
 //!
-//! The leader alone answers; a refusal says who that is. A Join waits a moment for an election, so that
-//! a worker that lost its leader hears of the next one at once.
+//! Only the leader answers; other members name the leader in their refusal. A Join waits shortly
+//! for an election, so that a worker that lost its leader finds the next one at once.
 
 mod complete;
 
@@ -10,21 +10,22 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use aureole_api::calls::{self, Answered};
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::workers_server::Workers;
 use aureole_api::leader::Redirect;
+use aureole_ledger::commands::{ExpireLease, FailAttempt, OutgrowWorker, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{AttemptRef, Command, Expiry, Millis, Outcome, WorkerId};
 use aureole_telemetry::TRACEPARENT;
 use futures::Stream;
+use futures::stream::Empty;
 use tokio::sync::mpsc;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument as _;
 
-use crate::coordinator::Inner;
 use crate::events::Event;
 use crate::hub::{Assigned, Turned};
+use crate::inner::Inner;
 use crate::limits::{JOIN_PATIENCE, WORKERS_MAX};
 use crate::proposer::ProposeError;
 use crate::wire;
@@ -69,7 +70,7 @@ impl Drop for Assignments {
     fn drop(&mut self) {
         let now = self.inner.clock.now();
         self.inner.hub.leave(&self.worker, self.number, now);
-        tracing::info!(worker = %self.worker, "a worker's stream ended");
+        tracing::info!(worker = %self.worker, "a worker disconnected");
     }
 }
 
@@ -125,14 +126,14 @@ impl WorkersService {
     }
 
     fn turn_away(&self, worker: &WorkerId, turned: Turned) -> Status {
-        tracing::warn!(%worker, ?turned, "a worker is turned away");
+        tracing::warn!(%worker, ?turned, "refused a worker");
         match turned {
             Turned::Namesake { heard_ms } => Status::already_exists(format!(
-                "another process is joined as worker {worker} and was heard of {heard_ms} ms ago; \
-                 give every worker an id of its own"
+                "another process has the worker id {worker} and sent a message {heard_ms} ms ago; \
+                 give each worker its own id"
             )),
             Turned::Full => Status::resource_exhausted(format!(
-                "{WORKERS_MAX} workers are joined, which is the limit"
+                "the limit of {WORKERS_MAX} connected workers is reached"
             )),
             Turned::Away => self.inner.redirect().into_status(),
         }
@@ -163,14 +164,15 @@ impl WorkersService {
             let now = self.inner.clock.now();
             let outcome = self
                 .inner
-                .propose(Command::ExpireLease {
+                .propose(Command::from(ExpireLease {
                     task,
                     attempt,
                     reason,
                     now,
-                })
+                }))
                 .await?;
-            tracing::info!(%worker, %task, attempt, ?outcome, "a lease was lost with its worker");
+            tracing::info!(%worker, %task, attempt, ?outcome,
+                "a worker came back without its attempt");
         }
         Ok(())
     }
@@ -209,12 +211,12 @@ impl WorkersService {
         let mut all_lost = Vec::new();
         for leases in held.chunks(RENEWALS_MAX) {
             let now: Millis = self.inner.clock.now();
-            let command = Command::RenewLeases {
+            let command = Command::from(RenewLeases {
                 worker: worker.clone(),
                 leases: leases.to_vec(),
                 expires_at: now.saturating_add(self.inner.config.lease_ms()),
                 now,
-            };
+            });
             if let Outcome::Renewed { lost } = self.inner.propose(command).await? {
                 all_lost.extend(lost);
             }
@@ -286,7 +288,7 @@ impl Workers for WorkersService {
         let now = self.inner.clock.now();
         if !self.inner.hub.hear(&worker, &instance, warm, now) {
             return Err(Status::failed_precondition(format!(
-                "another process has joined as worker {worker}"
+                "another process has joined with the worker id {worker}"
             )));
         }
         let (held, mut lost, stale) = self.sort_running(&worker, &running);
@@ -352,22 +354,22 @@ impl Workers for WorkersService {
         let retryable = request.retryable || wire::is_handed_back(&problem);
         let now = self.inner.clock.now();
         let command = match request.needed_memory_bytes {
-            0 => Command::FailAttempt {
+            0 => Command::from(FailAttempt {
                 task,
                 attempt,
                 worker,
                 problem,
                 retryable,
                 now,
-            },
-            needed_bytes => Command::OutgrowWorker {
+            }),
+            needed_bytes => Command::from(OutgrowWorker {
                 task,
                 attempt,
                 worker,
                 problem,
                 needed_bytes,
                 now,
-            },
+            }),
         };
         // A refusal says that the attempt has ended already, which is what the worker wants.
         let _ = self
@@ -378,14 +380,14 @@ impl Workers for WorkersService {
         Ok(Response::new(v1::FailReply {}))
     }
 
-    type CallsStream = Answered;
+    type CallsStream = Empty<Result<v1::Answers, Status>>;
 
+    /// Workers of release 646502ce try such a stream first. They make single calls after this answer.
     async fn calls(
         &self,
-        request: Request<Streaming<v1::Ask>>,
-    ) -> Result<Response<Answered>, Status> {
-        let answers = calls::at_workers(self.clone(), request.into_inner());
-        Ok(Response::new(answers))
+        _: Request<Streaming<v1::Ask>>,
+    ) -> Result<Response<Self::CallsStream>, Status> {
+        Err(Status::unimplemented("make a call of its own for each"))
     }
 
     async fn drain(
@@ -402,7 +404,7 @@ impl Workers for WorkersService {
 // === impl Inner ===
 
 impl Inner {
-    /// Where a worker should go instead of here.
+    /// Names the leader, if it is another member, and all members.
     pub(crate) fn redirect(&self) -> Redirect {
         let me = self.config.node_id;
         let leader = self.leader.now();

@@ -9,7 +9,7 @@ let key = sessionStorage.getItem(STORED) ?? "";
 let refused = () => {};
 let codes;
 
-// What the node said no with: its problem document, or the same fields for what never reached it.
+// An error: the node's problem document, or one with the same fields if the request never reached the node.
 export class Problem extends Error {
   constructor(body) {
     super(body.detail ?? body.title ?? "the request was refused");
@@ -31,7 +31,7 @@ export const forget = () => {
   sessionStorage.clear();
 };
 
-// Who is told that the key opens nothing any more.
+// Registers a function to call when the node no longer accepts the key.
 export const onRefused = (told) => { refused = told; };
 
 const unreachable = (error) => new Problem({
@@ -48,10 +48,10 @@ const problemOf = (status, text) => {
     const body = JSON.parse(text);
     if (body && typeof body.code === "string") return new Problem(body);
   } catch { /* no problem document: said below */ }
-  return new Problem({ code: "console.answer", title: "an answer that is none of the API's", status, detail: text.slice(0, 200) });
+  return new Problem({ code: "console.answer", title: "the answer does not come from the API", status, detail: text.slice(0, 200) });
 };
 
-// Whatever answer there is; without one the node is away.
+// Sends a request. Throws `console.network` if the node does not answer.
 const reach = async (path, options) => {
   try {
     return await fetch(path, { ...options, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer" });
@@ -116,7 +116,7 @@ export const upload = (file, told) => new Promise((resolve, reject) => {
   request.setRequestHeader("authorization", `Bearer ${key}`);
   request.setRequestHeader("content-type", "application/wasm");
   request.upload.addEventListener("progress", (event) => told(event.loaded, event.total));
-  request.addEventListener("error", () => reject(unreachable("the upload broke off")));
+  request.addEventListener("error", () => reject(unreachable("the upload was interrupted")));
   request.addEventListener("load", () => {
     if (request.status >= 200 && request.status < 300) resolve(JSON.parse(request.responseText));
     else reject(problemOf(request.status, request.responseText));

@@ -1,5 +1,5 @@
-// The console: who is logged in, which page is shown, and what ends with it. The page is in the
-// fragment of the URL (`#/tasks/tsk_...`), which browsers do not send; keys are in no URL at all.
+// The console's entry point: login, navigation, and the life of a page. The fragment of the URL
+// (`#/tasks/tsk_...`) names the page. Browsers do not send fragments, and no URL ever contains a key.
 
 import { forget, get, hasKey, onRefused } from "./api.js";
 import { h, put } from "./dom.js";
@@ -20,7 +20,8 @@ import { badge, button, dismiss, heading, problemBox, say } from "./ui.js";
 
 const ADMIN = ["admin"];
 
-// The pages: first part of the path, whether something follows, title, who may see it in the list.
+// All pages. `name` is the first part of the path, `below` pages have an id behind it, `listed` ones are in
+// the navigation, and `roles` limits which users see a page.
 const PAGES = [
   { name: "", title: "Overview", show: overview, listed: true },
   { name: "plugins", title: "Plugins", show: plugins, listed: true },
@@ -41,7 +42,7 @@ const main = document.getElementById("main");
 let me;
 let ending = new AbortController();
 
-// The place in the fragment: its parts, and what stands behind the question mark.
+// The path and the query in the URL's fragment.
 const place = () => {
   const [path, query] = location.hash.replace(/^#\/?/, "").split("?");
   const parts = path.split("/").filter(Boolean).map((part) => {
@@ -61,7 +62,7 @@ const showNav = (current) => {
     h("span", { class: "name", title: me.credential }, me.tenant), badge(me.role), button("Log out", leave, "small", { id: "log-out" }));
 };
 
-// What a page gets: where it is, who asks, and how it waits. All of it ends with the page.
+// What each page gets: its path and query, the logged-in user, and a timer that stops with the page.
 const contextOf = (at, signal) => ({
   me,
   signal,
@@ -70,8 +71,8 @@ const contextOf = (at, signal) => ({
   may: (...roles) => roles.includes(me.role),
   go: (path) => { location.hash = `#/${path}`; },
   title: (text) => { document.title = `${text} · Aureole`; },
-  // Runs something now and again and again while the window is looked at, and not under a text that is
-  // being selected; faults are shown by `failed`.
+  // Runs `act` now and then periodically. It pauses while the window is hidden or text is selected, so that
+  // a redraw does not destroy the selection. `failed` shows errors.
   every: (millis, act, failed = () => {}) => {
     const run = async () => {
       try {
@@ -87,8 +88,8 @@ const contextOf = (at, signal) => ({
 
 const failed = (problem) => put(main, heading("This page cannot be shown"), problemBox(problem));
 
-// Shows the page of the place. The focus goes to its title, but for the first page of a tab, where a
-// reader begins at the top.
+// Shows the current page and moves the focus to its title. The first page of a tab leaves the focus at the
+// top.
 const showPage = async (isFirst) => {
   ending.abort();
   ending = new AbortController();
@@ -98,7 +99,7 @@ const showPage = async (isFirst) => {
   const page = pageOf(at);
   showNav(page);
   document.title = `${page?.title ?? "Not found"} · Aureole`;
-  if (!page) return put(main, heading("There is no such page"), h("p", {}, h("a", { href: "#/" }, "To the overview")));
+  if (!page) return put(main, heading("Page not found"), h("p", {}, h("a", { href: "#/" }, "Go to the overview")));
   if (page.roles && !page.roles.includes(me.role))
     return put(main, heading(page.title), h("p", {}, `This page is for: ${page.roles.join(", ")}.`));
   put(main, heading(page.title), h("p", { class: "quiet" }, "Loading …"));
@@ -124,7 +125,7 @@ const showLogin = (problem) => {
   main.querySelector("input")?.focus();
 };
 
-// Somebody's key opened the node: `found` is what it says of them.
+// After a successful login: `found` is the answer of GET /api/v1/me.
 const enter = (found, isFirst = false) => {
   me = found;
   showPage(isFirst);

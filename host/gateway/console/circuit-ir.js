@@ -4,6 +4,11 @@
 
 const MAGIC = "aureole circuit1";
 
+// The moduli of the fields: Pallas' base field, and BN254's scalar field.
+const MODULI = [undefined,
+  0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001n,
+  0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001n];
+
 class Reader {
   constructor(bytes) {
     this.bytes = bytes;
@@ -65,7 +70,7 @@ const expression = (r) => {
   if (kind === "sum" || kind === "product") return { kind, a: r.u32(), b: r.u32() };
   if (kind === "scaled") return { kind, a: r.u32(), value: r.field() };
   if (kind === "negated") return { kind, a: r.u32() };
-  if (kind === undefined) throw new Error("an expression of a kind that is not known");
+  if (kind === undefined) throw new Error("an expression has an unknown kind");
   return { kind, index: r.u32() };
 };
 
@@ -96,8 +101,9 @@ export const decode = (bytes) => {
   if (new TextDecoder().decode(bytes.subarray(magic, magic + 16)) !== MAGIC)
     throw new Error(`the bytes do not begin with "${MAGIC}"`);
   const [backend, field] = [r.tag(), r.tag()];
-  if (backend !== 1 || field !== 1) throw new Error("a proof system that this console does not know");
+  if (!(backend >= 1 && backend <= 3) || MODULI[field] === undefined) throw new Error("the circuit is for an unknown proof system");
   const circuit = {
+    modulus: MODULI[field],
     k: r.u32(),
     ...system(r),
     fills: r.records(40, 2),
@@ -106,7 +112,7 @@ export const decode = (bytes) => {
     copies: r.records(16, 4),
     publicInputs: r.list(12, (each) => ({ name: each.text(), column: each.u32(), rows: each.u32() })),
   };
-  if (r.at !== bytes.length) throw new Error("something follows the circuit's bytes");
+  if (r.at !== bytes.length) throw new Error("there are more bytes after the circuit");
   return circuit;
 };
 

@@ -1,5 +1,5 @@
-// Numbers, times and names in the form that people read. No locale of the reader's is guessed:
-// times are shown in the browser's zone, and in full in the tooltip.
+// Formats numbers, times and names for people. Times are relative, with the full time in the browser's time
+// zone as a tooltip.
 
 import { h } from "./dom.js";
 
@@ -61,7 +61,7 @@ export const short = (text, head = 12) => {
   return h("code", { title: text }, shown);
 };
 
-// The middle of some numbers, or another part of them.
+// A quantile of some numbers: 0.5 is the median.
 export const quantile = (values, part) => {
   if (values.length === 0) return undefined;
   const sorted = [...values].sort((a, b) => a - b);

@@ -4,7 +4,6 @@
 
 import { under } from "./circuit-ir.js";
 
-const MODULUS = 0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001n;
 const NODES_MAX = 20_000;
 const CHARS_MAX = 2_000;
 
@@ -16,10 +15,10 @@ const short = (value) => {
   return /^10*$/.test(binary) ? `2^${binary.length - 1}` : undefined;
 };
 
-const constant = (value) => {
+const constant = (value, modulus) => {
   const plain = short(value);
   if (plain !== undefined) return atom(plain);
-  const negated = short(MODULUS - value);
+  const negated = short(modulus - value);
   if (negated !== undefined) return { negative: true, factors: [negated] };
   const digits = value.toString(16).padStart(64, "0");
   return atom(`0x${digits.slice(0, 6)}..${digits.slice(58)}`);
@@ -68,17 +67,17 @@ const leaf = (circuit, node) => {
 
 const form = (circuit, root) => {
   const nodes = under(circuit, root, NODES_MAX);
-  if (nodes.length > NODES_MAX) return atom("(an expression too long to read)");
+  if (nodes.length > NODES_MAX) return atom("(expression too long to show)");
   const made = new Map();
   const of = (index) => made.get(index) ?? atom("?");
   for (const index of nodes) {
     const node = circuit.expressions[index];
     let shown;
-    if (node.kind === "constant") shown = constant(node.value);
+    if (node.kind === "constant") shown = constant(node.value, circuit.modulus);
     else if (node.kind === "negated") shown = negated(of(node.a));
     else if (node.kind === "sum") shown = { terms: [...terms(of(node.a)), ...terms(of(node.b))] };
     else if (node.kind === "product") shown = times(of(node.a), of(node.b));
-    else if (node.kind === "scaled") shown = times(constant(node.value), of(node.a));
+    else if (node.kind === "scaled") shown = times(constant(node.value, circuit.modulus), of(node.a));
     else shown = leaf(circuit, node);
     made.set(index, text(shown).length > CHARS_MAX ? atom("(...)") : shown);
   }

@@ -231,7 +231,7 @@ export const layout = (circuit, regions, signal) => {
     h("li", { hue: HUES[index % HUES.length] }, h("span", { class: "swatch", "aria-hidden": "true" }), name));
   return h("figure", {}, h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Layout of the circuit" }, canvas),
     h("figcaption", {}, `Rows 0 to ${number(picture.rows)} of ${number(2 ** circuit.k)}. Advice cells have the colour of the gate that reads them; dark edges are copies and fills.`,
-      regions.length > 0 && " A region's name stands beside the first that has it.",
+      regions.length > 0 && " The name of a region is beside its first occurrence.",
       !whole && " The circuit is too large for all of its cells to be shown here: aureole plugin layout draws them.",
       h("ul", { class: "legend" }, legend)));
 };

@@ -1,5 +1,5 @@
-// The mathematics of the log of accepted proofs, checked here and not by the node: leaves, inclusion,
-// growth, and the signature of a checkpoint. The formats are those of host/receipts.
+// Checks the log of proofs in the browser, without trusting the node: leaves, inclusion, consistency, and the
+// signature of a checkpoint. The formats are those of host/receipts.
 
 import { hex, join, same, sha256, unbase64, unhex } from "./sha256.js";
 
@@ -69,10 +69,10 @@ const leaves = (size) => `${size} ${size === 1n ? "leaf" : "leaves"}`;
 // What an earlier checkpoint and a newer one say by themselves; nothing where it takes a proof that the
 // log only grew.
 export const compared = (older, newer) => {
-  if (older.origin !== newer.origin) return { name: `The log is another one than before: it was ${older.origin}.`, ok: false };
-  if (older.size === newer.size) return { name: "No new leaf since this tab looked last.", ok: same(older.root, newer.root) };
-  if (older.size === 0n) return { name: `The log was empty when this tab looked last, and has ${leaves(newer.size)} now.`, ok: true };
-  if (older.size > newer.size) return { name: `The log had ${leaves(older.size)} when this tab looked last, and has ${leaves(newer.size)} now.`, ok: false };
+  if (older.origin !== newer.origin) return { name: `This is another log than at the last check: that was ${older.origin}.`, ok: false };
+  if (older.size === newer.size) return { name: "No new leaves since the last check in this tab.", ok: same(older.root, newer.root) };
+  if (older.size === 0n) return { name: `The log was empty at the last check in this tab, and now has ${leaves(newer.size)}.`, ok: true };
+  if (older.size > newer.size) return { name: `The log had ${leaves(older.size)} at the last check in this tab, and now has only ${leaves(newer.size)}.`, ok: false };
   return undefined;
 };
 
@@ -121,10 +121,10 @@ export const receiptChecks = async (receipt, keyText) => {
   const root = rootOf(leafHash(receipt.leaf), receipt.index, opened.size, receipt.inclusion.map(unhex));
   const signed = await isSigned(opened, keyText);
   const checks = [
-    { name: `Leaf ${receipt.index} leads to the root of the log of ${leaves(opened.size)}.`, ok: root !== undefined && same(root, opened.root) },
-    { name: "The checkpoint is signed by this log's key.", ok: signed, note: signed === undefined ? "This browser has no Ed25519 here; use aureole receipts verify." : undefined },
+    { name: `Leaf ${receipt.index} is in the log of ${leaves(opened.size)}.`, ok: root !== undefined && same(root, opened.root) },
+    { name: "The checkpoint is signed by this log's key.", ok: signed, note: signed === undefined ? "This browser cannot check the signature here; use aureole receipts verify." : undefined },
   ];
   if (receipt.opening)
-    checks.push({ name: "The leaf commits to these public inputs.", ok: committed(receipt.opening) === receipt.leaf.public_inputs });
+    checks.push({ name: "The leaf matches the receipt's public inputs.", ok: committed(receipt.opening) === receipt.leaf.public_inputs });
   return checks;
 };

@@ -1,10 +1,9 @@
-// What ended in the last while, however long it had waited, and what has not: kept up to date by asking
-// only for what is new.
+// Recently finished tasks and all unfinished ones. Updates ask the node only for new tasks.
 
 import { get, withQuery } from "./api.js";
 
-// Pages of what ended: at the first look a thousand tasks; later what ends between two looks, as a rule
-// few. What is beyond them is not counted, and the page says so.
+// How many finished tasks are read: up to 1000 first, up to 400 in each update. If there are more, the page
+// says that its numbers are incomplete.
 const FIRST = { limit: 200, pages: 5 };
 const LATER = { limit: 50, pages: 8 };
 // Rows of the list of the newest tasks.

@@ -1,9 +1,8 @@
-// A form from a JSON Schema, and the JSON text that its fields say.
+// Builds a form from a JSON Schema, and JSON text from the form's fields.
 //
-// The schema is a plugin's, so it is not trusted: it decides which fields there are, in bounded number
-// and depth, and nothing else. Patterns are shown and not run, because an expression that never ends
-// would hold up the page; the node checks inputs and says at which place one is no good. Numbers stay the
-// digits that were typed, so none loses precision on the way.
+// The schema comes from a plugin and is not trusted: it only decides which fields there are, and their number
+// and depth are limited. Patterns are shown but not run, because a malicious one could block the page. The node
+// checks the input and names the wrong field. Numbers are sent as the typed digits, so they lose no precision.
 
 import { fresh, h, put } from "./dom.js";
 import { button, choice, field } from "./ui.js";
@@ -123,7 +122,7 @@ const listed = (name, schema, given, context) => {
   };
   const start = Array.isArray(given) ? given.slice(0, most) : [];
   for (let index = 0; index < Math.max(least, start.length); index += 1) add(start[index]);
-  const more = button("Add one", () => { add(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
+  const more = button("Add", () => { add(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
   const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, schema.description), place, more);
   const text = () => `[${items.map((item) => item.text() ?? "null").join(",")}]`;
   const example = () => {
@@ -167,7 +166,7 @@ const varied = (name, schema, given, required, context) => {
     put(place, current.element);
   };
   show();
-  return { element: h("fieldset", {}, h("legend", {}, name), field("Which", control), place), text: () => current.text(), example: () => current.example?.() };
+  return { element: h("fieldset", {}, h("legend", {}, name), field("Variant", control), place), text: () => current.text(), example: () => current.example?.() };
 };
 
 const node = (name, written, given, required, context) => {

@@ -53,7 +53,7 @@ export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padS
 
 export const unhex = (text) => {
   const plain = text.startsWith("0x") ? text.slice(2) : text;
-  if (!/^([0-9a-f]{2})*$/i.test(plain)) throw new Error("these are no hexadecimal digits");
+  if (!/^([0-9a-f]{2})*$/i.test(plain)) throw new Error("expected hexadecimal digits");
   return Uint8Array.from(plain.match(/../g) ?? [], (pair) => parseInt(pair, 16));
 };
 

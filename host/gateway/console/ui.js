@@ -1,4 +1,4 @@
-// The parts that pages are made of: tables, states, problems, dialogs, meters. No page state in here.
+// Building blocks of pages: tables, badges, errors, dialogs, meters. They keep no state.
 
 import { explained } from "./api.js";
 import { fresh, h, put } from "./dom.js";
@@ -12,10 +12,10 @@ const TONES = {
 
 export const badge = (state) => h("span", { class: `badge ${TONES[state] ?? "plain"}` }, state);
 
-// Tells readers of screens what happened.
+// Announces a text to screen readers.
 export const say = (text) => { document.getElementById("said").textContent = text; };
 
-// A text for those who hear the page only.
+// A text for screen readers only.
 export const unseen = (text) => h("span", { class: "hidden-text" }, text);
 
 // A table that scrolls within itself when it is wider than the window.
@@ -52,13 +52,13 @@ export const submit = (text, onclick, kind) => button(text, onclick, kind, { typ
 
 export const link = (text, place) => h("a", { href: `#/${place}` }, text);
 
-// A refusal of the API: what, where, and what can be done about it.
+// An error of the API: what is wrong, where, and what to do.
 export const problemBox = (problem) => {
-  const body = problem.body ?? { code: "console.fault", title: "a fault of this page", detail: String(problem?.message ?? problem) };
+  const body = problem.body ?? { code: "console.fault", title: "an error in this page", detail: String(problem?.message ?? problem) };
   const advice = h("p", { class: "advice" });
   if (body.code && !body.code.startsWith("console."))
     explained(body.code).then((code) => { if (code) put(advice, h("strong", {}, "What to do: "), code.what_to_do); });
-  else if (body.code === "console.network") put(advice, h("strong", {}, "What to do: "), "Look whether the node runs and this window can reach it, then try again.");
+  else if (body.code === "console.network") put(advice, h("strong", {}, "What to do: "), "Check that the node is running and that this browser can reach it, then try again.");
   return h("div", { class: "problem", role: "alert" },
     h("p", {}, h("strong", {}, body.title ?? "refused"), " ", h("code", {}, body.code ?? "")),
     body.detail && body.detail !== body.title && h("p", {}, body.detail),
@@ -69,7 +69,7 @@ export const problemBox = (problem) => {
     body.request_id && h("p", { class: "quiet" }, "Request ", h("code", {}, body.request_id)));
 };
 
-// Runs what a button does: the button is off meanwhile, and a refusal is shown in `place`.
+// Runs a button's action. The button is disabled meanwhile, and an error is shown in `place`.
 export const doing = async (control, place, act) => {
   control.disabled = true;
   put(place);
@@ -102,7 +102,7 @@ export const dialog = (title, make) => {
   return box;
 };
 
-// Closes every dialog: what stood under it is gone.
+// Closes every dialog, because its page is gone.
 export const dismiss = () => document.querySelectorAll("dialog[open]").forEach((box) => box.close());
 
 // Asks before something that cannot be undone.
@@ -112,7 +112,7 @@ export const ask = (title, text, verb, act) => dialog(title, (close) => {
     const done = await doing(go, place, async () => { await act(); return true; });
     if (done) close();
   }, "danger");
-  return [h("p", {}, text), place, h("div", { class: "buttons" }, go, button("Keep it as it is", close))];
+  return [h("p", {}, text), place, h("div", { class: "buttons" }, go, button("Go back", close))];
 });
 
 // A labelled control.
@@ -127,7 +127,7 @@ export const field = (name, control, hint) => {
 export const choice = (options, chosen, onchange) => h("select", { onchange },
   options.map(([value, text]) => h("option", { value, selected: value === chosen }, text ?? value)));
 
-// How much of a limit is used; without a limit only how much.
+// Shows the use of a quota, with a bar if there is a limit.
 export const meter = (name, used, limit, show) => h("div", { class: "meter" },
   h("span", {}, name),
   limit === undefined || limit === null
@@ -149,13 +149,13 @@ export const save = (name, content, type = "application/octet-stream") => {
 export const checklist = (checks) => h("ul", { class: "checks" }, checks.map(({ name, ok, note }) =>
   h("li", { class: ok === true ? "good" : ok === false ? "bad" : "wait" },
     h("span", { class: "mark", "aria-hidden": "true" }, ok === true ? "✓" : ok === false ? "✗" : "–"),
-    h("span", {}, h("span", { class: "hidden-text" }, ok === true ? "holds: " : ok === false ? "does not hold: " : "not checked: "), name,
+    h("span", {}, h("span", { class: "hidden-text" }, ok === true ? "passed: " : ok === false ? "failed: " : "not checked: "), name,
       note && h("span", { class: "quiet" }, ` ${note}`)))));
 
 // JSON for people, folded away.
 export const folded = (title, value) => h("details", {}, h("summary", {}, title),
   h("pre", { tabindex: "0" }, typeof value === "string" ? value : JSON.stringify(value, null, 2)));
 
-// What an author should look at.
+// The warnings about a plugin or circuit.
 export const lints = (list) => list?.length > 0 && h("ul", { class: "lints" }, list.map((lint) =>
   h("li", {}, h("code", {}, lint.code), " ", h("strong", {}, lint.item), ": ", lint.detail)));

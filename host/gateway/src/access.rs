@@ -14,6 +14,7 @@ use std::{
 
 use aureole_api::{Problem, codes};
 use aureole_ledger::Role;
+use aureole_verbs::{ApiKey, Caller, Verb, unauthenticated};
 use axum::{
     extract::{Request, State},
     http::{HeaderMap, header},
@@ -21,9 +22,7 @@ use axum::{
     response::Response,
 };
 
-use crate::{
-    ApiKey, Caller, answer::Refusal, client_address::Client, limits::CREDENTIAL_MAX, shared::Shared,
-};
+use crate::{answer::Refusal, client_address::Client, limits::CREDENTIAL_MAX, shared::Shared};
 
 /// Whom a route is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,20 +33,10 @@ pub enum Access {
     Roles(&'static [Role]),
 }
 
-/// Reads what its tenant has.
-pub(crate) const READERS: Access = Access::Roles(&Role::ALL);
-
-/// Uses plugins.
-pub(crate) const USERS: Access = Access::Roles(&[Role::Admin, Role::Author, Role::Submitter]);
-
-/// Publishes plugins.
-pub(crate) const AUTHORS: Access = Access::Roles(&[Role::Admin, Role::Author]);
-
-/// Runs the cluster.
-pub(crate) const ADMINS: Access = Access::Roles(&[Role::Admin]);
-
-/// Looks at what was done by whom.
-pub(crate) const AUDITORS: Access = Access::Roles(&[Role::Admin, Role::Auditor]);
+/// For callers who may use a verb.
+pub(crate) const fn of<V: Verb>() -> Access {
+    Access::Roles(V::ROLES)
+}
 
 /// What a guard knows of its route.
 #[derive(Clone)]
@@ -67,7 +56,7 @@ pub(crate) async fn guard(
     };
     let client = request.extensions().get::<Client>().copied();
     let caller = identify(&guard.shared, request.headers(), client).await?;
-    check_role(&caller, roles)?;
+    caller.check_role(roles)?;
     let most = guard.shared.config.tenant_requests_max;
     let at_work = guard.shared.at_work.take(&caller.tenant, most);
     let _at_work = at_work.map_err(too_many_at_once)?;
@@ -97,29 +86,6 @@ async fn identify(
     let admitted = Arc::clone(&shared.limiter);
     admitted.admit(&caller).await.map_err(too_many)?;
     Ok(caller)
-}
-
-/// Refuses a role that a route does not ask for.
-pub(crate) fn check_role(caller: &Caller, roles: &[Role]) -> Result<(), Problem> {
-    if roles.contains(&caller.role) {
-        return Ok(());
-    }
-    let names: Vec<&str> = roles.iter().map(|role| role.name()).collect();
-    let detail = format!(
-        "the key's role is {}; this asks for: {}",
-        caller.role,
-        names.join(", ")
-    );
-    Err(Problem::new(codes::access::FORBIDDEN, detail))
-}
-
-/// The one answer to every request that shows nothing valid, whatever is wrong with it.
-#[must_use]
-pub fn unauthenticated() -> Problem {
-    Problem::new(
-        codes::access::UNAUTHENTICATED,
-        "send a valid key in one header: Authorization: Bearer aur_...",
-    )
 }
 
 fn too_many(wait: Duration) -> Problem {

@@ -5,6 +5,7 @@
 
 use aureole_api::{MEDIA_TYPE, Problem, codes};
 use aureole_ledger::Digest;
+use aureole_verbs::{Blob, Condition, entity_tag};
 use axum::{
     body::Body,
     http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header},
@@ -12,14 +13,17 @@ use axum::{
 };
 use serde::Serialize;
 
-use crate::Blob;
-
 /// What a handler gives.
 pub(crate) type Answer = Result<Response, Refusal>;
 
 /// A problem on its way out.
 #[derive(Clone, Debug)]
 pub(crate) struct Refusal(pub(crate) Problem);
+
+/// Whether the request has created what it is answered with, as an extension of the response. Messages of gRPC say
+/// it in a field, also while the status is 202.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Created(pub(crate) bool);
 
 impl From<Problem> for Refusal {
     fn from(problem: Problem) -> Self {
@@ -95,32 +99,30 @@ pub(crate) fn document(document: &impl Serialize, request: &HeaderMap) -> Answer
     Ok((headers, kind, bytes).into_response())
 }
 
-/// Refuses a change that is meant for another state of a document than the one here. `If-Match` names the state
-/// that the caller has seen; `If-None-Match: *` says that there is none yet. The document is asked for only if
-/// the request has one of the two.
+/// The state of a document that a change is meant for. `If-Match` names the state that the caller has seen;
+/// `If-None-Match: *` says that the document must not exist yet.
+///
+/// The leader judges the condition together with the change. A leader of release 646502ce does not, so the document,
+/// `current`, is looked at here too.
 ///
 /// # Errors
-/// `request.precondition` when the document is another; what `current` says when `If-Match` expects a document
-/// and there is none.
-pub(crate) async fn check_preconditions<T: Serialize>(
+/// Those of [`Condition::check`].
+pub(crate) async fn condition<T: Serialize>(
     request: &HeaderMap,
     current: impl Future<Output = Result<T, Problem>>,
-) -> Result<(), Problem> {
-    let expected = request.contains_key(header::IF_MATCH);
-    if !expected && !request.contains_key(header::IF_NONE_MATCH) {
-        return Ok(());
-    }
-    let tag = match current.await {
-        Ok(document) => entity_tag(&Digest::of(&written(&document)?)),
-        Err(unknown) if unknown.status() == 404 && !expected => return Ok(()),
-        Err(problem) => return Err(problem),
+) -> Result<Condition, Problem> {
+    let listed = |header: &HeaderName| {
+        let tags = tags(request, header).map(str::to_owned);
+        request.contains_key(header).then(|| tags.collect())
     };
-    let is_other = expected && !names(request, &header::IF_MATCH, &tag);
-    if is_other || names(request, &header::IF_NONE_MATCH, &tag) {
-        let detail = format!("it is here, and it is {tag} now");
-        return Err(Problem::new(codes::request::PRECONDITION, detail));
+    let only_if = Condition {
+        is: listed(&header::IF_MATCH),
+        is_not: listed(&header::IF_NONE_MATCH),
+    };
+    if !only_if.is_any() {
+        only_if.check(current.await)?;
     }
-    Ok(())
+    Ok(only_if)
 }
 
 fn written(document: &impl Serialize) -> Result<Vec<u8>, Problem> {
@@ -144,19 +146,16 @@ pub(crate) fn blob(blob: Blob, request: &HeaderMap) -> Response {
     (headers, kind, blob.bytes).into_response()
 }
 
-/// The validator of bytes.
-pub(crate) fn entity_tag(digest: &Digest) -> String {
-    format!("\"{digest}\"")
-}
-
 /// Whether one of a header's validators is this one; `*` is every one.
 pub(crate) fn names(request: &HeaderMap, header: &HeaderName, tag: &str) -> bool {
-    let lists = request
-        .get_all(header)
-        .iter()
-        .filter_map(|value| value.to_str().ok());
+    tags(request, header).any(|each| each == tag || each == "*")
+}
+
+/// The validators in a header.
+fn tags<'a>(request: &'a HeaderMap, header: &HeaderName) -> impl Iterator<Item = &'a str> {
+    let values = request.get_all(header).into_iter();
+    let lists = values.filter_map(|value| value.to_str().ok());
     lists
         .flat_map(|list| list.split(','))
         .map(|each| each.trim().trim_start_matches("W/"))
-        .any(|each| each == tag || each == "*")
 }

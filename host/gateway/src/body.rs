@@ -1,12 +1,13 @@
 //! Reading bodies: media type, encoding, size and time are checked before and while bytes come.
 
-use std::{pin::pin, time::Duration};
+use std::{error::Error, iter, mem, pin::pin, time::Duration};
 
 use aureole_api::{
     Problem,
     codes::{plugin, request},
     rest::{ComponentSignature, SIGNATURE_HEADER},
 };
+use aureole_verbs::PutPlugin;
 use axum::{
     body::Body,
     extract::Request,
@@ -21,10 +22,8 @@ use tokio::time::{Instant, timeout};
 use crate::{
     Caller,
     budget::{Taken, Weight},
-    component::{Component, Fault},
-    grpc::fields::Fields,
+    extract::MessageFields,
     json,
-    limits::MESSAGE_FIELDS_MAX,
     shared::Shared,
 };
 
@@ -35,12 +34,17 @@ pub(crate) struct JsonBody {
     pub(crate) taken: Taken,
 }
 
-/// Reads a JSON body.
+/// Reads a JSON body. A call of gRPC has its body already.
 ///
 /// # Errors
 /// A header that is not taken (415), too many bytes (413), too slow (408), a busy node (503), or
 /// what [`json::read_anywhere`] refuses.
-pub(crate) async fn read_json(shared: &Shared, body: Request) -> Result<JsonBody, Problem> {
+pub(crate) async fn read_json(shared: &Shared, mut body: Request) -> Result<JsonBody, Problem> {
+    if let Some(fields) = body.extensions_mut().get_mut::<MessageFields>() {
+        let value = mem::take(&mut fields.body);
+        let taken = taken_by(shared, body.extensions());
+        return Ok(JsonBody { value, taken });
+    }
     check_media_type(body.headers(), &["application/json"])?;
     let max = shared.config.json_max;
     let over = move || {
@@ -55,23 +59,23 @@ pub(crate) async fn read_json(shared: &Shared, body: Request) -> Result<JsonBody
     }
     let taken = taken_by(shared, body.extensions());
     let chunks = chunks(shared, body.into_body(), max, over);
-    let mut chunks = pin!(budgeted(taken.clone(), chunks, Weight::of_json));
-    let mut bytes = BytesMut::new();
-    while let Some(chunk) = chunks.next().await {
-        bytes.extend_from_slice(&chunk?);
-    }
-    let value = json::read_anywhere(bytes.into()).await?;
+    let bytes = whole(budgeted(taken.clone(), chunks, Weight::of_json)).await?;
+    let value = json::read_anywhere(bytes).await?;
     Ok(JsonBody { value, taken })
 }
 
-/// What a request takes from the budget: nothing yet, and then as one of its tenant's, if it has one.
+/// What a request has taken from the budget: nothing yet, except for a call of gRPC, whose message has come. It counts
+/// for the caller's tenant.
 pub(crate) fn taken_by(shared: &Shared, request: &Extensions) -> Taken {
-    let caller = request.get::<Caller>();
-    shared.bodies.open(caller.map(|caller| &caller.tenant))
+    let of_call = request.get::<Taken>().cloned();
+    of_call.unwrap_or_else(|| {
+        let caller = request.get::<Caller>();
+        shared.bodies.open(caller.map(|caller| &caller.tenant))
+    })
 }
 
-/// The body of a gRPC call, of at most `max` bytes and [`MESSAGE_FIELDS_MAX`] fields, its pauses and whole
-/// bounded in time, and its weight taken from the budget as it comes. A refusal is an error of the body.
+/// The body of a gRPC call, of at most `max` bytes, its pauses and whole bounded in time, and its weight taken from
+/// the budget as it comes. A refusal is an error of the body.
 pub(crate) fn bounded<E>(
     shared: &Shared,
     taken: Taken,
@@ -80,7 +84,7 @@ pub(crate) fn bounded<E>(
     refusal: impl Fn(&Problem) -> E + Send + Sync + 'static,
 ) -> Body
 where
-    E: std::error::Error + Send + Sync + 'static,
+    E: Error + Send + Sync + 'static,
 {
     let over = move || {
         Problem::new(
@@ -90,21 +94,7 @@ where
     };
     // A message holds JSON as text.
     let bounded = budgeted(taken, chunks(shared, body, max, over), Weight::of_json);
-    let mut fields = Fields::default();
-    let bounded = bounded.map(move |chunk| {
-        let counted = chunk.and_then(|chunk| match fields.see(&chunk) {
-            Ok(()) => Ok(chunk),
-            Err(count) => Err(too_many(count)),
-        });
-        counted.map_err(|problem| refusal(&problem))
-    });
-    Body::from_stream(bounded)
-}
-
-fn too_many(fields: u32) -> Problem {
-    let detail =
-        format!("a message with {fields} fields and more, the limit is {MESSAGE_FIELDS_MAX}");
-    Problem::new(request::BATCH, detail)
+    Body::from_stream(bounded.map(move |chunk| chunk.map_err(|problem| refusal(&problem))))
 }
 
 /// The same chunks, with what they weigh taken from the budget as they come.
@@ -125,16 +115,15 @@ fn budgeted(
     })
 }
 
-/// Opens a component's body as a stream with the limits built in. Whoever takes the component has it
-/// whole in memory: what it takes from the budget is held as long as the third value lives.
+/// Reads a component. What it has taken from the budget is held as long as the second value lives.
 ///
 /// # Errors
-/// A header that is not taken (415), a declared length over the limit (413), or a signature that
+/// A header that is not taken (415), too many bytes (413), too slow (408), a busy node (503), or a signature that
 /// does not read (422).
-pub(crate) fn open_component(
+pub(crate) async fn read_component(
     shared: &Shared,
     body: Request,
-) -> Result<(Component, Fault, Taken), Problem> {
+) -> Result<(PutPlugin, Taken), Problem> {
     check_media_type(
         body.headers(),
         &["application/wasm", "application/octet-stream"],
@@ -153,9 +142,22 @@ pub(crate) fn open_component(
     let signature = signature(body.headers())?;
     let taken = taken_by(shared, body.extensions());
     let chunks = chunks(shared, body.into_body(), max, over);
-    let chunks = budgeted(taken.clone(), chunks, Weight::of_bytes);
-    let (component, fault) = Component::new(chunks, declared);
-    Ok((component.signed(signature), fault, taken))
+    let component = whole(budgeted(taken.clone(), chunks, Weight::of_bytes)).await?;
+    let upload = PutPlugin {
+        component,
+        signature,
+    };
+    Ok((upload, taken))
+}
+
+/// Puts the chunks of a body together.
+async fn whole(chunks: impl Stream<Item = Result<Bytes, Problem>>) -> Result<Bytes, Problem> {
+    let mut chunks = pin!(chunks);
+    let mut bytes = BytesMut::new();
+    while let Some(chunk) = chunks.next().await {
+        bytes.extend_from_slice(&chunk?);
+    }
+    Ok(bytes.freeze())
 }
 
 /// The publisher's signature of a component, if the headers have one.
@@ -224,7 +226,12 @@ async fn next(
             None => return Ok(None),
             Some(Err(error)) => {
                 tracing::debug!(%error, "a body ended early");
-                return Err(Problem::new(request::BODY, "the body ended early"));
+                // An upload over gRPC ends with the problem of a message.
+                let error: &(dyn Error + 'static) = &error;
+                let causes = iter::successors(Some(error), |&error| error.source());
+                let mut problems = causes.filter_map(|error| error.downcast_ref::<Problem>());
+                let early = || Problem::new(request::BODY, "the body ended early");
+                return Err(problems.next().cloned().unwrap_or_else(early));
             }
             Some(Ok(frame)) => {
                 // Trailers carry nothing that we read.

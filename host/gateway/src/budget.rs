@@ -22,6 +22,10 @@ const OBJECT: u64 = 39;
 /// Likewise of a list: its first entry makes room for four, of 128 bytes.
 const LIST: u64 = 7;
 
+/// What a field of a gRPC message counts for beside its bytes. An empty text in a list takes two bytes, and 144 in
+/// memory until the handler has its type.
+const FIELD: u64 = 8;
+
 /// What objects and lists of one body count for at the most. An object with an entry is two values, and no
 /// document has more than so many; braces in a text take nothing.
 const ROOM_MAX: u64 = VALUES_MAX as u64 / 2 * OBJECT;
@@ -151,6 +155,15 @@ impl Weight {
         Self {
             room: self.room.saturating_add(room.sum()),
             ..self.of_bytes(more)
+        }
+    }
+
+    /// The weight with so many fields of a gRPC message.
+    pub(crate) fn with_fields(self, count: u32) -> Self {
+        let room = u64::from(count) * FIELD;
+        Self {
+            room: self.room.saturating_add(room),
+            ..self
         }
     }
 

@@ -9,13 +9,14 @@ use std::{collections::BTreeMap, sync::LazyLock};
 
 use aureole_api::{Problem, codes::request};
 use aureole_ledger::Digest;
+use aureole_verbs::entity_tag;
 use axum::{
     http::{HeaderMap, StatusCode, header},
     response::{IntoResponse as _, Response},
 };
 
 use crate::{
-    answer::{Answer, entity_tag, names},
+    answer::{Answer, names},
     extract::Segment,
 };
 

@@ -1,6 +1,6 @@
 //! Text of a request's path, query and headers, parsed into types that cannot be wrong.
 
-use std::{str::FromStr, time::Duration};
+use std::{mem, str::FromStr, time::Duration};
 
 use aureole_api::{
     Problem,
@@ -10,24 +10,40 @@ use aureole_api::{
 use aureole_ledger::{
     CircuitId, KeyId, Millis, TaskId, TenantId, WebhookId, WorkerId, limits::CODE_BYTES_MAX,
 };
+use aureole_verbs::{ListTasks, Sort};
 use axum::{
     extract::{FromRequestParts, Path, Query},
     http::{HeaderMap, HeaderName, request::Parts},
 };
 use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::{Map, Value};
 
-use crate::{Sort, TaskFilter, answer::Refusal, limits};
+use crate::{answer::Refusal, limits};
 
 /// The header of an idempotent submission.
-const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
 /// A query of which every key is known and stands once.
 #[derive(Debug)]
 pub(crate) struct Asked<T>(pub(crate) T);
 
-/// The lone segment of a path that varies, decoded; in gRPC the field in its place.
-#[derive(Debug)]
-pub(crate) struct Segment(String);
+/// What a message of gRPC has in place of a path, a query and a body, as an extension of the request.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MessageFields {
+    /// The segments of the path that vary, in their order.
+    pub(crate) path: Vec<Segment>,
+    /// The query: texts by name.
+    pub(crate) query: Map<String, Value>,
+    pub(crate) body: Value,
+}
+
+/// A segment of a path that varies, decoded.
+#[derive(Clone, Debug)]
+pub(crate) struct Segment {
+    text: String,
+    /// Where a message of gRPC has it.
+    field: Option<String>,
+}
 
 /// The name and version in a path.
 #[derive(Debug)]
@@ -53,23 +69,23 @@ pub(crate) struct Wait {
 }
 
 /// A query of the list of tasks.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Page {
-    pub(crate) state: Option<String>,
-    pub(crate) plugin: Option<String>,
-    pub(crate) circuit: Option<String>,
-    pub(crate) code: Option<String>,
-    pub(crate) tenant: Option<String>,
-    pub(crate) since: Option<String>,
-    pub(crate) until: Option<String>,
-    pub(crate) sort: Option<String>,
-    pub(crate) before: Option<String>,
-    pub(crate) limit: Option<String>,
+    state: Option<String>,
+    plugin: Option<String>,
+    circuit: Option<String>,
+    code: Option<String>,
+    tenant: Option<String>,
+    since: Option<String>,
+    until: Option<String>,
+    sort: Option<String>,
+    before: Option<String>,
+    limit: Option<String>,
 }
 
 /// A query of the trail.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Acts {
     before: Option<String>,
@@ -80,10 +96,18 @@ impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Refusal> {
-        match Query::try_from_uri(&parts.uri) {
-            Ok(Query(asked)) => Ok(Self(asked)),
-            Err(refused) => Err(Problem::new(request::QUERY, refused.body_text()).into()),
-        }
+        let asked = match parts.extensions.get_mut::<MessageFields>() {
+            Some(fields) => {
+                let query = Value::Object(mem::take(&mut fields.query));
+                serde_json::from_value(query).map_err(|error| error.to_string())
+            }
+            None => match Query::try_from_uri(&parts.uri) {
+                Ok(Query(asked)) => Ok(asked),
+                Err(refused) => Err(refused.body_text()),
+            },
+        };
+        let asked = asked.map_err(|detail| Problem::new(request::QUERY, detail));
+        Ok(Self(asked?))
     }
 }
 
@@ -91,10 +115,8 @@ impl<S: Sync + Send> FromRequestParts<S> for Segment {
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Refusal> {
-        match Path::from_request_parts(parts, state).await {
-            Ok(Path(segment)) => Ok(Self(segment)),
-            Err(refused) => Err(Problem::new(request::PATH, refused.body_text()).into()),
-        }
+        let [segment] = segments(parts, state).await?;
+        Ok(segment)
     }
 }
 
@@ -102,13 +124,9 @@ impl<S: Sync + Send> FromRequestParts<S> for Versioned {
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Refusal> {
-        let path: Result<Path<(String, String)>, _> = Path::from_request_parts(parts, state).await;
-        let Path((name, version)) =
-            path.map_err(|refused| Problem::new(request::PATH, refused.body_text()))?;
-        let plugin = PluginRef::named(&name, Some(&version));
-        Ok(Self(plugin.map_err(|error| {
-            Problem::new(request::ID, error.to_string())
-        })?))
+        let [name, version] = segments(parts, state).await?;
+        let plugin = PluginRef::named(&name.text, Some(&version.text));
+        Ok(Self(plugin.map_err(|error| name.refused(error))?))
     }
 }
 
@@ -116,20 +134,40 @@ impl<S: Sync + Send> FromRequestParts<S> for Event {
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Refusal> {
-        let path: Result<Path<(String, String)>, _> = Path::from_request_parts(parts, state).await;
-        let Path((webhook, task)) =
-            path.map_err(|refused| Problem::new(request::PATH, refused.body_text()))?;
-        let webhook = Segment(webhook).webhook()?;
-        let task = Segment(task).task()?;
+        let [webhook, task] = segments(parts, state).await?;
+        let (webhook, task) = (webhook.webhook()?, task.task()?);
         Ok(Self { webhook, task })
     }
+}
+
+/// The segments of a path that vary.
+async fn segments<const N: usize, S: Sync + Send>(
+    parts: &mut Parts,
+    state: &S,
+) -> Result<[Segment; N], Problem> {
+    let segments = match parts.extensions.get_mut::<MessageFields>() {
+        Some(fields) => mem::take(&mut fields.path),
+        None => {
+            let path = Path::<Vec<(String, String)>>::from_request_parts(parts, state).await;
+            let path = path.map_err(|refused| Problem::new(request::PATH, refused.body_text()));
+            let texts = path?.0.into_iter().map(|(_, text)| text);
+            texts.map(|text| Segment { text, field: None }).collect()
+        }
+    };
+    let count = segments.len();
+    segments.try_into().map_err(|_| {
+        let detail = format!("the path has {count} segments that vary, not {N}");
+        Problem::new(request::PATH, detail)
+    })
 }
 
 // === impl Segment ===
 
 impl Segment {
-    pub(crate) fn new(text: &str) -> Self {
-        Self(text.to_owned())
+    /// A segment that a message of gRPC has in a field, which a JSON pointer names.
+    pub(crate) fn of_field(field: &str, text: String) -> Self {
+        let field = Some(field.to_owned());
+        Self { text, field }
     }
 
     pub(crate) fn task(&self) -> Result<TaskId, Problem> {
@@ -152,28 +190,34 @@ impl Segment {
         self.parse("the public part of a key is aur_ and 16 lower-case hex digits")
     }
 
+    pub(crate) fn tenant(&self) -> Result<TenantId, Problem> {
+        self.text.parse().map_err(|error| self.refused(error))
+    }
+
     pub(crate) fn plugin(&self) -> Result<PluginRef, Problem> {
-        self.0
-            .parse()
-            .map_err(|error| Problem::new(request::ID, format!("{error}")))
+        self.text.parse().map_err(|error| self.refused(error))
     }
 
     pub(crate) fn text(&self) -> &str {
-        &self.0
+        &self.text
     }
 
     fn parse<T: FromStr>(&self, form: &str) -> Result<T, Problem> {
-        self.0.parse().map_err(|_| Problem::new(request::ID, form))
+        self.text.parse().map_err(|_| self.refused(form))
+    }
+
+    fn refused(&self, detail: impl std::fmt::Display) -> Problem {
+        let problem = Problem::new(request::ID, detail.to_string());
+        match &self.field {
+            Some(field) => problem.at(format!("/{field}")),
+            None => problem,
+        }
     }
 }
 
 // === impl Wait ===
 
 impl Wait {
-    pub(crate) fn new(wait: Option<String>) -> Self {
-        Self { wait }
-    }
-
     /// How long to wait, when nothing is asked for `default`; never longer than proxies do.
     pub(crate) fn or(&self, default: Duration) -> Result<Duration, Problem> {
         let Some(text) = &self.wait else {
@@ -197,13 +241,6 @@ impl Wait {
 // === impl Acts ===
 
 impl Acts {
-    pub(crate) fn new(before: Option<u64>, limit: Option<u32>) -> Self {
-        Self {
-            before: before.map(|before| before.to_string()),
-            limit: limit.map(|limit| limit.to_string()),
-        }
-    }
-
     /// Before which number, and how many.
     pub(crate) fn page(self) -> Result<(Option<u64>, u32), Problem> {
         let before = self.before.map(|text| {
@@ -226,7 +263,7 @@ fn page_limit(text: Option<String>) -> Result<u32, Problem> {
 // === impl Page ===
 
 impl Page {
-    pub(crate) fn filter(self) -> Result<TaskFilter, Problem> {
+    pub(crate) fn filter(self) -> Result<ListTasks, Problem> {
         let limit = page_limit(self.limit);
         if let Some(before) = &self.before {
             check_cursor(before)?;
@@ -235,7 +272,7 @@ impl Page {
             let form = "is cir_ and 32 lower-case hex digits";
             text.parse().map_err(|_| refused("circuit", form))
         });
-        in_order(TaskFilter {
+        in_order(ListTasks {
             state: self.state.as_deref().map(state).transpose()?,
             plugin: self.plugin.as_deref().map(plugin).transpose()?,
             circuit: circuit.transpose()?,
@@ -260,7 +297,7 @@ impl Page {
 
 /// Refuses a list by end that is narrowed: history keeps that order for all tasks that the caller sees, and
 /// would be read from end to end for a few of them.
-pub(crate) fn in_order(filter: TaskFilter) -> Result<TaskFilter, Problem> {
+fn in_order(filter: ListTasks) -> Result<ListTasks, Problem> {
     let narrowed = filter.state.is_some()
         || filter.plugin.is_some()
         || filter.circuit.is_some()
@@ -326,7 +363,7 @@ fn sort(text: &str) -> Result<Sort, Problem> {
 }
 
 /// Refuses what cannot be a cursor; what one means is the platform's business.
-pub(crate) fn check_cursor(text: &str) -> Result<(), Problem> {
+fn check_cursor(text: &str) -> Result<(), Problem> {
     if is_cursor(text) {
         return Ok(());
     }
@@ -362,11 +399,11 @@ fn key_of_at_most(headers: &HeaderMap, max: u32) -> Result<Option<String>, Probl
 }
 
 /// Whether a text can be an idempotency key.
-pub(crate) fn is_key(text: &str, max: u32) -> bool {
+fn is_key(text: &str, max: u32) -> bool {
     (1..=max as usize).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_graphic())
 }
 
-pub(crate) fn malformed_key(max: u32) -> Problem {
+fn malformed_key(max: u32) -> Problem {
     let detail = format!("Idempotency-Key is given once, 1 to {max} visible characters");
     Problem::new(request::IDEMPOTENCY_KEY, detail)
 }
@@ -380,6 +417,11 @@ mod tests {
 
     use super::Wait;
 
+    fn wait(text: &str) -> Wait {
+        let wait = Some(text.to_owned());
+        Wait { wait }
+    }
+
     #[test]
     fn the_node_answers_before_a_proxy_gives_up_however_long_it_may_wait() {
         for (asked, waits) in [
@@ -388,13 +430,9 @@ mod tests {
             ("50s", 50_000),
             ("7ms", 7),
         ] {
-            let wait = Wait::new(Some(asked.to_owned())).or(Duration::ZERO);
+            let wait = wait(asked).or(Duration::ZERO);
             assert_eq!(wait.unwrap(), Duration::from_millis(waits), "{asked}");
         }
-        assert!(
-            Wait::new(Some("61s".to_owned()))
-                .or(Duration::ZERO)
-                .is_err()
-        );
+        assert!(wait("61s").or(Duration::ZERO).is_err());
     }
 }

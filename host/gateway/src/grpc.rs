@@ -1,43 +1,20 @@
-//! The verbs in gRPC, on the gateway's own port: the same table of routes, guard, edge and limits
-//! as REST, and the same calls of the platform.
+//! gRPC on the gateway's own port: the same table of routes, guard, edge, limits and handlers as REST.
 //!
 //! ```text
-//! edge (id, slot, panic net) ▸ guard (caller) ▸ call (content type, grpc-timeout, body's limits, fields)
-//!   ▸ tonic (framing, protobuf) ▸ tasks, plugins, circuits, ... ▸ Platform
+//! edge (id, slot, panics) ▸ guard (caller) ▸ call (content type, grpc-timeout, size, fields)
+//!   ▸ tonic (frames) ▸ method (message ▸ handler of REST ▸ message)
 //! ```
 
-mod circuits;
-mod cluster;
-mod errors;
-pub(crate) mod fields;
+mod convert;
+mod fields;
 mod health;
-mod keys;
-mod plugins;
-mod proofs;
-mod read;
-mod receipts;
-mod show;
+mod method;
 mod status;
-mod tasks;
-mod tenants;
-mod webhooks;
+mod watch;
 
 use std::{convert::Infallible, time::Duration};
 
-use aureole_api::{
-    Problem,
-    codes::request,
-    public::{
-        DESCRIPTORS,
-        v1::{
-            circuits_server::CircuitsServer, cluster_server::ClusterServer,
-            errors_server::ErrorsServer, keys_server::KeysServer, plugins_server::PluginsServer,
-            proofs_server::ProofsServer, receipts_server::ReceiptsServer,
-            tasks_server::TasksServer, tenants_server::TenantsServer,
-            webhooks_server::WebhooksServer,
-        },
-    },
-};
+use aureole_api::{Problem, codes::request, public::DESCRIPTORS};
 use axum::{
     extract::{Request, State},
     http::{HeaderMap, header},
@@ -49,112 +26,25 @@ use tonic_health::pb::health_server::HealthServer;
 use tonic_reflection as reflection;
 use tower::{Service, ServiceExt as _};
 
-use crate::{Caller, answer::Refusal, body, budget::Taken, limits, shared::Shared};
-pub(crate) use status::{render, settle};
+use crate::{Caller, answer::Refusal, body, limits, shared::Shared};
+pub(crate) use {
+    method::method,
+    status::render,
+    watch::{WATCH_TASK, watch_task},
+};
 
-/// The longest message that tonic makes room for where no key is asked for: it does so by the length that a
-/// frame claims, before a byte of the message has come.
+/// The longest message for methods that need no key. Tonic reserves the length that a frame claims before the
+/// message arrives.
 const OPEN_MAX: usize = limits::OPEN_MESSAGE_MAX as usize;
 
-/// The services over the platform.
+/// The service of `grpc.health.v1`.
 #[derive(Clone)]
 struct Wire(Shared);
 
-/// Whether a request is gRPC, and wants its refusal as such.
+/// Whether a request is gRPC, so that its refusal is a gRPC status.
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
     let kind = headers.get(header::CONTENT_TYPE);
     kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"))
-}
-
-pub(crate) fn tasks() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = TasksServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn plugins() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = PluginsServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::UPLOAD_MESSAGES_MAX).await
-        },
-    )
-}
-
-pub(crate) fn circuits() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = CircuitsServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn proofs() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = ProofsServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn receipts() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = ReceiptsServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn keys() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = KeysServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn webhooks() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = WebhooksServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn tenants() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = TenantsServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn cluster() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = ClusterServer::new(Wire(shared.clone()));
-            call(&shared, server, request, limits::MESSAGE_MAX).await
-        },
-    )
-}
-
-pub(crate) fn errors() -> MethodRouter<Shared> {
-    routing::post(
-        |State(shared): State<Shared>, request: Request| async move {
-            let server = ErrorsServer::new(Wire(shared.clone()));
-            let server = server.max_decoding_message_size(OPEN_MAX);
-            call(&shared, server, request, limits::OPEN_MESSAGE_MAX).await
-        },
-    )
 }
 
 pub(crate) fn health() -> MethodRouter<Shared> {
@@ -167,7 +57,7 @@ pub(crate) fn health() -> MethodRouter<Shared> {
     )
 }
 
-/// What reflection tells of.
+/// Reflection of the public API, health and reflection itself.
 fn described() -> reflection::server::Builder<'static> {
     reflection::server::Builder::configure()
         .include_reflection_service(false)
@@ -177,9 +67,9 @@ fn described() -> reflection::server::Builder<'static> {
         .register_encoded_file_descriptor_set(reflection::pb::v1alpha::FILE_DESCRIPTOR_SET)
 }
 
-/// The descriptors are part of the program, and a test reads them.
+/// Logs malformed descriptors. They are part of the program, and tests read them.
 fn undescribed(error: &reflection::server::Error) -> MethodRouter<Shared> {
-    tracing::error!(%error, "the descriptors of the API do not read");
+    tracing::error!(%error, "the descriptors of the API are malformed");
     MethodRouter::new()
 }
 
@@ -221,8 +111,8 @@ where
         Err(problem) => return Refusal(problem).into_response(),
     };
     let (mut parts, body) = request.into_parts();
-    // Tonic lets go of the body once the message is read; the message lives until the answer. A verb that
-    // waits has it no more, and gives back what it took.
+    // The message lives longer than the body. Its memory counts until the answer, or until the handler gives it
+    // back because the platform has the input.
     let taken = body::taken_by(shared, &parts.extensions);
     parts.extensions.insert(taken.clone());
     let body = body::bounded(shared, taken.clone(), body, max, status::of);
@@ -240,14 +130,14 @@ where
     };
     drop(taken);
     let Ok(answered) = answered;
-    settle(answered.into_response())
+    status::settle(answered.into_response())
 }
 
-/// Looks at a call's head: how long its caller waits.
+/// Checks the head of a call, and returns how long its caller waits.
 fn admit(headers: &HeaderMap) -> Result<Option<Duration>, Problem> {
     let kind = headers.get(header::CONTENT_TYPE);
-    let taken: [&[u8]; 2] = [b"application/grpc", b"application/grpc+proto"];
-    if !kind.is_some_and(|kind| taken.contains(&kind.as_bytes())) {
+    let known: [&[u8]; 2] = [b"application/grpc", b"application/grpc+proto"];
+    if !kind.is_some_and(|kind| known.contains(&kind.as_bytes())) {
         let detail = "this route takes gRPC: application/grpc or application/grpc+proto";
         return Err(Problem::new(request::CONTENT_TYPE, detail));
     }
@@ -278,20 +168,7 @@ fn grpc_timeout(text: &str) -> Option<Duration> {
     })
 }
 
-/// What a verb came to, as tonic takes it.
-async fn answer<T>(
-    done: impl Future<Output = Result<T, Problem>> + Send,
-) -> Result<tonic::Response<T>, tonic::Status> {
-    let done = done.await.map(tonic::Response::new);
-    done.map_err(|problem| status::of(&problem))
-}
-
-/// What the message has taken of the memory for bodies: [`call`] has put it there.
-fn taken<T>(request: &tonic::Request<T>) -> Option<Taken> {
-    request.extensions().get::<Taken>().cloned()
-}
-
-/// Who calls: the guard has put it there.
+/// The caller, as the guard has found it.
 fn caller<T>(request: &tonic::Request<T>) -> Result<Caller, Problem> {
     let unguarded = || {
         Problem::new(

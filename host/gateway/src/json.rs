@@ -15,10 +15,21 @@ const INLINE: usize = 64 * 1024;
 /// # Errors
 /// As [`read`].
 pub(crate) async fn read_anywhere(bytes: Bytes) -> Result<Value, Problem> {
-    if bytes.len() <= INLINE {
-        return read(&bytes);
+    anywhere(bytes.len(), move || read(&bytes)).await
+}
+
+/// Has so many bytes read.
+///
+/// # Errors
+/// Those of `read`.
+pub(crate) async fn anywhere<T: Send + 'static>(
+    length: usize,
+    read: impl FnOnce() -> Result<T, Problem> + Send + 'static,
+) -> Result<T, Problem> {
+    if length <= INLINE {
+        return read();
     }
-    let read = tokio::task::spawn_blocking(move || read(&bytes));
+    let read = tokio::task::spawn_blocking(read);
     read.await
         .map_err(|_| Problem::new(node::INTERNAL, "the reader of a document ended early"))?
 }

@@ -7,20 +7,23 @@ mod errors;
 mod events;
 mod health;
 mod log;
+mod plain;
 mod plugins;
 mod proofs;
 mod tasks;
 mod verifying_keys;
 mod webhooks;
-mod workers;
-
-pub(crate) use admin::{make_key, misplaced, tenant_id};
-pub(crate) use batch::submit_all;
-pub(crate) use plugins::rejected;
-pub(crate) use proofs::{check_size, parse as verification, parse_batch as verification_batch};
-pub(crate) use webhooks::new_webhook;
 
 use aureole_api::{Problem, codes::request};
+use aureole_verbs::{
+    CancelTask, CheckInput, CreateApiKey, CreateWebhook, DeleteWebhook, DownloadCircuit,
+    ExplainTask, GetCircuit, GetCircuitKey, GetContract, GetMe, GetOverview, GetPlugin, GetProof,
+    GetReceipt, GetTask, GetTenant, GetUsage, GetVerifyingKey, GetWebhook, ListActs, ListApiKeys,
+    ListDeliveries, ListPlugins, ListTasks, ListTenants, ListVerifyingKeys, ListVersions,
+    ListWebhooks, ListWorkers, PublishVerifyingKey, PutCircuit, PutPlugin, PutTenant, ReadLog,
+    ReplayDelivery, RetirePlugin, RevokeApiKey, RevokeVerifyingKey, RotateWebhookSecret,
+    SharePlugin, SubmitTask, TestWebhook, TrustWorker, VerifyProof, VerifyProofs, WatchTask,
+};
 use axum::{
     Router,
     handler::Handler,
@@ -29,8 +32,9 @@ use axum::{
     routing::{self, MethodRouter},
 };
 
+use self::plain::{all, one};
 use crate::{
-    access::{self, ADMINS, AUDITORS, AUTHORS, Access, Guard, READERS, USERS},
+    access::{self, Access, Guard, of},
     answer::Refusal,
     console, edge, grpc, openapi,
     shared::Shared,
@@ -42,17 +46,20 @@ struct Row {
     path: &'static str,
     access: Access,
     handler: MethodRouter<Shared>,
+    /// The path of the gRPC method that the same handler answers.
+    rpc: Option<&'static str>,
 }
 
-/// Every route; `HEAD` goes with each `GET`. A row that asks for roles is served to nobody else.
+/// Every route; `HEAD` goes with each `GET`. A row that asks for roles serves only callers of these roles.
 fn rows() -> Vec<Row> {
     let mut rows = node();
     rows.extend(work());
     rows.extend(receipts());
     rows.extend(hooks());
     rows.extend(administration());
+    let over_grpc: Vec<Row> = rows.iter().filter_map(Row::over_grpc).collect();
+    rows.extend(over_grpc);
     rows.extend(methods());
-    rows.extend(methods_of_administration());
     rows
 }
 
@@ -69,183 +76,302 @@ fn node() -> Vec<Row> {
         get("/docs", Open, openapi::page),
         get("/docs/page.js", Open, openapi::script),
         get("/docs/page.css", Open, openapi::style),
-        get("/api/v1/errors", Open, errors::list),
+        get("/api/v1/errors", Open, errors::list).rpc("/aureole.v1.Errors/ListErrors"),
         get("/api/v1/errors/{code}", Open, errors::show),
-        get("/api/v1/me", READERS, admin::me),
+        get("/api/v1/me", of::<GetMe>(), all(GetMe)).rpc("/aureole.v1.Tenants/GetMe"),
     ]
 }
 
 /// The routes of plugins, circuits, tasks and proofs.
 fn work() -> Vec<Row> {
     vec![
-        get("/api/v1/plugins", READERS, plugins::list),
-        post("/api/v1/plugins", AUTHORS, plugins::put),
-        get("/api/v1/plugins/{plugin}", READERS, plugins::show),
-        delete("/api/v1/plugins/{plugin}", AUTHORS, plugins::retire),
+        get("/api/v1/plugins", of::<ListPlugins>(), all(ListPlugins))
+            .rpc("/aureole.v1.Plugins/ListPlugins"),
+        post("/api/v1/plugins", of::<PutPlugin>(), plugins::put)
+            .rpc("/aureole.v1.Plugins/PutPlugin"),
+        get(
+            "/api/v1/plugins/{plugin}/versions",
+            of::<ListVersions>(),
+            one(|path| {
+                Ok(ListVersions {
+                    plugin: path.plugin()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Plugins/ListVersions"),
+        get("/api/v1/plugins/{plugin}", of::<GetPlugin>(), plugins::show)
+            .rpc("/aureole.v1.Plugins/GetPlugin"),
+        delete(
+            "/api/v1/plugins/{plugin}",
+            of::<RetirePlugin>(),
+            plugins::retire,
+        )
+        .rpc("/aureole.v1.Plugins/RetirePlugin"),
         get(
             "/api/v1/plugins/{plugin}/{version}",
-            READERS,
+            of::<GetPlugin>(),
             plugins::show_version,
         ),
         delete(
             "/api/v1/plugins/{plugin}/{version}",
-            AUTHORS,
+            of::<RetirePlugin>(),
             plugins::retire_version,
         ),
-        put("/api/v1/plugins/{plugin}/visibility", AUTHORS, admin::share),
-        post("/api/v1/circuits", USERS, circuits::put),
-        get("/api/v1/circuits/{circuit}", READERS, circuits::show),
-        get("/api/v1/circuits/{circuit}/ir", READERS, circuits::ir),
-        post("/api/v1/circuits/{circuit}/check", USERS, circuits::check),
-        get("/api/v1/tasks", READERS, tasks::list),
-        post("/api/v1/tasks", USERS, tasks::submit),
-        get("/api/v1/tasks/{task}", READERS, tasks::show),
-        post("/api/v1/tasks/{task}", USERS, tasks::submit_to),
-        delete("/api/v1/tasks/{task}", USERS, tasks::cancel),
-        get("/api/v1/tasks/{task}/explain", READERS, tasks::explain),
-        get("/api/v1/tasks/{task}/proof", READERS, tasks::proof),
-        get("/api/v1/tasks/{task}/events", READERS, events::watch),
-        post("/api/v1/tasks:batch", USERS, batch::submit),
-        post("/api/v1/proofs/verify", READERS, proofs::verify),
-        post("/api/v1/proofs/verify:batch", READERS, proofs::verify_batch),
+        put(
+            "/api/v1/plugins/{plugin}/visibility",
+            of::<SharePlugin>(),
+            admin::share,
+        )
+        .rpc("/aureole.v1.Plugins/SharePlugin"),
+        post("/api/v1/circuits", of::<PutCircuit>(), circuits::put)
+            .rpc("/aureole.v1.Circuits/PutCircuit"),
+        get(
+            "/api/v1/circuits/{circuit}",
+            of::<GetCircuit>(),
+            circuits::show,
+        )
+        .rpc("/aureole.v1.Circuits/GetCircuit"),
+        get(
+            "/api/v1/circuits/{circuit}/ir",
+            of::<DownloadCircuit>(),
+            circuits::ir,
+        )
+        .rpc("/aureole.v1.Circuits/DownloadCircuit"),
+        get(
+            "/api/v1/circuits/{circuit}/contract",
+            of::<GetContract>(),
+            one(|path| {
+                Ok(GetContract {
+                    circuit: path.circuit()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Circuits/GetContract"),
+        post(
+            "/api/v1/circuits/{circuit}/check",
+            of::<CheckInput>(),
+            circuits::check,
+        )
+        .rpc("/aureole.v1.Circuits/CheckInput"),
+        get("/api/v1/tasks", of::<ListTasks>(), tasks::list).rpc("/aureole.v1.Tasks/ListTasks"),
+        post("/api/v1/tasks", of::<SubmitTask>(), tasks::submit)
+            .rpc("/aureole.v1.Tasks/SubmitTask"),
+        get("/api/v1/tasks/{task}", of::<GetTask>(), tasks::show).rpc("/aureole.v1.Tasks/GetTask"),
+        post("/api/v1/tasks/{task}", of::<SubmitTask>(), tasks::submit_to),
+        delete("/api/v1/tasks/{task}", of::<CancelTask>(), tasks::cancel)
+            .rpc("/aureole.v1.Tasks/CancelTask"),
+        get(
+            "/api/v1/tasks/{task}/explain",
+            of::<ExplainTask>(),
+            one(|path| Ok(ExplainTask { task: path.task()? })),
+        )
+        .rpc("/aureole.v1.Tasks/ExplainTask"),
+        get("/api/v1/tasks/{task}/proof", of::<GetProof>(), tasks::proof)
+            .rpc("/aureole.v1.Tasks/GetProof"),
+        get(
+            "/api/v1/tasks/{task}/events",
+            of::<WatchTask>(),
+            events::watch,
+        ),
+        post("/api/v1/tasks:batch", of::<SubmitTask>(), batch::submit)
+            .rpc("/aureole.v1.Tasks/SubmitTasks"),
+        post("/api/v1/proofs/verify", of::<VerifyProof>(), proofs::verify)
+            .rpc("/aureole.v1.Proofs/VerifyProof"),
+        post(
+            "/api/v1/proofs/verify:batch",
+            of::<VerifyProofs>(),
+            proofs::verify_batch,
+        )
+        .rpc("/aureole.v1.Proofs/VerifyProofs"),
     ]
 }
 
 /// The routes of receipts, of the log and of verifying keys.
 fn receipts() -> Vec<Row> {
     vec![
-        get("/api/v1/tasks/{task}/receipt", READERS, log::receipt),
+        get(
+            "/api/v1/tasks/{task}/receipt",
+            of::<GetReceipt>(),
+            log::receipt,
+        )
+        .rpc("/aureole.v1.Receipts/GetReceipt"),
         get(
             "/api/v1/circuits/{circuit}/key",
-            READERS,
-            verifying_keys::of_circuit,
-        ),
+            of::<GetCircuitKey>(),
+            one(|path| {
+                Ok(GetCircuitKey {
+                    circuit: path.circuit()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Keys/GetCircuitKey"),
         post(
             "/api/v1/circuits/{circuit}/revocation",
-            ADMINS,
+            of::<RevokeVerifyingKey>(),
             verifying_keys::revoke,
-        ),
-        get("/api/v1/verifying-keys", READERS, verifying_keys::list),
+        )
+        .rpc("/aureole.v1.Keys/RevokeVerifyingKey"),
+        get(
+            "/api/v1/verifying-keys",
+            of::<ListVerifyingKeys>(),
+            all(ListVerifyingKeys),
+        )
+        .rpc("/aureole.v1.Keys/ListVerifyingKeys"),
         get(
             "/api/v1/verifying-keys/{name}",
-            READERS,
+            of::<GetVerifyingKey>(),
             verifying_keys::show,
-        ),
+        )
+        .rpc("/aureole.v1.Keys/GetVerifyingKey"),
         put(
             "/api/v1/verifying-keys/{name}",
-            AUTHORS,
+            of::<PublishVerifyingKey>(),
             verifying_keys::publish,
-        ),
-        get("/api/v1/log/checkpoint", READERS, log::checkpoint),
-        get("/api/v1/log/key", READERS, log::key),
-        get("/api/v1/log/inclusion", READERS, log::inclusion),
-        get("/api/v1/log/consistency", READERS, log::consistency),
-        get("/api/v1/log/tile/{*tile}", READERS, log::tile),
+        )
+        .rpc("/aureole.v1.Keys/PublishVerifyingKey"),
+        get("/api/v1/log/checkpoint", of::<ReadLog>(), log::checkpoint)
+            .rpc("/aureole.v1.Receipts/GetCheckpoint"),
+        get("/api/v1/log/key", of::<ReadLog>(), log::key).rpc("/aureole.v1.Receipts/GetLogKey"),
+        get("/api/v1/log/inclusion", of::<ReadLog>(), log::inclusion)
+            .rpc("/aureole.v1.Receipts/ProveInclusion"),
+        get("/api/v1/log/consistency", of::<ReadLog>(), log::consistency)
+            .rpc("/aureole.v1.Receipts/ProveConsistency"),
+        get("/api/v1/log/tile/{*tile}", of::<ReadLog>(), log::tile)
+            .rpc("/aureole.v1.Receipts/GetTile"),
     ]
 }
 
 /// The routes of webhooks.
 fn hooks() -> Vec<Row> {
     vec![
-        get("/api/v1/webhooks", READERS, webhooks::list),
-        post("/api/v1/webhooks", USERS, webhooks::create),
-        get("/api/v1/webhooks/{webhook}", READERS, webhooks::show),
-        delete("/api/v1/webhooks/{webhook}", USERS, webhooks::delete),
-        post("/api/v1/webhooks/{webhook}/test", USERS, webhooks::test),
+        get("/api/v1/webhooks", of::<ListWebhooks>(), all(ListWebhooks))
+            .rpc("/aureole.v1.Webhooks/ListWebhooks"),
+        post("/api/v1/webhooks", of::<CreateWebhook>(), webhooks::create)
+            .rpc("/aureole.v1.Webhooks/CreateWebhook"),
+        get(
+            "/api/v1/webhooks/{webhook}",
+            of::<GetWebhook>(),
+            one(|path| {
+                Ok(GetWebhook {
+                    webhook: path.webhook()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Webhooks/GetWebhook"),
+        delete(
+            "/api/v1/webhooks/{webhook}",
+            of::<DeleteWebhook>(),
+            webhooks::delete,
+        )
+        .rpc("/aureole.v1.Webhooks/DeleteWebhook"),
+        post(
+            "/api/v1/webhooks/{webhook}/test",
+            of::<TestWebhook>(),
+            one(|path| {
+                Ok(TestWebhook {
+                    webhook: path.webhook()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Webhooks/TestWebhook"),
         post(
             "/api/v1/webhooks/{webhook}/secret",
-            USERS,
+            of::<RotateWebhookSecret>(),
             webhooks::rotate_secret,
-        ),
+        )
+        .rpc("/aureole.v1.Webhooks/RotateWebhookSecret"),
         get(
             "/api/v1/webhooks/{webhook}/deliveries",
-            READERS,
-            webhooks::deliveries,
-        ),
+            of::<ListDeliveries>(),
+            one(|path| {
+                Ok(ListDeliveries {
+                    webhook: path.webhook()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Webhooks/ListDeliveries"),
         post(
             "/api/v1/webhooks/{webhook}/deliveries/{task}/replay",
-            USERS,
+            of::<ReplayDelivery>(),
             webhooks::replay,
-        ),
+        )
+        .rpc("/aureole.v1.Webhooks/ReplayDelivery"),
     ]
 }
 
 /// The routes of tenants, keys and workers.
 fn administration() -> Vec<Row> {
     vec![
-        get("/api/v1/admin/tenants", ADMINS, admin::tenants),
-        get("/api/v1/admin/tenants/{tenant}", ADMINS, admin::tenant),
-        put("/api/v1/admin/tenants/{tenant}", ADMINS, admin::put_tenant),
-        get("/api/v1/admin/tenants/{tenant}/usage", ADMINS, admin::usage),
-        get("/api/v1/admin/keys", ADMINS, admin::keys),
-        post("/api/v1/admin/keys", ADMINS, admin::create_key),
-        delete("/api/v1/admin/keys/{key}", ADMINS, admin::revoke_key),
-        get("/api/v1/admin/audit", AUDITORS, admin::audit),
-        get("/api/v1/admin/overview", ADMINS, admin::overview),
-        get("/api/v1/workers", ADMINS, workers::list),
+        get(
+            "/api/v1/admin/tenants",
+            of::<ListTenants>(),
+            all(ListTenants),
+        )
+        .rpc("/aureole.v1.Tenants/ListTenants"),
+        get(
+            "/api/v1/admin/tenants/{tenant}",
+            of::<GetTenant>(),
+            admin::tenant,
+        )
+        .rpc("/aureole.v1.Tenants/GetTenant"),
+        put(
+            "/api/v1/admin/tenants/{tenant}",
+            of::<PutTenant>(),
+            admin::put_tenant,
+        )
+        .rpc("/aureole.v1.Tenants/PutTenant"),
+        get(
+            "/api/v1/admin/tenants/{tenant}/usage",
+            of::<GetUsage>(),
+            one(|path| {
+                Ok(GetUsage {
+                    tenant: path.tenant()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Tenants/GetUsage"),
+        get("/api/v1/admin/keys", of::<ListApiKeys>(), admin::keys)
+            .rpc("/aureole.v1.Tenants/ListApiKeys"),
+        post(
+            "/api/v1/admin/keys",
+            of::<CreateApiKey>(),
+            admin::create_key,
+        )
+        .rpc("/aureole.v1.Tenants/CreateApiKey"),
+        delete(
+            "/api/v1/admin/keys/{key}",
+            of::<RevokeApiKey>(),
+            one(|path| Ok(RevokeApiKey { key: path.key()? })),
+        )
+        .rpc("/aureole.v1.Tenants/RevokeApiKey"),
+        get("/api/v1/admin/audit", of::<ListActs>(), admin::audit)
+            .rpc("/aureole.v1.Tenants/ListActs"),
+        get(
+            "/api/v1/admin/overview",
+            of::<GetOverview>(),
+            all(GetOverview),
+        )
+        .rpc("/aureole.v1.Cluster/GetOverview"),
+        get("/api/v1/workers", of::<ListWorkers>(), all(ListWorkers))
+            .rpc("/aureole.v1.Cluster/ListWorkers"),
         delete(
             "/api/v1/workers/{worker}/quarantine",
-            ADMINS,
-            workers::trust,
-        ),
+            of::<TrustWorker>(),
+            one(|path| {
+                Ok(TrustWorker {
+                    worker: path.worker()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Cluster/TrustWorker"),
     ]
 }
 
-/// The methods of gRPC.
+/// The methods of gRPC that no handler of REST answers.
 fn methods() -> Vec<Row> {
     use Access::Open;
     vec![
-        method("/aureole.v1.Plugins/PutPlugin", AUTHORS, grpc::plugins()),
-        method("/aureole.v1.Plugins/ListPlugins", READERS, grpc::plugins()),
-        method("/aureole.v1.Plugins/GetPlugin", READERS, grpc::plugins()),
-        method("/aureole.v1.Plugins/RetirePlugin", AUTHORS, grpc::plugins()),
-        method("/aureole.v1.Plugins/SharePlugin", AUTHORS, grpc::plugins()),
-        method("/aureole.v1.Circuits/PutCircuit", USERS, grpc::circuits()),
-        method("/aureole.v1.Circuits/GetCircuit", READERS, grpc::circuits()),
-        method(
-            "/aureole.v1.Circuits/DownloadCircuit",
-            READERS,
-            grpc::circuits(),
-        ),
-        method("/aureole.v1.Circuits/CheckInput", USERS, grpc::circuits()),
-        method("/aureole.v1.Tasks/SubmitTask", USERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/SubmitTasks", USERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/GetTask", READERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/ListTasks", READERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/CancelTask", USERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/ExplainTask", READERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/GetProof", READERS, grpc::tasks()),
-        method("/aureole.v1.Tasks/WatchTask", READERS, grpc::tasks()),
-        method("/aureole.v1.Proofs/VerifyProof", READERS, grpc::proofs()),
-        method("/aureole.v1.Proofs/VerifyProofs", READERS, grpc::proofs()),
-        method("/aureole.v1.Receipts/GetReceipt", READERS, grpc::receipts()),
-        method(
-            "/aureole.v1.Receipts/GetCheckpoint",
-            READERS,
-            grpc::receipts(),
-        ),
-        method("/aureole.v1.Receipts/GetLogKey", READERS, grpc::receipts()),
-        method("/aureole.v1.Receipts/GetTile", READERS, grpc::receipts()),
-        method(
-            "/aureole.v1.Receipts/ProveInclusion",
-            READERS,
-            grpc::receipts(),
-        ),
-        method(
-            "/aureole.v1.Receipts/ProveConsistency",
-            READERS,
-            grpc::receipts(),
-        ),
-        method("/aureole.v1.Keys/ListVerifyingKeys", READERS, grpc::keys()),
-        method("/aureole.v1.Keys/GetVerifyingKey", READERS, grpc::keys()),
-        method(
-            "/aureole.v1.Keys/PublishVerifyingKey",
-            AUTHORS,
-            grpc::keys(),
-        ),
-        method("/aureole.v1.Keys/GetCircuitKey", READERS, grpc::keys()),
-        method("/aureole.v1.Keys/RevokeVerifyingKey", ADMINS, grpc::keys()),
-        method("/aureole.v1.Errors/ListErrors", Open, grpc::errors()),
+        method(grpc::WATCH_TASK, of::<WatchTask>(), grpc::watch_task()),
         method("/grpc.health.v1.Health/Check", Open, grpc::health()),
         method("/grpc.health.v1.Health/Watch", Open, grpc::health()),
         method(
@@ -258,35 +384,6 @@ fn methods() -> Vec<Row> {
             Open,
             grpc::reflection_v1alpha(),
         ),
-    ]
-}
-
-/// The methods of gRPC for webhooks, tenants, keys and workers.
-fn methods_of_administration() -> Vec<Row> {
-    let hook = |path, access| method(path, access, grpc::webhooks());
-    let tenant = |path, access| method(path, access, grpc::tenants());
-    let cluster = |path, access| method(path, access, grpc::cluster());
-    vec![
-        hook("/aureole.v1.Webhooks/CreateWebhook", USERS),
-        hook("/aureole.v1.Webhooks/ListWebhooks", READERS),
-        hook("/aureole.v1.Webhooks/GetWebhook", READERS),
-        hook("/aureole.v1.Webhooks/DeleteWebhook", USERS),
-        hook("/aureole.v1.Webhooks/TestWebhook", USERS),
-        hook("/aureole.v1.Webhooks/RotateWebhookSecret", USERS),
-        hook("/aureole.v1.Webhooks/ListDeliveries", READERS),
-        hook("/aureole.v1.Webhooks/ReplayDelivery", USERS),
-        tenant("/aureole.v1.Tenants/GetMe", READERS),
-        tenant("/aureole.v1.Tenants/ListTenants", ADMINS),
-        tenant("/aureole.v1.Tenants/GetTenant", ADMINS),
-        tenant("/aureole.v1.Tenants/PutTenant", ADMINS),
-        tenant("/aureole.v1.Tenants/GetUsage", ADMINS),
-        tenant("/aureole.v1.Tenants/ListApiKeys", ADMINS),
-        tenant("/aureole.v1.Tenants/CreateApiKey", ADMINS),
-        tenant("/aureole.v1.Tenants/RevokeApiKey", ADMINS),
-        tenant("/aureole.v1.Tenants/ListActs", AUDITORS),
-        cluster("/aureole.v1.Cluster/GetOverview", ADMINS),
-        cluster("/aureole.v1.Cluster/ListWorkers", ADMINS),
-        cluster("/aureole.v1.Cluster/TrustWorker", ADMINS),
     ]
 }
 
@@ -362,6 +459,25 @@ const fn row(
         path,
         access,
         handler,
+        rpc: None,
+    }
+}
+
+// === impl Row ===
+
+impl Row {
+    /// Has the handler answer a method of gRPC too.
+    fn rpc(self, path: &'static str) -> Self {
+        let rpc = Some(path);
+        Self { rpc, ..self }
+    }
+
+    /// The row of that method.
+    fn over_grpc(&self) -> Option<Self> {
+        let path = self.rpc?;
+        let (http, handler) = (self.method.clone(), self.handler.clone());
+        let handler = grpc::method(path, self.access, http, self.path, handler);
+        Some(method(path, self.access, handler))
     }
 }
 

@@ -2,8 +2,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use aureole_api::Problem;
+use aureole_api::{Problem, rest::Plugin};
 use aureole_ledger::TenantId;
+use aureole_verbs::{Caller, GetPlugin, Perform, Verb};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
@@ -48,23 +49,46 @@ impl Shared {
         }
     }
 
-    /// Runs a call that waits. When the gateway stops meanwhile, the wait is dropped and the call
-    /// made again without one: the caller gets the state of that moment, not a broken connection.
-    pub(crate) async fn waiting<T, F>(
+    /// Waits for the inspection of a plugin that was just uploaded, and returns the plugin as it is then.
+    pub(crate) async fn inspected(
         &self,
+        caller: &Caller,
+        plugin: Plugin,
         wait: Duration,
-        call: impl Fn(Duration) -> F,
-    ) -> Result<T, Problem>
+    ) -> Result<Plugin, Problem> {
+        match plugin.exact() {
+            Some(exact) if !plugin.is_settled() && !wait.is_zero() => {
+                let verb = GetPlugin {
+                    plugin: exact,
+                    wait,
+                };
+                self.perform(caller, verb).await
+            }
+            _ => Ok(plugin),
+        }
+    }
+
+    /// Has a verb performed. When the gateway stops while the verb waits, it is performed again without a wait:
+    /// the caller gets the state of that moment, not a broken connection.
+    pub(crate) async fn perform<V: Verb>(
+        &self,
+        caller: &Caller,
+        mut verb: V,
+    ) -> Result<V::Answer, Problem>
     where
-        F: Future<Output = Result<T, Problem>>,
+        dyn Platform: Perform<V>,
     {
-        if wait.is_zero() {
-            return call(wait).await;
+        if verb.wait().is_none_or(|wait| wait.is_zero()) {
+            return self.platform.perform(caller, verb).await;
+        }
+        let mut at_once = verb.clone();
+        if let Some(wait) = at_once.wait() {
+            *wait = Duration::ZERO;
         }
         tokio::select! {
             biased;
-            answer = call(wait) => answer,
-            () = self.stopping.cancelled() => call(Duration::ZERO).await,
+            answer = self.platform.perform(caller, verb) => answer,
+            () = self.stopping.cancelled() => self.platform.perform(caller, at_once).await,
         }
     }
 }

@@ -1,16 +1,16 @@
-//! A request for a proof, from whichever wire, as the submission that the platform takes; and the wait for
-//! what comes of it.
+//! A request for a proof as a submission to the platform, and the wait for its result.
 
 use std::time::Duration;
 
 use aureole_api::{
     Problem,
-    codes::{request, task},
+    codes::{node, request, task},
     rest::{PRIORITY_MAX, Task, TaskRequest, Timestamp},
 };
 use aureole_ledger::{Priority, TaskId};
+use aureole_verbs::{Caller, GetTask, SubmitTask, Target};
 
-use crate::{Caller, Submission, Target, budget::Taken, shared::Shared};
+use crate::{budget::Taken, shared::Shared};
 
 /// Checks what a request asks for.
 ///
@@ -19,8 +19,9 @@ use crate::{Caller, Submission, Target, budget::Taken, shared::Shared};
 pub(crate) fn submission(
     asked: TaskRequest,
     idempotency_key: Option<String>,
-) -> Result<Submission, Problem> {
-    Ok(Submission {
+) -> Result<SubmitTask, Problem> {
+    Ok(SubmitTask {
+        task: fresh_id(TaskId::from_bytes)?,
         priority: priority(asked.priority)?,
         deadline: asked.deadline.map(Timestamp::millis),
         target: target(&asked)?,
@@ -29,30 +30,38 @@ pub(crate) fn submission(
     })
 }
 
+/// The id of a task or webhook to be made. Every try to make it has the same id, so it is made once.
+pub(crate) fn fresh_id<T>(from_bytes: impl FnOnce([u8; 16]) -> T) -> Result<T, Problem> {
+    let mut id = [0; 16];
+    getrandom::fill(&mut id).map_err(|error| {
+        tracing::error!(%error, "no randomness for an id");
+        Problem::new(node::INTERNAL, "no randomness for an id")
+    })?;
+    Ok(from_bytes(id))
+}
+
 /// Submits, and waits for the task's end as long as is asked for.
 ///
 /// # Errors
-/// What the platform refuses the submission for. A wait that fails is none: the task is accepted, and whoever
-/// hears otherwise sends it again and has it proved twice.
+/// What the platform refuses the submission for. A failed wait is not an error: the task was accepted, and a client
+/// that is told otherwise sends it again and has it proved twice.
 pub(crate) async fn submit_and_wait(
     shared: &Shared,
     caller: &Caller,
-    submission: Submission,
+    submission: SubmitTask,
     wait: Duration,
-    taken: Option<&Taken>,
+    taken: &Taken,
 ) -> Result<Task, Problem> {
-    let task = shared.platform.submit(caller, submission).await?;
-    // The platform has the input: whoever waits keeps no room from others.
-    if let Some(taken) = taken {
-        taken.give_back();
-    }
+    let task = shared.perform(caller, submission).await?;
+    // The platform has the input: a request that waits keeps no room from others.
+    taken.give_back();
     if task.state.is_final() || wait.is_zero() {
         return Ok(task);
     }
     let Ok(id) = task.id.parse::<TaskId>() else {
         return Ok(task);
     };
-    let ended = shared.waiting(wait, |wait| shared.platform.task(caller, id, wait));
+    let ended = shared.perform(caller, GetTask { task: id, wait });
     match ended.await {
         Err(problem) if problem.status() >= 500 => {
             tracing::debug!(code = problem.code(), "a task's end was not waited for");

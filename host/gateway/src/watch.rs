@@ -6,7 +6,7 @@
 //! keeper ▸ platform.task_change ▸ explain ▸ broadcast ▸ Subscription ▸ SSE or gRPC
 //! ```
 //!
-//! A keeper ends with its task, or when nobody watches. A subscription that falls behind by more
+//! A keeper ends with its task, or when its last watcher leaves. A subscription that falls behind by more
 //! than [`limits::EVENTS_BEHIND_MAX`] events is told so, and ends: what it missed it can ask for.
 
 pub(crate) mod places;
@@ -23,6 +23,7 @@ use aureole_api::{
     rest::{Task, TaskEvent},
 };
 use aureole_ledger::{TaskId, TenantId};
+use aureole_verbs::{Caller, Credential, ExplainTask, GetTask, Seen, WatchTask};
 use tokio::{
     sync::broadcast,
     time::{Instant, sleep_until},
@@ -30,9 +31,9 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use self::places::{Place, Places};
-use crate::{Caller, Credential, Seen, limits, shared::Shared};
+use crate::{limits, shared::Shared};
 
-/// The tasks that somebody watches.
+/// The tasks that are watched.
 #[derive(Clone)]
 pub(crate) struct Hub {
     watched: Arc<Mutex<BTreeMap<Key, Watched>>>,
@@ -124,7 +125,7 @@ impl Hub {
         task: TaskId,
     ) -> Result<(Subscription, Place), Problem> {
         let place = self.places.take(&caller.tenant)?;
-        let now = shared.platform.task(caller, task, Duration::ZERO).await?;
+        let now = shared.perform(caller, GetTask::now(task)).await?;
         let (latest, notes) = if now.state.is_final() {
             (Some(stands(shared, caller, task, &now).await), None)
         } else {
@@ -175,7 +176,7 @@ impl Hub {
         (None, receiver)
     }
 
-    /// Tells everyone who watches; `false` when that is nobody, and the task is not kept any more.
+    /// Tells every watcher of a task. Returns `false` and forgets the task after its last note or watcher.
     fn tell(&self, key: &Key, note: Note, last: bool) -> bool {
         let mut watched = self.watched();
         let Some(known) = watched.get_mut(key) else {
@@ -201,14 +202,14 @@ impl fmt::Debug for Hub {
     }
 }
 
-/// Follows one task and tells of it until it has ended or nobody watches.
+/// Follows one task and tells of it until it has ended or its last watcher has left.
 async fn keep(shared: Shared, caller: Caller, kept: Kept) {
     let task = kept.key.2;
     let mut seen: Option<Seen> = None;
     let mut told = Instant::now();
     loop {
         let found = match &seen {
-            None => shared.platform.task(&caller, task, Duration::ZERO).await,
+            None => shared.perform(&caller, GetTask::now(task)).await,
             Some(seen) => {
                 tokio::select! {
                     found = next_standing(&shared, &caller, task, *seen, told) => found,
@@ -242,8 +243,13 @@ async fn next_standing(
 ) -> Result<Task, Problem> {
     let apart = told + limits::EVENTS_APART;
     let look = async |seen: &Seen| {
-        let every = limits::ESTIMATE_EVERY;
-        shared.platform.task_change(caller, task, seen, every).await
+        let verb = WatchTask {
+            task,
+            seen: *seen,
+            wait: limits::ESTIMATE_EVERY,
+        };
+        // A gateway that stops asks no more.
+        shared.platform.perform(caller, verb).await
     };
     for _ in 0..limits::LOOKS_APART {
         let found = look(&seen).await?;
@@ -253,7 +259,7 @@ async fn next_standing(
         seen = Seen::of(&found);
     }
     sleep_until(apart).await;
-    shared.platform.task(caller, task, Duration::ZERO).await
+    shared.perform(caller, GetTask::now(task)).await
 }
 
 /// Where a task stands, with an estimate of what remains while that can be made.
@@ -263,7 +269,7 @@ async fn stands(shared: &Shared, caller: &Caller, id: TaskId, task: &Task) -> No
         None
     } else {
         // It may have ended meanwhile, which the next look shows.
-        shared.platform.explain(caller, id).await.ok()
+        shared.perform(caller, ExplainTask { task: id }).await.ok()
     };
     let event = TaskEvent {
         task: task.id.clone(),

@@ -1,4 +1,4 @@
-//! What a caller may do.
+//! The roles of API keys.
 
 use std::fmt;
 use std::str::FromStr;

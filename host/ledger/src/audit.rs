@@ -1,5 +1,5 @@
-//! The trail of administrative acts: who changed what about tenants, keys, plugins, workers and the
-//! cluster itself, and when.
+//! Administrative acts: changes of tenants, keys, plugins, workers and members, with their actor
+//! and time.
 
 use std::collections::VecDeque;
 
@@ -17,7 +17,7 @@ pub struct AuditEntry {
     pub at: Millis,
     /// Who: the public part of a key, the subject of a token, or the name in a certificate.
     pub actor: String,
-    /// Whom it concerns.
+    /// The affected tenant.
     pub tenant: TenantId,
     /// What was done.
     pub act: Act,
@@ -53,7 +53,7 @@ pub enum Act {
     PluginShared {
         /// Which.
         component: Digest,
-        /// With whom from then on.
+        /// The new sharing.
         visibility: Visibility,
     },
     /// A plugin was taken out of use.

@@ -1,6 +1,6 @@
-//! What waits for a worker, in numbers: by tenant and priority, and in time.
+//! The queued work in numbers: by tenant and priority, and as time.
 //!
-//! It costs a look at each kind of work that is queued, not at each task.
+//! It reads one entry for each kind of queued work, not one for each task.
 
 use std::collections::BTreeMap;
 

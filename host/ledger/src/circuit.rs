@@ -1,4 +1,4 @@
-//! What is known of a circuit: a plugin with parameters, and what its preparation found.
+//! The record of a circuit: a plugin with parameters, and the result of its preparation.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ pub struct CircuitRecord {
     pub state: CircuitState,
     /// What its proofs took here.
     pub measured: Measured,
-    /// Who registered it, among whose circuits it counts.
+    /// The tenant that registered it. It counts for this tenant's limit.
     pub tenant: TenantId,
 }
 
@@ -49,10 +49,10 @@ pub struct CircuitFacts {
     pub k: u32,
     /// The one length that a proof of it has.
     pub proof_bytes: u32,
-    /// Memory that one proof takes with its parameters and keys, predicted from the shape: an upper
-    /// bound. 0 when nobody said.
+    /// Memory for one proof with its parameters and keys, predicted from the shape: an upper bound.
+    /// 0 if unknown.
     pub memory_bytes: u64,
-    /// Terms of all multiexponentiations of one proof, predicted from the shape: what its time is
-    /// proportional to. 0 when nobody said.
+    /// The number of terms in all multiexponentiations of one proof, predicted from the shape. The
+    /// time of a proof is proportional to it. 0 if unknown.
     pub work: u64,
 }

@@ -7,54 +7,52 @@ use std::borrow::Cow;
 
 use thiserror::Error;
 
+use crate::commands::RaiseLevel;
 use crate::limits::{COMMAND_BYTES_MAX, FORGET_MAX, RENEWALS_MAX};
 use crate::state::Facts;
 use crate::{Command, Digest, LEVEL, State};
 
-/// First byte of an encoded command. 2: tenants, deadlines, threads and memory. 3: bytes of inputs,
-/// who retires a plugin, and what the log says of a proof. 4: what of a tenant changes.
+/// First byte of an encoded command.
 const COMMAND_VERSION: u8 = 4;
 
 /// First bytes of an encoded state.
 const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 
-/// Version of the state's layout, after the magic. 3: the newest time. 4: tenants, keys, usage, the
-/// trail and plugins' holders; the log, verifying keys and distrust; webhooks. 5: whose a circuit is.
-/// 6: idempotency keys of forgotten tasks, and what tasks were found to need. 7: which archive history is in.
-/// 8: the cluster's level. From there on each level has its own, also when nothing is appended: a variant
-/// that came with it may stand anywhere in the state, and whoever does not know it must refuse the state by
-/// its version, before it reads so far. 9: level 2. 10: level 3, what was changed of webhooks.
-const STATE_VERSION: u16 = 10;
+/// Version of the state's layout, after the magic. Each level has its own, also when nothing is appended: a
+/// variant that came with it may stand anywhere in the state, and a build that does not know it must refuse
+/// the state by its version, before it reads so far.
+const STATE_VERSION: u16 = 11;
 
 /// How far the version is above the level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
+
+/// The version of a state whose cluster has level 0. It ends before the archive's mark and the level.
+const LEVEL_0_VERSION: u16 = 6;
 
 const _: () = assert!(
     STATE_VERSION as u32 == VERSIONS_BEFORE_LEVELS as u32 + LEVEL,
     "a new level is a new version of the state: see `lacking` too"
 );
 
-/// What a state of a version lacks at its end, as this build writes it when there is none of it; `None`
-/// for a version that is not read.
+/// The bytes that are missing at the end of a state from an earlier version, in the form that this
+/// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        5 => Some(&[0, 0, 0, 0, 0]),
-        6 => Some(&[0, 0, 0]),
-        7 => Some(&[0, 0]),
-        8 | 9 => Some(&[0]),
+        LEVEL_0_VERSION => Some(&[0, 0, 0, 0]),
+        8 | 9 => Some(&[0, 0]),
+        10 => Some(&[0]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }
 }
 
-/// The version that a state is written in: that of its cluster's level, and at level 0 the oldest that has
-/// room for all of it. A field that came with a level is empty while the cluster is below it, so a member of
-/// an earlier build reads the snapshots that it is sent.
+/// The version that a state is written in: that of its cluster's level. A field that came with a level is
+/// empty while the cluster is below it, so a member of an earlier build reads the snapshots that it is sent.
 fn layout(facts: &Facts) -> u16 {
     match (facts.level, facts.archive) {
-        (0, None) => 6,
-        (0, Some(_)) => 7,
-        (level, _) => u16::try_from(level)
+        (0, None) => LEVEL_0_VERSION,
+        // An archive's mark came with level 1.
+        (level, _) => u16::try_from(level.max(1))
             .unwrap_or(u16::MAX)
             .saturating_add(VERSIONS_BEFORE_LEVELS),
     }
@@ -100,7 +98,7 @@ pub enum CommandError {
         known: u32,
     },
     /// Its bytes are no command: the log is damaged, or newer than this build.
-    #[error("{bytes} bytes are no command: {reason}")]
+    #[error("a command of {bytes} bytes is malformed: {reason}")]
     Malformed {
         /// How many bytes there were.
         bytes: u64,
@@ -114,7 +112,7 @@ pub enum CommandError {
 #[non_exhaustive]
 pub enum StateError {
     /// The header is missing or is not a ledger's.
-    #[error("{bytes} bytes without the header of a ledger state")]
+    #[error("a ledger state of {bytes} bytes has no header")]
     Header {
         /// How many bytes there were.
         bytes: u64,
@@ -144,7 +142,7 @@ pub enum StateError {
         found: Digest,
     },
     /// The body has the right digest but does not decode.
-    #[error("a ledger state of {bytes} bytes does not decode: {reason}")]
+    #[error("a ledger state of {bytes} bytes cannot be decoded: {reason}")]
     Malformed {
         /// How many bytes there were.
         bytes: u64,
@@ -176,10 +174,8 @@ impl Command {
     /// before a command is proposed, so that the log never holds one that breaks them.
     pub fn encode(&self) -> Result<Vec<u8>, CommandError> {
         let (items, max) = match self {
-            Self::RenewLeases { leases, .. } => (leases.len(), RENEWALS_MAX),
-            Self::ForgetTasks { tasks, .. } | Self::OldForgetTasks { tasks } => {
-                (tasks.len(), FORGET_MAX)
-            }
+            Self::RenewLeases(renew) => (renew.leases.len(), RENEWALS_MAX),
+            Self::ForgetTasks(forget) => (forget.tasks.len(), FORGET_MAX),
             _ => (0, 0),
         };
         if items > max {
@@ -227,7 +223,7 @@ impl Command {
         if !rest.is_empty() {
             return Err(malformed(format!("{} bytes follow it", rest.len())));
         }
-        if let Self::RaiseLevel { level: found } = command
+        if let Self::RaiseLevel(RaiseLevel { level: found }) = command
             && found > LEVEL
         {
             let known = LEVEL;

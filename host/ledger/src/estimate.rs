@@ -1,7 +1,8 @@
-//! What a task will take: predicted from its circuit's shape, corrected by what this cluster measured.
+//! Predicts the time and memory of a task from its circuit's shape, corrected by earlier
+//! measurements.
 //!
-//! Integers only, so that members agree. Reports come from workers and are clamped: a worker that
-//! lies bends estimates by a bounded factor and nothing else.
+//! Uses only integers, so that all members get the same result. Workers' reports are clamped, so a
+//! dishonest worker can change estimates only by a limited factor.
 
 use serde::{Deserialize, Serialize};
 
@@ -208,9 +209,10 @@ impl State {
 
     /// Returns the memory that an attempt at a task needs: at least what a worker found out.
     ///
-    /// Of a proof the shape says it, by the arithmetic that workers use: one that says more is not
-    /// believed, or the proof would wait for ever for a machine that nobody has. Where a circuit has no
-    /// such figure, a worker may correct the assumption by as much as a measurement may.
+    /// The memory of a proof is calculated from the shape, with the same arithmetic as on the
+    /// workers. A worker that reports more is not believed, or the proof would wait forever for a
+    /// machine that does not exist. If a circuit has no such figure, a worker may correct the
+    /// assumption within the limits for measurements.
     pub(crate) fn need_of(&self, task: &TaskRecord) -> Need {
         let need = self.memory_need(&task.kind);
         let most = match (task.kind, need.least) {

@@ -1,10 +1,10 @@
-//! Why a task waits: [`explain`]. And whether it is worth waiting at all: [`admit`].
+//! [`explain`] says why a task waits, and [`admit`] whether any worker can run it.
 //!
-//! Both read what [`plan`](crate::plan) reads, in the same order, and change nothing.
+//! Both use the same data in the same order as [`plan`](crate::plan), and change nothing.
 
 use crate::fair::FairQueue;
 use crate::limits::POSITION_MAX;
-use crate::place::{Fit, Only, Places, larger_worker};
+use crate::place::{Fit, FreeWorkers, Only, larger_worker};
 use crate::plan::circuit_digest;
 use crate::{
     CircuitId, CircuitState, Estimate, Lease, Millis, Problem, State, TaskId, TaskKind, TaskPhase,
@@ -114,7 +114,7 @@ pub fn explain(
     workers: &[WorkerView],
 ) -> Option<Explanation> {
     let task = state.task(id)?;
-    let places = Places::new(state, workers);
+    let places = FreeWorkers::new(state, workers);
     let ahead = ahead(state, now, task);
     let wait = wait(state, now, task, &places, workers, ahead.as_ref());
     let digest = circuit_digest(state, &task.kind);
@@ -223,7 +223,7 @@ fn wait(
     state: &State,
     now: Millis,
     task: &TaskRecord,
-    places: &Places<'_>,
+    places: &FreeWorkers<'_>,
     workers: &[WorkerView],
     ahead: Option<&Ahead>,
 ) -> Wait {
@@ -253,7 +253,7 @@ fn wait(
 fn room(
     state: &State,
     task: &TaskRecord,
-    places: &Places<'_>,
+    places: &FreeWorkers<'_>,
     workers: &[WorkerView],
     ahead: Option<&Ahead>,
 ) -> Wait {
@@ -301,7 +301,7 @@ fn starts_in(
     state: &State,
     now: Millis,
     wait: &Wait,
-    places: &Places<'_>,
+    places: &FreeWorkers<'_>,
     ahead: Option<&Ahead>,
 ) -> Option<Millis> {
     match wait {

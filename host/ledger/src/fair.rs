@@ -1,7 +1,7 @@
-//! The one order in which tasks are leased: fair among tenants, by urgency within each.
+//! The order in which tasks are given to workers: fair between tenants, by urgency within a tenant.
 //!
-//! It costs what is taken from it: a queue of a hundred thousand tasks is looked at from its heads.
-//! [`plan`](crate::plan) and [`explain`](crate::explain) read the same order.
+//! Only the first tasks of each queue are read, so a queue of a hundred thousand tasks costs no
+//! more. [`plan`](crate::plan) and [`explain`](crate::explain) use the same order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,8 +19,8 @@ pub(crate) struct Candidate {
 #[derive(Debug)]
 struct Cursor<'a> {
     queue: Option<&'a TenantQueue>,
-    /// First tasks of their lanes, tasks that moved up behind one that was taken, and tasks whose
-    /// back-off is over. Those (`true`) bring nobody after them.
+    /// The first task of each lane, tasks that moved up after another was taken, and tasks whose
+    /// back-off is over. The last kind (`true`) has no successors.
     open: BTreeSet<(QueueKey, Lane, bool)>,
     share: Share,
     running: u64,
@@ -30,8 +30,8 @@ struct Cursor<'a> {
 #[derive(Debug)]
 pub(crate) struct FairQueue<'a> {
     cursors: BTreeMap<&'a TenantId, Cursor<'a>>,
-    /// Tenants with a task left, by the start of their next lease; among equals those first who have
-    /// fewest attempts running.
+    /// Tenants with remaining tasks, by the start of their next lease. With equal starts, those
+    /// with the fewest running attempts come first.
     order: BTreeSet<(u64, u64, &'a TenantId)>,
     virtual_time: u64,
     /// Lanes that no worker has room for in this round.

@@ -1,7 +1,7 @@
-//! Names of things: digests of bytes, ids of tasks, circuits and workers.
+//! Ids: digests of data, and ids of tasks, circuits and workers.
 //!
-//! Every id has one text form, which parses back and is what JSON carries; the compact form of logs
-//! and snapshots is the bare bytes. A value of these types is always well formed.
+//! Every id has one text form, which is also used in JSON. Logs and snapshots contain the raw
+//! bytes. Values of these types are always valid.
 
 use std::fmt;
 use std::str::FromStr;
@@ -37,7 +37,7 @@ pub enum IdError {
         found: u64,
     },
     /// A character is no lower-case hexadecimal digit.
-    #[error("only the digits 0-9 and a-f may stand in an id")]
+    #[error("an id may have only the digits 0-9 and a-f")]
     Digit,
     /// A worker's name is empty, too long, or has a character outside its alphabet.
     #[error("a worker id has 1 to {max} of the characters a-z A-Z 0-9 . _ -")]
@@ -46,7 +46,7 @@ pub enum IdError {
         max: u32,
     },
     /// The text is the name of no role.
-    #[error("a role is admin, author, submitter or auditor")]
+    #[error("a role must be admin, author, submitter or auditor")]
     Role,
     /// A tenant's name is empty, too long, or has a character outside its alphabet.
     #[error("a tenant id has 1 to {max} of the characters a-z 0-9 -")]
@@ -164,7 +164,7 @@ byte_id! {
 }
 
 byte_id! {
-    /// A webhook: `whk_` and 32 lower-case hexadecimal digits, drawn at random by whoever makes it.
+    /// A webhook: `whk_` and 32 lower-case hexadecimal digits, chosen at random when it is created.
     WebhookId, 16, "whk_"
 }
 
@@ -175,7 +175,7 @@ byte_id! {
 }
 
 byte_id! {
-    /// Who signed a component: `ed25519:` and a public key, 64 lower-case hexadecimal digits.
+    /// The publisher of a component: `ed25519:` and a public key, 64 lower-case hexadecimal digits.
     Signer, 32, "ed25519:"
 }
 

@@ -1,4 +1,4 @@
-//! API keys: a public name and the digest of a secret that nobody here knows.
+//! API keys: a public part, and the digest of the secret part.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,68 +1,21 @@
-//! Levels: what the builds of a cluster's members know.
+//! Levels: which commands the versions of all members support.
 //!
-//! A member stops at a command that its build does not know. So each command has the level that it came
-//! with, each build has the highest level that it knows, and the cluster has one that every member's build
-//! had when it was raised. Nothing above the cluster's level is proposed.
+//! A member stops at a command that its version does not know. So each command has a level, each
+//! version supports commands up to a level, and the cluster has the lowest level of its members
+//! when it was last raised. Commands above the cluster's level are never proposed.
 
-use crate::{Act, ArchiveMark, Command, Outcome, State};
+use crate::{Act, ArchiveMark, State};
 
 /// The level of this build. It rises with a release that adds a command, an act or another variant inside
-/// a command, or a field of the state, or that changes what a command does. Builds from before there were
-/// levels have 0.
-pub const LEVEL: u32 = 3;
+/// a command, or a field of the state, or that changes what a command does. The first release has 2. A new
+/// cluster has 0 until all its members have told the leader their build's level.
+pub const LEVEL: u32 = 4;
 
 // === impl ArchiveMark ===
 
 impl ArchiveMark {
     /// The level that marks came with.
     pub const LEVEL: u32 = 1;
-}
-
-// === impl Command ===
-
-impl Command {
-    /// Returns the level that the command came with: a build of a lower one stops at it.
-    pub const fn level(&self) -> u32 {
-        match self {
-            Self::RegisterPlugin { .. }
-            | Self::RegisterCircuit { .. }
-            | Self::SubmitTask { .. }
-            | Self::LeaseTask { .. }
-            | Self::RenewLeases { .. }
-            | Self::CompleteTask { .. }
-            | Self::FailAttempt { .. }
-            | Self::ExpireLease { .. }
-            | Self::CancelTask { .. }
-            | Self::RetirePlugin { .. }
-            | Self::OldForgetTasks { .. }
-            | Self::SignPlugin { .. }
-            | Self::ExpireTask { .. }
-            | Self::SetWeight { .. }
-            | Self::ReserveWorker { .. }
-            | Self::PutTenant { .. }
-            | Self::CreateKey { .. }
-            | Self::RevokeKey { .. }
-            | Self::SharePlugin { .. }
-            | Self::OldPublishVerifyingKey { .. }
-            | Self::OldRevokeVerifyingKey { .. }
-            | Self::OldTrustWorker { .. }
-            | Self::CreateWebhook { .. }
-            | Self::DeleteWebhook { .. }
-            | Self::SettleDelivery { .. }
-            | Self::ReplayDelivery { .. }
-            | Self::ArchiveActs { .. }
-            | Self::OutgrowWorker { .. }
-            | Self::RefuseTask { .. }
-            | Self::ForgetTasks { .. }
-            | Self::PublishVerifyingKey { .. }
-            | Self::RevokeVerifyingKey { .. }
-            | Self::TrustWorker { .. } => 0,
-            Self::RecordAct { act, .. } => act.level(),
-            Self::MarkArchive { .. } => ArchiveMark::LEVEL,
-            Self::RaiseLevel { .. } => 1,
-            Self::ChangeWebhook { .. } => 3,
-        }
-    }
 }
 
 // === impl Act ===
@@ -96,21 +49,14 @@ impl State {
         self.facts().level
     }
 
-    /// Says whether commands do what they do from level 2 on. They do the same on every member, also while
-    /// some run an earlier build, and a log from before means what it meant.
+    /// Says whether commands do what they do since level 2. So every member does the same, also while
+    /// some run an earlier build, and an earlier log keeps its meaning.
     ///
     /// What level 2 changed:
-    /// - Whoever retired a plugin before it was inspected does not get it back when another tenant uploads
-    ///   the same bytes.
+    /// - A tenant that retired a plugin before its inspection does not get it back when another tenant
+    ///   uploads the same bytes.
     /// - What a tenant owes of its share is rescaled when its weight changes.
     pub(crate) const fn has_level_2(&self) -> bool {
         self.level() >= 2
-    }
-
-    /// Raises the cluster's level. It never falls: what came with it may be in the log.
-    pub(crate) fn raise_level(&mut self, level: u32) -> Outcome {
-        let known = &mut self.facts_mut().level;
-        *known = level.max(*known);
-        Outcome::LevelRaised
     }
 }

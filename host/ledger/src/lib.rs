@@ -1,17 +1,16 @@
-//! The replicated facts: plugins, circuits and tasks, with no clock, randomness or IO.
+//! The replicated state: plugins, circuits and tasks. It uses no clock, no randomness and no I/O.
 //!
-//! [`State::apply`] and [`plan`] are functions: time, ids and chance enter as fields of a
-//! [`Command`], so that replaying a log twice gives equal states. Bytes never enter: a command names
+//! [`State::apply`] and [`plan`] are pure functions. Time, ids and random values are fields of a
+//! [`Command`], so that replaying a log always gives the same state. A command refers to
 //! components, parameters, inputs and proofs by digest and is smaller than 4 KiB.
 
 mod access;
-mod apply;
 mod archive;
 mod audit;
 mod backlog;
 mod circuit;
 mod codec;
-mod command;
+pub mod commands;
 mod estimate;
 mod explain;
 mod fair;
@@ -40,7 +39,7 @@ pub use aureole_receipts::Salt;
 pub use backlog::{Backlog, Depth};
 pub use circuit::{CircuitFacts, CircuitRecord, CircuitState};
 pub use codec::{CommandError, StateError};
-pub use command::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
+pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
 pub use estimate::{Basis, Estimate, Measured, Need, Pace, speedup};
 pub use explain::{Explanation, Position, Wait, admit, explain};
 pub use ids::{
@@ -55,7 +54,7 @@ pub use plugin::{PluginFacts, PluginRecord, PluginState, Visibility};
 pub use problem::{Problem, codes};
 pub use published::{Revocation, VerifyingKeyName, VerifyingKeyVersion};
 pub use quota::{CORE_WINDOW_MS, Holdings, QuotaItem, Quotas, UnderWay, Usage};
-pub use state::{State, Submitted};
+pub use state::{CeremonyParams, State, Submitted};
 pub use steady::{Reading, SteadyClock};
 pub use task::{
     Accepted, Attempt, Lease, Priority, Reservation, Stage, TaskKind, TaskPhase, TaskRecord,

@@ -1,4 +1,4 @@
-//! Every number the ledger refuses by, each with its reason.
+//! The limits of the ledger, each with its reason.
 
 use crate::Quotas;
 
@@ -19,9 +19,9 @@ pub const SNAPSHOT_ENTRIES: usize = 8000;
 /// doing, not the worker's.
 pub const ATTEMPTS_MAX: u32 = 3;
 
-/// Attempts that ended through nobody's fault (handed back, or lost together with the coordinator)
-/// before a task is failed all the same. It only has to end a task that takes the whole node down
-/// each time; thirty-two restarts in the lifetime of one task are no bad luck.
+/// The number of returned attempts (handed back, or lost together with the coordinator) after which
+/// a task fails anyway. This only has to end a task that crashes the whole node each time;
+/// thirty-two restarts during one task are not a coincidence.
 pub const RETURNS_MAX: u32 = 32;
 
 /// Returns after which each further one waits, as long as after a strike. A drain of several workers
@@ -80,15 +80,15 @@ pub const PLAN_MAX: usize = 64;
 /// snapshot stays under ten MiB for them.
 pub const PLUGINS_MAX: u64 = 10_000;
 
-/// Plugins of one tenant, a tenth of all: nobody takes every place. Rejected ones, and retired ones
-/// that have no circuit, make room for new ones.
+/// Plugins of one tenant: a tenth of all, so that no tenant uses up the limit. Rejected plugins,
+/// and retired ones without a circuit, are removed for new ones.
 pub const PLUGINS_OF_TENANT_MAX: u64 = PLUGINS_MAX / 10;
 
 /// Circuits known at a time. A record has under half a KiB.
 pub const CIRCUITS_MAX: u64 = 100_000;
 
-/// Circuits that one tenant registered, a tenth of all: nobody takes every place, and a hundred for
-/// each of a hundred plugins is more than parameters have been seen for.
+/// Circuits of one tenant: a tenth of all, so that no tenant uses up the limit. This allows a
+/// hundred circuits for each of a hundred plugins.
 pub const CIRCUITS_OF_TENANT_MAX: u64 = CIRCUITS_MAX / 10;
 
 /// Tasks known at a time, finished ones that the archive has not taken included. Past a million the
@@ -96,14 +96,14 @@ pub const CIRCUITS_OF_TENANT_MAX: u64 = CIRCUITS_MAX / 10;
 /// included (`cargo xtask bench queue`), so a million take 1.4 GiB.
 pub const TASKS_MAX: u64 = 1_000_000;
 
-/// How long an idempotency key is remembered after the end of its task, in milliseconds: a day, which
-/// is what users of such keys count on elsewhere, and outlasts a night without anybody who restarts a
-/// client.
+/// How long an idempotency key is remembered after the end of its task, in milliseconds: a day.
+/// Other services use the same time, and it covers a night in which a failed client is not
+/// restarted.
 pub const SPENT_KEY_KEPT_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// Idempotency keys remembered beyond their tasks; past it whoever has most loses its oldest. Twelve
-/// proofs a second for a day; at some 110 bytes of memory and 55 of a snapshot each they take less than
-/// a tenth of what as many tasks take.
+/// Idempotency keys that are remembered after their tasks. Above the limit, the tenant with the
+/// most loses its oldest. Enough for twelve proofs a second during a day. Each takes 110 bytes of
+/// memory and 55 of a snapshot, less than a tenth of a task.
 pub const SPENT_KEYS_MAX: usize = 1_000_000;
 
 /// Those of one tenant, a quarter of all: three proofs a second for a day. Past it its oldest are
@@ -118,7 +118,8 @@ pub const COMPONENT_BYTES_MAX: u64 = 8 * 1024 * 1024;
 /// makes; a record has under a KiB with a dozen versions.
 pub const VERIFYING_KEY_NAMES_MAX: u64 = 10_000;
 
-/// Names of one tenant, a tenth of all: nobody takes every place. As many as it may have plugins.
+/// Names of one tenant: a tenth of all, so that no tenant uses up the limit. As many as it may have
+/// plugins.
 pub const VERIFYING_KEY_NAMES_OF_TENANT_MAX: u64 = VERIFYING_KEY_NAMES_MAX / 10;
 
 /// Keys under one name. A rotation a month for twenty years.
@@ -135,14 +136,14 @@ pub const BUILDS_MAX: usize = 2048;
 /// memory perhaps, three are no accident.
 pub const INVALID_PROOFS_MAX: u32 = 3;
 
-/// Workers that something is held against; beyond, whoever lied least is forgotten. As many as may
-/// be joined.
+/// Recorded workers with invalid proofs. Above the limit, the one with the fewest is forgotten. As
+/// many as may be connected.
 pub const DISTRUSTED_MAX: usize = 1024;
 
 /// Bytes of a tenant's name: a DNS label, so that it can stand in paths and metrics.
 pub const TENANT_ID_BYTES_MAX: usize = 63;
 
-/// A tenant's weight unless somebody sets it: leaves room for a hundredth of an ordinary share.
+/// A tenant's default weight. It leaves room for a hundredth of a normal share.
 pub const WEIGHT_DEFAULT: u32 = 100;
 
 /// What a tenant may have that is made without quotas: enough for a team to start with, little enough
@@ -161,14 +162,14 @@ pub const TENANTS_MAX: u64 = 10_000;
 /// snapshot stays under three MiB for them.
 pub const KEYS_MAX: u64 = 10_000;
 
-/// How long a revoked or expired key is remembered, in milliseconds: 90 days, in which somebody may
-/// ask what became of it. It opens nothing meanwhile, and nothing afterwards.
+/// How long a revoked or expired key stays in lists, in milliseconds: 90 days. It is refused during
+/// this time and afterwards.
 pub const KEY_KEPT_MS: u64 = 90 * 24 * 60 * 60 * 1000;
 
 /// Bytes of a key's label: a few words.
 pub const LABEL_BYTES_MAX: usize = 128;
 
-/// Bytes of the name of whoever acts: a key has 20, the subject of a token seldom more than 64.
+/// Bytes of an actor's name: a key has 20, the subject of a token seldom more than 64.
 pub const ACTOR_BYTES_MAX: usize = 160;
 
 /// Bytes of an address or a name in an act: a host name has at most 253, and a port follows it.
@@ -185,8 +186,8 @@ pub const AUDIT_WAITING_MAX: usize = 5_000;
 /// Acts that the archive takes at a time.
 pub const AUDIT_BATCH: usize = 128;
 
-/// Tenants that one plugin may be shared with: 32 names of 64 bytes leave half a command free. Who
-/// shares with more publishes.
+/// Tenants that a plugin may be shared with: 32 names of 64 bytes leave half a command free. For
+/// more tenants, make the plugin public.
 pub const SHARED_WITH_MAX: usize = 32;
 
 /// The greatest weight: a hundred ordinary shares. More is a cluster of one's own.
@@ -211,9 +212,10 @@ pub const RESERVE_AFTER_MS: u64 = 10_000;
 /// the smallest.
 pub const LARGER_WORKER_WAIT_MS: u64 = 3_000;
 
-/// How long a worker that left may be back: a process that starts anew takes seconds, a machine that lost
-/// its power most of a minute. That long no inspection or preparation is refused that it has the memory
-/// for, and none at all by a new leader, who does not know who was there.
+/// How long a disconnected worker may take to return: a restarted process takes seconds, a rebooted
+/// machine almost a minute. During this time, no inspection or preparation that fits into its
+/// memory is refused. A new leader refuses none at all, because it does not know the earlier
+/// workers.
 pub const WORKER_RETURN_MS: u64 = 60_000;
 
 /// An attempt that has run this many times its estimate is a straggler.
@@ -231,13 +233,13 @@ pub const THREADS_MAX: u32 = 64;
 /// within a dozen proofs, one odd proof moves an estimate by an eighth.
 pub const SAMPLES_MAX: u32 = 8;
 
-/// How long one attempt may last at the most, in estimates of it: a worker that renews its lease for
-/// ever without a result loses it then. A machine that is twenty times slower than the cluster's
-/// average is of no use to anybody.
+/// The maximum duration of an attempt, as a multiple of its estimate. It ends attempts of a worker
+/// that renews its lease forever without a result. A machine that is twenty times slower than the
+/// average is not useful.
 pub const ATTEMPT_ESTIMATES_MAX: u64 = 20;
 
-/// How long an attempt may last whatever is estimated: the first proof of a circuit nobody has
-/// measured, on a machine that swaps.
+/// The minimum for that maximum, regardless of the estimate: it allows the first proof of an
+/// unmeasured circuit on a machine that swaps.
 pub const ATTEMPT_MS_MIN: u64 = 30 * 60_000;
 
 /// The longest time that is believed of one stage: a day, in microseconds. No lease is renewed
@@ -281,9 +283,9 @@ pub const WEBHOOKS_OF_TENANT_MAX: u64 = 16;
 /// new one.
 pub const SECRET_OVERLAP_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// Secrets of a webhook that sign at a time: the newest, the one before, and some for callers who asked
-/// again because they did not hear the answer. Each takes 48 bytes of every event's header. With more, the
-/// oldest stops signing.
+/// Secrets of a webhook that sign at the same time: the newest, the previous one, and some for
+/// callers that repeated the request. Each adds 48 bytes to the headers of every event. Above the
+/// limit, the oldest is dropped.
 pub const WEBHOOK_SECRETS_MAX: u32 = 8;
 
 /// Bytes of a webhook's URL. Real ones have under 200; a token in the path may take some more.

@@ -1,4 +1,4 @@
-//! What the ledger answers to a command: what happened, or a refusal that changed nothing.
+//! The result of a command: what happened, or a refusal that changed nothing.
 
 use aureole_receipts::Leaf;
 use serde::{Deserialize, Serialize};
@@ -118,7 +118,7 @@ pub enum Outcome {
     KeyCreated,
     /// The key opens nothing more, by this command or an earlier one.
     KeyRevoked,
-    /// The plugin is for whom it was asked to be.
+    /// The plugin's sharing was changed.
     PluginShared,
     /// The ledger knows what of the trail the archive has.
     ActsArchived,
@@ -135,6 +135,8 @@ pub enum Outcome {
     LevelRaised,
     /// The subscription was changed.
     WebhookChanged,
+    /// The cluster has these parameters, or some for more rows.
+    ParamsKept,
 }
 
 /// A leaf that a command appended to the log.
@@ -199,7 +201,7 @@ pub enum Refusal {
         problem: Problem,
     },
     /// The id of a fresh task is taken by another one.
-    #[error("task {0} exists already and is another one")]
+    #[error("task {0} already exists with other content")]
     TaskExists(TaskId),
     /// The task has ended, which nothing undoes.
     #[error("task {task} has ended: {}", phase.name())]
@@ -242,7 +244,7 @@ pub enum Refusal {
         expires_at: Millis,
     },
     /// The result is not of the task's kind.
-    #[error("the result is not of the kind that task {0} asks for")]
+    #[error("the result does not match the kind of task {0}")]
     CompletionMismatch(TaskId),
     /// Only proofs can be cancelled: inspections and preparations serve others too.
     #[error("task {0} is an inspection or a preparation, which cannot be cancelled")]
@@ -254,11 +256,11 @@ pub enum Refusal {
         task: TaskId,
     },
     /// The task has no deadline, or it has not passed.
-    #[error("task {0} is not past its deadline")]
+    #[error("the deadline of task {0} has not passed")]
     DeadlineAhead(TaskId),
     /// A second attempt is not made: one runs already, the worker has the first, the task is no
     /// proof, or its budget would be spent if both were lost.
-    #[error("task {0} gets no second attempt beside the one that is running")]
+    #[error("task {0} cannot have another attempt at the same time")]
     NotSpeculative(TaskId),
     /// Proofs under the circuit's key are worth nothing any more.
     #[error("the key {key} is revoked: {reason}")]
@@ -282,15 +284,10 @@ pub enum Refusal {
         /// The longest name allowed.
         max: u64,
     },
-    /// Keys under the name are another tenant's to publish.
-    #[error("the name {name} belongs to another tenant")]
-    VerifyingKeyNameTaken {
-        /// The name.
-        name: String,
-    },
     /// The worker's proofs did not verify too often.
     #[error(
-        "worker {worker} is in quarantine since {since}: {invalid_proofs} of its proofs did not verify"
+        "worker {worker} has been in quarantine since {since}: {invalid_proofs} of its proofs \
+         were invalid"
     )]
     WorkerQuarantined {
         /// The worker.
@@ -304,10 +301,10 @@ pub enum Refusal {
     #[error("webhook {0} is unknown")]
     UnknownWebhook(WebhookId),
     /// The id of a fresh subscription is taken by another one.
-    #[error("webhook {0} exists already and is another one")]
+    #[error("webhook {0} already exists with other content")]
     WebhookExists(WebhookId),
     /// A subscription to nothing.
-    #[error("webhook {0} would tell of nothing")]
+    #[error("webhook {0} has no events")]
     NoEvents(WebhookId),
     /// The event is not remembered with the subscription, and its task neither.
     #[error("webhook {webhook} has no event of task {task}")]
@@ -328,7 +325,10 @@ pub enum Refusal {
         max: u64,
     },
     /// A tenant's quota is used up.
-    #[error("{used} and {asked} more {}: tenant {tenant} may have {limit}", item.unit())]
+    #[error(
+        "tenant {tenant} may have {limit} {}, has {used}, and asked for {asked} more",
+        item.unit()
+    )]
     Quota {
         /// Whose.
         tenant: TenantId,
@@ -356,10 +356,10 @@ pub enum Refusal {
     #[error("key {0} is unknown")]
     UnknownKey(KeyId),
     /// The public part of a fresh key is taken.
-    #[error("key {0} exists already and is another one")]
+    #[error("key {0} already exists with other content")]
     KeyExists(KeyId),
     /// Another plugin of the tenant has the name and version.
-    #[error("{name} {version} is another plugin of this tenant already")]
+    #[error("this tenant already has another plugin {name} {version}")]
     VersionTaken {
         /// The name.
         name: String,
@@ -367,7 +367,7 @@ pub enum Refusal {
         version: String,
     },
     /// Another plugin is public under the name and version.
-    #[error("{name} {version} is another public plugin already")]
+    #[error("another public plugin already has the name and version {name} {version}")]
     PublicNameTaken {
         /// The name.
         name: String,
@@ -405,7 +405,6 @@ impl Refusal {
             Self::UnknownVerifyingKey(_) => "verifying_key.unknown",
             Self::CircuitPreparing(_) => "circuit.not_ready",
             Self::VerifyingKeyName { .. } => "verifying_key.name",
-            Self::VerifyingKeyNameTaken { .. } => "verifying_key.name_taken",
             Self::WorkerQuarantined { .. } => "worker.quarantined",
             Self::UnknownWebhook(_) => "webhook.unknown",
             Self::WebhookExists(_) => "webhook.exists",

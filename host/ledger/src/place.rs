@@ -1,8 +1,8 @@
-//! Which worker a task goes to, with how many threads.
+//! Chooses the worker and the number of threads for a task.
 //!
-//! Slots and memory are limits, cores are not: a lone proof has all of them, and a task that comes
-//! then still gets a free slot, with one thread. So one long proof never keeps others out, and no
-//! worker has more than `cores + slots - 1` threads at work.
+//! Slots and memory are hard limits, cores are not. A single proof gets all cores, and a task that
+//! comes later still gets a free slot with one thread. So one long proof never blocks others, and
+//! no worker runs more than `cores + slots - 1` threads.
 
 use std::collections::BTreeSet;
 
@@ -31,24 +31,24 @@ pub struct WorkerView {
     pub backends: BTreeSet<String>,
 }
 
-/// What is left of a worker.
+/// The free capacity of a worker.
 #[derive(Debug)]
-struct Place<'a> {
+struct FreeWorker<'a> {
     view: &'a WorkerView,
     slots: u64,
     cores: u64,
     memory_bytes: u64,
-    /// Kept free for a task that waits for a gap.
+    /// Whether it is reserved for a task that waits for free capacity.
     reserved: bool,
 }
 
-/// What is left of all workers.
+/// The free capacity of all workers.
 #[derive(Debug)]
-pub(crate) struct Places<'a> {
-    places: Vec<Place<'a>>,
+pub(crate) struct FreeWorkers<'a> {
+    places: Vec<FreeWorker<'a>>,
 }
 
-/// Where a task goes.
+/// The chosen worker and resources for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Placed {
     pub(crate) worker: WorkerId,
@@ -136,9 +136,9 @@ impl Only<'_> {
     }
 }
 
-// === impl Places ===
+// === impl FreeWorkers ===
 
-impl<'a> Places<'a> {
+impl<'a> FreeWorkers<'a> {
     /// Subtracts what is leased from what there is. Workers that drain or are in quarantine are left
     /// out.
     pub(crate) fn new(state: &State, workers: &'a [WorkerView]) -> Self {
@@ -149,7 +149,7 @@ impl<'a> Places<'a> {
             let (attempts, threads, memory_bytes) = held.map_or((0, 0, 0), |held| {
                 (held.attempts.len() as u64, held.threads, held.memory_bytes)
             });
-            Place {
+            FreeWorker {
                 view,
                 slots: u64::from(view.slots).saturating_sub(attempts),
                 cores: view.cores().saturating_sub(threads),
@@ -164,7 +164,7 @@ impl<'a> Places<'a> {
 
     /// Says whether any worker takes a task at all.
     pub(crate) fn any_free(&self) -> bool {
-        self.places.iter().any(Place::is_open)
+        self.places.iter().any(FreeWorker::is_open)
     }
 
     /// Returns the slots of all workers, and how many of them are free.
@@ -191,9 +191,10 @@ impl<'a> Places<'a> {
         waiting: u64,
         only: &Only<'_>,
     ) -> Fit {
-        let able = |place: &&Place<'_>| place.view.is_able(need) && only.allows(&place.view.id);
-        let is_warm = |place: &Place<'_>| circuit.is_some_and(|d| place.view.warm.contains(d));
-        let score = |place: &Place<'_>| {
+        let able =
+            |place: &&FreeWorker<'_>| place.view.is_able(need) && only.allows(&place.view.id);
+        let is_warm = |place: &FreeWorker<'_>| circuit.is_some_and(|d| place.view.warm.contains(d));
+        let score = |place: &FreeWorker<'_>| {
             let warm = is_warm(place);
             (place.cores * (1 + u64::from(warm)), warm, place.slots)
         };
@@ -220,7 +221,7 @@ impl<'a> Places<'a> {
 
     /// Divides a worker's free cores among the tasks it will get now: a lone task has all of them,
     /// a long queue one each, which finishes 22% more proofs than two each in turn.
-    fn threads(&self, place: &Place<'_>, waiting: u64) -> u32 {
+    fn threads(&self, place: &FreeWorker<'_>, waiting: u64) -> u32 {
         let open = self.places.iter().filter(|place| place.is_open()).count();
         let portion = waiting.div_ceil((open as u64).max(1));
         let tasks = portion.min(place.slots).min(place.cores).max(1);
@@ -270,9 +271,9 @@ impl<'a> Places<'a> {
     }
 }
 
-// === impl Place ===
+// === impl FreeWorker ===
 
-impl Place<'_> {
+impl FreeWorker<'_> {
     const fn is_open(&self) -> bool {
         self.slots > 0 && !self.reserved
     }

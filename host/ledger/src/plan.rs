@@ -1,30 +1,31 @@
 //! What the leader should do now: [`plan`]. It decides, [`State::apply`](crate::State::apply)
 //! decides again: a plan made on an old state is refused, never wrong.
 //!
-//! - Tenants share by weight (`apply/shares.rs`): one that floods delays another's first task by
-//!   the end of one running task at most.
-//! - Within a tenant inspections go first, then preparations, then proofs. Among proofs urgency is priority plus
-//!   age, so that none waits for ever: see `limits::PRIORITY_STEP_MS`.
+//! - Tenants share by weight (`commands/shares.rs`): one that submits many tasks delays another
+//!   tenant's first task by the end of one running task at most.
+//! - Within a tenant inspections go first, then preparations, then proofs. Proofs go by priority plus
+//!   age, so each has its turn at last: see `limits::PRIORITY_STEP_MS`.
 //! - A worker is never given more attempts than its slots, nor more than its memory. For a task whose
 //!   turn has come and that has waited `limits::RESERVE_AFTER_MS` for room, one worker is reserved: it
 //!   takes nothing else until the task fits. There is one reservation at a time, a fact like the
 //!   others, so that a large task is delayed by what runs and by large tasks before it, never by a
 //!   stream of small ones.
-//! - Of inspections and preparations nobody knows the memory before a worker has made the circuit. Where
-//!   that worker is too small, the next attempt goes to one that is not; where none is, the task fails.
-//! - A straggler near its deadline gets a second attempt on another worker, from slots that nobody
-//!   else wants.
+//! - The memory of an inspection or a preparation is known once a worker has made the circuit. If that
+//!   worker is too small, a larger one gets the next attempt. If no worker is larger, the task fails.
+//! - A straggler near its deadline gets a second attempt on another worker, from slots that no other
+//!   task needs.
 //!
 //! A plan costs what it does: the queue is read from its heads, workers and tenants once each.
 
+use crate::commands::{ExpireLease, ExpireTask, LeaseTask, RefuseTask, ReserveWorker};
 use crate::fair::{Candidate, FairQueue};
 use crate::limits::{
     LARGER_WORKER_WAIT_MS, PLAN_MAX, RESERVE_AFTER_MS, SPECULATION_FACTOR, STRAGGLER_FACTOR,
     WORKER_RETURN_MS,
 };
-use crate::place::{Fit, Only, Placed, Places, larger_worker};
+use crate::place::{Fit, FreeWorkers, Only, Placed, larger_worker};
 use crate::{
-    AttemptRef, Command, Digest, Expiry, Lease, Millis, Need, Reservation, State, TaskKind,
+    AttemptRef, Command, Digest, Expiry, Lease, Millis, Need, Reservation, State, TaskId, TaskKind,
     TaskRecord, TaskState, WorkerView,
 };
 
@@ -33,15 +34,15 @@ use crate::{
 pub struct PlanOptions {
     /// How long a lease lasts without a renewal.
     pub lease_ms: Millis,
-    /// Since when the workers of the reign before can join whoever plans; 0 when there was none.
+    /// Since when workers of the previous leader can join the current one; 0 if there was none.
     pub leads_since: Millis,
 }
 
 /// Returns the commands that the time and the free workers call for: leases and tasks that are past
 /// their deadline are ended, waiting tasks are given to workers.
 ///
-/// At most `PLAN_MAX` commands are returned; the caller applies them and calls again until there are
-/// none. What else waits, waits for a command or for [`State::next_deadline`].
+/// At most `PLAN_MAX` commands are returned; the caller applies them and calls again until the
+/// result is empty. All other tasks wait for a command or for [`State::next_deadline`].
 pub fn plan(
     state: &State,
     now: Millis,
@@ -55,7 +56,7 @@ pub fn plan(
         lease_ms: options.lease_ms,
         leads_since: options.leads_since,
         workers,
-        places: Places::new(state, workers),
+        places: FreeWorkers::new(state, workers),
         reservation: state.reservation(),
     };
     let mut queue = FairQueue::new(state, now);
@@ -72,7 +73,7 @@ struct Round<'a> {
     lease_ms: Millis,
     leads_since: Millis,
     workers: &'a [WorkerView],
-    places: Places<'a>,
+    places: FreeWorkers<'a>,
     /// The one that holds; a void one is forgotten.
     reservation: Option<&'a Reservation>,
 }
@@ -158,11 +159,11 @@ impl Round<'_> {
             return None;
         }
         let (_, largest_bytes) = larger_worker(self.state, need, self.workers)?;
-        Some(Command::RefuseTask {
+        Some(Command::from(RefuseTask {
             task: task.id,
             largest_bytes,
             now: self.now,
-        })
+        }))
     }
 
     /// Tasks that something else is planned for.
@@ -173,10 +174,10 @@ impl Round<'_> {
     fn reserve(&mut self, task: &TaskRecord, need: Need) -> Option<Command> {
         let worker = self.places.nearest(need)?.0.clone();
         self.places.reserve(&worker, need);
-        Some(Command::ReserveWorker {
+        Some(Command::from(ReserveWorker {
             task: task.id,
             worker,
-        })
+        }))
     }
 
     /// Gives stragglers near their deadline a second attempt, from what is left.
@@ -206,7 +207,7 @@ impl Round<'_> {
 
     fn lease(&mut self, task: &TaskRecord, placed: &Placed, speculative: bool) -> Option<Command> {
         self.places.take(placed);
-        Some(Command::LeaseTask {
+        Some(Command::from(LeaseTask {
             task: task.id,
             attempt: task.attempt.checked_add(1)?,
             worker: placed.worker.clone(),
@@ -215,34 +216,32 @@ impl Round<'_> {
             threads: placed.threads,
             memory_bytes: placed.memory_bytes,
             speculative,
-        })
+        }))
     }
 }
 
 /// Ends leases and tasks whose deadline passed.
 fn expirations(state: &State, now: Millis) -> Vec<Command> {
+    // The end of a late task ends its leases too.
+    let is_in_time = |task: &TaskId| !state.task(task).is_some_and(|task| is_late(task, now));
     let leases = state
         .leases_by_deadline()
         .take_while(|(expires_at, _)| *expires_at <= now)
-        .map(|(_, AttemptRef { task, attempt })| Command::ExpireLease {
-            task,
-            attempt,
-            reason: Expiry::Deadline,
-            now,
+        .filter(|(_, lease)| is_in_time(&lease.task))
+        .map(|(_, AttemptRef { task, attempt })| {
+            let reason = Expiry::Deadline;
+            Command::from(ExpireLease {
+                task,
+                attempt,
+                reason,
+                now,
+            })
         });
     let tasks = state
         .tasks_by_deadline()
         .take_while(|(deadline, _)| *deadline <= now)
-        .map(|(_, task)| Command::ExpireTask { task, now });
-    // A lease of a task that is ended needs no end of its own.
-    let late = |command: &Command| match command {
-        Command::ExpireLease { task, .. } => state
-            .task(task)
-            .and_then(|task| task.deadline)
-            .is_none_or(|deadline| deadline > now),
-        _ => true,
-    };
-    leases.filter(late).chain(tasks).take(PLAN_MAX).collect()
+        .map(|(_, task)| ExpireTask { task, now }.into());
+    leases.chain(tasks).take(PLAN_MAX).collect()
 }
 
 /// Says whether a task's deadline has passed.

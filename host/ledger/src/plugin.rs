@@ -1,4 +1,4 @@
-//! What is known of a plugin: the component's digest, its inspection and its name.
+//! The record of a plugin: the component's digest, its inspection and its name.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::{NAME_BYTES_MAX, VERSION_BYTES_MAX};
 use crate::{CircuitId, Digest, Millis, Problem, Signer, TaskId, TenantId};
 
-/// A component that somebody uploaded.
+/// An uploaded component.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PluginRecord {
     /// The component's bytes in the depot; also the plugin's identity.
@@ -23,21 +23,21 @@ pub struct PluginRecord {
     pub state: PluginState,
     /// What the inspection found; absent until it has ended well once.
     pub facts: Option<PluginFacts>,
-    /// Who signed the component first.
+    /// The first publisher that signed the component.
     pub signer: Option<Signer>,
-    /// Who uploaded the component, each on its own, and who else may use each one's. Never empty.
+    /// The owners: tenants that uploaded the component, each with its own sharing. Never empty.
     pub holders: BTreeMap<TenantId, Visibility>,
 }
 
-/// Who may use a tenant's plugin beside itself.
+/// Which other tenants may use a plugin.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Visibility {
-    /// Nobody.
+    /// None.
     #[default]
     Private,
     /// Some tenants; at most `SHARED_WITH_MAX`.
     Shared(BTreeSet<TenantId>),
-    /// Everybody.
+    /// All tenants.
     Public,
 }
 

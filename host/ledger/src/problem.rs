@@ -1,4 +1,6 @@
-//! Why something failed, as facts: a stable code, a sentence, and where.
+//! The stored reason of a failure: a stable code, a sentence, and the place.
+
+use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
@@ -84,7 +86,13 @@ impl Problem {
     }
 }
 
-/// Shortens text to a number of bytes, at a character's boundary, and marks that it did.
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.code, self.detail)
+    }
+}
+
+/// Cuts text to a number of bytes, at a character's boundary, and marks the cut.
 fn cut(mut text: String, max: usize) -> String {
     const MARK: &str = "…";
     if text.len() > max {

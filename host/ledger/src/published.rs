@@ -1,5 +1,4 @@
-//! What is known of keys beside their circuits: the names they are published under, and which are
-//! revoked.
+//! Published names of verifying keys, and revoked keys.
 
 use serde::{Deserialize, Serialize};
 

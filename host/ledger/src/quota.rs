@@ -1,11 +1,11 @@
-//! What a tenant may have, and what it has used: in tasks, bytes and core-seconds.
+//! A tenant's quotas and usage: tasks, bytes and core-seconds.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Lease, Millis};
 
-/// The time over which core-seconds are counted, in milliseconds: long enough that a burst of proofs
-/// fits, short enough that who has used its own up goes on before the day is over.
+/// The period for counting core-seconds, in milliseconds. It is long enough for a burst of proofs,
+/// and short enough that a tenant that has used up its quota can continue on the same day.
 pub const CORE_WINDOW_MS: u64 = 60 * 60 * 1000;
 
 /// What a tenant may have. Without a number there is no limit but the cluster's.
@@ -32,11 +32,11 @@ pub enum QuotaItem {
     CoreSeconds,
     /// See [`Quotas::stored_bytes`].
     StoredBytes,
-    /// Plugins: `PLUGINS_OF_TENANT_MAX` for everybody.
+    /// Plugins: `PLUGINS_OF_TENANT_MAX` for every tenant.
     Plugins,
-    /// Circuits: `CIRCUITS_OF_TENANT_MAX` for everybody.
+    /// Circuits: `CIRCUITS_OF_TENANT_MAX` for every tenant.
     Circuits,
-    /// Names of verifying keys: `VERIFYING_KEY_NAMES_OF_TENANT_MAX` for everybody.
+    /// Names of verifying keys: `VERIFYING_KEY_NAMES_OF_TENANT_MAX` for every tenant.
     VerifyingKeys,
 }
 
@@ -76,8 +76,8 @@ pub struct Holdings {
 
 /// What a tenant has under way: bytes that are being stored, and of which no command was applied yet.
 ///
-/// They are in a depot before a command names them, so that a quota which only `apply` knows would not
-/// keep anybody from filling the disks.
+/// Uploads are stored before a command mentions them. A quota that is only checked in `apply` could
+/// not keep a tenant from filling the disks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UnderWay {
     /// Tasks that will be made of them.
@@ -137,7 +137,7 @@ impl Usage {
         self.turn(now);
         let charge = lease.charge;
         self.core_ms = self.core_ms.saturating_sub(charge).saturating_add(used);
-        // A charge of an earlier window is none of this one's.
+        // Charges of an earlier period do not count for this one.
         self.window_core_ms = if lease.leased_at / CORE_WINDOW_MS < self.window {
             let more = used.saturating_sub(charge);
             self.window_core_ms.saturating_add(more)

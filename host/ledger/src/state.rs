@@ -1,9 +1,8 @@
-//! The facts and the indexes over them.
+//! The ledger's state: the replicated facts, and indexes over them.
 //!
-//! [`Facts`] is what is replicated, hashed and written to snapshots. The indexes are computed from
-//! it: they make planning cost what there is to do, not what there is to know, and are rebuilt when
-//! a snapshot is loaded. Every change of a task's state goes through [`State::update_task`], which
-//! keeps both in step.
+//! [`Facts`] is replicated, hashed and written to snapshots. The indexes are computed from it, so
+//! that planning does not search all tasks. They are rebuilt when a snapshot is loaded. Every
+//! change of a task goes through [`State::update_task`], which updates both.
 
 mod depths;
 mod index;
@@ -52,18 +51,17 @@ pub(crate) struct Facts {
     pub(crate) tasks: BTreeMap<TaskId, Shared<TaskRecord>>,
     /// Task by idempotency key, as long as the task is known; then `spent` has the key.
     pub(crate) idempotency: BTreeMap<Digest, TaskId>,
-    /// Virtual time at which what was leased to a tenant so far ends, for those who used something
-    /// lately.
+    /// The virtual time at which the leases of each recently active tenant end.
     pub(crate) shares: BTreeMap<TenantId, u64>,
     /// Where the newest lease started in the tenants' virtual time; never goes back.
     pub(crate) virtual_time: u64,
     /// How fast proofs are made here.
     pub(crate) pace: Pace,
-    /// Whom a worker is kept for, while the task is queued.
+    /// The task that a worker is reserved for, while the task is queued.
     pub(crate) reservation: Option<Reservation>,
     /// The newest time of any command that changed something; never goes back.
     pub(crate) time: Millis,
-    /// Component by name and version, for everybody: what is public.
+    /// Public components by name and version.
     pub(crate) public: Names,
     /// Tenants that were made.
     pub(crate) tenants: BTreeMap<TenantId, TenantRecord>,
@@ -83,7 +81,7 @@ pub(crate) struct Facts {
     pub(crate) revocations: BTreeMap<Digest, Revocation>,
     /// What is held against workers.
     pub(crate) distrust: BTreeMap<WorkerId, Distrust>,
-    /// Who is told of the ends of tasks, and what is still to be told.
+    /// Webhooks and their pending events.
     pub(crate) outbox: OutboxFacts,
     /// Idempotency keys of tasks that ended lately and are forgotten.
     pub(crate) spent: SpentKeys,
@@ -95,6 +93,17 @@ pub(crate) struct Facts {
     pub(crate) level: u32,
     /// What was changed of subscriptions, those that were.
     pub(crate) webhook_status: BTreeMap<WebhookId, WebhookStatus>,
+    /// The public parameters for proofs that Ethereum checks.
+    pub(crate) ceremony: Option<CeremonyParams>,
+}
+
+/// A ceremony's public parameters, for circuits of up to 2^k rows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CeremonyParams {
+    /// They have 2^k points.
+    pub k: u32,
+    /// The blob with them.
+    pub digest: Digest,
 }
 
 /// The ledger's state: everything that was ever accepted and not forgotten.
@@ -141,13 +150,18 @@ impl State {
         &self.facts
     }
 
-    /// Returns the newest time that the facts know: whoever proposes next is not behind it.
+    /// Returns the newest time in the state. The next proposal must not have an earlier one.
     pub const fn time(&self) -> Millis {
         self.facts.time
     }
 
     pub(crate) fn advance_time(&mut self, now: Millis) {
         self.facts.time = self.facts.time.max(now);
+    }
+
+    /// Returns the public parameters for proofs that Ethereum checks, if any were imported.
+    pub const fn ceremony(&self) -> Option<CeremonyParams> {
+        self.facts.ceremony
     }
 
     /// Returns a plugin by its component.
@@ -386,18 +400,16 @@ impl State {
         }
     }
 
-    /// Drops a task, and remembers its idempotency key until a time if there is one.
-    pub(crate) fn remove_task(&mut self, id: &TaskId, key_until: Option<Millis>) -> bool {
+    /// Drops a task, and remembers its idempotency key until a time.
+    pub(crate) fn remove_task(&mut self, id: &TaskId, key_until: Millis) -> bool {
         let Some(task) = self.facts.tasks.remove(id) else {
             return false;
         };
         self.index.remove(&task);
         if let Some(idempotency) = &task.idempotency {
             self.facts.idempotency.remove(&idempotency.key);
-            if let Some(until) = key_until {
-                let spent = &mut self.facts.spent;
-                spent.add(&task.tenant, idempotency, task.id, until);
-            }
+            let spent = &mut self.facts.spent;
+            spent.add(&task.tenant, idempotency, task.id, key_until);
         }
         true
     }

@@ -1,12 +1,12 @@
-//! The ledger's time: it runs like a stopwatch and drifts towards the wall clock.
+//! The ledger's clock: it advances like a stopwatch and slowly approaches the wall clock.
 //!
 //! Leases, back-offs and deadlines are compared with the proposer's time. A wall clock that is set, forth
 //! or back, would end every lease at once or none for hours. A [`SteadyClock`] starts at the wall clock,
 //! advances with a stopwatch, never runs behind the newest time in the facts, and makes up for a wall
 //! clock that shows something else by running at most a twentieth faster or slower.
 //!
-//! A member that does not lead takes over the time of the one that does ([`SteadyClock::follow`]): whoever
-//! leads next goes on with it, also if its own wall clock was wrong when it started.
+//! A follower adopts the leader's time ([`SteadyClock::follow`]). So the next leader continues it,
+//! even if its own wall clock was wrong when it started.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;

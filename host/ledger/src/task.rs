@@ -1,4 +1,4 @@
-//! What is known of a task: its kind, its lease, its attempts and its end.
+//! The record of a task: its kind, lease, attempts and result.
 
 use std::collections::BTreeMap;
 
@@ -84,7 +84,7 @@ pub struct TaskRecord {
     pub attempt: u32,
     /// Attempts that count against `ATTEMPTS_MAX`.
     pub strikes: u32,
-    /// Attempts that ended through nobody's fault; they count against `RETURNS_MAX`.
+    /// Attempts that ended without fault of the task. They count towards `RETURNS_MAX`.
     pub returns: u32,
     /// The newest attempts, oldest first, at most `ATTEMPT_RECORDS_MAX`.
     pub attempts: Vec<Attempt>,
@@ -153,7 +153,7 @@ pub enum TaskPhase {
 pub struct Lease {
     /// The attempt's number.
     pub attempt: u32,
-    /// Who has it.
+    /// The worker that has it.
     pub worker: WorkerId,
     /// Since when.
     pub leased_at: Millis,
@@ -181,7 +181,7 @@ pub struct Reservation {
 pub struct Attempt {
     /// Its number, from 1.
     pub attempt: u32,
-    /// Who had it.
+    /// The worker that had it.
     pub worker: WorkerId,
     /// When it was leased.
     pub leased_at: Millis,

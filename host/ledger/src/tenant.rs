@@ -1,4 +1,4 @@
-//! Who a task belongs to, and what share of the cluster that is.
+//! Tenants and their shares of the cluster.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, de};
 use crate::limits::{TENANT_ID_BYTES_MAX, WEIGHT_DEFAULT};
 use crate::{IdError, Millis, Quotas};
 
-/// A tenant's name: `[a-z0-9-]{1,63}`. Whoever runs the cluster alone is `default`.
+/// A tenant's name: `[a-z0-9-]{1,63}`. A cluster without other tenants uses `default`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub struct TenantId(String);
@@ -28,7 +28,7 @@ pub struct Share {
 /// A tenant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TenantRecord {
-    /// Its part of the cluster beside the others who have work: 1 to `WEIGHT_MAX`.
+    /// Its share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
     pub weight: u32,
     /// What it may have.
     pub quotas: Quotas,

@@ -1,4 +1,4 @@
-//! Workers that brought proofs which do not verify.
+//! Workers that delivered invalid proofs.
 
 use serde::{Deserialize, Serialize};
 

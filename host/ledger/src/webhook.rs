@@ -1,8 +1,8 @@
-//! Who is told of the ends of tasks, and what became of telling them.
+//! Webhooks and the delivery of their events.
 //!
-//! A subscription is a fact, and so is each event that is still to be delivered: whoever leads next
-//! goes on. Attempts are not; only how a delivery ended is. The key that signs is not here either:
-//! it follows from the members' secret and the subscription's id.
+//! Webhooks and undelivered events are part of the replicated state, so the next leader continues.
+//! Single attempts are not; only the final result of a delivery is. The signing key is not stored
+//! either: it is derived from the members' secret and the webhook's id.
 
 use std::ops::RangeInclusive;
 
@@ -17,7 +17,8 @@ pub struct WebhookRecord {
     pub id: WebhookId,
     /// Whose tasks it tells of.
     pub tenant: TenantId,
-    /// Where to; checked by whoever proposed it and again at each connection.
+    /// The receiver's URL. It was checked before the proposal, and is checked again at each
+    /// connection.
     pub url: String,
     /// Which ends it tells of.
     pub events: EventSet,
@@ -54,7 +55,7 @@ pub enum WebhookChange {
     RotateSecret,
 }
 
-/// An end of a task that somebody wants to hear of.
+/// The kinds of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EventKind {
@@ -62,7 +63,7 @@ pub enum EventKind {
     Done,
     /// It ended without.
     Failed,
-    /// Somebody stopped it.
+    /// The task was cancelled.
     Cancelled,
 }
 
@@ -85,7 +86,7 @@ pub struct Delivery {
 /// Where a delivery stands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeliveryState {
-    /// Nobody has taken it yet.
+    /// Not delivered yet.
     Pending,
     /// It ended.
     Settled {
@@ -107,7 +108,7 @@ pub enum Settlement {
         /// The status, 200 to 299.
         status: u16,
     },
-    /// Nobody tries any more; a replay does.
+    /// Given up. A replay sends it again.
     Dead {
         /// What the last attempt met.
         failure: Failure,

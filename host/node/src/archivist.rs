@@ -2,21 +2,18 @@
 //!
 //! Some time after its end a task's record moves to the archive, and only then does the ledger
 //! forget it; while the archive is away the ledger holds on to it. So do administrative acts, for good.
-//! What has been there for longer than the policy says is removed. Only the member that leads does any of
-//! this, and none of it with an archive that is not the one the ledger knows. What becomes of an input's
-//! key is the coordinator's upkeep's business, on every member.
+//! Records that are older than the policy allows are removed. Only the leader does this, and only with the
+//! archive that the ledger knows. On every member, the coordinator's upkeep removes the keys of inputs.
 
 mod sweep;
 
 use std::error::Error;
-use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_coordinator::Coordinator;
+use aureole_ledger::commands::{ArchiveActs, ForgetTasks, MarkArchive};
 use aureole_ledger::limits::AUDIT_BATCH;
-use aureole_ledger::{
-    ArchiveMark, AuditEntry, Command, Millis, Outcome, State, TaskKind, TaskRecord,
-};
+use aureole_ledger::{ArchiveMark, AuditEntry, Millis, Outcome, State, TaskKind, TaskRecord};
 use aureole_store::{ArchivedAct, ArchivedTask, SharedArchive};
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use tokio_util::sync::CancellationToken;
@@ -60,7 +57,7 @@ enum Moved {
 
 /// Moves finished tasks, one batch after the other, and remembers whether that works.
 struct Archivist {
-    desk: Arc<Desk>,
+    desk: Desk,
     sweeper: Sweeper,
     /// The pauses since the archive failed first.
     failing: Option<ExponentialBackoff>,
@@ -69,7 +66,7 @@ struct Archivist {
 }
 
 /// Runs until told to stop.
-pub(crate) async fn run(desk: Arc<Desk>, stop: CancellationToken) {
+pub(crate) async fn run(desk: Desk, stop: CancellationToken) {
     let mut archivist = Archivist {
         sweeper: Sweeper::new(desk.history.clone()),
         desk,
@@ -181,8 +178,8 @@ impl Archivist {
 /// How the ledger and the archive's marks stand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Marks {
-    /// A member may have a build from before there were marks. History moves without them, as by that build:
-    /// if it waited, one machine that is lost during an upgrade would fill the ledger, and end submissions.
+    /// The cluster's level is still 0, as some member has not told its build's. History moves without marks
+    /// until then. If it waited, one lost machine could fill the ledger, and end submissions.
     Unheard,
     /// The ledger knows no archive: the one at hand has to be noted first.
     Unnoted,
@@ -233,10 +230,7 @@ async fn raise_mark(desk: &Desk, archive: &SharedArchive) -> Moved {
 
 /// Has the ledger know how far the archive has come.
 async fn note_mark(desk: &Desk, mark: ArchiveMark) -> bool {
-    let noted = desk
-        .coordinator
-        .propose(Command::MarkArchive { mark })
-        .await;
+    let noted = desk.coordinator.propose(MarkArchive { mark }).await;
     match noted {
         Ok(Outcome::ArchiveMarked { noted }) => noted,
         Ok(_) => false,
@@ -316,7 +310,7 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
             Moved::Nothing => return true,
             Moved::Failed => return false,
         }
-        let noted = desk.coordinator.propose(Command::ArchiveActs { through });
+        let noted = desk.coordinator.propose(ArchiveActs { through });
         if let Err(error) = noted.await {
             let error: &dyn Error = &error;
             tracing::warn!(error, "administrative acts stay in the ledger");
@@ -333,9 +327,9 @@ fn act_row(entry: &AuditEntry) -> Option<ArchivedAct> {
     })
 }
 
-/// Forgets the oldest finished tasks of a group without an archive; says whether there may be more. Where
-/// history is in one, only this leader was not given it: the tasks wait for a leader that was, or for an operator
-/// to accept that there is none.
+/// Forgets the oldest finished tasks of a group without an archive; says whether there may be more. If the group
+/// has an archive and only this leader's configuration lacks it, the tasks wait for another leader, or for an
+/// operator who accepts the loss.
 async fn forget_oldest(coordinator: &Coordinator, keep: u64) -> bool {
     if missing(coordinator).is_some() {
         return false;
@@ -359,9 +353,7 @@ async fn forget_oldest(coordinator: &Coordinator, keep: u64) -> bool {
 async fn forget(coordinator: &Coordinator, batch: &[TaskRecord]) -> bool {
     let tasks = batch.iter().map(|record| record.id).collect();
     let now = coordinator.now();
-    let forgotten = coordinator
-        .propose(Command::ForgetTasks { tasks, now })
-        .await;
+    let forgotten = coordinator.propose(ForgetTasks { tasks, now }).await;
     if let Err(error) = &forgotten {
         let error: &dyn Error = error;
         tracing::warn!(error, "finished tasks stay in the ledger");
@@ -409,23 +401,24 @@ mod tests {
     //! When history moves without marks, and when nothing is forgotten. That it moves is told in `tests/`.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use aureole_ledger::{Act, ArchiveId, Digest, Problem, TaskId, TenantId, WorkerId};
+    use aureole_ledger::commands::{FailAttempt, LeaseTask, MarkArchive, RegisterPlugin};
+    use aureole_ledger::{Act, ArchiveId, Command, Digest, Problem, TaskId, TenantId, WorkerId};
 
     use super::*;
     use crate::enrol::tests::Alone;
 
-    /// Has a task end: the inspection of a plugin that is none.
+    /// Ends a task: the inspection of a component that is not a plugin.
     async fn ended(coordinator: &Coordinator, task: TaskId) {
         let (worker, now) = (WorkerId::new("inspector").unwrap(), coordinator.now());
         for command in [
-            Command::RegisterPlugin {
+            Command::from(RegisterPlugin {
                 component: Digest::of(b"component"),
                 bytes: 1,
                 task,
                 now,
                 tenant: TenantId::default(),
-            },
-            Command::LeaseTask {
+            }),
+            Command::from(LeaseTask {
                 task,
                 attempt: 1,
                 worker: worker.clone(),
@@ -434,15 +427,15 @@ mod tests {
                 threads: 1,
                 memory_bytes: 0,
                 speculative: false,
-            },
-            Command::FailAttempt {
+            }),
+            Command::from(FailAttempt {
                 task,
                 attempt: 1,
                 worker,
                 problem: Problem::new("plugin.description", "it has none"),
                 retryable: false,
                 now,
-            },
+            }),
         ] {
             let outcome = coordinator.propose(command).await.unwrap();
             assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
@@ -459,7 +452,7 @@ mod tests {
             archive: ArchiveId::from_bytes([1; 16]),
             through: 1,
         };
-        let noted = coordinator.propose(Command::MarkArchive { mark }).await;
+        let noted = coordinator.propose(MarkArchive { mark }).await;
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
         while forget_oldest(coordinator, 0).await {}
         assert_eq!(coordinator.read(State::finished_count), 1);

@@ -4,6 +4,7 @@
 
 mod access;
 mod cluster;
+mod places;
 mod services;
 mod telemetry;
 mod webhooks;
@@ -38,6 +39,12 @@ pub struct Config {
     /// Where proving parameters are kept; they are public and may be shared between nodes.
     /// `params` below the data directory unless given.
     pub params_dir: Option<PathBuf>,
+    /// Where `aureole params import` puts the parameters for proofs on Ethereum. `bn254` below `params_dir`
+    /// unless given.
+    pub ceremony_dir: Option<PathBuf>,
+    /// Makes proofs for Ethereum that anybody can forge, without a ceremony's parameters. No file can say so.
+    #[serde(skip)]
+    pub unsafe_setup: bool,
     /// The cluster and this process's place in it.
     pub cluster: Cluster,
     /// Certificates.
@@ -233,6 +240,8 @@ impl Default for Config {
             roles: NodeRole::ALL.into_iter().collect(),
             data_dir: PathBuf::from(".aureole"),
             params_dir: None,
+            ceremony_dir: None,
+            unsafe_setup: false,
             cluster: Cluster::default(),
             tls: Tls::default(),
             depot: Depot::default(),
@@ -404,42 +413,6 @@ impl Config {
         let names: Vec<&str> = self.roles.iter().map(|role| role.name()).collect();
         names.join(",")
     }
-
-    /// The folder of certificates.
-    #[must_use]
-    pub fn tls_dir(&self) -> PathBuf {
-        self.tls
-            .dir
-            .clone()
-            .unwrap_or_else(|| self.data_dir.join("tls"))
-    }
-
-    /// The file of the coordinators' shared secret.
-    #[must_use]
-    pub fn secret_file(&self) -> PathBuf {
-        let given = self.cluster.secret_file.clone();
-        given.unwrap_or_else(|| self.data_dir.join("secret"))
-    }
-
-    /// The file of the key that signs the log's checkpoints.
-    #[must_use]
-    pub fn log_key_file(&self) -> PathBuf {
-        let given = self.receipts.key_file.clone();
-        given.unwrap_or_else(|| self.data_dir.join("log.key"))
-    }
-
-    /// The folder of the replicated log. A coordinator makes it at its first start.
-    pub(crate) fn raft_dir(&self) -> PathBuf {
-        self.data_dir.join("raft")
-    }
-
-    /// The folder of proving parameters.
-    #[must_use]
-    pub fn params_dir(&self) -> PathBuf {
-        self.params_dir
-            .clone()
-            .unwrap_or_else(|| self.data_dir.join("params"))
-    }
 }
 
 #[cfg(test)]
@@ -471,6 +444,7 @@ mod tests {
         let mut config = Config::default();
         let path = || Some(std::path::PathBuf::from("x"));
         config.params_dir = path();
+        config.ceremony_dir = path();
         config.cluster.id = Some(1);
         config.cluster.members.insert("1".to_owned(), String::new());
         config.cluster.advertise = Some(String::new());

@@ -4,8 +4,10 @@
 //! and shows what came of them. It decides nothing that the ledger decides.
 
 pub(crate) mod admin;
+mod change;
 pub(crate) mod check;
 mod circuits;
+mod contracts;
 mod explain;
 mod idempotency;
 mod intake;
@@ -29,14 +31,17 @@ pub(crate) use plugins::COMPONENT_BYTES_MAX;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::ops::Deref;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
+use async_trait::async_trait;
 use aureole_api::{Problem, codes};
 use aureole_coordinator::blobs::{KeyRing, KeysError, Upkeep};
 use aureole_coordinator::receipts::Notary;
 use aureole_coordinator::{Coordinator, ProposeError};
 use aureole_ledger::{Command, Digest, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
+use aureole_verbs::{Asker, Caller, Perform, Verb};
 use aureole_webhooks::Courier;
 
 use crate::documents::Documents;
@@ -48,8 +53,19 @@ use crate::signers::Signers;
 /// Compiled schemas kept; a hundred plugins with a parameter and an input schema each.
 const SCHEMAS_KEPT_MAX: usize = 200;
 
-/// Everything the gateway's verbs need; one per node.
-pub(crate) struct Desk {
+/// Performs the gateway's verbs; one per node. Clones are the same desk.
+#[derive(Clone)]
+pub(crate) struct Desk(Arc<Parts>);
+
+/// What the desk does for a verb. [`Perform`] calls it, and returns the boxed future that trait objects need.
+///
+/// With `async_trait` here, rustc would prove for every function anew that the whole desk is `Send`.
+pub(crate) trait Handle<V: Verb<By>, By: Asker = Caller> {
+    fn handle(&self, by: &By, verb: V) -> impl Future<Output = Result<V::Answer, Problem>> + Send;
+}
+
+/// Everything that a desk works with.
+pub(crate) struct Parts {
     pub(crate) depot: SharedBlobs,
     pub(crate) keys: KeyRing,
     pub(crate) history: History,
@@ -69,6 +85,8 @@ pub(crate) struct Desk {
     courier: OnceLock<Courier>,
     /// Submissions that are being made, by the id their task will have.
     submitting: Mutex<BTreeMap<TaskId, Arc<tokio::sync::Mutex<()>>>>,
+    /// Held by each change of a document while it is made; see `change`.
+    changes: tokio::sync::RwLock<()>,
     /// Compiled schemas by the digest of the description they stand in and their name there.
     schemas: Mutex<BTreeMap<(Digest, &'static str), Schema>>,
 }
@@ -80,6 +98,16 @@ pub(crate) struct Stores {
     pub(crate) upkeep: tokio::sync::watch::Receiver<Upkeep>,
     pub(crate) keys: KeyRing,
     pub(crate) history: History,
+}
+
+#[async_trait]
+impl<V: Verb<By>, By: Asker> Perform<V, By> for Desk
+where
+    Desk: Handle<V, By>,
+{
+    async fn perform(&self, by: &By, verb: V) -> Result<V::Answer, Problem> {
+        self.handle(by, verb).await
+    }
 }
 
 // === impl Desk ===
@@ -103,7 +131,7 @@ impl Desk {
         } = stores;
         let documents = Documents::new(depot.clone());
         let schemas = Mutex::new(BTreeMap::new());
-        Self {
+        Self(Arc::new(Parts {
             depot,
             keys,
             history,
@@ -119,12 +147,23 @@ impl Desk {
             intake: Arc::default(),
             courier: OnceLock::new(),
             submitting: Mutex::default(),
+            changes: tokio::sync::RwLock::default(),
             schemas,
-        }
+        }))
+    }
+
+    /// A reference that does not keep the desk alive, for parts that the desk itself holds.
+    pub(crate) fn downgrade(&self) -> Weak<Parts> {
+        Arc::downgrade(&self.0)
+    }
+
+    /// The desk again, unless it is closed.
+    pub(crate) fn upgrade(desk: &Weak<Parts>) -> Option<Self> {
+        desk.upgrade().map(Self)
     }
 
     /// Proposes a command and turns a refusal into the problem a caller sees.
-    async fn propose(&self, command: Command) -> Result<Outcome, Problem> {
+    async fn propose(&self, command: impl Into<Command>) -> Result<Outcome, Problem> {
         match self.coordinator.propose(command).await {
             Ok(Outcome::Refused(refusal)) => Err(refused(&refusal)),
             Ok(outcome) => Ok(outcome),
@@ -135,8 +174,8 @@ impl Desk {
         }
     }
 
-    /// A failure to store what was sent. A leader whose own disk is full hands over to a member whose
-    /// is perhaps not: the next request meets that one.
+    /// A failure to store what was sent. A leader with a full disk hands leadership to another member,
+    /// which gets the next request.
     fn not_stored(&self, error: &(dyn Error + 'static), what: &str) -> Problem {
         let problem = storage(error, what);
         if problem.code() == codes::node::DISK_FULL.code {
@@ -169,6 +208,14 @@ impl Desk {
         }
         schemas.insert(key, schema.clone());
         Ok(schema)
+    }
+}
+
+impl Deref for Desk {
+    type Target = Parts;
+
+    fn deref(&self) -> &Parts {
+        &self.0
     }
 }
 

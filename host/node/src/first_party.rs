@@ -12,8 +12,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Caller, Component, Platform};
+use aureole_gateway::Platform;
 use aureole_ledger::Digest;
+use aureole_verbs::{Caller, Condition, GetPlugin, PutPlugin, SharePlugin};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::{self, BoxFuture, Shared};
@@ -112,17 +113,28 @@ async fn register_one(
     administrator: &Caller,
     component: &'static [u8],
 ) -> Result<(), Problem> {
-    let component = Bytes::from_static(component);
-    let digest = rest::PluginRef::Digest(*Digest::of(&component).as_bytes());
-    let upload = || platform.put_plugin(administrator, Component::from_bytes(component.clone()));
-    let (mut plugin, _) = until_led(upload).await?;
+    let digest = rest::PluginRef::Digest(*Digest::of(component).as_bytes());
+    let verb = PutPlugin {
+        component: Bytes::from_static(component),
+        signature: None,
+    };
+    let (mut plugin, _) = until_led(|| platform.perform(administrator, verb.clone())).await?;
     while plugin.state == rest::PluginState::Inspecting {
-        plugin = until_led(|| platform.plugin(administrator, &digest, INSPECTION_WAIT)).await?;
+        let verb = GetPlugin {
+            plugin: digest.clone(),
+            wait: INSPECTION_WAIT,
+        };
+        plugin = until_led(|| platform.perform(administrator, verb.clone())).await?;
     }
     if let Some(problem) = plugin.problem {
         return Err(problem);
     }
-    let share = || platform.share_plugin(administrator, &digest, rest::Sharing::Public);
+    let verb = SharePlugin {
+        plugin: digest,
+        sharing: rest::Sharing::Public,
+        only_if: Condition::default(),
+    };
+    let share = || platform.perform(administrator, verb.clone());
     until_led(share).await.map(drop)
 }
 

@@ -1,20 +1,22 @@
 //! Health: what the process depends on, each with a reason where it fails.
 //!
-//! Ready is who can be asked: a leader answered this process lately. Everything else is told and does
-//! not count. Without a worker a task is accepted and waits; a full disk or buffer refuses submissions
-//! by a code of its own, while proofs and states are still served. Were it to count, replicas that fill
-//! together would leave a load balancer together, and take the reads with them.
+//! A process is ready if a leader answered it lately. The other checks are reported and do not count.
+//! Without a worker, tasks are accepted and wait. With a full disk or buffer, submissions are refused with
+//! their own code, while proofs and states are still served. If that counted, replicas that fill together
+//! would leave a load balancer together, and reads would fail too.
 
 use std::error::Error;
 use std::time::Duration;
 
+use aureole_api::Problem;
 use aureole_api::rest::{Check, Health};
 use aureole_coordinator::blobs::Upkeep;
 use aureole_coordinator::{Coordinator, MemberStatus, WorkerStatus};
 use aureole_store::{Depot, Space};
+use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
 
-use crate::desk::Desk;
+use crate::desk::{Desk, Handle};
 use crate::history::{Unknown, missing, recognise};
 use crate::relay::{Heard, Local};
 
@@ -41,7 +43,7 @@ const ARCHIVE_BUFFER: &str = "archive_buffer";
 /// What is shared answers.
 const CACHE: &str = "cache";
 
-/// How long the archive may take to answer: whoever asks for health waits two seconds.
+/// How long the archive may take to answer: a health probe waits two seconds.
 const ARCHIVE_PATIENCE: Duration = Duration::from_millis(500);
 
 /// The health of a process that serves the API: a coordinator's, or a gateway's on its own, which has
@@ -76,7 +78,7 @@ pub(crate) async fn of(
     }
 }
 
-/// Whether a coordinator follows a leader or leads, where nobody asks it by the API.
+/// Whether a coordinator without the API follows a leader or leads.
 pub(crate) fn member(coordinator: &Coordinator) -> Check {
     match coordinator.leader().now() {
         Some(_) => check(LEDGER, true, "has a leader".to_owned()),
@@ -92,13 +94,14 @@ pub(crate) fn worker(joined: bool) -> Check {
     }
 }
 
-/// What the leader says of itself when another process asks.
-pub(crate) async fn of_leader(desk: &Desk) -> Vec<Check> {
-    let mut checks = of_disk(&desk.disk, &desk.upkeep, &desk.coordinator).await;
-    checks.extend(members(&desk.coordinator.standing().members));
-    checks.push(workers(desk));
-    checks.extend(archive(desk).await);
-    checks
+impl Handle<GetChecks, Gateway> for Desk {
+    async fn handle(&self, _: &Gateway, _: GetChecks) -> Result<Vec<Check>, Problem> {
+        let mut checks = of_disk(&self.disk, &self.upkeep, &self.coordinator).await;
+        checks.extend(members(&self.coordinator.standing().members));
+        checks.push(workers(self));
+        checks.extend(archive(self).await);
+        Ok(checks)
+    }
 }
 
 /// What a coordinator says of its own disk, whether it serves the API or not.
@@ -269,7 +272,7 @@ fn workers(desk: &Desk) -> Check {
     workforce(&coordinator.workers(), tasks)
 }
 
-/// Counts those that the planner gives something to: neither who drains nor who is in quarantine.
+/// Counts the workers that get tasks: neither draining nor quarantined ones.
 fn workforce(workers: &[WorkerStatus], (queued, running): (u64, u64)) -> Check {
     let banned = |worker: &&WorkerStatus| worker.distrust.is_quarantined();
     let willing = workers.iter().filter(|worker| worker.takes_tasks()).count();
@@ -301,7 +304,8 @@ mod tests {
     use std::collections::BTreeSet;
     use std::time::Duration;
 
-    use aureole_ledger::{ArchiveId, ArchiveMark, Command, Distrust};
+    use aureole_ledger::commands::MarkArchive;
+    use aureole_ledger::{ArchiveId, ArchiveMark, Distrust};
 
     use super::*;
     use crate::enrol::tests::Alone;
@@ -390,7 +394,7 @@ mod tests {
             archive: ArchiveId::from_bytes([1; 16]),
             through: 1,
         };
-        let marked = alone.coordinator.propose(Command::MarkArchive { mark });
+        let marked = alone.coordinator.propose(MarkArchive { mark });
         let _ = marked.await.unwrap();
         let told = no_archive(&alone.coordinator, 9, buffer(1, 9, false));
         let failing: Vec<&str> = told

@@ -3,10 +3,10 @@
 //! | group | archive | the ledger holds | when it is full |
 //! |---|---|---|---|
 //! | of one | SQLite below the data directory, or PostgreSQL | what ended in the last hour, at most `ledger_tasks` | submissions are refused until the archive answers |
-//! | larger, with PostgreSQL | PostgreSQL, by whoever leads | likewise | likewise |
+//! | larger, with PostgreSQL | PostgreSQL, written by the leader | likewise | likewise |
 //! | larger, without | none | the newest `buffer_tasks` | the oldest are forgotten |
 //!
-//! A group of one whose history is a file takes no other member: none could read it.
+//! A group of one with a file as its archive takes no other member, because that could not read the file.
 //! An archive that is not the one the ledger knows counts as one that does not answer (`known`).
 
 mod known;
@@ -74,8 +74,8 @@ impl History {
         self.archive().filter(|_| self.0.shared || members == 1)
     }
 
-    /// Returns a task that the ledger does not have. `None` is certain: whoever has the archive that history
-    /// is in can say that there is no such task, and nobody else.
+    /// Returns a task that the ledger does not have. `None` is certain: only a process with the cluster's
+    /// archive can say that there is no such task.
     ///
     /// # Errors
     /// [`Unknown`]: that archive cannot be asked.
@@ -122,8 +122,8 @@ impl History {
         known || self.archive_of(members).is_some()
     }
 
-    /// Refuses a submission while so many finished tasks wait for the archive that no more may. A group
-    /// without an archive, whose ledger knows none either, forgets the oldest instead.
+    /// Refuses a submission while the most finished tasks that may wait for the archive do so. A group that
+    /// never had an archive forgets the oldest tasks instead.
     pub(crate) fn admit(&self, finished: u64, members: usize, known: bool) -> Result<(), Problem> {
         if !self.waits(members, known) || finished < self.0.buffer_tasks {
             return Ok(());
@@ -150,7 +150,8 @@ mod tests {
     //! When submissions are refused, and which archive is whose.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use aureole_ledger::{ArchiveId, ArchiveMark, Command, Outcome};
+    use aureole_ledger::commands::MarkArchive;
+    use aureole_ledger::{ArchiveId, ArchiveMark, Outcome};
 
     use super::*;
     use crate::enrol::tests::Alone;
@@ -220,7 +221,7 @@ mod tests {
             archive: ArchiveId::from_bytes([1; 16]),
             through: 1,
         };
-        let noted = coordinator.propose(Command::MarkArchive { mark }).await;
+        let noted = coordinator.propose(MarkArchive { mark }).await;
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
         let another = own.task(coordinator, id).await;
         assert!(

@@ -3,15 +3,16 @@
 //! A finished task never changes, so a document of it is as good as the leader's answer, and is served
 //! also while there is no leader. It stands under the credential that read it, so nobody finds in the
 //! cache what the leader would not have shown them, and is shown only while that is let in (see
-//! `relay::doorman`). It holds what the API shows: never an input.
+//! `relay::auth_cache`). It holds what the API shows: never an input.
 
+use std::any::Any;
 use std::error::Error;
 use std::time::Duration;
 
 use aureole_api::rest;
-use aureole_gateway::{Blob, Caller};
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::Cache;
+use aureole_verbs::{Blob, Caller, GetProof, GetTask, Verb};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
@@ -30,8 +31,31 @@ impl Hot {
         Self(cache)
     }
 
+    /// Whether the answer to a verb may be here.
+    pub(crate) fn may_have<V: Verb>(_: &V) -> bool {
+        [<GetTask as Verb>::NAME, <GetProof as Verb>::NAME].contains(&V::NAME)
+    }
+
+    /// What a verb answers, as this caller has read it a moment ago.
+    pub(crate) async fn answer<V: Verb>(&self, caller: &Caller, verb: &V) -> Option<V::Answer> {
+        let verb: &(dyn Any + Send + Sync) = verb;
+        if let Some(GetTask { task, .. }) = verb.downcast_ref() {
+            return same(self.task(caller, *task).await?);
+        }
+        let GetProof { task } = verb.downcast_ref()?;
+        same(self.proof(caller, *task).await?)
+    }
+
+    /// The task that a verb answered, if it is worth keeping.
+    pub(crate) fn whole_task<V: Verb>(answer: &V::Answer) -> Option<&rest::Task> {
+        let answer: &dyn Any = answer;
+        answer
+            .downcast_ref()
+            .filter(|_| V::NAME == <GetTask as Verb>::NAME)
+    }
+
     /// A finished task, as this caller has read it a moment ago.
-    pub(crate) async fn task(&self, caller: &Caller, id: TaskId) -> Option<rest::Task> {
+    async fn task(&self, caller: &Caller, id: TaskId) -> Option<rest::Task> {
         let cache = self.0.as_ref()?;
         match cache.document(&name(caller, id)).await {
             Ok(document) => serde_json::from_slice(&document?).ok(),
@@ -44,7 +68,7 @@ impl Hot {
     }
 
     /// A done task's proof, if its task is there.
-    pub(crate) async fn proof(&self, caller: &Caller, id: TaskId) -> Option<Blob> {
+    async fn proof(&self, caller: &Caller, id: TaskId) -> Option<Blob> {
         let proof = self.task(caller, id).await?.proof?;
         let bytes = STANDARD.decode(proof.base64?).ok()?;
         let digest = proof.digest.parse().ok()?;
@@ -77,6 +101,13 @@ impl Hot {
         let cache = self.0.as_ref()?;
         Some(cache.ping().await.map_err(|error| error.to_string()))
     }
+}
+
+/// A value as the type that it has.
+fn same<T: 'static, U: 'static>(value: T) -> Option<U> {
+    let mut value = Some(value);
+    let value: &mut dyn Any = &mut value;
+    value.downcast_mut::<Option<U>>()?.take()
 }
 
 /// The version stands in front: a document of another build may have another form.

@@ -1,5 +1,6 @@
 //! One process: a coordinator, a worker with its children, a gateway, or several of them.
 
+mod ceremony;
 mod coordinator;
 mod door;
 mod lanes;
@@ -16,7 +17,7 @@ use std::time::Duration;
 use aureole_gateway::{Limiter, MemoryLimiter, Rates};
 use aureole_store::{Cache, SharedBlobs};
 use aureole_telemetry::Meters;
-use aureole_worker::{ChildCommand, ProversConfig, SandboxesConfig, Worker, cores};
+use aureole_worker::{ChildCommand, ProversConfig, SandboxesConfig, Setup, Worker, cores};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -29,7 +30,7 @@ use crate::hot::Hot;
 use crate::memory;
 use crate::metrics::{self, Sources};
 use crate::rates::SharedLimiter;
-use crate::relay::{Doorman, Local, Relay};
+use crate::relay::{AuthCache, Local, Relay};
 use crate::tls::{AuthorityError, Identity, IdentityError, Role, Transport, TransportError};
 
 /// How long a start waits for the first-party plugins. Two slow cores prepare them in a third of it.
@@ -127,11 +128,11 @@ impl Node {
     /// [`StartError`] names what could not be opened or started.
     pub async fn start(config: Config) -> Result<Self, StartError> {
         make_folder(&config.data_dir)?;
-        let doorman = match config.is(NodeRole::Gateway) {
-            true => Doorman::new(Some(config.bootstrap_key()?), config.tokens()?),
-            false => Doorman::default(),
+        let auth_cache = match config.is(NodeRole::Gateway) {
+            true => AuthCache::new(Some(config.bootstrap_key()?), config.tokens()?),
+            false => AuthCache::default(),
         };
-        let administrator = doorman.administrator();
+        let administrator = auth_cache.administrator();
         // Bound first: two nodes that were told the same address must not share a folder.
         let listener = match config.is(NodeRole::Gateway) {
             true => Some(bind(config.http.listen).await?),
@@ -182,8 +183,17 @@ impl Node {
             (None, None) => None,
         };
         let gateway_stop = CancellationToken::new();
+        let relay = relay(&config, local, transport, cache.clone(), auth_cache);
+        if let (Some(member), false) = (&member, config.unsafe_setup) {
+            let sharing = ceremony::Sharing {
+                coordinator: member.coordinator().clone(),
+                relay: relay.clone(),
+                depot: member.blobs().clone(),
+                folder: config.ceremony_dir(),
+            };
+            tokio::spawn(sharing.run(stop.clone()));
+        }
         let gateway = listener.map(|listener| {
-            let relay = relay(&config, local, transport, cache.clone(), doorman);
             sources.platform = Some(relay.clone());
             let limiter = limiter(&config, cache);
             serve(&config, listener, relay, limiter, &meters, &gateway_stop)
@@ -315,14 +325,14 @@ fn relay(
     local: Option<Local>,
     transport: Transport,
     cache: Option<Cache>,
-    doorman: Doorman,
+    auth_cache: AuthCache,
 ) -> Arc<Relay> {
     let hot = Hot::new(cache);
     Arc::new(match local {
-        Some(local) => Relay::beside(local, transport, hot, doorman),
+        Some(local) => Relay::beside(local, transport, hot, auth_cache),
         None => {
             let known = config.cluster.coordinators.clone();
-            Relay::apart(known, transport, hot, doorman)
+            Relay::apart(known, transport, hot, auth_cache)
         }
     })
 }
@@ -391,6 +401,10 @@ fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
     provers.size = slots;
     provers.key_cache_bytes = config.worker.key_cache_bytes;
     provers.limits.k_max = config.limits.k_max;
+    provers.ceremony_dir = config.ceremony_dir();
+    if config.unsafe_setup {
+        provers.setup = Setup::Unsafe;
+    }
     Ok(provers.within(memory::of_provers(config)))
 }
 

@@ -3,13 +3,14 @@
 //! Only the leader delivers. An event is made from the task's record each time it is sent, so nothing
 //! of it is stored twice; it names what became of the task and never holds an input.
 
-use std::sync::{Arc, Weak};
+use std::sync::Weak;
 
 use async_trait::async_trait;
 use aureole_api::rest::{self, Timestamp};
 use aureole_coordinator::{Coordinator, Event};
+use aureole_ledger::commands::{ChangeWebhook, SettleDelivery};
 use aureole_ledger::{
-    Command, Digest, Millis, Outcome, Refusal, Settlement, TaskId, WebhookChange, WebhookId,
+    Digest, Millis, Outcome, Refusal, Settlement, TaskId, WebhookChange, WebhookId,
 };
 use aureole_webhooks::{Courier, Endpoint, Outbox, Parcel, Unsent, limits};
 use serde_json::{Map, Value};
@@ -17,7 +18,7 @@ use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 use tokio_util::sync::CancellationToken;
 
-use crate::desk::Desk;
+use crate::desk::{Desk, Parts};
 
 /// Separates the ids of events from every other use of SHA-256 here.
 const EVENT_DOMAIN: &[u8] = b"aureole webhook event v1";
@@ -40,16 +41,16 @@ const TOLD: [&str; 10] = [
 pub(crate) struct PostOffice {
     coordinator: Coordinator,
     /// The desk has the courier, which has this.
-    desk: Weak<Desk>,
+    desk: Weak<Parts>,
 }
 
 // === impl PostOffice ===
 
 impl PostOffice {
-    pub(crate) fn new(coordinator: Coordinator, desk: &Arc<Desk>) -> Self {
+    pub(crate) fn new(coordinator: Coordinator, desk: &Desk) -> Self {
         Self {
             coordinator,
-            desk: Arc::downgrade(desk),
+            desk: desk.downgrade(),
         }
     }
 }
@@ -74,7 +75,7 @@ impl Outbox for PostOffice {
 
     async fn parcel(&self, webhook: WebhookId, task: TaskId) -> Result<Parcel, Unsent> {
         let closing = || Unsent::Later("the node is stopping".to_owned());
-        let desk = self.desk.upgrade().ok_or_else(closing)?;
+        let desk = Desk::upgrade(&self.desk).ok_or_else(closing)?;
         let public_inputs = self
             .coordinator
             .read(|state| Some(state.webhook(&webhook)?.public_inputs))
@@ -102,7 +103,7 @@ impl Outbox for PostOffice {
             .read(|state| Some(state.webhook(&webhook)?.tenant.clone()));
         // Ended meanwhile, and what was to be delivered with it.
         let Some(tenant) = tenant else { return Ok(()) };
-        let command = Command::ChangeWebhook {
+        let command = ChangeWebhook {
             webhook,
             tenant,
             change: WebhookChange::Disable,
@@ -122,7 +123,7 @@ impl Outbox for PostOffice {
         settlement: Settlement,
         attempts: u32,
     ) -> Result<(), String> {
-        let command = Command::SettleDelivery {
+        let command = SettleDelivery {
             webhook,
             task,
             settlement,
@@ -130,7 +131,7 @@ impl Outbox for PostOffice {
             now: self.coordinator.now(),
         };
         match self.coordinator.propose(command).await {
-            // Gone with its webhook: nobody waits for it.
+            // The webhook was deleted, and its deliveries with it.
             Ok(Outcome::DeliverySettled | Outcome::Refused(Refusal::UnknownDelivery { .. })) => {
                 Ok(())
             }
@@ -197,6 +198,7 @@ pub(crate) fn event_of(task: &rest::Task, public_inputs: bool) -> Option<rest::E
     }
     if let Some(proof) = data.get_mut("proof").and_then(Value::as_object_mut) {
         proof.remove("base64");
+        proof.remove("calldata");
     }
     if public_inputs {
         let told = whole.remove("public_inputs");
@@ -215,7 +217,7 @@ pub(crate) fn event_of(task: &rest::Task, public_inputs: bool) -> Option<rest::E
     })
 }
 
-/// What a receiver reads when somebody tries a webhook.
+/// The event that a test of a webhook sends.
 pub(crate) fn test_event(webhook: &WebhookId, now: Millis) -> rest::Event {
     rest::Event {
         kind: "test".to_owned(),
@@ -229,6 +231,7 @@ mod tests {
     //! What an event holds, and what it never does.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+    use std::sync::Arc;
     use std::sync::atomic::{AtomicU64, Ordering};
     use std::task::{Context, Waker};
     use std::time::Duration;

@@ -277,7 +277,10 @@ mod tests {
         let Some(Outcome::Failure(why)) = member.outcome else {
             unreachable!("a failure is no report: {member:?}");
         };
-        assert!(why.contains("nothing is removed: far behind"), "{why}");
+        assert!(
+            why.ends_with("could not be determined: far behind"),
+            "{why}"
+        );
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! Verification in a child process that proves nothing: no proof is judged by its maker.
 
 use async_trait::async_trait;
-use aureole_coordinator::{CircuitKey, Verdict, Verifier, VerifyError};
+use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
 use aureole_ledger::Digest;
 use aureole_prover::CRATES;
-use aureole_worker::Provers;
+use aureole_worker::{Contract, Provers};
 
 /// Verifies in child processes of its own.
 #[derive(Debug)]
@@ -23,27 +23,13 @@ impl ChildVerifier {
             build: format!("aureole {}, {CRATES}", env!("CARGO_PKG_VERSION")),
         }
     }
-}
 
-impl ChildVerifier {
-    /// Verifies many proofs of one circuit, each with its public inputs; they share the work.
-    ///
-    /// # Errors
-    /// When the child gives no verdicts.
-    pub(crate) async fn verify_batch(
-        &self,
-        circuit: Digest,
-        claims: &[(Vec<u8>, Vec<u8>)],
-    ) -> Result<Vec<Verdict>, VerifyError> {
-        let claims: Vec<(&[u8], &[u8])> = claims
-            .iter()
-            .map(|(public_inputs, proof)| (public_inputs.as_slice(), proof.as_slice()))
-            .collect();
-        let verdicts = self.provers.verify_batch(&circuit, &claims).await;
-        let verdicts = verdicts.map_err(|error| VerifyError {
+    /// Writes the contract that verifies a circuit's proofs on Ethereum.
+    pub(crate) async fn contract(&self, circuit: Digest) -> Result<Contract, VerifyError> {
+        let written = self.provers.contract(&circuit).await;
+        written.map_err(|error| VerifyError {
             reason: error.to_string(),
-        })?;
-        Ok(verdicts.verdicts.into_iter().map(verdict).collect())
+        })
     }
 }
 
@@ -79,17 +65,15 @@ impl Verifier for ChildVerifier {
         })
     }
 
-    async fn verify(
-        &self,
-        circuit: Digest,
-        public_inputs: Vec<u8>,
-        proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
-        match self.provers.verify(&circuit, &public_inputs, &proof).await {
-            Ok((found, _)) => Ok(verdict(found)),
-            Err(error) => Err(VerifyError {
-                reason: error.to_string(),
-            }),
-        }
+    async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
+        let claims = claims.iter();
+        let claims: Vec<(&[u8], &[u8])> = claims
+            .map(|claim| (claim.public_inputs.as_slice(), claim.proof.as_slice()))
+            .collect();
+        let verdicts = self.provers.verify_batch(&circuit, &claims).await;
+        let verdicts = verdicts.map_err(|error| VerifyError {
+            reason: error.to_string(),
+        })?;
+        Ok(verdicts.verdicts.into_iter().map(verdict).collect())
     }
 }

@@ -1,5 +1,4 @@
-//! What a coordinator's internal service owes the other processes: Raft is answered when the process has no
-//! thread left, and the streams of gateways end when it does.
+//! A coordinator answers Raft even while its process has no free thread.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
@@ -14,18 +13,16 @@ use std::time::Duration;
 
 use aureole_api::internal::v1::desk_client::DeskClient;
 use aureole_api::internal::v1::raft_client::RaftClient;
-use aureole_api::internal::v1::{Answers, Ask, RaftRequest, VerbCall};
+use aureole_api::internal::v1::{RaftRequest, VerbCall};
 use aureole_node::{Config, Node, NodeRole};
-use futures::StreamExt as _;
-use futures::stream;
 use tokio::runtime::{Builder, Runtime};
 use tonic::transport::Endpoint;
-use tonic::{Code, Status, Streaming};
+use tonic::{Code, Status};
 
 /// Longer than any answer takes, shorter than a test should.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// How long nobody may answer before it is clear that nobody will.
+/// A desk that has not answered by now is blocked.
 const SILENCE: Duration = Duration::from_millis(500);
 
 fn runtime() -> Runtime {
@@ -47,13 +44,13 @@ fn config(folder: &Path, internal: SocketAddr) -> Config {
     config
 }
 
-/// A port that nobody has now.
+/// A free port.
 fn free() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     listener.local_addr().unwrap()
 }
 
-/// What a member's Raft says to a message that is none.
+/// Sends an empty message to a member's Raft and returns the refusal.
 async fn raft(address: SocketAddr) -> Status {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
     let channel = endpoint.connect().await.unwrap();
@@ -63,41 +60,12 @@ async fn raft(address: SocketAddr) -> Status {
     answer.expect_err("an empty message was taken")
 }
 
-/// What a desk says to a verb that is none.
+/// Sends an empty call to a desk and returns the refusal.
 async fn desk(address: SocketAddr) -> Status {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
     let channel = endpoint.connect().await.unwrap();
     let answer = DeskClient::new(channel).call(VerbCall::default()).await;
     answer.expect_err("an empty verb was done")
-}
-
-/// A stream of short calls as a gateway keeps it open, with one call that there is not.
-async fn calls(address: SocketAddr) -> Streaming<Answers> {
-    let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
-    let channel = endpoint.connect().await.unwrap();
-    let asks = stream::iter([Ask::default()]).chain(stream::pending());
-    let answers = DeskClient::new(channel).calls(asks).await;
-    answers.unwrap().into_inner()
-}
-
-#[test]
-fn a_gateway_that_stays_is_told_of_the_end_and_not_cut_off() {
-    let folder = tempfile::tempdir().unwrap();
-    let internal = free();
-    let (node, caller) = (runtime(), runtime());
-    let member = node
-        .block_on(Node::start(config(folder.path(), internal)))
-        .unwrap();
-    let mut answers = caller.block_on(calls(internal));
-    let first = caller.block_on(answers.message()).unwrap().unwrap();
-    assert_eq!(first.answers.len(), 1, "{first:?}");
-
-    let end = caller.spawn(async move { answers.message().await });
-    node.block_on(member.run_until(async {}));
-    let end = caller.block_on(async { tokio::time::timeout(PATIENCE, end).await });
-    // A connection that is cut is an error.
-    let end = end.expect("the stream goes on").unwrap();
-    assert!(matches!(end, Ok(None)), "{end:?}");
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! One document of an issuer's, inside limits: no redirect, no endless body, no waiting.
+//! Fetches one document of an identity provider, with limits on size and time and without
+//! redirects.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ pub(crate) enum FetchError {
         reason: String,
     },
     /// An answer without a document.
-    #[error("{url} answers {status}")]
+    #[error("{url} answers with status {status}")]
     Status {
         /// What was asked for.
         url: String,
@@ -30,7 +31,7 @@ pub(crate) enum FetchError {
         status: u16,
     },
     /// Too much of one.
-    #[error("{url} sends more than {max} B")]
+    #[error("{url} returns more than {max} bytes")]
     TooLarge {
         /// What was asked for.
         url: String,
@@ -38,7 +39,7 @@ pub(crate) enum FetchError {
         max: usize,
     },
     /// Something else.
-    #[error("{url} sends no document of its kind: {reason}")]
+    #[error("{url} returns a document that cannot be read: {reason}")]
     Document {
         /// What was asked for.
         url: String,
@@ -46,21 +47,21 @@ pub(crate) enum FetchError {
         reason: String,
     },
     /// The document is another issuer's.
-    #[error("{url} speaks for `{found}`")]
+    #[error("{url} names another issuer: `{found}`")]
     OtherIssuer {
         /// What was asked for.
         url: String,
-        /// Whom it names.
+        /// The issuer that it names.
         found: String,
     },
     /// The keys would come by a way on which others could change them.
-    #[error("{url} is not https")]
+    #[error("{url} must begin with https://")]
     Open {
         /// Where they are.
         url: String,
     },
     /// None of the keys can sign a token here.
-    #[error("{url} has no key that counts")]
+    #[error("{url} has no usable signing key")]
     NoKey {
         /// Where they are.
         url: String,

@@ -1,4 +1,4 @@
-//! An issuer: its keys, fetched when they are needed and kept while they count.
+//! An identity provider: fetches its signing keys when needed and caches them while they are valid.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,18 +25,18 @@ pub struct Issuer {
 struct Shared {
     rules: Rules,
     client: Client,
-    known: Mutex<Known>,
+    known: Mutex<CachedKeys>,
 }
 
-/// Why a token got nobody in.
+/// Why a token was not accepted.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum CheckError {
     /// The token is not good.
     #[error("the token is refused: {0}")]
     Refused(Refusal),
-    /// Nobody knows: the issuer's keys are not to be had.
-    #[error("the issuer's keys are not to be had: {reason}")]
+    /// The token could not be checked, because the signing keys are not available.
+    #[error("the identity provider's signing keys cannot be fetched: {reason}")]
     Away {
         /// What came of the last fetch.
         reason: String,
@@ -45,13 +45,13 @@ pub enum CheckError {
 
 /// What a process cannot check tokens without.
 #[derive(Debug, Error)]
-#[error("no connection could ever be made: {reason}")]
+#[error("the HTTP client could not be set up: {reason}")]
 pub struct ClientError {
     reason: String,
 }
 
 #[derive(Default)]
-struct Known {
+struct CachedKeys {
     keys: KeySet,
     fetched: Option<Instant>,
     /// When a fetch last began or ended.
@@ -96,7 +96,7 @@ impl Issuer {
     /// [`CheckError`]: it is not good, or the issuer's keys are not to be had.
     ///
     /// # Cancel safety
-    /// A fetch that a dropped call began goes on, for whoever asks next.
+    /// A fetch continues even if the call that started it is dropped.
     pub async fn check(&self, token: &str) -> Result<Bearer, CheckError> {
         let head = token::head(token).map_err(CheckError::Refused)?;
         let shared = &self.shared;
@@ -144,9 +144,9 @@ impl Shared {
         known.failure.is_some() && known.has_candidate(head)
     }
 
-    /// Has the keys fetched, unless that was tried a moment ago; what it returns closes at the end of
-    /// the fetch, this one or the one under way. The fetch is a task of its own, and counts as tried
-    /// from its beginning: callers who go away neither end it nor have another made.
+    /// Starts fetching the keys, unless that was tried a moment ago. The returned channel closes at
+    /// the end of this fetch or of the running one. The fetch runs in its own task and counts as
+    /// tried from its start, so callers that go away neither stop it nor cause another.
     fn refresh(shared: &Arc<Self>) -> Option<watch::Receiver<()>> {
         let mut known = shared.known();
         let under_way = known.fetching.as_ref();
@@ -181,7 +181,7 @@ impl Shared {
                 known.failure = None;
             }
             Err(error) => {
-                tracing::warn!(%error, "the keys of the issuer of tokens were not fetched");
+                tracing::warn!(%error, "could not fetch the identity provider's signing keys");
                 known.failure = Some(error.to_string());
             }
         }
@@ -213,14 +213,14 @@ impl Shared {
         Ok(keys)
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
+    fn known(&self) -> MutexGuard<'_, CachedKeys> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-// === impl Known ===
+// === impl CachedKeys ===
 
-impl Known {
+impl CachedKeys {
     fn has_candidate(&self, head: &Head) -> bool {
         let key_id = head.key_id.as_deref();
         self.keys

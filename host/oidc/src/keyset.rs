@@ -1,4 +1,4 @@
-//! An issuer's keys (RFC 7517): which of them count, and for which algorithms.
+//! An identity provider's key set (RFC 7517): selects the usable keys and their algorithms.
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use jsonwebtoken::jwk::{AlgorithmParameters, EllipticCurve, Jwk, PublicKeyUse};

@@ -1,4 +1,4 @@
-//! Tokens of an identity provider: whether they are its, and what they say.
+//! Checks tokens of an identity provider and reads their claims.
 //!
 //! An [`Issuer`] follows [`Rules`] from the configuration: it finds the provider's keys by OpenID
 //! Connect Discovery, and checks a token's signature, issuer, audience and times. What tenant and role

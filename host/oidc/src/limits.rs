@@ -1,4 +1,4 @@
-//! Every limit, with its reason.
+//! The limits of this crate, each with its reason.
 
 use std::time::Duration;
 
@@ -17,12 +17,12 @@ pub const FETCH_MAX: Duration = Duration::from_secs(5);
 /// How long keys count as fresh: a provider that takes a key back is believed within this time.
 pub const FRESH_FOR: Duration = Duration::from_secs(600);
 
-/// How long the issuer is left alone after a fetch, whatever came of it and whoever waited: tokens with made-up key ids
-/// cost it six requests a minute at most.
+/// The pause after each fetch, whatever its result. So tokens with invented key ids cause at most
+/// six requests a minute.
 pub const FETCH_EVERY: Duration = Duration::from_secs(10);
 
-/// How long keys count while the issuer is away: longer than most outages, shorter than a weekend in
-/// which nobody notices that a stolen key was taken back.
+/// How long keys stay valid while the identity provider is not reachable: longer than most outages,
+/// but short enough that a revoked key does not stay valid over a weekend.
 pub const STALE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// Seconds that the clocks of the issuer and of this machine may differ.

@@ -1,4 +1,4 @@
-//! What a configuration says of an issuer, checked.
+//! The validated configuration of an identity provider.
 
 use std::net::IpAddr;
 
@@ -6,7 +6,7 @@ use serde_json::Value;
 use thiserror::Error;
 use url::{Host, Url};
 
-/// Which issuer's tokens count, for whom they must be made, and where they say the tenant and the role.
+/// The accepted issuer and audience, and the claims that contain the tenant and the role.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rules {
     pub(crate) issuer: Url,
@@ -54,9 +54,9 @@ impl Rules {
             issuer: issuer.to_owned(),
             reason,
         };
-        let url = Url::parse(issuer).map_err(|error| refused(format!("is no URL: {error}")))?;
+        let url = Url::parse(issuer).map_err(|error| refused(format!("is not a URL: {error}")))?;
         if !is_private(&url) {
-            return Err(refused("has to begin with https://".to_owned()));
+            return Err(refused("must begin with https://".to_owned()));
         }
         if url.query().is_some() || url.fragment().is_some() {
             return Err(refused("has a query or a fragment".to_owned()));
@@ -107,7 +107,7 @@ impl Claim {
     }
 }
 
-/// Whether nobody between here and the host of a URL can read or change what is said.
+/// Returns whether the connection to a URL is protected against reading and changes.
 pub(crate) fn is_private(url: &Url) -> bool {
     let is_loopback = match url.host() {
         Some(Host::Ipv4(address)) => IpAddr::from(address).is_loopback(),

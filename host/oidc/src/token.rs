@@ -1,4 +1,4 @@
-//! Whether a token is good (RFC 7519, RFC 8725), and what it says.
+//! Validates a token (RFC 7519, RFC 8725) and reads its claims.
 
 use jsonwebtoken::{Algorithm, Validation, decode, decode_header, errors::ErrorKind};
 use serde_json::Value;
@@ -11,7 +11,7 @@ use crate::rules::Rules;
 /// What a good token says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bearer {
-    /// Whom the issuer knows its bearer as.
+    /// The subject: the issuer's id for the bearer.
     pub subject: String,
     /// The texts in the tenant's claim.
     pub tenants: Vec<String>,
@@ -24,28 +24,28 @@ pub struct Bearer {
 #[non_exhaustive]
 pub enum Refusal {
     /// It is no signed token.
-    #[error("it is no signed JSON web token")]
+    #[error("it is not a signed JSON Web Token")]
     Malformed,
     /// It is signed by an algorithm that does not count.
-    #[error("its algorithm is not one with a public key")]
+    #[error("its signature algorithm does not use a public key")]
     Algorithm,
     /// No key of the issuer's could have signed it.
-    #[error("no key of the issuer's has its key id and algorithm")]
+    #[error("the identity provider has no key with its key id and algorithm")]
     Key,
     /// Its signature is wrong.
-    #[error("its signature is wrong")]
+    #[error("its signature is invalid")]
     Signature,
     /// It is over, or not yet good.
-    #[error("it is not good at this time")]
+    #[error("it has expired or is not valid yet")]
     Time,
     /// Another issuer's.
-    #[error("it is another issuer's")]
+    #[error("it is from another issuer")]
     Issuer,
-    /// Made for somebody else.
-    #[error("it is made for another audience")]
+    /// For another audience.
+    #[error("it is for another audience")]
     Audience,
     /// A claim is missing, or is not what it has to be.
-    #[error("it lacks one of the claims exp, iss, aud and sub, or has it in another form")]
+    #[error("one of its claims exp, iss, aud and sub is missing or malformed")]
     Claims,
 }
 

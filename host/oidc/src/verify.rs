@@ -1,4 +1,4 @@
-//! Signatures of tokens, checked by `ring`, which the program has for TLS in any case.
+//! Checks the signatures of tokens with `ring`, which the program needs for TLS anyway.
 //!
 //! `jsonwebtoken` would bring a second implementation of each algorithm otherwise.
 

@@ -355,13 +355,16 @@ async fn an_issuer_that_gives_no_keys_is_away_and_says_why() {
     let key = Key::p256("one");
     let provider = Provider::start(&[&key]).await;
     let moods = [
-        (Mood::Failing, "answers 502"),
-        (Mood::NamedOtherwise, "speaks for `https://id.example`"),
-        (Mood::Chatty, "sends more than 262144 B"),
-        (Mood::Garbled, "sends no document of its kind"),
+        (Mood::Failing, "answers with status 502"),
+        (
+            Mood::NamedOtherwise,
+            "names another issuer: `https://id.example`",
+        ),
+        (Mood::Chatty, "returns more than 262144 bytes"),
+        (Mood::Garbled, "returns a document that cannot be read"),
         (
             Mood::Elsewhere("http://192.0.2.1/keys".to_owned()),
-            "is not https",
+            "must begin with https://",
         ),
         (
             Mood::Elsewhere("http://127.0.0.1:1/keys".to_owned()),
@@ -376,5 +379,5 @@ async fn an_issuer_that_gives_no_keys_is_away_and_says_why() {
     provider.becomes(Mood::Well);
     provider.keys.lock().unwrap().clear();
     let reason = away(&provider).await;
-    assert!(reason.ends_with("has no key that counts"), "{reason}");
+    assert!(reason.ends_with("has no usable signing key"), "{reason}");
 }

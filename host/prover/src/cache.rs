@@ -1,4 +1,5 @@
-//! Values by circuit, within a byte budget; the least recently used go first.
+//! A cache of values by circuit, with a size limit in bytes. The least recently used are removed
+//! first.
 
 use std::{
     collections::BTreeMap,
@@ -7,12 +8,12 @@ use std::{
 
 use aureole_ir::CircuitDigest;
 
-/// A cache that counts bytes. What is dropped from it lives on while somebody holds its `Arc`.
+/// A cache with a limit in bytes. A removed value stays alive while an `Arc` to it exists.
 ///
 /// No lock is held while a value is built, see [`ParamsDir`](crate::ParamsDir) for why; the
 /// first of two simultaneous builders wins.
 #[derive(Debug)]
-pub(crate) struct KeyCache<V> {
+pub struct KeyCache<V> {
     budget: u64,
     inner: Mutex<Inner<V>>,
 }
@@ -35,7 +36,8 @@ struct Slot<V> {
 
 impl<V> KeyCache<V> {
     /// An empty cache of at most `budget` bytes.
-    pub(crate) fn new(budget: u64) -> Self {
+    #[must_use]
+    pub fn new(budget: u64) -> Self {
         let inner = Inner {
             slots: BTreeMap::new(),
             bytes: 0,
@@ -48,7 +50,8 @@ impl<V> KeyCache<V> {
     }
 
     /// The value, marked as used just now.
-    pub(crate) fn get(&self, digest: &CircuitDigest) -> Option<Arc<V>> {
+    #[must_use]
+    pub fn get(&self, digest: &CircuitDigest) -> Option<Arc<V>> {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         inner.clock = inner.clock.saturating_add(1);
         let now = inner.clock;
@@ -61,14 +64,15 @@ impl<V> KeyCache<V> {
     ///
     /// A value above the whole budget is not kept: the caller has it, and the next asker builds
     /// it again.
-    pub(crate) fn put(&self, digest: CircuitDigest, value: V, bytes: u64) -> Arc<V> {
+    pub fn put(&self, digest: CircuitDigest, value: V, bytes: u64) -> Arc<V> {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(slot) = inner.slots.get(&digest) {
             return Arc::clone(&slot.value);
         }
         let value = Arc::new(value);
         if bytes > self.budget {
-            tracing::warn!(%digest, bytes, budget = self.budget, "a key exceeds the cache's budget");
+            tracing::warn!(%digest, bytes, budget = self.budget,
+                "a key is larger than the whole key cache");
             return value;
         }
         inner.make_room(&digest, self.budget - bytes);
@@ -85,13 +89,14 @@ impl<V> KeyCache<V> {
 
     /// Drops values of other circuits, the least recently used first, until they take no more than so
     /// many bytes.
-    pub(crate) fn make_room(&self, digest: &CircuitDigest, others_max: u64) {
+    pub fn make_room(&self, digest: &CircuitDigest, others_max: u64) {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         inner.make_room(digest, others_max);
     }
 
     /// Bytes of all values kept.
-    pub(crate) fn bytes(&self) -> u64 {
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
         self.inner
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -99,7 +104,8 @@ impl<V> KeyCache<V> {
     }
 
     /// The circuits whose values are kept.
-    pub(crate) fn digests(&self) -> Vec<CircuitDigest> {
+    #[must_use]
+    pub fn digests(&self) -> Vec<CircuitDigest> {
         let inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         inner.slots.keys().copied().collect()
     }

@@ -1,9 +1,9 @@
-//! Whether a witness satisfies its circuit, in milliseconds and before any time goes to a proof.
+//! Checks in milliseconds whether a witness satisfies its circuit, before a proof is made.
 //!
-//! The same answer as halo2's mock prover on the same cells, without its unbounded list of
-//! failures and without their values: gates on all rows on which they can be on, with the random
-//! rows at the end as *poison* that only a factor of zero removes; lookups on the usable rows;
-//! copies. Differential tests hold the two together.
+//! The result is the same as that of halo2's mock prover, but with a limited list of failures and
+//! without values. It checks gates on all rows where they can be enabled, lookups on the usable
+//! rows, and copies. The random rows at the end count as *poison*, which only a factor of zero
+//! removes. Differential tests compare it with the mock prover.
 
 mod cells;
 mod idle;
@@ -17,8 +17,6 @@ use aureole_ir::{
     Annotations, CheckedCircuit, Circuit, ColumnKind, Expression, Gate, Lookup, NodeIndex,
     Selector, Witness,
 };
-use ff::PrimeField;
-use pasta_curves::Fp;
 use rayon::prelude::*;
 
 pub use self::idle::check_unused_rows;
@@ -32,10 +30,28 @@ use crate::{
     Error, Failure, Fault, Place, Unsatisfied, Values,
     limits::{CHECK_ROWS_PER_JOB, FAILURES_MAX},
     rebuild,
+    values::Field,
 };
 
+/// Calls a generic function for the field that a circuit is over.
+macro_rules! over_field {
+    ($circuit:expr, $function:ident($($argument:expr),*)) => {
+        match $circuit.circuit().field {
+            aureole_ir::Field::PallasBase => $function::<pasta_curves::Fp>($($argument),*),
+            #[cfg(feature = "evm")]
+            aureole_ir::Field::Bn254Scalar => $function::<aureole_bn254::Fr>($($argument),*),
+            #[allow(unreachable_patterns, reason = "only without the feature `evm` is a field left")]
+            field => Err($crate::check::malformed(
+                "circuit.backend",
+                format!("this build does not know the field {}", field.name()),
+            )),
+        }
+    };
+}
+use over_field;
+
 /// A failure and the cells it reads on its row, from which its region is found.
-struct Found {
+struct LocatedFailure {
     failure: Failure,
     readings: Vec<Reading>,
 }
@@ -92,7 +108,16 @@ pub fn explain<V: AsRef<[u8]>>(
     if let Err(refusal) = circuit.check_witness(witness) {
         return Err(malformed(refusal.code, refusal.to_string()));
     }
-    let cells = match Cells::new(circuit, witness) {
+    over_field!(circuit, explain_over(circuit, annotations, witness, values))
+}
+
+fn explain_over<F: Field>(
+    circuit: &CheckedCircuit,
+    annotations: &Annotations,
+    witness: &Witness<impl AsRef<[u8]>>,
+    values: Values,
+) -> Result<(), Unsatisfied> {
+    let cells = match Cells::<F>::new(circuit, witness) {
         Ok(cells) => cells,
         Err(error) => return Err(malformed(error.code(), error.to_string())),
     };
@@ -104,16 +129,16 @@ pub fn explain<V: AsRef<[u8]>>(
 }
 
 /// Failures with the regions they stand in and the cells they read.
-fn described(
+fn described<F: Field>(
     circuit: &CheckedCircuit,
     annotations: &Annotations,
-    cells: &Cells,
-    found: Vec<Found>,
+    cells: &Cells<F>,
+    found: Vec<LocatedFailure>,
     values: Values,
 ) -> Unsatisfied {
     let more = found.len().saturating_sub(FAILURES_MAX);
     let described = found.into_iter().take(FAILURES_MAX).map(|found| {
-        let Found { failure, readings } = found;
+        let LocatedFailure { failure, readings } = found;
         let region = places::locate(&annotations.regions, failure.row, &readings);
         let on_a_row = matches!(
             failure.fault,
@@ -132,7 +157,7 @@ fn described(
     }
 }
 
-fn find(circuit: &Circuit, cells: &Cells) -> Result<Vec<Found>, Error> {
+fn find<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Result<Vec<LocatedFailure>, Error> {
     let mut found = Vec::new();
     for (index, gate) in (0..).zip(&circuit.constraint_system.gates) {
         found.extend(check_gate(circuit, cells, index, gate)?);
@@ -156,12 +181,12 @@ fn malformed(code: &str, detail: String) -> Unsatisfied {
 }
 
 /// Constraints under one simple selector share a program, and so their common subexpressions.
-fn check_gate(
+fn check_gate<F: Field>(
     circuit: &Circuit,
-    cells: &Cells,
+    cells: &Cells<F>,
     gate_index: u32,
     gate: &Gate,
-) -> Result<Vec<Found>, Error> {
+) -> Result<Vec<LocatedFailure>, Error> {
     let system = &circuit.constraint_system;
     let mut groups: BTreeMap<Option<u32>, Vec<(u32, NodeIndex)>> = BTreeMap::new();
     for (index, constraint) in (0..).zip(&gate.constraints) {
@@ -203,7 +228,7 @@ fn check_gate(
                 let failure = Failure::new(fault, row, tally.wrong.count);
                 found.push((
                     index,
-                    Found {
+                    LocatedFailure {
                         failure,
                         readings: places::readings(system, [root], cells, row),
                     },
@@ -219,7 +244,7 @@ fn check_gate(
                 let failure = Failure::new(fault, row, tally.poisoned.count);
                 found.push((
                     index,
-                    Found {
+                    LocatedFailure {
                         failure,
                         readings: places::readings(system, [root], cells, row),
                     },
@@ -231,7 +256,7 @@ fn check_gate(
     Ok(found.into_iter().map(|(_, found)| found).collect())
 }
 
-fn tally(program: &Program, cells: &Cells, rows: &[u32]) -> Vec<Tally> {
+fn tally<F: Field>(program: &Program<F>, cells: &Cells<F>, rows: &[u32]) -> Vec<Tally> {
     let outputs = program.outputs();
     rows.par_chunks(CHECK_ROWS_PER_JOB)
         .map(|rows| {
@@ -241,7 +266,7 @@ fn tally(program: &Program, cells: &Cells, rows: &[u32]) -> Vec<Tally> {
                 program.run(cells, *row, &mut scratch);
                 for (tally, outcome) in tallies.iter_mut().zip(program.outcomes(&scratch)) {
                     match outcome {
-                        Outcome::Value(value) if value == Fp::zero() => {}
+                        Outcome::Value(value) if value == F::ZERO => {}
                         Outcome::Value(_) => tally.wrong.add(*row),
                         Outcome::Poison => tally.poisoned.add(*row),
                     }
@@ -263,12 +288,12 @@ fn tally(program: &Program, cells: &Cells, rows: &[u32]) -> Vec<Tally> {
         )
 }
 
-fn check_lookup(
+fn check_lookup<F: Field>(
     circuit: &Circuit,
-    cells: &Cells,
+    cells: &Cells<F>,
     index: u32,
     lookup: &Lookup,
-) -> Result<Option<Found>, Error> {
+) -> Result<Option<LocatedFailure>, Error> {
     let system = &circuit.constraint_system;
     let table = table(cells, lookup);
     let program = Program::compile(system, lookup.inputs.iter().copied())?;
@@ -301,7 +326,7 @@ fn check_lookup(
     Ok(failing.first.map(|row| {
         let fault = Fault::Lookup { lookup: index };
         let failure = Failure::new(fault, row, failing.count);
-        Found {
+        LocatedFailure {
             failure,
             readings: places::readings(system, lookup.inputs.iter().copied(), cells, row),
         }
@@ -309,7 +334,7 @@ fn check_lookup(
 }
 
 /// The rows of a lookup's table.
-fn table(cells: &Cells, lookup: &Lookup) -> HashSet<Vec<[u8; 32]>> {
+fn table<F: Field>(cells: &Cells<F>, lookup: &Lookup) -> HashSet<Vec<[u8; 32]>> {
     let rows = 0..cells.usable();
     rows.map(|row| {
         let columns = lookup.table.iter();
@@ -320,7 +345,7 @@ fn table(cells: &Cells, lookup: &Lookup) -> HashSet<Vec<[u8; 32]>> {
     .collect()
 }
 
-fn check_copies(circuit: &Circuit, cells: &Cells) -> Vec<Found> {
+fn check_copies<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Vec<LocatedFailure> {
     let permutation = &circuit.constraint_system.permutation;
     let mut found = Vec::new();
     for copy in &circuit.layout.copies {
@@ -347,7 +372,7 @@ fn check_copies(circuit: &Circuit, cells: &Cells) -> Vec<Found> {
                 Reading::new(left, copy.left_row),
                 Reading::new(right, copy.right_row),
             ];
-            found.push(Found { failure, readings });
+            found.push(LocatedFailure { failure, readings });
         }
     }
     found

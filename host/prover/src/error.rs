@@ -1,9 +1,8 @@
-//! What can go wrong in this crate, short of a proof that does not verify.
+//! Errors of this crate. An invalid proof is a result, not an error.
 
 use std::{any::Any, io, path::PathBuf};
 
 use aureole_ir::Refusal;
-use halo2_proofs::plonk;
 
 use crate::limits::PANIC_MESSAGE_MAX;
 
@@ -12,7 +11,7 @@ use crate::limits::PANIC_MESSAGE_MAX;
 #[non_exhaustive]
 pub enum Error {
     /// The circuit names a proof system or a field that this prover is not for.
-    #[error("circuit is for {found}, this prover is for {expected}")]
+    #[error("the circuit is for {found}, and this prover is for {expected}")]
     Backend {
         /// What the circuit names.
         found: String,
@@ -30,7 +29,7 @@ pub enum Error {
         missing: &'static str,
     },
     /// Parameters were asked for a k outside the supported range.
-    #[error("k is {k}, supported is {min} to {max}")]
+    #[error("k is {k}, supported are {min} to {max}")]
     K {
         /// The k asked for.
         k: u32,
@@ -52,7 +51,7 @@ pub enum Error {
     },
     /// Freshly generated parameters are not the known ones: the machine or the build computes
     /// wrongly, and no proof of it should be trusted.
-    #[error("generated parameters for k = {k} have digest {found}, known is {expected}")]
+    #[error("generated parameters for k = {k} have digest {found}, expected {expected}")]
     ParamsDigest {
         /// The k.
         k: u32,
@@ -88,14 +87,22 @@ pub enum Error {
         /// The circuit's rows.
         rows: u64,
     },
+    /// The public parameters that the circuit needs are missing or cannot be used.
+    #[error("{detail}")]
+    Params {
+        /// Stable code of the reason.
+        code: &'static str,
+        /// What is wrong, and what to do.
+        detail: String,
+    },
     /// halo2 refused.
-    #[error("halo2 refused during {during}")]
+    #[error("halo2 returned an error during {during}")]
     Halo2 {
         /// The step.
         during: &'static str,
         /// halo2's own error.
         #[source]
-        source: plonk::Error,
+        source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// halo2 panicked.
     #[error("halo2 panicked during {during}: {message}")]
@@ -133,6 +140,7 @@ impl Error {
             Self::K { .. } => "circuit.k",
             Self::ParamsFile { .. } => "prover.params_file",
             Self::ParamsDigest { .. } => "prover.params_digest",
+            Self::Params { code, .. } => code,
             Self::Refused(refusal) => refusal.code,
             Self::NonCanonical { .. } => "ir.field_non_canonical",
             Self::Rotation { .. } => "ir.rotation",

@@ -1,4 +1,4 @@
-//! What a circuit's keys and proofs will take, from its shape alone and before any work.
+//! Estimates the memory for a circuit's keys and proofs from its shape alone.
 //!
 //! Upper bounds for admission and scheduling: every selector counts as a fixed column of its
 //! own, though halo2 usually combines several. `estimates_bound_what_is_measured` compares them

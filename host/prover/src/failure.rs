@@ -1,7 +1,7 @@
-//! Why a witness does not satisfy its circuit, in the author's names.
+//! The reasons why a witness does not satisfy its circuit, with the author's names.
 //!
-//! Values are there only where [`explain`](crate::explain) was told to show them, and even then
-//! no `Debug` or `Display` form holds one: they leave by serialization alone.
+//! Values are included only if [`explain`](crate::explain) was asked for them. `Debug` and
+//! `Display` never print them; only serialization does.
 
 use std::fmt;
 
@@ -63,7 +63,7 @@ pub struct CellValue(String);
 pub enum Values {
     /// Names and places only.
     Hidden,
-    /// Values too: for whoever gave the input, and never for a log or a disk.
+    /// With values: only for the person who provided the input, never for logs or disks.
     Shown,
 }
 
@@ -208,7 +208,7 @@ impl fmt::Debug for CellValue {
 // === impl Failure ===
 
 impl Failure {
-    /// A failure before anybody looked where it stands.
+    /// A failure without its location.
     pub(crate) fn new(fault: Fault, row: u32, rows: u32) -> Self {
         Self {
             fault,

@@ -1,4 +1,4 @@
-//! The halo2 backend: keys in memory, proofs out, verdicts.
+//! The halo2 backend: keeps keys in memory, makes proofs and verifies them.
 
 use std::{
     cell::Cell,
@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use aureole_ir::{Annotations, CheckedCircuit, CircuitDigest, Witness};
+use aureole_ir::{CheckedCircuit, CircuitDigest, Witness};
 use halo2_proofs::{
     plonk::{BatchVerifier, SingleVerifier, create_proof, verify_proof},
     transcript::{Blake2bRead, Blake2bWrite, Challenge255},
@@ -16,13 +16,12 @@ use pasta_curves::{EqAffine, Fp};
 use rayon::ThreadPool;
 
 use crate::{
-    Backend, Error, Failure, KeyFacts, ParamsDir, Proof, ProvingKeys, Reason, Timings, Unsatisfied,
-    Verdict, VerifyingKeys, Vesta,
+    Backend, Contract, Error, KeyFacts, ParamsDir, Proof, ProvingKeys, Reason, Timings, Verdict,
+    VerifyingKeys, Vesta, WarmKeys,
     cache::KeyCache,
-    check, diagnose,
     limits::BATCH_MAX,
     randomness::OsRandomness,
-    rebuild::{Job, Rebuilt, guard, run},
+    rebuild::{Job, Rebuilt, guard, run, supports},
     values,
 };
 
@@ -103,24 +102,6 @@ impl Halo2Ipa {
         Ok(self.proving.put(digest, keys, bytes))
     }
 
-    /// Drops warm proving keys of other circuits, the least recently used first, until they take no more
-    /// than so many bytes.
-    pub fn make_room(&self, circuit: &CheckedCircuit, others_max: u64) {
-        self.proving.make_room(&circuit.digest(), others_max);
-    }
-
-    /// Circuits whose proving keys are warm.
-    #[must_use]
-    pub fn warm(&self) -> Vec<CircuitDigest> {
-        self.proving.digests()
-    }
-
-    /// Bytes of the warm proving keys.
-    #[must_use]
-    pub fn warm_bytes(&self) -> u64 {
-        self.proving.bytes()
-    }
-
     /// Proves on rayon's global threads; see [`Halo2Ipa::prove_in`].
     ///
     /// # Errors
@@ -142,21 +123,6 @@ impl Halo2Ipa {
         pool: Option<&ThreadPool>,
     ) -> Result<Proof, Error> {
         self.prove_assigned(circuit, assign(circuit, witness, pool)?, pool)
-    }
-
-    /// As [`Halo2Ipa::prove_in`], of a witness that [`assign`] made: the caller need not keep its bytes
-    /// through the proof.
-    ///
-    /// # Errors
-    /// As [`Halo2Ipa::prove_in`].
-    pub fn prove_assigned(
-        &self,
-        circuit: &CheckedCircuit,
-        witness: Assigned,
-        pool: Option<&ThreadPool>,
-    ) -> Result<Proof, Error> {
-        // The scope of `run` is opened inside, on the pool's own thread.
-        within(pool, || self.prove_here(circuit, witness))
     }
 
     fn prove_here(&self, circuit: &CheckedCircuit, witness: Assigned) -> Result<Proof, Error> {
@@ -262,26 +228,33 @@ impl fmt::Debug for Assigned {
 }
 
 impl Backend for Halo2Ipa {
+    type Assigned = Assigned;
+
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
         Ok(self.proving(circuit)?.facts())
     }
 
-    fn prove_in(
-        &self,
-        circuit: &CheckedCircuit,
-        witness: &Witness,
-        pool: Option<&ThreadPool>,
-    ) -> Result<Proof, Error> {
-        Self::prove_in(self, circuit, witness, pool)
+    fn verifying_key(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
+        Ok(self.verifying(circuit)?.facts())
     }
 
-    fn verify(
+    fn assign<V: AsRef<[u8]> + Sync>(
         &self,
         circuit: &CheckedCircuit,
-        public_inputs: &[u8],
-        proof: &[u8],
-    ) -> Result<Verdict, Error> {
-        Self::verify(self, circuit, public_inputs, proof)
+        witness: &Witness<V>,
+        pool: Option<&ThreadPool>,
+    ) -> Result<Assigned, Error> {
+        assign(circuit, witness, pool)
+    }
+
+    fn prove_assigned(
+        &self,
+        circuit: &CheckedCircuit,
+        witness: Assigned,
+        pool: Option<&ThreadPool>,
+    ) -> Result<Proof, Error> {
+        // The scope of `run` is opened inside, on the pool's own thread.
+        within(pool, || self.prove_here(circuit, witness))
     }
 
     fn verify_batch(
@@ -292,17 +265,23 @@ impl Backend for Halo2Ipa {
         Self::verify_batch(self, circuit, proofs)
     }
 
-    fn check(&self, circuit: &CheckedCircuit, witness: &Witness) -> Result<(), Unsatisfied> {
-        check(circuit, witness)
+    fn contract(&self, circuit: &CheckedCircuit) -> Result<Option<Contract>, Error> {
+        supports(circuit.circuit())?;
+        Ok(None)
+    }
+}
+
+impl WarmKeys for Halo2Ipa {
+    fn make_room(&self, circuit: &CheckedCircuit, others_max: u64) {
+        self.proving.make_room(&circuit.digest(), others_max);
     }
 
-    fn diagnose(
-        &self,
-        circuit: &CheckedCircuit,
-        annotations: &Annotations,
-        witness: &Witness,
-    ) -> Vec<Failure> {
-        diagnose(circuit, annotations, witness)
+    fn warm(&self) -> Vec<CircuitDigest> {
+        self.proving.digests()
+    }
+
+    fn warm_bytes(&self) -> u64 {
+        self.proving.bytes()
     }
 }
 
@@ -311,7 +290,7 @@ impl Backend for Halo2Ipa {
 ///
 /// # Errors
 /// [`Error::Refused`] for a witness of another shape.
-pub fn assign<V: AsRef<[u8]> + Sync>(
+fn assign<V: AsRef<[u8]> + Sync>(
     circuit: &CheckedCircuit,
     witness: &Witness<V>,
     pool: Option<&ThreadPool>,

@@ -1,4 +1,5 @@
-//! A checked circuit to keys, proofs, verdicts and diagnoses, with stock halo2.
+//! Makes keys and proofs for checked circuits, verifies proofs and explains failures, with stock
+//! halo2.
 //!
 //! ```text
 //!   ir::CheckedCircuit ──▶ rebuild ──▶ keygen_vk / keygen_pk ──▶ KeyCache ─┐
@@ -42,7 +43,8 @@ mod values;
 mod verdict;
 mod vesta;
 
-pub use backend::{Backend, KeyFacts};
+pub use backend::{Backend, Contract, ContractCost, KeyFacts, WarmKeys};
+pub use cache::KeyCache;
 pub use check::{
     Effort, Finding, FindingKind, FoundCell, Probed, check, check_unused_rows, diagnose, explain,
     probe,
@@ -50,7 +52,7 @@ pub use check::{
 pub use error::Error;
 pub use estimate::{Estimate, estimate, verifying_bytes};
 pub use failure::{Cell, CellValue, Failure, Fault, Place, RegionRow, Unsatisfied, Values};
-pub use halo2_ipa::{Assigned, Halo2Ipa, assign};
+pub use halo2_ipa::{Assigned, Halo2Ipa};
 pub use keys::{CRATES, KEY_DOMAIN, KeyDigest, ProvingKeys, VerifyingKeys};
 pub use limits::{BATCH_MAX, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, K_MAX};
 pub use mock::mock;

@@ -1,4 +1,4 @@
-//! Every limit of this crate, each with the reason for its number.
+//! The limits of this crate, each with its reason.
 
 /// Largest k that parameters are made for.
 ///
@@ -21,8 +21,8 @@ pub const FAILURE_CELLS_MAX: usize = 32;
 
 /// Most findings of a probe that are listed.
 ///
-/// A forgotten constraint shows once for each time its gate is used; whoever reads the list
-/// groups them by name. Past ten thousand the groups are known.
+/// A missing constraint appears once for each use of its gate, and the list is grouped by name.
+/// With ten thousand entries, all groups are known.
 pub const FINDINGS_MAX: usize = 10_000;
 
 /// Most constraints named with one finding: those that read one cell, and a cell that more than

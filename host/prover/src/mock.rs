@@ -1,4 +1,5 @@
-//! halo2's own mock prover on the rebuilt circuit, the second opinion on [`check`](crate::check()).
+//! Runs halo2's own mock prover on the rebuilt circuit, as a second opinion on
+//! [`check`](crate::check()).
 
 use std::{cell::Cell, sync::Arc};
 

@@ -1,11 +1,12 @@
-//! The public parameters: points that nobody chose, generated once and kept on disk.
+//! The public parameters: points without known relations, because they are hashes. They are
+//! generated once and stored on disk.
 //!
-//! A file is read only if its SHA-256 is the known one: from the table in this program for
-//! k <= 14, from a sidecar file written with it above that (which guards against rot, not
-//! against somebody who can write to the directory). A file that fails is generated anew.
+//! A file is used only if its SHA-256 is correct. For k <= 14 this program contains the digests.
+//! Above that, they are in a file beside the parameters, which protects against damage but not
+//! against an attacker with write access. A wrong file is generated again.
 //!
-//! Beside it stand the points' second coordinates, for whoever proves: to read them is a fiftieth of
-//! the work of finding them. They are worth nothing to an attacker, for each is held to its point.
+//! The y coordinates of the points are stored too: reading them takes a fiftieth of the time for
+//! calculating them. They need not be trusted, because each is checked against its point.
 
 mod digests;
 
@@ -144,9 +145,10 @@ impl ParamsDir {
         range.any(|k| !has_bytes(&self.path(k), file_bytes(k)) || !self.has_ordinates(k))
     }
 
-    /// Makes every file of the range that is missing or damaged, and calls `progress` with the k
-    /// about to be generated. Returns how many were generated. What is beside a file is made too, so
-    /// that no proof waits for it. Waits for whoever does the same in this directory.
+    /// Creates the missing and damaged files of the range, and calls `progress` with each k before
+    /// generating it. Returns the number of generated files. Also creates the files with
+    /// coordinates, so that no proof has to wait for them. Waits for other processes that do the
+    /// same in this directory.
     ///
     /// # Errors
     /// As [`ParamsDir::get`].
@@ -194,7 +196,8 @@ impl ParamsDir {
         };
         // Length first: whatever stands there is not read into memory unless it can be right.
         if length != file_bytes(k) {
-            tracing::warn!(k, path = %path.display(), length, "parameter file has a wrong length");
+            tracing::warn!(k, path = %path.display(), length,
+                "a parameter file has the wrong length; generating it again");
             return Ok(None);
         }
         let bytes = fs::read(&path).map_err(at("read", &path))?;
@@ -207,7 +210,8 @@ impl ParamsDir {
                 .to_owned(),
         };
         if found != expected {
-            tracing::warn!(k, path = %path.display(), found, expected, "parameter file is damaged");
+            tracing::warn!(k, path = %path.display(), found, expected,
+                "a parameter file is damaged; generating it again");
             return Ok(None);
         }
         Ok(Some(bytes))
@@ -215,9 +219,9 @@ impl ParamsDir {
 
     /// Returns the file's bytes.
     fn generate(&self, k: u32) -> Result<Vec<u8>, Error> {
-        tracing::info!(k, "generating parameters");
+        tracing::info!(k, "generating public parameters");
         let path = self.path(k);
-        let params = rebuild::guard("generating parameters", || Params::<Vesta>::new(k))?;
+        let params = rebuild::guard("generating public parameters", || Params::<Vesta>::new(k))?;
         let mut bytes = Vec::new();
         params.write(&mut bytes).map_err(at("encode", &path))?;
         let found = hex::encode(Sha256::digest(&bytes));

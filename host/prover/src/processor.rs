@@ -1,8 +1,8 @@
-//! Whether this machine's processor can run the arithmetic that this program was built with.
+//! Checks that this machine's processor supports the instructions that the program was built for.
 //!
-//! On x86-64 the field arithmetic is assembly with MULX, ADCX and ADOX (BMI2 and ADX: Intel since
-//! Broadwell, AMD since Zen), which `pasta_curves` does not look for before it uses them. Without
-//! them the first multiplication would kill the process with no word why.
+//! On x86-64, the field arithmetic is assembly with MULX, ADCX and ADOX (BMI2 and ADX: Intel since
+//! Broadwell, AMD since Zen). `pasta_curves` does not check for them. Without them, the first
+//! multiplication would kill the process without a message.
 
 use crate::Error;
 

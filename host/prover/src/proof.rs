@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// A proof. It was not verified: whoever stores or serves it does that, in another process.
+/// A proof that is not verified yet. It must be verified in another process before it is stored or
+/// served.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proof {
     /// The transcript that stock halo2's `verify_proof` reads.

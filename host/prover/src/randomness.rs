@@ -1,8 +1,9 @@
-//! The operating system's randomness, a page at a time.
+//! Random bytes from the operating system, read one page at a time.
 //!
-//! There is no seed and no state but bytes not yet used; bytes handed out are wiped. If the
-//! system has no randomness to give, the draw panics and the proof attempt fails as
-//! [`Error::Panicked`](crate::Error::Panicked): halo2's random functions have no error path.
+//! There is no seed, and the only state is the unused rest of the page. Used bytes are overwritten.
+//! If the system returns no random bytes, the call panics and the proof fails with
+//! [`Error::Panicked`](crate::Error::Panicked), because halo2's random functions cannot return
+//! errors.
 
 use std::{convert::Infallible, fmt};
 

@@ -1,4 +1,4 @@
-//! The author's circuit again, as a native `plonk::Circuit`.
+//! Rebuilds the author's circuit as a native `plonk::Circuit`.
 //!
 //! `Circuit::configure` is static and a `FloorPlanner` sees only generic types, so the
 //! description reaches both through a thread-local that [`run`] sets around each call into
@@ -24,7 +24,7 @@ use halo2_proofs::{
 use pasta_curves::Fp;
 
 pub(crate) use self::{
-    description::{Description, reachable},
+    description::{Description, reachable, supports},
     planner::{DirectPlanner, FixedLayout},
 };
 use crate::Error;
@@ -59,7 +59,10 @@ pub(crate) fn run<T>(
     function: impl FnOnce() -> Result<T, plonk::Error>,
 ) -> Result<T, Error> {
     let _scope = Scope::enter(job);
-    guard(during, function)?.map_err(|source| Error::Halo2 { during, source })
+    guard(during, function)?.map_err(|error| Error::Halo2 {
+        during,
+        source: error.into(),
+    })
 }
 
 /// Runs a function and turns its panic into an error.

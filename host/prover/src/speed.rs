@@ -1,4 +1,4 @@
-//! How long keys and proofs take on this machine, from one short measurement.
+//! Estimates the time for keys and proofs on this machine from one short measurement.
 //!
 //! A proof of 2^k rows costs what every proof of that size costs (the opening argument, the
 //! blinding polynomials, threads that start and wait), and one multiexponentiation for each column
@@ -68,7 +68,12 @@ impl Speed {
     /// # Errors
     /// [`Error::Halo2`], if halo2 cannot prove the least circuit.
     pub fn measure(params: &Params<Vesta>) -> Result<Self, Error> {
-        let refused = |during| move |source| Error::Halo2 { during, source };
+        let refused = |during| {
+            move |error: plonk::Error| Error::Halo2 {
+                during,
+                source: error.into(),
+            }
+        };
         let key = keygen_vk(params, &Least).map_err(refused("keygen_vk"))?;
         let key = keygen_pk(params, key, &Least).map_err(refused("keygen_pk"))?;
         let mut least = Duration::MAX;
@@ -96,8 +101,9 @@ impl Speed {
         } = self;
         let millis = |time: &Duration| time.as_secs_f64() * 1000.0;
         format!(
-            "the least circuit of 2^{k} rows took {:.1} ms here, a commitment {:.2} ms, on {} \
-             threads; right within a factor of two while the machine is as busy as now",
+            "the smallest circuit of 2^{k} rows took {:.1} ms here, a commitment {:.2} ms, on {} \
+             threads; the estimate is right within a factor of two while the machine is equally \
+             busy",
             millis(least),
             millis(multiexponentiation),
             rayon::current_num_threads()

@@ -1,19 +1,23 @@
-//! Canonical bytes to field elements, in bulk and in parallel.
+//! Converts canonical bytes to field elements, in bulk and in parallel.
 
 use aureole_ir::{Circuit, FieldElement, Witness};
 use ff::{BatchInvert, PrimeField};
-use pasta_curves::Fp;
 use rayon::prelude::*;
 
 use crate::{Error, limits::ELEMENTS_PER_JOB};
 
+/// A field whose elements are 32 bytes, as the recorded ones.
+pub(crate) trait Field: PrimeField<Repr = [u8; 32]> {}
+
+impl<F: PrimeField<Repr = [u8; 32]>> Field for F {}
+
 /// One element.
-pub(crate) fn element(value: &FieldElement) -> Option<Fp> {
-    Fp::from_repr(value.0).into_option()
+pub(crate) fn element<F: Field>(value: &FieldElement) -> Option<F> {
+    F::from_repr(value.0).into_option()
 }
 
 /// All elements of `bytes`, 32 bytes each.
-pub(crate) fn elements(bytes: &[u8], what: &'static str) -> Result<Vec<Fp>, Error> {
+pub(crate) fn elements<F: Field>(bytes: &[u8], what: &'static str) -> Result<Vec<F>, Error> {
     let (reprs, rest) = bytes.as_chunks::<32>();
     if !rest.is_empty() {
         return Err(Error::NonCanonical {
@@ -21,14 +25,14 @@ pub(crate) fn elements(bytes: &[u8], what: &'static str) -> Result<Vec<Fp>, Erro
             index: reprs.len(),
         });
     }
-    let mut values = vec![Fp::zero(); reprs.len()];
+    let mut values = vec![F::ZERO; reprs.len()];
     values
         .par_chunks_mut(ELEMENTS_PER_JOB)
         .zip(reprs.par_chunks(ELEMENTS_PER_JOB))
         .enumerate()
         .try_for_each(|(job, (values, reprs))| {
             for (index, (value, repr)) in values.iter_mut().zip(reprs).enumerate() {
-                *value = Fp::from_repr(*repr)
+                *value = F::from_repr(*repr)
                     .into_option()
                     .ok_or(Error::NonCanonical {
                         what,
@@ -41,8 +45,8 @@ pub(crate) fn elements(bytes: &[u8], what: &'static str) -> Result<Vec<Fp>, Erro
 }
 
 /// The advice columns, as long as the witness gives them, with denominators divided out.
-pub(crate) fn advice<V: AsRef<[u8]>>(witness: &Witness<V>) -> Result<Vec<Vec<Fp>>, Error> {
-    let flat = elements(witness.advice_values.as_ref(), "the advice values")?;
+pub(crate) fn advice<F: Field, V: AsRef<[u8]>>(witness: &Witness<V>) -> Result<Vec<Vec<F>>, Error> {
+    let flat = elements::<F>(witness.advice_values.as_ref(), "the advice values")?;
     let mut rest = flat.as_slice();
     let mut columns = Vec::with_capacity(witness.advice_rows.len());
     for rows in &witness.advice_rows {
@@ -58,7 +62,7 @@ pub(crate) fn advice<V: AsRef<[u8]>>(witness: &Witness<V>) -> Result<Vec<Vec<Fp>
 
     let mut inverses = Vec::with_capacity(witness.denominators.len());
     for (index, denominator) in witness.denominators.iter().enumerate() {
-        let value = element(&denominator.value).ok_or(Error::NonCanonical {
+        let value = element::<F>(&denominator.value).ok_or(Error::NonCanonical {
             what: "the denominators",
             index,
         })?;
@@ -80,8 +84,11 @@ pub(crate) fn advice<V: AsRef<[u8]>>(witness: &Witness<V>) -> Result<Vec<Vec<Fp>
 }
 
 /// The instance columns, each as long as the circuit says.
-pub(crate) fn instance(circuit: &Circuit, public_inputs: &[u8]) -> Result<Vec<Vec<Fp>>, Error> {
-    let flat = elements(public_inputs, "the public inputs")?;
+pub(crate) fn instance<F: Field>(
+    circuit: &Circuit,
+    public_inputs: &[u8],
+) -> Result<Vec<Vec<F>>, Error> {
+    let flat = elements::<F>(public_inputs, "the public inputs")?;
     let mut columns = vec![Vec::new(); circuit.constraint_system.instance_columns as usize];
     let mut rest = flat.as_slice();
     for input in &circuit.public_inputs {
@@ -100,6 +107,7 @@ pub(crate) fn instance(circuit: &Circuit, public_inputs: &[u8]) -> Result<Vec<Ve
 #[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 mod tests {
     use aureole_ir::Denominator;
+    use pasta_curves::Fp;
 
     use super::*;
 
@@ -113,7 +121,7 @@ mod tests {
     #[test]
     fn elements_are_parsed_in_order_across_jobs() {
         let numbers: Vec<u64> = (0..2 * ELEMENTS_PER_JOB as u64 + 3).collect();
-        let parsed = elements(&bytes(&numbers), "the test").unwrap();
+        let parsed = elements::<Fp>(&bytes(&numbers), "the test").unwrap();
         assert!(
             parsed
                 .iter()
@@ -127,7 +135,7 @@ mod tests {
         let mut flat = bytes(&[1; 2 * ELEMENTS_PER_JOB]);
         let at = ELEMENTS_PER_JOB + 5;
         flat.get_mut(at * 32..at * 32 + 32).unwrap().fill(0xff);
-        let error = elements(&flat, "the test").unwrap_err();
+        let error = elements::<Fp>(&flat, "the test").unwrap_err();
         let expected = format!("field element {at} of the test is not below the modulus");
         assert_eq!(error.to_string(), expected);
         assert_eq!(error.code(), "ir.field_non_canonical");
@@ -135,7 +143,7 @@ mod tests {
 
     #[test]
     fn bytes_that_are_no_whole_element_are_an_error() {
-        assert!(elements(&[0; 33], "the test").is_err());
+        assert!(elements::<Fp>(&[0; 33], "the test").is_err());
     }
 
     #[test]
@@ -151,7 +159,7 @@ mod tests {
             denominators: vec![denominator(0, 4), denominator(2, 0)],
             public_inputs: Vec::new(),
         };
-        let columns = advice(&witness).unwrap();
+        let columns = advice::<Fp, _>(&witness).unwrap();
         assert_eq!(
             columns,
             [

@@ -76,7 +76,7 @@ impl fmt::Display for Reason {
             }
             Self::PublicInputs { detail, .. } => f.write_str(detail),
             Self::Proof => f.write_str(
-                "proof does not verify under this circuit's key with these public inputs",
+                "the proof does not verify with this circuit's key and these public inputs",
             ),
         }
     }

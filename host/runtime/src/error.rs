@@ -27,7 +27,7 @@ pub enum Error {
     #[error("the compiled code does not belong to this engine: compile the component again")]
     Artifact,
     /// An export is missing or has other types than the contract.
-    #[error("the component does not implement aureole:circuit/plugin@0.1: {detail}")]
+    #[error("the component does not implement aureole:circuit/plugin: {detail}")]
     World {
         /// Which function, and what differs.
         detail: String,
@@ -140,6 +140,12 @@ pub enum Error {
         /// What is wrong and what would be right.
         detail: String,
     },
+    /// The circuit needs a proof system, or a part of one, that no prover here has.
+    #[error("the circuit cannot be proved here: {detail}")]
+    Unsupported {
+        /// What it needs, and what there is.
+        detail: String,
+    },
     /// The sandbox itself failed: not the plugin's doing.
     #[error("the sandbox failed: {detail}")]
     Sandbox {
@@ -211,6 +217,7 @@ impl Error {
             Self::Input(_) => "input.invalid",
             Self::Internal { .. } => "plugin.internal",
             Self::Description { code, .. } => code,
+            Self::Unsupported { .. } => "circuit.backend",
             Self::Sandbox { .. } => "sandbox.failed",
         }
     }

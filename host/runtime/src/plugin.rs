@@ -2,6 +2,7 @@
 
 mod bindings;
 mod classify;
+mod contract;
 mod convert;
 mod description;
 mod handover;
@@ -9,6 +10,7 @@ mod host;
 
 use std::{
     sync::Arc,
+    thread,
     time::{Duration, Instant},
 };
 
@@ -18,8 +20,11 @@ use wasmtime::{
     component::{Instance, InstancePre},
 };
 
-use self::bindings::{CircuitPlugin, CircuitPluginIndices, Guest, PluginError};
 pub(crate) use self::{bindings::Level, classify::classify, host::Host};
+use self::{
+    bindings::PluginError,
+    contract::{Exports, Functions, ProofSystem},
+};
 pub use self::{
     description::{Description, PublicInputDescription},
     handover::Taker,
@@ -36,7 +41,7 @@ use crate::{
 pub struct Plugin {
     sandbox: Arc<Inner>,
     pre: InstancePre<Host>,
-    exports: Arc<CircuitPluginIndices>,
+    exports: Arc<Exports>,
 }
 
 /// What a call came to.
@@ -86,7 +91,7 @@ enum Inputs {
 
 impl Plugin {
     pub(crate) fn load(sandbox: Arc<Inner>, pre: &InstancePre<Host>) -> Result<Self, Error> {
-        let exports = CircuitPluginIndices::new(pre).map_err(|error| Error::World {
+        let exports = Exports::new(pre).map_err(|error| Error::World {
             detail: shown(&error),
         })?;
         let plugin = Self {
@@ -106,7 +111,7 @@ impl Plugin {
         let limits = &self.sandbox.limits;
         self.call(
             Inputs::None,
-            |guest, store| guest.call_describe(store),
+            |functions, store| functions.describe(store),
             |said| Description::check(said, limits),
         )
     }
@@ -118,11 +123,28 @@ impl Plugin {
     /// [`Error::InputTooLarge`], and what any call can run into.
     pub fn circuit(&self, params: &str) -> Result<Call<ir::Circuit>, Failure> {
         self.check_length("parameters", params)?;
+        let proof_system = self.proof_system()?;
         self.call(
             Inputs::None,
-            |guest, store| guest.call_circuit(store, params),
-            |answer| convert::circuit(answer.map_err(said)?),
+            |functions, store| functions.circuit(store, params),
+            |answer| convert::circuit(answer.map_err(said)?, proof_system),
         )
+    }
+
+    /// What the plugin's circuits are for. Plugins of version 0.1.0 have no choice; later ones say it when they
+    /// describe themselves.
+    fn proof_system(&self) -> Result<ProofSystem, Failure> {
+        match *self.exports {
+            Exports::V0_1(_) => Ok(ProofSystem::FIRST),
+            Exports::V0_2(_) => {
+                let said = self.call(
+                    Inputs::None,
+                    |functions, store| functions.describe(store),
+                    |said| ProofSystem::named(&said.backend, &said.field),
+                )?;
+                Ok(said.value)
+            }
+        }
     }
 
     /// Names of the circuit's regions, to explain a failed constraint.
@@ -133,7 +155,7 @@ impl Plugin {
         self.check_length("parameters", params)?;
         self.call(
             Inputs::None,
-            |guest, store| guest.call_annotate(store, params),
+            |functions, store| functions.annotate(store, params),
             |answer| Ok(convert::annotations(answer.map_err(said)?)),
         )
     }
@@ -148,7 +170,7 @@ impl Plugin {
         self.check_length("input", input)?;
         self.call(
             Inputs::Private,
-            |guest, store| guest.call_witness(store, params, input),
+            |functions, store| functions.witness(store, params, input),
             |answer| convert::witness(answer.map_err(said)?),
         )
     }
@@ -169,7 +191,9 @@ impl Plugin {
         self.check_length("input", input)?;
         self.call_instance(
             Inputs::Private,
-            |_, instance, store| handover::call(instance, store, (params, input), taker),
+            |functions, instance, store| {
+                handover::call(functions, instance, store, (params, input), taker)
+            },
             |answer| {
                 let (witness, taken) = answer.map_err(said)?.into_parts();
                 let witness = convert::witness(witness)?;
@@ -178,33 +202,40 @@ impl Plugin {
         )
     }
 
-    /// Calls one of the functions that wasmtime generated.
+    /// Calls one of the plugin's functions.
     fn call<R, T>(
         &self,
         inputs: Inputs,
-        run: impl FnOnce(&Guest, &mut Store<Host>) -> wasmtime::Result<R>,
+        run: impl FnOnce(&Functions, &mut Store<Host>) -> wasmtime::Result<R>,
         convert: impl FnOnce(R) -> Result<T, Error>,
     ) -> Result<Call<T>, Failure> {
-        self.call_instance(inputs, |guest, _, store| run(guest, store), convert)
+        self.call_instance(inputs, |functions, _, store| run(functions, store), convert)
     }
 
     /// Instantiates, calls, converts and drops everything.
     fn call_instance<R, T>(
         &self,
         inputs: Inputs,
-        run: impl FnOnce(&Guest, &Instance, &mut Store<Host>) -> wasmtime::Result<R>,
+        run: impl FnOnce(&Functions, &Instance, &mut Store<Host>) -> wasmtime::Result<R>,
         convert: impl FnOnce(R) -> Result<T, Error>,
     ) -> Result<Call<T>, Failure> {
         let _slot = self.sandbox.slot();
         let started = Instant::now();
-        let mut store = self.sandbox.store().map_err(Failure::before_anything)?;
-        let outcome = self.ready(&mut store);
-        let instantiation = started.elapsed();
         let limits = &self.sandbox.limits;
+        let (mut store, outcome) = loop {
+            let mut store = self.sandbox.store().map_err(Failure::before_anything)?;
+            match self.ready(&mut store) {
+                // A thread that drops a plugin takes memories out of wasmtime's pool for a moment.
+                Err(Error::Sandbox { .. }) if started.elapsed() < limits.call_time => {
+                    thread::yield_now();
+                }
+                outcome => break (store, outcome),
+            }
+        };
+        let instantiation = started.elapsed();
         let outcome = outcome
-            .and_then(|(world, instance)| {
-                run(world.aureole_circuit_plugin(), &instance, &mut store)
-                    .map_err(|error| classify(&error, limits))
+            .and_then(|(functions, instance)| {
+                run(&functions, &instance, &mut store).map_err(|error| classify(&error, limits))
             })
             .and_then(convert);
         let duration = started.elapsed();
@@ -235,20 +266,19 @@ impl Plugin {
     }
 
     /// An instance, ready to be called.
-    fn ready(&self, store: &mut Store<Host>) -> Result<(CircuitPlugin, Instance), Error> {
+    fn ready(&self, store: &mut Store<Host>) -> Result<(Functions, Instance), Error> {
         let limits = &self.sandbox.limits;
         let instance = self
             .pre
             .instantiate(&mut *store)
             .map_err(|error| classify(&error, limits))?;
-        // Compares the types of all four functions with the contract's; no plugin code runs.
-        let world = self
+        let functions = self
             .exports
-            .load(&mut *store, &instance)
+            .load(store, &instance)
             .map_err(|error| Error::World {
                 detail: shown(&error),
             })?;
-        Ok((world, instance))
+        Ok((functions, instance))
     }
 
     fn check_length(&self, item: &'static str, text: &str) -> Result<(), Failure> {

@@ -1,11 +1,11 @@
-//! The archive: finished tasks, kept for search after the ledger has forgotten them.
+//! The archive: the history of finished tasks, searchable after the ledger has removed them.
 //!
-//! Beside them stand the administrative acts that it has forgotten.
+//! It also stores the administrative acts that the ledger has removed.
 //!
-//! One trait, two databases: SQLite in the data folder of a node on its own, PostgreSQL for a
-//! cluster. When `put_tasks` returns, the tasks are on disk, and the ledger may forget them. Putting
-//! a task again changes nothing, for a finished task never changes. Pages go by the time of submission,
-//! with a cursor that stays valid while tasks are added and removed.
+//! There are two implementations of one trait: SQLite for a single node, PostgreSQL for a cluster.
+//! When `put_tasks` returns, the tasks are on disk, and the ledger may remove them. Storing a task
+//! again changes nothing, because finished tasks never change. Pages are ordered by the time of
+//! submission, and their cursor stays valid while tasks are added and removed.
 
 mod postgres;
 mod retention;
@@ -118,7 +118,7 @@ pub struct ArchivedTask {
 pub struct ArchivedAct {
     /// Its place in the trail.
     pub number: u64,
-    /// Whom it concerns.
+    /// The affected tenant.
     pub tenant: String,
     /// What the API shows of it.
     pub document: Value,
@@ -193,7 +193,7 @@ pub struct Page {
     pub next: Option<Cursor>,
 }
 
-/// Why the archive did not do what it was asked.
+/// Errors of the archive.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ArchiveError {
@@ -205,11 +205,12 @@ pub enum ArchiveError {
         /// What the database said.
         source: sqlx::Error,
     },
-    /// The address of the database does not read. Its text is not shown: it may hold a password.
-    #[error("the archive's address is no postgres://USER@HOST:PORT/DATABASE")]
+    /// The address of the database is malformed. The error does not show it, because it may contain
+    /// a password.
+    #[error("the archive's address must have the form postgres://USER@HOST:PORT/DATABASE")]
     Address,
     /// The schema could not be brought up to date.
-    #[error("the archive's schema could not be brought up to date")]
+    #[error("the archive's schema could not be updated")]
     Migrate(#[source] sqlx::migrate::MigrateError),
     /// A statement failed.
     #[error("the archive could not {action}")]
@@ -227,13 +228,16 @@ pub enum ArchiveError {
         /// How long it was waited for.
         patience: Duration,
     },
-    /// The database kept failing and is left alone for a moment.
-    #[error("the archive was not asked to {action}: it kept failing a moment ago")]
+    /// The database failed repeatedly, and the circuit breaker is open.
+    #[error(
+        "the archive was not asked to {action}: its circuit breaker is open after repeated \
+         failures"
+    )]
     Resting {
         /// What was to be done.
         action: &'static str,
     },
-    /// A row does not hold what this version writes.
+    /// A row is malformed.
     #[error("the archive's row of task {id} has an unreadable {column}")]
     BadRow {
         /// The row's id as it stands.
@@ -243,17 +247,18 @@ pub enum ArchiveError {
     },
     /// The database does not say which archive it is.
     #[error(
-        "the archive's table identity has no readable row: put it back from a copy of the database"
+        "the archive's table `identity` has no readable row: restore the row from a backup of the \
+         database"
     )]
     Nameless,
     /// A time does not fit the database's integers.
-    #[error("{ms} ms is no time the archive can store")]
+    #[error("the time {ms} ms is too large for the archive")]
     BadTime {
         /// The time.
         ms: u64,
     },
-    /// The text is no cursor of ours.
-    #[error("not a cursor: take the one that the page before gave")]
+    /// The cursor is malformed.
+    #[error("the cursor is invalid: use the one that the previous page returned")]
     BadCursor,
 }
 

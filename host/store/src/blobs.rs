@@ -1,5 +1,5 @@
-//! What everybody asks of a store of bytes, whether it stands in this folder, on a majority of the
-//! coordinators, or behind a cache.
+//! The interface of all blob stores: a local folder, a majority of the coordinators, or a cache in
+//! front of them.
 
 use std::fmt;
 use std::pin::Pin;
@@ -20,10 +20,10 @@ pub type SharedBlobs = Arc<dyn Blobs>;
 
 /// Blobs under their SHA-256 digest.
 ///
-/// An implementation owes its callers three things: when a `put` returns, the blob is as durable as
-/// that store promises to be (a folder: on this disk; a group: on a majority of its members'
-/// disks); a `get` returns only bytes that have the digest asked for; and an answer that something
-/// is not there is given only when nobody could have it.
+/// An implementation must guarantee three things. When `put` returns, the blob is as durable as the
+/// store promises: on this disk for a folder, on a majority of the disks for a group. `get` returns
+/// only data with the requested digest. And it reports a blob as missing only if no node can have
+/// it.
 #[async_trait]
 pub trait Blobs: Send + Sync + fmt::Debug + 'static {
     /// Stores bytes; when this returns they are durable.

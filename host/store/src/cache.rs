@@ -1,10 +1,10 @@
-//! What several processes share in Redis: rate limits, finished tasks, locks.
+//! Data that several processes share in Redis: rate limits, finished tasks and locks.
 //!
-//! All of it may be gone at any time, and nothing is wrong then: a limit is counted by each process
-//! on its own, a task is read where it is kept, a lock guards work that does no harm when two do it.
-//! So an answer is waited for a tenth of a second at the most, and a server that keeps failing is
-//! left alone by a circuit breaker. After a fail-over the address leads to another server, and connections that
-//! are open still to the one before, which refuses to write: they are closed then. Nothing private is ever put here: no input, no key.
+//! Redis may lose all of it at any time. Then each process counts rates on its own, tasks are read
+//! from the archive, and a lock may be granted twice, which is harmless. A call waits a tenth of a
+//! second at most, and a circuit breaker skips a server that keeps failing. After a failover, the
+//! address leads to another server while open connections still lead to the old one, which refuses
+//! writes; those are closed. Private data, such as inputs and keys, is never stored here.
 
 mod limit;
 mod lock;
@@ -47,12 +47,12 @@ pub struct Cache {
     prefix: String,
 }
 
-/// Why the cache did not do what it was asked. Whoever asked goes on without it.
+/// Errors of the cache. Callers continue without it.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum CacheError {
     /// The address does not read. Its text is not shown: it may hold a password.
-    #[error("the cache's address is no redis://HOST:PORT")]
+    #[error("the cache's address must have the form redis://HOST:PORT")]
     Address,
     /// No connection was to be had.
     #[error("the cache could not be reached to {action}")]
@@ -77,7 +77,9 @@ pub enum CacheError {
         action: &'static str,
     },
     /// The server kept failing and is left alone for a moment.
-    #[error("the cache was not asked to {action}: it kept failing a moment ago")]
+    #[error(
+        "the cache was not asked to {action}: its circuit breaker is open after repeated failures"
+    )]
     Resting {
         /// What was to be done.
         action: &'static str,
@@ -144,7 +146,7 @@ impl Cache {
             .arg(document)
             .arg("PX")
             .arg(millis(keep));
-        self.command("keep a document", &command).await
+        self.command("store a document", &command).await
     }
 
     /// Whether the server answers now and can be written to: one that was demoted answers too.
@@ -221,7 +223,7 @@ impl fmt::Debug for CacheConfig {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match connection(self) {
             Ok(info) => write!(f, "CacheConfig({}, {})", info.addr(), self.prefix),
-            Err(_) => f.write_str("CacheConfig(an address that does not read)"),
+            Err(_) => f.write_str("CacheConfig(an unreadable address)"),
         }
     }
 }

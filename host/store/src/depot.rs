@@ -6,12 +6,11 @@
 //! DIR/blobs/ab/cd.. a blob; the name is its digest in hex, the first byte a folder
 //! ```
 //!
-//! When a `put` returns, the bytes and their name are on disk: file and folder were fsynced.
-//! `get` returns only bytes that have the digest asked for. Putting a blob that is there already
-//! checks it, replaces it if it has rotted or the disk does not give it any more, and makes it young
-//! again: what is collected is old.
+//! When `put` returns, the data is on disk: file and folder were fsynced. `get` checks the digest
+//! of the data. Storing an existing blob again checks it, replaces it if it is damaged, and renews
+//! its age, because only old blobs are collected.
 //!
-//! A put that would leave less than the reserve free is refused before it writes.
+//! `put` refuses a blob if the free space would fall below the reserve.
 
 mod collect;
 mod error;
@@ -280,8 +279,8 @@ impl Inner {
         self.names.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a blob is there with the right bytes; if so it is made young, because somebody is
-    /// about to refer to it, and durable, because whoever wrote it may not have got so far yet.
+    /// Returns whether a blob exists and is undamaged. If so, its age is renewed, because a
+    /// reference may follow. It is also synced, because its writer may not have done that yet.
     fn already_there(&self, digest: &Digest) -> Result<bool, DepotError> {
         let path = self.path(digest);
         match self.get(digest, BLOB_BYTES_MAX) {
@@ -293,7 +292,7 @@ impl Inner {
                 | DepotError::TooLarge { .. }),
             ) => {
                 let error: &dyn std::error::Error = &error;
-                tracing::warn!(%digest, error, "replacing a blob that has rotted");
+                tracing::warn!(%digest, error, "replacing a blob that is damaged on disk");
                 return Ok(false);
             }
             Err(error) => return Err(error),

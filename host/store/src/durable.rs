@@ -1,4 +1,4 @@
-//! Files that are either whole and on disk, or not there.
+//! Writes files so that after a crash they are either complete or missing.
 //!
 //! The order is always: write a temporary file, fsync it, move it to its name, fsync the folder.
 //! A crash before the move leaves a temporary file, which is removed at the next start.
@@ -76,7 +76,7 @@ pub(crate) fn create_folder(path: &Path) -> io::Result<()> {
         create_folder(parent)?;
     }
     match DirBuilder::new().mode(0o700).create(path) {
-        // Somebody else was faster; it is durable only once either of us has synced.
+        // Another writer was faster. The file is durable only after one of both has synced it.
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
         result => result?,
     }

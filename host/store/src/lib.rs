@@ -1,4 +1,4 @@
-//! Where bytes, sealed inputs and history stand on disk.
+//! Stores blobs, sealed inputs and history on disk.
 //!
 //! [`Depot`] keeps blobs under their SHA-256 digest, durable before it says so. [`InputVault`]
 //! keeps the key of each task's private input, so that destroying 32 bytes makes the sealed input
@@ -7,8 +7,7 @@
 //!
 //! [`TileLog`] keeps the log of accepted proofs as tiles, and the checkpoints that were signed of it.
 //!
-//! None of them decides anything: which task exists and what state it is in is the ledger's
-//! business.
+//! This crate only stores data. The ledger decides which tasks exist and what state they are in.
 
 mod archive;
 mod blobs;

@@ -1,4 +1,4 @@
-//! The numbers of this room, each with its reason.
+//! The limits of this crate, each with its reason.
 
 use aureole_ledger::limits::{ENTRY_COMMANDS_MAX, SNAPSHOT_ENTRIES};
 
@@ -27,9 +27,9 @@ pub(crate) const ARCHIVE_BUSY_TIMEOUT: std::time::Duration = std::time::Duration
 /// 28 of the hundred that a server has by default.
 pub(crate) const POSTGRES_CONNECTIONS: u32 = 4;
 
-/// How long a statement may take, its connection included: a page or a batch of 128 takes
-/// milliseconds, and whoever asks has other things to do than to wait for a server that is away. The
-/// relay gives up after 8 s.
+/// The timeout of a statement, including its connection. A page or a batch of 128 takes
+/// milliseconds, and callers should not wait long for an unreachable server. The relay gives up
+/// after 8 s.
 pub(crate) const POSTGRES_PATIENCE: std::time::Duration = std::time::Duration::from_secs(4);
 
 /// How long reading all of history may take: ten million documents at a hundred thousand a second,
@@ -75,8 +75,8 @@ pub(crate) const RESERVE_BYTES_MIN: u64 = 2 * BLOB_BYTES_MAX;
 /// tasks, and the log between them.
 pub(crate) const RESERVE_BYTES_MAX: u64 = 1 << 30;
 
-/// For how long the parts of a blob are given after its whole was checked: the largest blob takes
-/// less over a slow network, and whoever assembles the parts checks them again.
+/// How long the parts of a blob are returned after the whole was checked. Copying the largest blob
+/// over a slow network takes less, and the receiver checks the digest again.
 pub(crate) const CHECKED_FOR: std::time::Duration = std::time::Duration::from_secs(10);
 
 /// Blobs remembered as checked; more than are copied at a time.

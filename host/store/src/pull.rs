@@ -1,4 +1,4 @@
-//! Copying a blob from others that may have it: in parallel parts, checked as a whole.
+//! Copies a blob from other nodes: in parallel parts, checked as a whole.
 //!
 //! ```text
 //! first part ── asked of one holder after the other until one has it; tells the length
@@ -21,7 +21,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::depot::DepotError;
 use crate::limits::{BLOB_BYTES_MAX, PART_BYTES, PARTS_AT_ONCE};
 
-/// Somebody who may have a blob.
+/// A node that may have a blob.
 #[async_trait]
 pub trait Holder: Send + Sync + fmt::Debug {
     /// Its name in messages: an address as a rule.
@@ -79,15 +79,19 @@ pub async fn pull(digest: &Digest, max: u64, holders: &[Shared]) -> Result<Bytes
         let candidates = holders.get(place..).unwrap_or_default();
         match assemble(digest, first.clone(), candidates).await {
             Ok(bytes) if Digest::of(&bytes) == *digest => return Ok(bytes),
-            Ok(_) => tracing::warn!(%digest, "parts of a blob do not fit; asking one by one"),
+            Ok(_) => {
+                tracing::warn!(%digest, "parts of a blob from several nodes do not match; trying \
+                    each node alone")
+            }
             Err(trouble) => tracing::debug!(%digest, reason = trouble.reason, "parts are missing"),
         }
         let alone = std::slice::from_ref(holder);
         match assemble(digest, first, alone).await {
             Ok(bytes) if Digest::of(&bytes) == *digest => return Ok(bytes),
             Ok(_) => {
-                tracing::error!(%digest, holder = holder.name(), "wrong bytes for a blob");
-                troubles.add(holder, "its bytes have another digest");
+                tracing::error!(%digest, holder = holder.name(),
+                    "a node returned wrong bytes for a blob");
+                troubles.add(holder, "it returned bytes with another digest");
             }
             Err(trouble) => troubles.add(holder, &trouble.reason),
         }
@@ -123,13 +127,15 @@ async fn part(
     holders: &[Shared],
 ) -> Result<Bytes, HolderError> {
     let expected = PART_BYTES.min(total - offset);
-    let mut reason = "nobody has the rest of the blob".to_owned();
+    let mut reason = "no node has the rest of the blob".to_owned();
     for holder in holders.iter().cycle().skip(turn).take(holders.len()) {
         match holder.part(digest, offset, PART_BYTES).await {
             Ok(Some(part)) if part.total == total && part.bytes.len() as u64 == expected => {
                 return Ok(part.bytes);
             }
-            Ok(Some(_)) => reason = format!("{} gave a part of another length", holder.name()),
+            Ok(Some(_)) => {
+                reason = format!("{} returned a part of the wrong length", holder.name())
+            }
             Ok(None) => {}
             Err(error) => reason = format!("{}: {error}", holder.name()),
         }
@@ -149,7 +155,7 @@ impl Troubles {
         match holder.part(digest, offset, PART_BYTES).await {
             Ok(Some(part)) if part.bytes.len() as u64 == PART_BYTES.min(part.total) => Some(part),
             Ok(Some(_)) => {
-                self.add(holder, "its part has another length");
+                self.add(holder, "it returned a part of the wrong length");
                 None
             }
             Ok(None) => None,

@@ -1,4 +1,4 @@
-//! Private bytes: wiped when dropped, shown by nothing.
+//! Private bytes: overwritten when dropped, and never printed.
 
 use std::fmt;
 
@@ -36,7 +36,7 @@ impl Secret {
         self.0.len()
     }
 
-    /// Whether there are none.
+    /// Returns whether it is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()

@@ -1,4 +1,4 @@
-//! The log of accepted proofs on this disk: tiles, leaves, and the checkpoints that were signed.
+//! The log of proofs on this disk: tiles, leaves and signed checkpoints.
 //!
 //! ```text
 //! apply ── append ──▸ waiting (memory) ── settle ──▸ full tiles, partial tiles, then the frontier
@@ -43,19 +43,19 @@ pub struct TileLog {
     folder: TileFolder,
     /// Leaves that were applied and are not on disk. Never held while the disk works.
     waiting: Mutex<Waiting>,
-    /// Told when many wait. Holds one permit: it is not lost on whoever is busy.
+    /// Notified when many leaves wait. It stores one permit, so a busy task does not miss it.
     many: Notify,
     /// The right edge of what is on disk.
     edge: Mutex<Writer>,
     /// Held while a checkpoint is made: one after another.
     signing: Mutex<()>,
-    /// Told when somebody met what should not be. Holds one permit.
+    /// Notified when damage is suspected. It stores one permit.
     doubt: Notify,
-    /// What is wrong, by who found it.
+    /// Problems, by the task that found them.
     troubles: Mutex<BTreeMap<Upkeep, String>>,
 }
 
-/// Who looks after a log and may find that something is wrong with it.
+/// The background tasks of a log that can find problems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Upkeep {
     /// Leaves are brought to the disk, and missing ones are fetched.
@@ -90,7 +90,7 @@ impl TileLog {
             Err(error) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    "the tiles of the log are damaged and are made anew"
+                    "the tiles of the log of proofs are damaged; rebuilding them"
                 );
                 Writer::new()
             }
@@ -111,7 +111,7 @@ impl TileLog {
         self.doubt.notify_one();
     }
 
-    /// Waits until somebody suspects something.
+    /// Waits until damage is suspected.
     ///
     /// # Cancel safety
     /// Cancel safe.
@@ -358,12 +358,7 @@ fn resume(folder: &TileFolder) -> Result<Writer, TileLogError> {
     };
     let tree: Tree =
         serde_json::from_slice(&frontier).map_err(|error| damaged(error.to_string()))?;
-    let other = || {
-        damaged(format!(
-            "the tiles are not those of its {} leaves",
-            tree.size()
-        ))
-    };
+    let other = || damaged(format!("the tiles do not match its {} leaves", tree.size()));
     Writer::resume(folder, &tree)?.ok_or_else(other)
 }
 

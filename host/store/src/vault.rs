@@ -1,11 +1,11 @@
-//! The vault: the keys of private inputs, and sealing with them.
+//! The vault: encrypts private inputs and stores their keys.
 //!
-//! An input is encrypted (XChaCha20-Poly1305, the task's id as associated data) under a key of
-//! its own before it goes to the depot. The key stands here, in a file of 32 bytes that only this
-//! user can read, under the task's id and the digest of the sealed bytes: whoever seals again, for
-//! a task whose first submission was lost on the way, makes another key that no other copy of this
-//! vault can mistake for the first. Once a task has ended its keys are destroyed, and every copy of
-//! the sealed bytes (the depot's, a backup's) is unreadable from then on.
+//! An input is encrypted (XChaCha20-Poly1305, with the task's id as associated data) with its own
+//! key before it is stored in the depot. The key is in a file of 32 bytes that only this user can
+//! read, named by the task's id and the digest of the encrypted bytes. If a lost submission is
+//! repeated, the input is encrypted again with another key, and the digest distinguishes the two.
+//! When a task has ended, its keys are destroyed, and all copies of the encrypted input, even in
+//! backups, become unreadable.
 //!
 //! The file is overwritten before it is removed, if the disk takes it. On flash or a copy-on-write file
 //! system the old blocks may survive until they are reused: put the vault on an encrypted disk where that
@@ -69,12 +69,12 @@ pub struct KeyInfo {
     pub stored_at: SystemTime,
 }
 
-/// Why the vault did not do what it was asked.
+/// Errors of the vault.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum VaultError {
     /// The sealed bytes are too short, were changed, or belong to another task or key.
-    #[error("the sealed input of {task} does not open with this key")]
+    #[error("the sealed input of {task} cannot be decrypted with this key")]
     Unopenable {
         /// The task it was opened for.
         task: TaskId,
@@ -94,7 +94,7 @@ pub enum VaultError {
         task: TaskId,
     },
     /// The operating system gave no randomness.
-    #[error("the operating system gave no randomness for a key")]
+    #[error("the operating system returned no random bytes for a key")]
     Randomness(#[source] getrandom::Error),
     /// The file system refused.
     #[error("the vault could not {action} {}", path.display())]
@@ -189,7 +189,7 @@ impl InputVault {
         for entry in fs::read_dir(folder).map_err(failed("list", folder))? {
             let entry = entry.map_err(failed("list", folder))?;
             let name = entry.file_name();
-            // A foreign file in the folder is none of our keys.
+            // Other files in the folder are not keys.
             let Some(name) = name.to_str() else { continue };
             let Some((task, input)) = name.split_once('.') else {
                 if TaskId::from_str(name).is_ok() {
@@ -236,7 +236,7 @@ impl InputKey {
         Some(Self(Zeroizing::new(key)))
     }
 
-    /// The key's bytes, for whoever seals, opens or sends it to a worker.
+    /// The key's bytes, for encrypting, decrypting, or sending it to a worker.
     #[must_use]
     pub fn expose(&self) -> &[u8; 32] {
         &self.0
@@ -315,7 +315,7 @@ fn destroy(path: &Path) -> Result<bool, VaultError> {
     }
     match fs::remove_file(path) {
         Ok(()) => {}
-        // Somebody else destroyed it meanwhile.
+        // Another task has already destroyed it.
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(source) => return Err(failed("remove", path)(source)),
     }
@@ -324,8 +324,8 @@ fn destroy(path: &Path) -> Result<bool, VaultError> {
         let error: &dyn std::error::Error = &error;
         tracing::warn!(
             error,
-            "a key was removed without being overwritten: its bytes stay on the disk until their place is \
-             used again"
+            "a key was removed without being overwritten: its bytes stay on the disk until the \
+             space is reused"
         );
     }
     Ok(true)

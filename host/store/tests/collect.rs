@@ -145,7 +145,7 @@ async fn a_disk_that_does_not_answer_is_an_error() {
         matches!(
             error,
             DepotError::Io {
-                action: "ask for free space at",
+                action: "read the free space of",
                 ..
             }
         ),

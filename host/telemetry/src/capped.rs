@@ -1,4 +1,5 @@
-//! A label whose values come from outside: the first so many have their names, later ones share one.
+//! A metric label with values from outside. The first ones keep their names; when the limit is
+//! reached, later ones share one name.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};

@@ -1,4 +1,4 @@
-//! W3C trace context: one line that names a trace and a place in it, the same in REST and gRPC.
+//! W3C trace context: a header that names a trace and a span in it, the same in REST and gRPC.
 //!
 //! `traceparent: 00-TRACE(32 hex)-SPAN(16 hex)-FLAGS(2 hex)`. `tracestate` is not passed on: it is
 //! other systems' text, and would go through every queue of ours.
@@ -31,8 +31,8 @@ pub(crate) fn turn_on() {
     ON.store(true, Ordering::Relaxed);
 }
 
-/// Whether spans have ids. Where they have none, whoever would make a span for a trace's sake makes
-/// none: it would cost something and tell nothing.
+/// Returns whether spans have ids. Without ids, callers should not create spans only for traces,
+/// because these would cost time without any use.
 #[must_use]
 pub fn is_on() -> bool {
     ON.load(Ordering::Relaxed)
@@ -47,7 +47,7 @@ pub fn adopt(span: &Span, traceparent: Option<&str>) {
         return;
     }
     if let Some(parent) = traceparent.and_then(parse) {
-        // Refused only where nobody listens, or too late: then the span is a root.
+        // This fails only without a collector, or too late. Then the span has no parent.
         let _ = span.set_parent(Context::new().with_remote_span_context(parent));
     }
     let context = span.context();
@@ -57,7 +57,7 @@ pub fn adopt(span: &Span, traceparent: Option<&str>) {
     }
 }
 
-/// The traceparent of a span, for whoever works for it elsewhere; `None` where nobody listens.
+/// The traceparent of a span, for passing it to other processes; `None` without a collector.
 #[must_use]
 pub fn traceparent(span: &Span) -> Option<String> {
     if !is_on() {
@@ -69,7 +69,7 @@ pub fn traceparent(span: &Span) -> Option<String> {
     context.is_valid().then(|| write(context))
 }
 
-/// Tells a span that has passed already: nobody was there while it ran, such as a wait in a queue.
+/// Records a span that is already over, such as the time in a queue.
 pub fn past(
     traceparent: &str,
     name: &'static str,

@@ -1,11 +1,11 @@
-//! Why figures cannot be told.
+//! Errors of the metrics page.
 
 /// Why a figure cannot be told.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MeterError {
     /// A family's name, help or labels are not what Prometheus takes.
-    #[error("the family {name} is not made as Prometheus wants it")]
+    #[error("the metric {name} does not follow the rules of Prometheus")]
     Family {
         /// Its name.
         name: String,
@@ -14,7 +14,7 @@ pub enum MeterError {
         source: prometheus::Error,
     },
     /// A row has another number of labels than its family.
-    #[error("a row of {name} has {found} labels, the family has {expected}")]
+    #[error("a value of the metric {name} has {found} labels, expected {expected}")]
     Labels {
         /// The family's name.
         name: String,
@@ -23,8 +23,8 @@ pub enum MeterError {
         /// What the family has.
         expected: u32,
     },
-    /// The page would be larger than anybody reads.
-    #[error("the page has {bytes} bytes, {max} are allowed")]
+    /// The page is larger than the limit.
+    #[error("the metrics page has {bytes} bytes, {max} are allowed")]
     TooLarge {
         /// What it has.
         bytes: u64,
@@ -32,6 +32,6 @@ pub enum MeterError {
         max: u64,
     },
     /// The page cannot be written.
-    #[error("the page cannot be written")]
+    #[error("the metrics page cannot be written")]
     Write(#[source] prometheus::Error),
 }

@@ -1,4 +1,4 @@
-//! The process's subscriber: log lines to standard error, spans to a collector.
+//! Installs the process's tracing subscriber: log lines go to standard error, spans to a collector.
 
 use std::fmt;
 use std::io::IsTerminal as _;
@@ -61,7 +61,7 @@ pub enum InstallError {
         source: tracing_subscriber::filter::ParseError,
     },
     /// The receiver of spans cannot be one.
-    #[error("traces.endpoint `{endpoint}` cannot be sent to")]
+    #[error("traces.endpoint `{endpoint}` is not an address that traces can be sent to")]
     Endpoint {
         /// The address.
         endpoint: String,
@@ -70,7 +70,7 @@ pub enum InstallError {
         source: opentelemetry_otlp::ExporterBuildError,
     },
     /// The process has a subscriber already.
-    #[error("logging was set up before")]
+    #[error("logging is already set up in this process")]
     Twice,
 }
 
@@ -92,7 +92,7 @@ pub fn install(log: &LogOptions, traces: Option<&TraceOptions>) -> Result<Instal
     })?;
     let provider = match traces {
         Some(traces) => Some(exporting(traces)?),
-        // Ids for log lines, told to nobody.
+        // Ids only for log lines; no spans are sent.
         None if log.json => Some(silent()),
         None => None,
     };
@@ -198,7 +198,7 @@ fn exporting(traces: &TraceOptions) -> Result<SdkTracerProvider, InstallError> {
         .build())
 }
 
-/// Passes on whether a caller tells its trace, and tells nobody itself.
+/// Adopts the caller's decision whether to send a trace, and sends none without a caller.
 fn silent() -> SdkTracerProvider {
     SdkTracerProvider::builder()
         .with_sampler(Sampler::ParentBased(Box::new(Sampler::AlwaysOff)))
@@ -211,7 +211,7 @@ impl Installed {
     /// Sends what waits. Blocks for [`EXPORT_TIMEOUT`] at the most: not for an async worker.
     pub fn close(self) {
         if let Some(provider) = self.provider {
-            // Whoever stops has no use for spans that nobody takes.
+            // A stopping process does not wait for a collector that does not answer.
             let _ = provider.shutdown_with_timeout(EXPORT_TIMEOUT);
         }
     }

@@ -1,4 +1,4 @@
-//! A log line as one flat JSON object: what Elastic and Loki take without a rule of their own.
+//! Writes log lines as flat JSON objects, which Elastic and Loki accept without configuration.
 //!
 //! `@timestamp`, `level`, `target`, `message`, then the fields of the event, then those of the spans
 //! around it, from the innermost outwards; the first of a name counts. So `trace_id`, `request_id`,

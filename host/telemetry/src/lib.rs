@@ -1,4 +1,4 @@
-//! What a process tells of itself to those who run it.
+//! Metrics, logs and traces of a process.
 //!
 //! ```text
 //!  gateway, coordinator, worker ── count ──▸ Meters ─┐
@@ -7,10 +7,9 @@
 //!                      traceparent ──▸ adopt         └──▸ standard error, text or flat JSON
 //! ```
 //!
-//! Rooms count through handles that know nothing of them and may be silent. No name here is a
-//! caller's text: a label is a word of the code, a route's template, a code of a problem or a
-//! tenant's id, and each has a bound in [`limits`]. What is proved, and with what input, is not known
-//! in this room.
+//! Other crates count through handles and do not depend on Prometheus or OpenTelemetry. Labels
+//! never contain a caller's text: their values are fixed words, route templates, error codes or
+//! tenant ids, and [`limits`] bounds each of them. Metrics contain nothing about inputs or proofs.
 
 mod capped;
 mod context;

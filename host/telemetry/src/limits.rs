@@ -1,5 +1,5 @@
-//! How many series a process may make. Each takes a few hundred bytes here and some KiB in whoever
-//! collects them, for as long as that keeps history: none may grow by what strangers send.
+//! Limits on the number of metric series. Each series takes a few hundred bytes here and some KiB
+//! in Prometheus, so their number must not depend on what clients send.
 
 use std::time::Duration;
 

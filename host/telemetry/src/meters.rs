@@ -1,5 +1,5 @@
-//! What is counted while it happens. Handles are cheap to clone and count together; one that belongs
-//! to no process's meters counts nothing.
+//! Counters and histograms. Handles are cheap to clone, and clones share their values. A handle
+//! that is not connected to a process's meters counts nothing.
 
 mod http;
 mod leader;

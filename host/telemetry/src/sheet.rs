@@ -1,4 +1,4 @@
-//! What is looked up when somebody asks: figures of one moment, which nobody counted.
+//! Metrics that are read when Prometheus asks, instead of being counted.
 
 use prometheus::core::Collector as _;
 use prometheus::proto::MetricFamily;

@@ -1,5 +1,4 @@
-//! What the screen shows beside the frame: which pane has the keys, how far each is scrolled, whether
-//! time stands still. Keys and frames go in, nothing comes out.
+//! The state of the user interface: the selected pane, scroll positions, and whether it is paused.
 
 use crate::Frame;
 
@@ -8,7 +7,7 @@ use crate::Frame;
 pub enum Pane {
     /// What waits, by tenant.
     Queue,
-    /// Who works.
+    /// Workers.
     Workers,
     /// How much, and how fast.
     Throughput,
@@ -91,8 +90,8 @@ impl App {
         }
     }
 
-    /// Takes a look, or why there is none: the last one stays on the screen then, with the reason.
-    /// While time stands still nothing changes.
+    /// Takes a new state, or the error. After an error, the last state stays visible with the
+    /// error. Ignored while paused.
     pub fn take(&mut self, look: Result<Frame, String>) {
         if self.paused {
             return;

@@ -1,4 +1,4 @@
-//! One look at the cluster: plain data, and the document of `aureole top --json`.
+//! The state of the cluster at one moment; also the document of `aureole top --json`.
 
 use aureole_client::rest::{Check, Overview};
 use serde::Serialize;
@@ -16,7 +16,7 @@ pub struct Frame {
     pub version: String,
     /// What it depends on.
     pub checks: Vec<Check>,
-    /// What waits, who works, who leads, by the leader.
+    /// The leader's overview of the cluster.
     #[serde(flatten)]
     pub overview: Overview,
     /// What ended in the last minutes.

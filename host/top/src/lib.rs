@@ -1,4 +1,4 @@
-//! The cluster at a glance, in a terminal: what waits, who works, how fast, what fails, who leads.
+//! `aureole top`: shows queue, workers, throughput, failures and coordinators in a terminal.
 //!
 //! ```text
 //! sampler (IO: the public REST API) ─▶ Frame ─▶ App (state; keys) ─▶ view (pure) ─▶ terminal (IO)

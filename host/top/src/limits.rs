@@ -1,9 +1,9 @@
-//! Every limit of this room, with its reason.
+//! The limits of this crate, each with its reason.
 
 use std::time::Duration;
 
-/// How far back throughput, latency and failures look: what an operator who was just called wants to
-/// see, and one screen of it.
+/// The period for throughput, latency and failures: what an operator needs after an alert, on one
+/// screen.
 pub const MINUTES: u32 = 15;
 
 /// Tasks of a page of the first look: the most that a node gives.
@@ -29,5 +29,5 @@ pub const EVERY_MIN: Duration = Duration::from_millis(500);
 /// How often the screen is looked at for another size while nothing else happens.
 pub const REDRAW_EVERY: Duration = Duration::from_millis(250);
 
-/// Keys that wait to be read: nobody presses more of them between two.
+/// Unread key presses: more never occur between two reads.
 pub const KEYS_MAX: u32 = 64;

@@ -1,4 +1,4 @@
-//! What ended in the last minutes, kept over the looks, so that each looks at what is new only.
+//! Keeps recently finished tasks between updates, so that each update reads only new ones.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Asking: one look at a time, by the public REST API.
+//! Reads the state of the cluster through the public REST API.
 
 use aureole_client::{Client, Error, Sort, TaskQuery};
 

@@ -1,4 +1,4 @@
-//! Throughput, latency and failures, from what ended in the last minutes.
+//! Calculates throughput, latency and failures from recently finished tasks.
 
 use std::collections::BTreeMap;
 

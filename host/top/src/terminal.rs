@@ -1,4 +1,4 @@
-//! The terminal: keys in, the screen out, until somebody quits.
+//! Runs the user interface in the terminal until the user quits.
 
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
@@ -21,15 +21,15 @@ use crate::{App, Frame, Key, Sampler, draw};
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum TopError {
-    /// There is nobody to look at it.
-    #[error("standard input and output are no terminal; --once prints one frame")]
+    /// There is no terminal.
+    #[error("standard input and output are not a terminal; use --once to print one frame")]
     NoTerminal,
     /// The terminal does not do what it should.
     #[error("the terminal cannot be used")]
     Terminal(#[from] io::Error),
 }
 
-/// Shows the cluster until somebody quits, with a look every so often.
+/// Shows the cluster until the user quits, with regular updates.
 ///
 /// # Errors
 /// [`TopError`]. A node that does not answer is no error: the screen says so.

@@ -1,4 +1,4 @@
-//! A frame as plain text: the screen without its terminal.
+//! Prints the screen as plain text.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -1,4 +1,4 @@
-//! Drawing: of the state and the size, and of nothing else.
+//! Draws the screen from the state and the terminal's size.
 //!
 //! ```text
 //! +------------------- node, ready, leader, time -------------------+
@@ -47,8 +47,8 @@ pub fn draw(app: &App, area: Rect, buffer: &mut Buffer) {
     footer(app, foot, buffer);
     let Some(frame) = app.frame() else {
         let waiting = match app.failure() {
-            Some(_) => "nothing was seen yet",
-            None => "asking ...",
+            Some(_) => "no data yet",
+            None => "loading ...",
         };
         Paragraph::new(waiting).render(body, buffer);
         return;

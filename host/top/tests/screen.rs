@@ -111,8 +111,8 @@ fn everything_is_on_the_screen_at_every_size() {
             "draining",
             "1/2",
             "Throughput, last 15 min: 40 done, 3 failed",
-            "at most",
-            "half under",
+            "peak:",
+            "median",
             "total",
             "Failures, last 15 min",
             "witness.unsatisfied",
@@ -203,10 +203,10 @@ fn keys_choose_panes_scroll_them_and_stop_time() {
 #[test]
 fn what_is_wrong_is_said_and_the_last_frame_stays() {
     let mut app = App::new(false);
-    assert!(drawn(&app, 80, 24).0[1].contains("asking"));
+    assert!(drawn(&app, 80, 24).0[1].contains("loading"));
     app.take(Err("no answer from http://127.0.0.1:8080/".to_owned()));
     let (lines, _) = drawn(&app, 80, 24);
-    assert!(lines[1].contains("nothing was seen yet"), "{lines:#?}");
+    assert!(lines[1].contains("no data yet"), "{lines:#?}");
     assert!(lines[23].contains("no answer from"), "{lines:#?}");
     let unready = Frame {
         ready: false,
@@ -232,7 +232,7 @@ fn a_cluster_with_nothing_to_show_shows_that() {
         ..frame()
     };
     let text = plain(idle, 80, 24);
-    for wanted in ["0 workers", "no proof was made", "none", "0 done"] {
+    for wanted in ["0 workers", "no proofs in this period", "none", "0 done"] {
         assert!(text.contains(wanted), "{wanted}:\n{text}");
     }
 }

@@ -1,9 +1,9 @@
-//! Delivers what the outbox holds until somebody took it or it is given up.
+//! Delivers the events in the outbox until each is delivered or given up.
 //!
-//! One loop decides, attempts run beside it. A receiver that fails is left alone for longer and longer
-//! and gets one attempt at a time; the others do not wait for it. An event is settled in the outbox
-//! before it is forgotten here: a leader that is lost in between leaves it pending, and it is sent
-//! again, under the same id.
+//! One loop schedules the attempts, which run concurrently. A failing receiver gets one attempt at
+//! a time with growing pauses, and does not delay the others. The result is stored in the outbox
+//! before the event is removed here. If the leader is lost in between, the event stays pending and
+//! is sent again with the same id.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -90,14 +90,14 @@ pub struct Parcel {
     pub keys: Vec<SigningKey>,
 }
 
-/// Why there is nothing to send.
+/// Why an event cannot be sent.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 pub enum Unsent {
     /// The task is no longer known.
     #[error("the task is no longer known")]
     Forgotten,
     /// It cannot be read now.
-    #[error("the event cannot be read now: {0}")]
+    #[error("the event cannot be read at the moment: {0}")]
     Later(String),
 }
 
@@ -122,7 +122,7 @@ struct Shared {
 struct Flights {
     set: JoinSet<(WebhookId, TaskId)>,
     of: BTreeMap<WebhookId, BTreeSet<TaskId>>,
-    /// How often room was given out: nobody is always the first to get it.
+    /// Counts the rounds, so that no webhook is always served first.
     turn: usize,
 }
 
@@ -143,7 +143,7 @@ impl Courier {
         }
     }
 
-    /// Checks a URL and where it leads now, for a caller who waits.
+    /// Checks a URL and its current addresses, for a waiting caller.
     ///
     /// # Errors
     /// [`Denied`]: what is wrong with it; [`Denied::Busy`] beyond [`TRIALS_MAX`].
@@ -152,7 +152,7 @@ impl Courier {
         self.shared.sender.check(url).await
     }
 
-    /// Makes an attempt outside the outbox, for a caller who waits: a test of a receiver.
+    /// Makes a single attempt without the outbox, for a waiting caller: a test event.
     ///
     /// # Errors
     /// As [`Sender::send`]; [`Denied::Busy`] beyond [`TRIALS_MAX`].
@@ -296,7 +296,8 @@ impl Shared {
                 return self.give_up(webhook, task, Some(Failure::Forgotten)).await;
             }
             Err(Unsent::Later(reason)) => {
-                tracing::warn!(%webhook, %task, reason, "an event is sent later");
+                tracing::warn!(%webhook, %task, reason,
+                    "a webhook event could not be prepared; trying again later");
                 // Not the receiver's fault, but it is tried again like one.
                 return self.failed(webhook, task, Failure::Unattempted, None, Instant::now());
             }
@@ -312,7 +313,7 @@ impl Shared {
             Err(error) => {
                 tracing::info!(
                     %webhook, %task, error = &error as &dyn std::error::Error,
-                    "an event was not delivered"
+                    "a webhook event was not delivered"
                 );
                 let failure = error.failure();
                 self.failed(webhook, task, failure, error.retry_after(), begun);
@@ -327,9 +328,12 @@ impl Shared {
     /// upgraded, the event is given up instead.
     async fn disable(&self, webhook: WebhookId, task: TaskId) {
         match self.outbox.disable(webhook).await {
-            Ok(()) => tracing::warn!(%webhook, "a webhook is disabled: its receiver answered 410"),
+            Ok(()) => {
+                tracing::warn!(%webhook, "disabled a webhook: its receiver answered 410 Gone")
+            }
             Err(reason) => {
-                tracing::warn!(%webhook, reason, "a webhook whose receiver is gone was not disabled");
+                tracing::warn!(%webhook, reason,
+                    "could not disable a webhook whose receiver answered 410 Gone");
                 self.give_up(webhook, task, None).await;
             }
         }
@@ -346,7 +350,8 @@ impl Shared {
             }
             // The receiver will have it twice, under one id.
             Err(reason) => {
-                tracing::warn!(%webhook, %task, reason, "a delivery was not written down");
+                tracing::warn!(%webhook, %task, reason,
+                    "could not record a delivery; the event will be sent again");
                 self.failed(webhook, task, Failure::Unattempted, None, Instant::now());
             }
         }
@@ -392,11 +397,12 @@ impl Shared {
             .await
         {
             Ok(()) => {
-                tracing::warn!(%webhook, %task, ?failure, attempts, "an event was given up");
+                tracing::warn!(%webhook, %task, ?failure, attempts, "gave up on a webhook event");
                 self.journal().forget(webhook, task);
             }
             Err(reason) => {
-                tracing::warn!(%webhook, %task, reason, "a delivery was not given up");
+                tracing::warn!(%webhook, %task, reason,
+                    "could not record that a webhook event was given up; trying again");
                 // No leader, or no majority: neither is back at once.
                 sleep(ROUND).await;
             }
@@ -434,7 +440,7 @@ impl Flights {
             // A flight lands whatever happens in it, or its event would never be tried again.
             let attempt = AbortOnDropHandle::new(tokio::spawn(attempt));
             if let Err(error) = attempt.await {
-                tracing::error!(%error, "an attempt ended without a result");
+                tracing::error!(%error, "sending a webhook event ended unexpectedly");
             }
             (webhook, task)
         });

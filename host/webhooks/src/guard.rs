@@ -1,8 +1,8 @@
-//! Where events may go: the URL when a webhook is made, the address at each connection.
+//! Decides where events may be sent: checks the URL when a webhook is created, and the addresses at
+//! each connection.
 //!
-//! A URL is refused for what it says; what its name leads to is decided by the addresses, of which
-//! every one must be allowed. Names are never judged by their text: whoever owns a zone writes into it
-//! what he likes.
+//! Every address that the host name resolves to must be allowed. Host names are not judged by their
+//! text, because the owner of a domain can point any name to any address.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -34,7 +34,7 @@ pub struct Target {
     pub(crate) tls: bool,
 }
 
-/// Why a receiver may not be reached.
+/// Why a URL is not allowed.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Denied {
@@ -46,28 +46,31 @@ pub enum Denied {
         /// The most allowed.
         max: u64,
     },
-    /// The text is no URL.
-    #[error("it is no URL: {reason}")]
+    /// The text is not a URL.
+    #[error("this is not a valid URL: {reason}")]
     NoUrl {
         /// What the parser met.
         reason: String,
     },
     /// The scheme is not allowed.
-    #[error("the scheme is {scheme}, allowed is {allowed}")]
+    #[error("the URL's scheme is {scheme}, allowed is {allowed}")]
     Scheme {
         /// The scheme given.
         scheme: String,
         /// What is allowed here.
         allowed: &'static str,
     },
-    /// A user or a password stands in it.
-    #[error("it holds a user or a password, which are never sent")]
+    /// It has a user or a password.
+    #[error("the URL has a user or a password: remove them, they are never sent")]
     Credentials,
     /// It has a fragment, which no receiver would see.
-    #[error("it has a fragment, which is never sent")]
+    #[error("the URL has a fragment: remove it, it is never sent")]
     Fragment,
     /// The port is not one of those allowed.
-    #[error("the port is {port}, allowed are {}", allowed.iter().map(u16::to_string).collect::<Vec<_>>().join(", "))]
+    #[error(
+        "the URL's port is {port}, allowed are {}",
+        allowed.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")
+    )]
     Port {
         /// The port given.
         port: u16,
@@ -75,7 +78,7 @@ pub enum Denied {
         allowed: BTreeSet<u16>,
     },
     /// The name leads to an address that may not be reached.
-    #[error("its host leads to {address}, which is {what}")]
+    #[error("the URL's host has the address {address}, which is not public ({what})")]
     Address {
         /// The address.
         address: IpAddr,
@@ -83,23 +86,26 @@ pub enum Denied {
         what: &'static str,
     },
     /// Without TLS only allowed networks are reached.
-    #[error("without TLS {address} may not be reached: it is in none of the allowed networks")]
+    #[error(
+        "http:// is allowed only for networks that the operator lists in `allow`, and {address} \
+         is in none of them"
+    )]
     NeedsTls {
         /// The address.
         address: IpAddr,
     },
     /// The name leads nowhere.
-    #[error("its host does not resolve: {reason}")]
+    #[error("the URL's host cannot be resolved: {reason}")]
     Unresolved {
         /// What the resolver said.
         reason: String,
     },
-    /// The name leads nowhere, or to what may not be reached: which of them is nothing for strangers,
-    /// who could ask what the names inside lead to.
-    #[error("its host leads to no address that may be reached")]
+    /// The name has no address, or none that is allowed. The two cases are not distinguished, so
+    /// that tenants cannot explore internal names.
+    #[error("the URL's host has no address that webhooks may reach")]
     Nowhere,
-    /// Nobody looked: too much is going on.
-    #[error("{max} receivers are being looked for, the most at a time")]
+    /// Too many URLs are being checked.
+    #[error("too many URLs are being checked at the moment, the limit is {max}")]
     Busy {
         /// The most at a time.
         max: u64,
@@ -160,7 +166,7 @@ impl Rules {
             return Err(Denied::Fragment);
         }
         let no_host = || Denied::NoUrl {
-            reason: "it names no host".to_owned(),
+            reason: "it has no host".to_owned(),
         };
         let host = url.host().ok_or_else(no_host)?.to_owned();
         let port = url.port_or_known_default().ok_or_else(no_host)?;

@@ -1,4 +1,5 @@
-//! What this leader knows of the attempts it made. Memory: the next leader begins again.
+//! The attempts that this leader has made. Kept in memory only; the next leader starts without
+//! them.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -142,7 +143,7 @@ impl Journal {
         }
     }
 
-    /// Forgets an event, and why the receiver was left alone: somebody asked to try it again.
+    /// Forgets an event and the receiver's failures, because a user asked for another try.
     pub(crate) fn again(&mut self, webhook: WebhookId, task: TaskId) {
         if let Some(receiver) = self.receivers.get_mut(&webhook) {
             receiver.paused_until = None;

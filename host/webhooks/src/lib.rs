@@ -1,9 +1,8 @@
-//! Signed events to receivers that are not trusted.
+//! Sends signed events to untrusted receivers.
 //!
-//! The only room that connects to addresses which strangers name. [`Rules`] say where to, [`Sender`]
-//! makes one attempt inside hard limits, [`Courier`] tries again until somebody took the event or it
-//! is given up. What is to be delivered, and what came of it, is the [`Outbox`]'s: this room keeps no
-//! facts.
+//! The only crate that connects to addresses that tenants choose. [`Rules`] decide which ones are
+//! allowed, [`Sender`] makes one attempt with strict limits, and [`Courier`] retries until the
+//! event is delivered or given up. The [`Outbox`] keeps the events and their results.
 
 mod courier;
 mod guard;

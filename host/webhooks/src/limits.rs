@@ -1,4 +1,4 @@
-//! Every number of this room, each with its reason.
+//! The limits of this crate, each with its reason.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use std::time::Duration;
 /// recommends 15 to 30 seconds: with less, a receiver that is slow and takes the event gets it again.
 pub const ATTEMPT_MAX: Duration = Duration::from_secs(20);
 
-/// How long a caller who makes a webhook waits for the look-up of its name.
+/// How long creating a webhook waits for the look-up of its host name.
 pub const CHECK_MAX: Duration = Duration::from_secs(5);
 
 /// How long the rest of an answer is read after its head. What came of the attempt is known by then.
@@ -30,8 +30,8 @@ pub const ADDRESSES_MAX: usize = 64;
 /// refused: a look-up that waits for silent ones would outlast its attempt.
 pub const LOOK_UPS_MAX: usize = 16;
 
-/// Checks and tests of receivers that callers wait for. Half of the look-ups are left to deliveries; one
-/// more is refused, for whoever asks can ask again.
+/// The number of simultaneous checks and tests for waiting callers. Half of the look-ups are
+/// reserved for deliveries. Further calls are refused and can be repeated.
 pub const TRIALS_MAX: usize = 8;
 
 /// Bytes of a URL. The ledger has the same limit.
@@ -71,8 +71,8 @@ pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// receiver or the database of history may take an hour longer to come back than the cluster.
 pub const TRIED_MIN: Duration = Duration::from_secs(60 * 60);
 
-/// The least time between two hints that something was queued: each has the courier look at all that
-/// waits, and nobody misses a fiftieth of a second.
+/// The minimum time between two notifications of new events, because each makes the courier read
+/// all waiting events. The delay of a fiftieth of a second is not noticeable.
 pub const HINTS_APART: Duration = Duration::from_millis(20);
 
 /// How often the outbox is asked without a hint.

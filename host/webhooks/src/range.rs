@@ -1,4 +1,4 @@
-//! Which addresses belong to the public internet.
+//! Tells public internet addresses from all others.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
@@ -32,10 +32,10 @@ const NOT_PUBLIC_4: [(Ipv4Net, &str); 16] = [
     (v4(240, 0, 0, 0, 4), "reserved"),
 ];
 
-/// The only part of IPv6 that is given out; what is not in it needs no name here but for people.
+/// The only assigned part of IPv6.
 const GLOBAL_6: Ipv6Net = v6(0x2000, 0, 3);
 
-/// Parts of it that lead elsewhere: tunnels hold an IPv4 address of somebody's choice.
+/// Parts of it that are not public. Tunnels contain an IPv4 address that the sender chooses.
 const NOT_PUBLIC_6: [(Ipv6Net, &str); 4] = [
     (v6(0x2001, 0x0000, 23), "reserved or a tunnel"),
     (v6(0x2001, 0x0db8, 32), "documentation"),
@@ -43,7 +43,7 @@ const NOT_PUBLIC_6: [(Ipv6Net, &str); 4] = [
     (v6(0x3fff, 0x0000, 20), "documentation"),
 ];
 
-/// Says what an address is when it is none of the public internet.
+/// Returns what kind of address it is if it is not public.
 pub(crate) fn not_public(address: IpAddr) -> Option<&'static str> {
     match address {
         IpAddr::V4(address) => named(&NOT_PUBLIC_4, |net| net.contains(&address)),
@@ -61,7 +61,7 @@ fn named<N>(table: &[(N, &'static str)], holds: impl Fn(&N) -> bool) -> Option<&
 
 fn special(address: Ipv6Addr) -> &'static str {
     if address.to_ipv4_mapped().is_some() {
-        "an IPv4 address in disguise"
+        "an IPv4 address written as IPv6"
     } else if address.is_loopback() {
         "loopback"
     } else if address.is_unspecified() {
@@ -73,7 +73,7 @@ fn special(address: Ipv6Addr) -> &'static str {
     } else if address.is_unique_local() {
         "private"
     } else {
-        "not of the public internet"
+        "not assigned"
     }
 }
 

@@ -1,4 +1,4 @@
-//! From a name to its addresses: asked once for each attempt, and what is said is what is used.
+//! Resolves host names: once for each attempt, and the attempt connects to exactly these addresses.
 
 use std::io;
 use std::net::{IpAddr, ToSocketAddrs as _};
@@ -25,7 +25,7 @@ pub trait Resolve: Send + Sync + 'static {
 #[non_exhaustive]
 pub enum ResolveError {
     /// It was not asked for: too many names are being looked up.
-    #[error("{max} names are being looked up, the most at a time")]
+    #[error("too many names are being looked up at the moment, the limit is {max}")]
     Busy {
         /// The most at a time.
         max: u64,
@@ -37,8 +37,8 @@ pub enum ResolveError {
 
 /// The machine's own resolver; clones share its limit.
 ///
-/// A look-up is a call that holds a thread until it ends, whoever has stopped waiting for it. Its
-/// permit stays with that thread: names whose servers are silent never take more of them.
+/// A look-up blocks a thread until it ends, even if its caller has gone. The thread keeps its
+/// permit, so names with silent servers never use more threads than there are permits.
 #[derive(Clone, Debug)]
 pub struct SystemResolver {
     permits: Arc<Semaphore>,

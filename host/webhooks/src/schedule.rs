@@ -1,4 +1,5 @@
-//! When to try again: each wait several times the one before, with jitter, up to a longest.
+//! The schedule of retries: each pause is several times the previous one, with jitter, up to a
+//! maximum.
 
 use std::time::Duration;
 

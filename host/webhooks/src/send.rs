@@ -1,8 +1,8 @@
-//! One attempt: look up, check, connect to just that address, speak TLS with the name, post, read the
-//! status.
+//! One attempt to deliver an event: resolve the name, check the addresses, connect, send, and read
+//! the status.
 //!
-//! No redirect is followed, no proxy is asked, no cookie or credential is sent, no answer is kept. A
-//! connection is used once.
+//! It follows no redirects, uses no proxy, sends no cookies or credentials, and discards the
+//! response body. Each connection is used once.
 
 use std::fmt;
 use std::io;
@@ -60,10 +60,10 @@ pub struct Letter<'a> {
 #[non_exhaustive]
 pub enum SendError {
     /// The receiver may not be reached.
-    #[error("the receiver may not be reached")]
+    #[error("the URL of the webhook is not allowed")]
     Denied(#[from] Denied),
     /// No connection.
-    #[error("no connection to {address}")]
+    #[error("cannot connect to {address}")]
     Connect {
         /// The last address that was tried.
         address: SocketAddr,
@@ -72,7 +72,7 @@ pub enum SendError {
         source: io::Error,
     },
     /// No TLS: most often a certificate that is not good for the name.
-    #[error("no TLS with {name}")]
+    #[error("the TLS connection to {name} failed")]
     Tls {
         /// The name that was asked for.
         name: String,
@@ -81,15 +81,15 @@ pub enum SendError {
         source: io::Error,
     },
     /// The answer is no HTTP, or larger than any.
-    #[error("no HTTP answer")]
+    #[error("the receiver did not send a valid HTTP response")]
     Answer(#[source] hyper::Error),
     /// No answer in time.
-    #[error("no answer within {} ms", limit.as_millis())]
+    #[error("the receiver did not answer within {} ms", limit.as_millis())]
     Timeout {
         /// How long an attempt may take.
         limit: Duration,
     },
-    /// An answer that is no success; a redirect is none.
+    /// An answer without success, such as a redirect.
     #[error("the receiver answered {status}")]
     Status {
         /// The status.
@@ -112,7 +112,7 @@ pub enum TrustError {
         reason: String,
     },
     /// It holds no certificate.
-    #[error("{path} holds no certificate")]
+    #[error("{path} has no certificate")]
     Empty {
         /// The file.
         path: PathBuf,
@@ -248,7 +248,7 @@ impl SendError {
     pub fn failure(&self) -> Failure {
         match self {
             Self::Denied(Denied::Unresolved { .. }) => Failure::Unresolved,
-            // Nobody looked, so nothing is said of the receiver.
+            // The check was not made, so this is not a failure of the receiver.
             Self::Denied(Denied::Busy { .. }) => Failure::Unattempted,
             Self::Denied(_) => Failure::Denied,
             Self::Connect { .. } => Failure::Connect,
@@ -293,7 +293,7 @@ fn server_name(host: &Host<String>) -> Result<ServerName<'static>, SendError> {
     };
     name.ok_or_else(|| {
         SendError::Denied(Denied::NoUrl {
-            reason: format!("no certificate could be good for the host {host}"),
+            reason: format!("TLS does not support the host name {host}"),
         })
     })
 }

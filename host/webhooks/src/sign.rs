@@ -1,7 +1,7 @@
 //! Signatures of the Standard Webhooks scheme: HMAC-SHA-256 over id, time and body.
 //!
-//! The time is signed, so that a receiver refuses what somebody recorded; the id stays the same over
-//! all attempts, so that it knows what it has had already.
+//! The time is signed, so that receivers can refuse recorded requests. The id stays the same in all
+//! attempts, so that they can recognise repetitions.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The inside of a child process: the node's own binary, started with a hidden subcommand.
+//! The main program of a child process: the node's own binary, started with a hidden subcommand.
 //!
 //! ```text
 //!            stdin                         channel of one
@@ -7,11 +7,12 @@
 //!    └──────────────────── │ ───────────────────────────────── stdout: replies
 //! ```
 //!
-//! A child limits itself (address space, processor time, no core files) before it touches a byte of
-//! anybody's; its parent lowers its priority as soon as it lives. It opens no socket. It dies when its parent does, because the
-//! parent's end of the pipe is closed then, and it can be killed at any moment without harm:
-//! whatever it writes to disk, it writes to a temporary name first.
+//! A child process sets its own limits (address space, processor time, no core files) before it
+//! reads any untrusted data. Its parent lowers its priority after the start. It opens no sockets.
+//! It exits when its parent exits, because that closes the pipe. It can be killed at any moment,
+//! because it writes every file under a temporary name first.
 
+mod backends;
 mod compile;
 mod process;
 mod prover;
@@ -67,7 +68,7 @@ fn serve(kind: Kind) -> Result<(), String> {
     process::hide_panic_values();
     let mut connection = Connection::open()?;
     let Some((Request::Start(start), _)) = connection.next() else {
-        return Err("the first message was no start".to_owned());
+        return Err("the first message must be a start message".to_owned());
     };
     process::limit(&start)?;
     let mut service: Box<dyn Service> = match (kind, start.role) {
@@ -84,17 +85,22 @@ fn serve(kind: Kind) -> Result<(), String> {
             Kind::Prover,
             Role::Prover {
                 params_dir,
+                ceremony_dir,
                 threads,
                 key_cache_bytes,
                 limits,
+                setup,
             },
-        ) => Box::new(prover::Prover::new(
-            params_dir,
-            threads,
-            key_cache_bytes,
-            limits,
-        )?),
-        (kind, _) => return Err(format!("started as {kind}, told to be something else")),
+        ) => {
+            let dirs = [params_dir, ceremony_dir];
+            let backends = backends::Backends::new(dirs, key_cache_bytes, setup)?;
+            Box::new(prover::Prover::new(backends, threads, limits)?)
+        }
+        (kind, _) => {
+            return Err(format!(
+                "this is a {kind} process, but its settings are for another kind"
+            ));
+        }
     };
     connection.replies.send(&Reply::Ready, &[])?;
     while let Some((request, blobs)) = connection.next() {
@@ -110,7 +116,7 @@ fn serve(kind: Kind) -> Result<(), String> {
 fn foreign() -> (Reply, Blobs) {
     (
         Reply::Failed {
-            detail: "this child does not do that".to_owned(),
+            detail: "requests of this kind belong to another process".to_owned(),
         },
         Blobs::new(),
     )
@@ -125,7 +131,7 @@ fn plain(reply: Reply) -> (Reply, Blobs) {
 fn take<const N: usize>(blobs: Blobs) -> Result<[Vec<u8>; N], Reply> {
     let found = blobs.len();
     blobs.try_into().map_err(|_| Reply::Failed {
-        detail: format!("the request came with {found} byte strings instead of {N}"),
+        detail: format!("the request has {found} byte strings, expected {N}"),
     })
 }
 

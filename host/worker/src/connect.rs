@@ -1,11 +1,12 @@
-//! How a coordinator is reached: whoever builds a node knows about TLS, the worker knows addresses.
+//! How a worker connects to coordinators. The node provides the TLS settings, the worker the
+//! addresses.
 
 use thiserror::Error;
 use tonic::transport::Channel;
 
-/// A channel to an address cannot even be made.
+/// The address or the TLS settings are unusable.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-#[error("no channel to {address}: {reason}")]
+#[error("cannot connect to {address}: {reason}")]
 pub struct ConnectError {
     /// The address, `host:port`.
     pub address: String,
@@ -23,7 +24,7 @@ pub trait Connect: Send + Sync + 'static {
     /// Makes a channel to an address.
     ///
     /// # Errors
-    /// [`ConnectError`] if the address is none.
+    /// [`ConnectError`] if the address is invalid.
     fn channel(&self, address: &str) -> Result<Channel, ConnectError>;
 }
 

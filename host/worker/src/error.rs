@@ -1,4 +1,4 @@
-//! What work in a child process can come to, other than a result.
+//! Errors of work in child processes.
 
 use std::fmt;
 use std::io;
@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use crate::child::Kind;
 use crate::limits::SEEN_LINE_CHARS;
-use crate::problem::{Problem, clean};
+use crate::problem::{Problem, clean, clean_problem};
 
 /// Why a piece of work has no result.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The plugin, its parameters, the circuit or the input is to blame.
+    /// The plugin, its parameters, the circuit or the input is invalid.
     #[error("{0}")]
     Refused(Problem),
     /// The child process could not be started.
@@ -32,7 +32,7 @@ pub enum Error {
         kind: Kind,
         /// What it was doing.
         during: &'static str,
-        /// What was seen of its end.
+        /// How it ended.
         seen: Seen,
     },
     /// The child process ran out of the memory it may use.
@@ -68,8 +68,8 @@ pub enum Error {
         /// The limit.
         limit: Duration,
     },
-    /// The child said something that the protocol does not allow.
-    #[error("the {kind} process broke the protocol during {during}: {detail}")]
+    /// The child process sent a message that the protocol does not allow.
+    #[error("the {kind} process sent an invalid message during {during}: {detail}")]
     Protocol {
         /// Which child.
         kind: Kind,
@@ -78,7 +78,7 @@ pub enum Error {
         /// What was wrong.
         detail: String,
     },
-    /// The child says that the node's side failed: files, parameters, a library.
+    /// The child process reported a failure of the node: files, parameters or a library.
     #[error("{during} failed in the {kind} process: {detail}")]
     Failed {
         /// Which child.
@@ -88,7 +88,7 @@ pub enum Error {
         /// What it said.
         detail: String,
     },
-    /// A request is larger than what a child takes.
+    /// A request is larger than the limit.
     #[error("{item} has {value}, {limit} are allowed")]
     TooLarge {
         /// What.
@@ -106,38 +106,41 @@ pub enum Error {
         /// The bytes that are needed.
         needed: u64,
     },
-    /// The depot failed, or lacks what was asked for.
-    #[error("the depot failed")]
+    /// The depot failed, or does not have the requested blob.
+    #[error("the storage for plugins, inputs and proofs failed")]
     Depot(#[from] aureole_store::DepotError),
-    /// The process does not know the circuit yet. Never leaves this crate: it is sent and the
-    /// call made again.
+    /// The process does not have the circuit yet. Never leaves this crate: the worker sends the
+    /// circuit and repeats the call.
     #[error("the circuit must be sent first")]
     NeedCircuit,
-    /// A lease names something that is none.
-    #[error("the lease is malformed: {detail}")]
+    /// A lease has an invalid field.
+    #[error("the coordinator sent a malformed lease: {detail}")]
     Lease {
         /// What is wrong.
         detail: String,
     },
     /// The heartbeats' thread or its runtime could not be started.
-    #[error("the heartbeats could not be started")]
+    #[error("the heartbeat thread could not be started")]
     Thread(#[source] io::Error),
     /// The async runtime is shutting down.
     #[error("the node is stopping")]
     Stopped,
+    /// The file of a ceremony's parameters could not be written.
+    #[error("the public parameters for Ethereum could not be written")]
+    Ceremony(#[source] io::Error),
     /// The cache of compiled code failed.
     #[error("the cache of compiled code failed")]
     CodeCache(#[source] aureole_runtime::CacheError),
 }
 
-/// What was seen of a child's end.
+/// How a child process ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Seen {
     /// Its exit code, if it exited.
     pub code: Option<i32>,
     /// The signal that ended it, if one did.
     pub signal: Option<i32>,
-    /// The last line of its standard error, made fit to be shown.
+    /// The last line of its standard error, without control characters.
     pub last_line: Option<String>,
 }
 
@@ -150,23 +153,23 @@ impl Error {
     pub fn to_problem(&self) -> (Problem, bool) {
         match self {
             Self::Refused(problem) => (problem.clone(), false),
-            Self::CpuTime { .. } => (Problem::new("plugin.compile_timeout", self), false),
+            Self::CpuTime { .. } => (clean_problem("plugin.compile_timeout", self), false),
             // Compilers and plugins that use up their processor time end otherwise: the machine had too
             // little for the work.
-            Self::Timeout { .. } => (Problem::new("task.timeout", self), true),
+            Self::Timeout { .. } => (clean_problem("task.timeout", self), true),
             Self::OutOfMemory {
                 kind: Kind::Compile,
                 ..
-            } => (Problem::new("plugin.too_complex", self), false),
+            } => (clean_problem("plugin.too_complex", self), false),
             Self::OutOfMemory { .. } | Self::Crashed { .. } => {
                 let code = match self.is_of_prover() {
                     true => "task.prover_crashed",
                     false => "task.sandbox_crashed",
                 };
-                (Problem::new(code, self), true)
+                (clean_problem(code, self), true)
             }
-            Self::TooLarge { .. } => (Problem::new("limits.cost", self), false),
-            Self::TooSmall { .. } => (Problem::new("task.worker_too_small", self), true),
+            Self::TooLarge { .. } => (clean_problem("limits.cost", self), false),
+            Self::TooSmall { .. } => (clean_problem("task.worker_too_small", self), true),
             // The rest is this node's own trouble: what exactly stands in its log.
             Self::Spawn { .. }
             | Self::Protocol { .. }
@@ -174,9 +177,10 @@ impl Error {
             | Self::NeedCircuit
             | Self::Lease { .. }
             | Self::Thread(_)
-            | Self::CodeCache(_) => (Problem::new("task.worker_failed", self), true),
-            Self::Depot(error) => (Problem::new(error.code(), self), true),
-            Self::Stopped => (Problem::new("task.handed_back", self), true),
+            | Self::Ceremony(_)
+            | Self::CodeCache(_) => (clean_problem("task.worker_failed", self), true),
+            Self::Depot(error) => (clean_problem(error.code(), self), true),
+            Self::Stopped => (clean_problem("task.handed_back", self), true),
         }
     }
 
@@ -206,6 +210,7 @@ impl Error {
             | Self::Lease { .. }
             | Self::Thread(_)
             | Self::Stopped
+            | Self::Ceremony(_)
             | Self::CodeCache(_) => false,
         }
     }
@@ -249,11 +254,11 @@ impl fmt::Display for Seen {
         match (self.code, self.signal) {
             (Some(code), _) => write!(f, "exit code {code}")?,
             (None, Some(signal)) => write!(f, "signal {signal}")?,
-            (None, None) => write!(f, "it closed its pipe and had to be killed")?,
+            (None, None) => write!(f, "it closed its pipe, and the worker killed it")?,
         }
         match &self.last_line {
-            Some(line) => write!(f, ", its last words: {line}"),
-            None => write!(f, ", it said nothing"),
+            Some(line) => write!(f, ", last message: {line}"),
+            None => write!(f, ", without a message"),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Memory that a node lends to its children, so that a large witness goes from the one that made it
-//! to the one that proves without passing through the node.
+//! Shared memory in which a sandbox passes a large witness to a prover, without copying it through
+//! the node.
 //!
 //! ```text
 //!             file without a name, in memory, of a fixed size
@@ -8,18 +8,19 @@
 //!                 node: owns it, tells both where it is, never looks
 //! ```
 //!
-//! The node makes the file before anybody writes, sealed so that it can neither grow nor shrink: a
-//! sandbox that turned bad can fill what it was lent, and no more. Children open it by the node's entry
-//! in `/proc`, which only the node's own user may.
+//! The node creates the file and seals its size before any child process writes. So a malicious
+//! sandbox can fill its file, but no more. Child processes open it through the node's entry in
+//! `/proc`, which only the node's own user can read.
 //!
-//! The values are written once, from the plugin's own memory, and read where they are. Before it looks at
-//! them the prover has the kernel seal the file against writing, so that nobody can change them under a
-//! check. A sandbox that can still write, because it keeps the pages mapped or forbade further seals, gains
-//! nothing: its witness is copied first.
+//! The values are copied once, from the plugin's own memory, and read in place. Before reading
+//! them, the prover lets the kernel seal the file against writing, so that they cannot change
+//! during a check. If a sandbox prevents that, by keeping the pages mapped or forbidding further
+//! seals, the prover copies the witness first.
 //!
-//! Nobody overwrites what was lent. When the last of them has closed and unmapped the file its pages go back
-//! to the kernel, which clears a page before it gives it to another process; no disk has them, but for swap.
-//! A sandbox that keeps the file open keeps them too, as it could have kept the witness that it made.
+//! The shared memory is not overwritten after use. When all processes have closed and unmapped the
+//! file, the kernel takes its pages back and clears them before reuse. They are never written to
+//! disk, except for swap. A sandbox that keeps the file open keeps the witness, which it has
+//! computed itself anyway.
 //!
 //! Where the system has no such files, or a child cannot open one, witnesses go through the pipes.
 
@@ -45,13 +46,13 @@ use crate::limits::MESSAGE_BYTES_MAX;
 /// 50 KiB take through two pipes, and it is opened three times.
 pub(crate) const LENT_BYTES_MIN: usize = 256 << 10;
 
-/// Bytes whose pages are taken at once: a huge page, which takes less than a millisecond. Who wants no more
-/// of them waits so long at the most.
+/// Bytes whose pages are allocated at a time: a huge page, in less than a millisecond. This is also
+/// the longest delay when the allocation is stopped.
 const RESERVED_AT_ONCE: u64 = 2 << 20;
 
-/// Where lent memory is: for a child, which opens it.
+/// The file of shared memory, for a child process that opens it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Place {
+pub(crate) struct SharedFile {
     path: PathBuf,
     /// The file's own numbers. A child that is late finds something else under the path: its task was
     /// cancelled, and the node has opened another file since.
@@ -62,7 +63,7 @@ pub(crate) struct Place {
 /// Pieces that stand in lent memory one after the other, by their lengths in bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Loan {
-    pub(crate) place: Place,
+    pub(crate) place: SharedFile,
     pub(crate) pieces: Vec<u64>,
 }
 
@@ -71,11 +72,11 @@ pub(crate) struct Loan {
 pub(crate) struct Memory {
     /// Nothing once it was cleared.
     file: Mutex<Option<File>>,
-    place: Place,
+    place: SharedFile,
 }
 
-/// Takes pages for what is about to be written, on a thread of its own, until it is dropped. A call that
-/// ends early leaves nobody behind who goes on taking memory for it.
+/// Allocates pages in advance for the following writes, on a separate thread, until it is dropped.
+/// So an early end of the call also stops the allocation.
 #[derive(Debug)]
 pub(crate) struct Reserving {
     is_over: Arc<AtomicBool>,
@@ -86,7 +87,7 @@ pub(crate) struct Reserving {
 pub(crate) enum Received {
     /// This process's own, overwritten when they are dropped.
     Own(Vec<u8>),
-    /// Where they were written, which nobody can do any more.
+    /// The written pieces, which can no longer change.
     #[cfg(target_os = "linux")]
     Mapped(mapped::Mapped),
 }
@@ -110,7 +111,7 @@ impl Memory {
         let path = format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd()).into();
         let file = File::from(file);
         let metadata = file.metadata()?;
-        let place = Place {
+        let place = SharedFile {
             path,
             device: metadata.dev(),
             inode: metadata.ino(),
@@ -125,12 +126,12 @@ impl Memory {
     }
 
     /// For a child that is to open it. The owner must live until it has.
-    pub(crate) fn place(&self) -> Place {
+    pub(crate) fn place(&self) -> SharedFile {
         self.place.clone()
     }
 
-    /// Gives the pages back: at once whoever has the file open, but once it is sealed not before a
-    /// prover that looks at them has ended that. Nobody can open it any more.
+    /// Releases the pages, even if another process has the file open. If the file is sealed, they
+    /// are released when the prover has finished reading. The file cannot be opened any more.
     pub(crate) fn clear(&self) {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(file) = file.take() else {
@@ -146,9 +147,9 @@ impl Memory {
     }
 }
 
-// === impl Place ===
+// === impl SharedFile ===
 
-impl Place {
+impl SharedFile {
     /// Writes pieces one after the other, from a place in the file on.
     pub(crate) fn write(&self, mut from: u64, pieces: &[&[u8]]) -> io::Result<()> {
         let file = self.open(File::options().write(true))?;
@@ -159,7 +160,7 @@ impl Place {
         Ok(())
     }
 
-    /// Takes pages for the first bytes, until it is told that nobody wants them any more.
+    /// Allocates pages for the first bytes, until it is told to stop.
     fn reserve(&self, bytes: u64, is_over: &AtomicBool) -> io::Result<()> {
         let file = self.open(File::options().write(true))?;
         let mut from = 0;
@@ -172,7 +173,7 @@ impl Place {
     }
 
     fn open(&self, how: &mut OpenOptions) -> io::Result<File> {
-        // Whatever else may stand there: to open it must not wait for anybody.
+        // Opening must not block, whatever kind of file it is.
         let at_once = OFlags::NONBLOCK.bits().cast_signed();
         let file = how.custom_flags(at_once).open(&self.path)?;
         let metadata = file.metadata()?;
@@ -187,7 +188,7 @@ impl Place {
 
 impl Reserving {
     /// Begins to take pages for the first bytes of a place.
-    pub(crate) fn new(place: Place, bytes: u64) -> Self {
+    pub(crate) fn new(place: SharedFile, bytes: u64) -> Self {
         let is_over = Arc::<AtomicBool>::default();
         let told = Arc::clone(&is_over);
         let thread = thread::Builder::new()
@@ -455,7 +456,7 @@ mod tests {
         file.as_file().write_all_at(b"short", 0).unwrap();
         let metadata = file.as_file().metadata().unwrap();
         let loan = |length| Loan {
-            place: Place {
+            place: SharedFile {
                 path: file.path().to_owned(),
                 device: metadata.dev(),
                 inode: metadata.ino(),
@@ -469,7 +470,7 @@ mod tests {
     #[test]
     fn who_is_late_does_not_write_into_what_took_the_place() {
         let (memory, other) = (Memory::new().unwrap(), Memory::new().unwrap());
-        let place = Place {
+        let place = SharedFile {
             path: other.place().path,
             ..memory.place()
         };

@@ -1,15 +1,16 @@
-//! The prove loop: leases to witness to proof to completion, in child processes.
+//! The worker of a node: gets tasks, builds witnesses and makes proofs in child processes.
 //!
 //! ```text
 //!  coordinators ══ leases, results ══ Worker ──┬── Sandboxes ── sandbox and compile children
 //!                                              └── Provers ──── prover children
 //! ```
 //!
-//! Everything that runs a plugin or halo2 happens in child processes of the same binary, with
-//! limits on memory and processor time and low priority: a crash is a typed error, cancelling is
-//! killing, and the node lives. [`child::run`] is the inside of such a process.
+//! Plugins and halo2 run only in child processes of the same binary, with low priority and limited
+//! memory and processor time. A crash becomes a typed error, cancelling kills the process, and the
+//! node keeps running. [`child::run`] is the main program of such a process.
 
 mod capacity;
+mod ceremony;
 pub mod child;
 mod connect;
 mod error;
@@ -28,12 +29,14 @@ mod transit;
 mod unsatisfied;
 mod worker;
 
+pub use aureole_prover::Contract;
 pub use capacity::{cores, memory_bytes};
+pub use ceremony::{fetch_ceremony, largest_ceremony};
 pub use connect::{Connect, ConnectError};
 pub use error::{Error, Seen};
 pub use limits::VERIFY_BATCH_MAX;
-pub use message::{CircuitLimits, Prepared, Stage};
-pub use problem::Problem;
+pub use message::{CircuitLimits, Prepared, Setup, Stage};
+pub use problem::{Problem, clean_problem, clean_problem_at};
 pub use process::ChildCommand;
 pub use provers::{Proved, Provers, ProversConfig, Session, Verdicts};
 pub use remote::{RemoteBlobs, RemoteConfig};

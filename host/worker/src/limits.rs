@@ -1,4 +1,4 @@
-//! The numbers of this room, each with its reason.
+//! The limits of this crate, each with its reason.
 
 use std::time::Duration;
 
@@ -30,9 +30,9 @@ pub(crate) const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a child whose pipe broke is waited for before it is killed.
 pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// CPU seconds of one compilation. The scan admits components that take up to 6 s; 15 leaves
-/// room for slow machines.
-pub(crate) const COMPILE_CPU: Duration = Duration::from_secs(15);
+/// CPU seconds of one compilation. The scan admits components that take up to 6 s. A slow machine needed more
+/// than 15 s for one of them.
+pub(crate) const COMPILE_CPU: Duration = Duration::from_secs(40);
 
 /// The greatest niceness that systems know.
 pub(crate) const NICE_MOST: i32 = 19;
@@ -41,8 +41,8 @@ pub(crate) const NICE_MOST: i32 = 19;
 /// four the largest of them decides.
 pub(crate) const COMPILE_THREADS: u32 = 4;
 
-/// Added to a compilation's niceness, so that it has the most there is: it takes what nobody else wants of a core. Who
-/// uploads waits a little longer; who computes a witness meanwhile does not notice.
+/// Added to the niceness of a compilation, up to the maximum, so that it uses only idle processor
+/// time. An upload takes a little longer, and running plugins are not slowed down.
 pub(crate) const COMPILE_NICE: i32 = NICE_MOST;
 
 /// Time by the clock for work whose processor time has a limit, as a multiple of that. At the lowest priority

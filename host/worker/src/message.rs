@@ -1,7 +1,7 @@
-//! What a node and its child processes say to each other.
+//! The messages between a node and its child processes.
 //!
-//! One request is answered by any number of [`Reply::Stage`] and one other reply. Large things
-//! travel as byte strings behind the header, in the order each variant names.
+//! Each request gets any number of [`Reply::Stage`] and then one other reply. Large data follows
+//! the header as byte strings, in the order that each variant documents.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ use aureole_prover::{Unsatisfied, Values, Verdict};
 use aureole_runtime::Description;
 use serde::{Deserialize, Serialize};
 
-use crate::lent::{Loan, Place};
+use crate::lent::{Loan, SharedFile};
 use crate::problem::Problem;
 
 /// What a child is asked.
@@ -26,14 +26,14 @@ pub(crate) enum Request {
     Circuit { component: Key },
     /// Sandbox child: the regions' names. Blobs: parameters. Reply: [`Reply::Made`].
     Annotate { component: Key },
-    /// Sandbox child: the regions by name, for who looks at the circuit. Blobs: parameters. Reply:
+    /// Sandbox process: returns the named regions of a circuit. Blobs: parameters. Reply:
     /// [`Reply::Made`].
     Regions { component: Key },
     /// Sandbox child: a witness. Blobs: parameters, input. Reply: [`Reply::Made`], or
     /// [`Reply::Lent`] if there is a place for a large one.
     Witness {
         component: Key,
-        place: Option<Place>,
+        place: Option<SharedFile>,
     },
     /// Prover child: keys of a circuit, and what is known of it. Blobs: none, or the circuit's
     /// canonical bytes. Replies: [`Reply::Usage`], [`Reply::Prepared`].
@@ -63,6 +63,9 @@ pub(crate) enum Request {
     },
     /// Prover child. Blobs: public inputs and proof, alternating. Reply: [`Reply::Verdicts`].
     Verify { circuit: Key },
+    /// Prover child: the contract that verifies a circuit's proofs, as JSON. Blobs: none. Reply:
+    /// [`Reply::Made`].
+    Contract { circuit: Key },
     /// Prover child: generate the parameters that are missing on disk. Replies:
     /// [`Reply::Params`] for each k that was generated, then [`Reply::Done`].
     GenerateParams { k_min: u32, k_max: u32 },
@@ -100,7 +103,7 @@ pub(crate) enum Reply {
         log: Vec<String>,
         micros: u64,
     },
-    /// Blobs: canonical bytes of a circuit, annotations or a witness; regions as JSON.
+    /// Blobs: canonical bytes of a circuit, annotations or a witness; regions or a contract as JSON.
     Made { log: Vec<String>, micros: u64 },
     /// A witness, written where it was asked to be: its values, what stands before them, and behind.
     Lent { loan: Loan, micros: u64 },
@@ -182,10 +185,23 @@ pub(crate) enum Role {
     /// Makes keys, proofs and verdicts.
     Prover {
         params_dir: PathBuf,
+        ceremony_dir: PathBuf,
         threads: u32,
         key_cache_bytes: u64,
         limits: CircuitLimits,
+        setup: Setup,
     },
+}
+
+/// Which public parameters proofs for Ethereum are made with.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Setup {
+    /// Those of a known ceremony, which must be there.
+    #[default]
+    Ceremony,
+    /// Those whose secret everybody knows: anybody can forge such proofs. For trials.
+    Unsafe,
 }
 
 /// The limits of circuits that an operator may set; the others are the IR's defaults.

@@ -1,9 +1,9 @@
-//! Child processes started ahead and kept between calls.
+//! A pool of child processes, which are started in advance and reused.
 //!
-//! There are never more calls than the pool's size: further callers wait, in order. A caller gets
-//! a process that has what it needs warm, if there is one, else any that is idle; one is started only
-//! where all are at work. A process whose call failed or was dropped is killed, and its place is filled
-//! again before the next caller gets it. What provers say they keep is listed for whoever places work.
+//! The number of simultaneous calls is limited to the pool's size; further callers wait in order. A
+//! caller gets a process that already has its key in memory, otherwise an idle one, otherwise a new
+//! one. If a call fails or is dropped, its process is killed and replaced. The pool also reports
+//! which keys the provers have in memory, for the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -237,7 +237,7 @@ impl Lease {
         let broken = || Error::Protocol {
             kind,
             during,
-            detail: "the call before broke the process".to_owned(),
+            detail: "the process is unusable after the previous request".to_owned(),
         };
         if self.dirty {
             return Err(broken());
@@ -285,13 +285,13 @@ impl Lease {
         }
     }
 
-    /// An answer that is none to what was asked.
+    /// The error for an answer of the wrong kind.
     pub(crate) fn unexpected(&mut self, during: &'static str) -> Error {
         self.dirty = true;
         Error::Protocol {
             kind: self.inner.kind,
             during,
-            detail: "an answer to something else".to_owned(),
+            detail: "the answer does not match the request".to_owned(),
         }
     }
 }

@@ -1,7 +1,7 @@
-//! A child process as its parent sees it: start, one call at a time, and what is left of it.
+//! A child process, seen from its parent: start, one call at a time, and exit.
 //!
-//! A call that does not come to its end (an error, a dropped future) leaves half a message on a
-//! pipe: the process must not be used again. Dropping it kills it.
+//! After an interrupted call (an error or a dropped future), half a message may be on a pipe, so
+//! the process must not be used again. Dropping it kills it.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -56,6 +56,10 @@ pub(crate) enum Progress {
     Usage(Usage),
 }
 
+/// Lets halo2-axiom make keys for every circuit that is accepted. It reads the highest degree from the
+/// environment, and stops at 5 without it.
+const DEGREE_MAX: [(&str, &str); 1] = [("MAX_DEGREE", "129")];
+
 // === impl ChildCommand ===
 
 impl ChildCommand {
@@ -90,6 +94,7 @@ impl Process {
             .arg(kind.name())
             // Nothing of the node's environment is the child's business, credentials least.
             .env_clear()
+            .envs(DEGREE_MAX)
             // Ctrl-C at a terminal goes to the whole process group; draining is the node's call.
             .process_group(0)
             .stdin(Stdio::piped())
@@ -196,12 +201,12 @@ impl Process {
         self.child.id()
     }
 
-    /// An answer that is none to what was asked.
+    /// The error for an answer of the wrong kind.
     pub(crate) fn unexpected(&self, during: &'static str) -> Error {
         Error::Protocol {
             kind: self.kind,
             during,
-            detail: "an answer to something else".into(),
+            detail: "the answer does not match the request".into(),
         }
     }
 
@@ -246,7 +251,7 @@ impl Process {
                 None
             }
         };
-        // Standard error ends with the process; a grandchild cannot hold it, for there is none.
+        // Standard error ends with the process, because it has no child processes.
         let _ = timeout(EXIT_TIMEOUT, &mut self.stderr_reader).await;
         let stderr = self.stderr.lock().unwrap_or_else(PoisonError::into_inner);
         Seen::new(status, &stderr)

@@ -1,54 +1,29 @@
-//! Keys, proofs and verdicts, made in child processes.
+//! Makes keys and proofs, and verifies proofs, in child processes.
 //!
-//! A circuit is asked for by digest. A child that does not know it says so, and is given the
-//! circuit's bytes from the depot; from then on it has the circuit and its keys warm. Whoever
-//! verifies what was proved uses another [`Provers`], in the role of a verifier: no proof is
-//! judged by the process that made it.
+//! Requests name a circuit by its digest. If a child process does not have the circuit, it gets the
+//! bytes from the depot and keeps the circuit and its keys in memory. A coordinator verifies with
+//! its own [`Provers`], so the process that made a proof never verifies it.
 
-use std::path::PathBuf;
+mod config;
+
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_prover::{Values, Verdict};
+use aureole_prover::{Contract, Values, Verdict};
 use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
 use tracing::Instrument as _;
 
+pub use self::config::ProversConfig;
+use crate::ceremony::fetch_ceremony;
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
 use crate::limits::VERIFY_BATCH_MAX;
-use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Role, Stage, Start};
+use crate::message::{Key, Prepared, Reply, Request, Role, Stage, Start};
 use crate::pool::{Lease, Pool};
-use crate::process::{ChildCommand, OnReply, Progress};
+use crate::process::{OnReply, Progress};
 use crate::transit::Witnessed;
 use crate::unsatisfied::Unsatisfied;
-
-/// How proofs are made.
-#[derive(Clone, Debug)]
-pub struct ProversConfig {
-    /// How children are started.
-    pub command: ChildCommand,
-    /// Proofs at the same time, each in a process of its own.
-    pub size: u32,
-    /// Threads of each process.
-    pub threads: u32,
-    /// Folder of the public parameters.
-    pub params_dir: PathBuf,
-    /// Bytes of proving keys that each process keeps warm.
-    pub key_cache_bytes: u64,
-    /// Address space of each process. It is not memory: what is not touched costs nothing.
-    pub address_bytes: u64,
-    /// What a circuit may take.
-    pub limits: CircuitLimits,
-    /// Longest time for making a circuit's keys.
-    pub keygen_timeout: Duration,
-    /// Longest time for one proof.
-    pub prove_timeout: Duration,
-    /// Longest time for one verification, a batch included.
-    pub verify_timeout: Duration,
-    /// Added to the children's niceness.
-    pub nice: i32,
-}
 
 /// Provers or verifiers; clones share the processes.
 #[derive(Clone, Debug)]
@@ -73,7 +48,7 @@ pub struct Session {
     threads: u32,
 }
 
-/// A proof that nobody has verified yet.
+/// A proof that is not verified yet.
 #[derive(Debug)]
 pub struct Proved {
     /// The proof.
@@ -100,42 +75,6 @@ pub struct Verdicts {
     pub took: Duration,
 }
 
-// === impl ProversConfig ===
-
-impl ProversConfig {
-    /// One process with default limits.
-    #[must_use]
-    pub fn new(command: ChildCommand, params_dir: PathBuf, threads: u32) -> Self {
-        Self {
-            command,
-            size: 1,
-            threads,
-            params_dir,
-            // A k = 12 key of 10 columns takes 20 MB, a k = 14 key of 40 columns 330 MB.
-            key_cache_bytes: 1 << 30,
-            // Keys, one proof at its estimated limit, and the allocator's arenas.
-            address_bytes: 12 << 30,
-            limits: CircuitLimits::default(),
-            keygen_timeout: Duration::from_secs(300),
-            prove_timeout: Duration::from_secs(1800),
-            verify_timeout: Duration::from_secs(120),
-            nice: 10,
-        }
-    }
-
-    /// Keeps to an amount of memory: all warm keys together take at most a quarter of it, so that as
-    /// many proofs as there are processes find room beside them, and a circuit that does not fit is
-    /// left to a larger worker ([`Error::TooSmall`]).
-    #[must_use]
-    pub fn within(mut self, memory_bytes: u64) -> Self {
-        let each = memory_bytes / KEYS_PART / u64::from(self.size.max(1));
-        self.key_cache_bytes = self.key_cache_bytes.min(each);
-        self.limits.memory_bytes = memory_bytes;
-        self.address_bytes = self.address_bytes.max(memory_bytes);
-        self
-    }
-}
-
 // === impl Provers ===
 
 impl Provers {
@@ -148,9 +87,11 @@ impl Provers {
             nice: config.nice,
             role: Role::Prover {
                 params_dir: config.params_dir.clone(),
+                ceremony_dir: config.ceremony_dir.clone(),
                 threads: config.threads,
                 key_cache_bytes: config.key_cache_bytes,
                 limits: config.limits,
+                setup: config.setup,
             },
         };
         let pool = Pool::new(config.command.clone(), Kind::Prover, start, config.size);
@@ -217,6 +158,15 @@ impl Provers {
         }
     }
 
+    /// Fetches a ceremony's parameters from the depot, unless they are here.
+    ///
+    /// # Errors
+    /// [`Error::Depot`] and [`Error::Ceremony`].
+    pub async fn fetch_ceremony(&self, digest: &Digest) -> Result<(), Error> {
+        let Inner { config, depot } = &*self.inner;
+        fetch_ceremony(&config.ceremony_dir, depot, digest).await
+    }
+
     /// Checks a circuit, makes its keys and tells what is known of it.
     ///
     /// # Errors
@@ -241,11 +191,23 @@ impl Provers {
     /// As [`Provers::prepare`], and [`Error::Depot`] if the circuit's bytes are not there.
     ///
     /// # Cancel safety
-    /// Once a process is at work, the key is made also when the call is dropped: who asks again finds
-    /// it warm.
+    /// When a process has started, it completes the key even if the call is dropped. The next
+    /// caller finds the key in memory.
     pub async fn verifying_key(&self, circuit: &Digest) -> Result<Prepared, Error> {
         let mut session = self.open(circuit).await?;
         to_its_end(async move { session.prepare_known(false).await }).await
+    }
+
+    /// Writes the contract that verifies a circuit's proofs on a chain.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] for a circuit whose proofs no chain verifies, and as [`Provers::verifying_key`].
+    ///
+    /// # Cancel safety
+    /// As [`Provers::verifying_key`].
+    pub async fn contract(&self, circuit: &Digest) -> Result<Contract, Error> {
+        let mut session = self.open(circuit).await?;
+        to_its_end(async move { session.contract().await }).await
     }
 
     /// Takes a process for one circuit, waiting for a free one.
@@ -338,15 +300,11 @@ impl Provers {
     }
 }
 
-/// Warm keys take one part in this many of the memory, all processes together.
-const KEYS_PART: u64 = 4;
-
 const VERIFICATION: &str = "the verification";
 const PROOF: &str = "the proof";
 
-/// Does a piece of work to its end, whether or not somebody still waits for it. Dropped half-way it would
-/// take its process along, with all keys that are warm there, and whoever asks again would begin with
-/// nothing.
+/// Completes a piece of work even if the caller no longer waits. Dropping it half-way would kill
+/// its process with all keys in memory, and the next caller would have to start again.
 ///
 /// The work must hold its process already: then there are never more of them than processes, and each
 /// ends by the time limit of its call.
@@ -481,6 +439,20 @@ impl Session {
             (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
             _ => Err(self.lease.unexpected(during)),
         }
+    }
+
+    async fn contract(&mut self) -> Result<Contract, Error> {
+        let during = "writing the contract";
+        let request = Request::Contract {
+            circuit: self.key(),
+        };
+        let limit = self.inner.config.keygen_timeout;
+        let (reply, blobs) = self.call(&request, &[], during, limit, &mut |_| {}).await?;
+        let contract = match (reply, &*blobs) {
+            (Reply::Made { .. }, [contract]) => serde_json::from_slice(contract).ok(),
+            _ => None,
+        };
+        contract.ok_or_else(|| self.lease.unexpected(during))
     }
 
     /// Verifies pairs of public inputs and proof, alternating.

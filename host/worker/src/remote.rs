@@ -1,14 +1,14 @@
-//! Blobs of the coordinators, behind a cache on this machine's disk.
+//! Reads and stores blobs at the coordinators, with a cache on this machine's disk.
 //!
 //! ```text
 //! get ──▸ cache ── lacks it ──▸ parts from the coordinators, in parallel ──▸ checked ──▸ cache
 //! put ──▸ one coordinator, which answers when a majority has it on disk
 //! ```
 //!
-//! Any coordinator will do: one that lacks a blob pulls it from another, and one that is given a
-//! blob brings it to the others. Those that lead, or answered last, are asked first. A call that
-//! fails is tried again elsewhere, with jittered waits, for as long as an election or a restart
-//! takes; a coordinator that keeps failing is left alone for a while by a circuit breaker.
+//! Every coordinator can serve these calls: it fetches a missing blob from another one, and copies
+//! a new blob to the others. The worker asks first the leader and those that answered last. It
+//! retries a failed call at another coordinator for as long as an election or a restart takes. A
+//! circuit breaker excludes a coordinator that keeps failing.
 
 mod cache;
 mod home;
@@ -33,7 +33,7 @@ use crate::limits::{BLOB_CACHE_BYTES, BLOB_PATIENCE, BLOB_RETRY};
 use cache::Cache;
 use home::Home;
 
-/// Where a worker keeps blobs, and whom it asks for them.
+/// The worker's cache of blobs, and the coordinators that it reads them from.
 #[derive(Clone, Debug)]
 pub struct RemoteConfig {
     /// The cache's folder, this process's alone.
@@ -59,7 +59,7 @@ struct Inner {
     cache: Cache,
     connect: Arc<dyn Connect>,
     homes: Mutex<Homes>,
-    /// One pull of a blob at a time; whoever comes second finds it in the cache.
+    /// Only one download of a blob at a time; a second caller finds it in the cache.
     pulls: Mutex<BTreeMap<Digest, Weak<tokio::sync::Mutex<()>>>>,
 }
 
@@ -105,8 +105,8 @@ impl RemoteBlobs {
         })
     }
 
-    /// Says whom to ask first from now on: the leader, then the other members. Those of the
-    /// configuration are asked after them.
+    /// Sets the preferred order: the leader, then the other members. The configured coordinators
+    /// come last.
     pub fn prefer(&self, addresses: Vec<String>) {
         self.inner.homes().preferred = addresses;
     }
@@ -223,7 +223,7 @@ impl Blobs for RemoteBlobs {
             }
         };
         let (inner, digest, kept) = (Arc::clone(&self.inner), *digest, bytes.clone());
-        // Whoever asked need not wait for the disk; whoever asks next does.
+        // The caller does not wait for the disk. The next reader does.
         tokio::spawn(async move {
             inner.cache.keep(&digest, kept).await;
             drop(turn);
@@ -294,7 +294,9 @@ impl Inner {
                     made.insert(address.clone(), home.clone());
                     found.push(home);
                 }
-                Err(error) => tracing::warn!(%error, "a coordinator is left out"),
+                Err(error) => {
+                    tracing::warn!(%error, "skipping a coordinator: its address cannot be used")
+                }
             }
         }
         found
@@ -330,7 +332,7 @@ impl Patience {
         timeout_at(self.deadline, once).await.map_err(silent)?
     }
 
-    /// Waits before the next try; gives the error back if there is none.
+    /// Waits before the next try. Returns the error if there is no time for one.
     async fn wait(&mut self, error: DepotError) -> Result<(), DepotError> {
         // Endless: the deadline is what ends it.
         let until = Instant::now() + self.waits.next().unwrap_or(BLOB_RETRY.1);

@@ -1,4 +1,4 @@
-//! Plugins, run in child processes.
+//! Runs plugins in child processes.
 //!
 //! ```text
 //! describe, circuit, annotate, witness ──▸ sandbox child (kept, loaded plugins warm)
@@ -7,11 +7,11 @@
 //!                      component from the depot ──▸ compile child (one-shot) ──▸ code cache
 //! ```
 //!
-//! A component never has all sandboxes at once where there are two or more: calls of a plugin that
-//! does not end wait for each other, and those of its neighbours do not wait for them.
+//! If there are two or more sandboxes, one component never uses all of them. So a plugin that never
+//! returns blocks its own calls, but not those of other plugins.
 //!
-//! The cache's secret never leaves this process and the sandbox children; the compile child, which
-//! works on bytes that anybody may have sent, returns code and cannot vouch for it.
+//! Only this process and the sandbox children know the secret that authenticates cached code. The
+//! compile child reads untrusted components, so it does not get the secret.
 
 mod share;
 
@@ -61,8 +61,8 @@ pub struct SandboxesConfig {
     pub meters: WorkerMeters,
     /// Added to the children's niceness; compilations have the most there is.
     pub nice: i32,
-    /// Whether a plugin that panics over an input says why, which may repeat the input: only for
-    /// whoever gave it, on a machine of their own. Default not.
+    /// Whether panic messages of plugins are shown. They may contain parts of the input, so this is
+    /// only for the user who provided it, on their own machine. Default: false.
     pub show_panics: bool,
 }
 
@@ -96,8 +96,8 @@ pub struct Made<T> {
     pub took: Duration,
 }
 
-/// A process that answered, and its component's place, given up in this order: who waits for the place
-/// finds the process idle, and starts no other.
+/// An idle process and its component's permit, released in this order: so a waiting call finds the
+/// idle process instead of starting another.
 struct Called {
     lease: Lease,
     _place: OwnedSemaphorePermit,
@@ -302,7 +302,7 @@ impl Sandboxes {
             .await
     }
 
-    /// The circuit's regions by name with the rows that they take, as JSON, for who looks at it.
+    /// The circuit's named regions with their rows, as JSON.
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
@@ -446,7 +446,7 @@ fn agreed(first: Made<Vec<u8>>, second: &Made<Vec<u8>>) -> Result<Made<Vec<u8>>,
     }
     let digest = |made: &Made<Vec<u8>>| Digest::of(&made.value);
     let detail = format!(
-        "two calls with the same parameters gave two circuits: {} and {}",
+        "two calls with the same parameters returned different circuits: {} and {}",
         digest(&first),
         digest(second)
     );

@@ -1,7 +1,8 @@
-//! An attempt's spans: the attempt, its stages, the calls of its children. There are none where nobody
-//! gives them ids.
+//! Trace spans of an attempt, its stages, and the calls to child processes. They are made only if a
+//! trace collector is configured.
 //!
-//! They name the task, the attempt, the stage and the child, and nothing that comes from an input.
+//! Spans name the task, the attempt, the stage and the child process. They contain nothing from the
+//! input.
 
 use aureole_store::TaskId;
 use aureole_telemetry::{adopt, is_on};

@@ -1,4 +1,4 @@
-//! A witness on its way from a sandbox to a prover.
+//! Moves a witness from a sandbox to a prover.
 
 use aureole_store::Secret;
 
@@ -36,7 +36,7 @@ impl Transit {
         }
     }
 
-    /// Whether there are none; no witness has none.
+    /// Returns whether it is empty. A witness never is.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0

@@ -1,10 +1,11 @@
-//! An input whose witness breaks its circuit: what its owner is told, and what is kept of it.
+//! Reports an input that does not satisfy its circuit, to the task's owner and in the stored
+//! report.
 
 use aureole_prover::Fault;
 use serde::Serialize;
 
 use crate::limits::{FAILURES_SHOWN, REPORT_BYTES_MAX};
-use crate::problem::Problem;
+use crate::problem::{Problem, clean_problem};
 
 /// What a check of a witness came to: which gates, lookups and copies do not hold, and where.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,7 +42,7 @@ impl Unsatisfied {
             0 => {}
             more => detail.push_str(&format!("; and {more} more")),
         }
-        Problem::new(self.code(), detail)
+        clean_problem(self.code(), detail)
     }
 
     /// The report that is kept with a failed task, as JSON: names and places, never a value, and

@@ -1,4 +1,4 @@
-//! The worker: takes leases, does the work, brings results.
+//! The worker: gets tasks from the leader, runs them, and returns the results.
 //!
 //! ```text
 //! leader ── Join stream ──▸ join loop ──▸ one task an attempt ──▸ Complete or Fail
@@ -186,8 +186,8 @@ impl Worker {
         })
     }
 
-    /// Tells somebody, now and after each change, which coordinators to ask first: the leader, then
-    /// the others. For [`RemoteBlobs::prefer`](crate::RemoteBlobs::prefer).
+    /// Calls `tell` now and after each change with the coordinators in preferred order: the leader,
+    /// then the others. For [`RemoteBlobs::prefer`](crate::RemoteBlobs::prefer).
     pub fn tell_coordinators(&self, tell: impl Fn(Vec<String>) + Send + 'static) {
         let route = Arc::clone(&self.context.route);
         tokio::spawn(tell_homes(route, self.stop.clone(), tell));
@@ -207,14 +207,16 @@ impl Worker {
         if finished.is_err() {
             tracing::info!(
                 attempts = context.running.keys().len(),
-                "handing back attempts that did not finish while draining"
+                "returning attempts to the coordinators: they did not finish in time"
             );
             context.running.end_all(Ended::HandedBack);
         }
         // Also what was leased while the leader was being told: nothing may have run until then.
         let handed_back = timeout(HAND_BACK_TIMEOUT, self.attempts.wait()).await;
         if handed_back.is_err() {
-            tracing::warn!("some attempts could not be handed back; their leases will expire");
+            tracing::warn!(
+                "some attempts could not be returned to the coordinators; their leases will expire"
+            );
         }
         self.stop.cancel();
         let _ = timeout(EXIT_TIMEOUT, &mut self.joined).await;
@@ -228,7 +230,7 @@ impl Worker {
         self.context.running.keys().len()
     }
 
-    /// A look at the worker for as long as somebody wants one; it keeps nothing running.
+    /// Returns a handle for observing the worker. It does not keep the worker running.
     #[must_use]
     pub fn lookout(&self) -> Lookout {
         Lookout {
@@ -246,7 +248,7 @@ impl Worker {
     }
 }
 
-/// Tells of each leader, and the other coordinators after it, until the worker stops.
+/// Tells the addresses of the coordinators at each new leader, the leader's first, until the worker stops.
 async fn tell_homes(
     route: Arc<Route>,
     stop: CancellationToken,
@@ -254,12 +256,8 @@ async fn tell_homes(
 ) {
     let mut leader = route.watch();
     loop {
-        let followed = leader.borrow_and_update().clone();
-        if let Some(followed) = followed {
-            let first = followed.address.to_string();
-            let others = route.candidates().into_iter();
-            let others = others.filter(|address| *address != first);
-            tell(std::iter::once(first.clone()).chain(others).collect());
+        if leader.borrow_and_update().is_some() {
+            tell(route.search.addresses());
         }
         tokio::select! {
             () = stop.cancelled() => return,
@@ -293,8 +291,12 @@ async fn tell_draining(context: &Context) {
     let limit = CALL_TIMEOUT.min(context.config.drain);
     match timeout(limit, client.drain(request)).await {
         Ok(Ok(_)) => {}
-        Ok(Err(status)) => tracing::warn!(%status, "the coordinators were not told of draining"),
-        Err(_) => tracing::warn!("the coordinators did not answer to draining"),
+        Ok(Err(status)) => {
+            tracing::warn!(%status, "the leader refused the message that this worker is draining")
+        }
+        Err(_) => {
+            tracing::warn!("the leader did not answer the message that this worker is draining")
+        }
     }
 }
 
@@ -310,7 +312,13 @@ fn draw_instance() -> [u8; 16] {
 }
 
 /// Does the work of one attempt and reports how it ended.
-async fn run_attempt(context: &Context, guard: &running::Guard, work: lease::Work, threads: u32) {
+async fn run_attempt(
+    context: &Context,
+    guard: &running::Guard,
+    work: lease::Work,
+    threads: u32,
+    ceremony: &[u8],
+) {
     let key = guard.key();
     let meters = &context.config.meters;
     let work_name = name(&work);
@@ -327,7 +335,7 @@ async fn run_attempt(context: &Context, guard: &running::Guard, work: lease::Wor
             }
             return;
         }
-        result = attempt::run(context, &key, work, threads) => result,
+        result = attempt::run(context, &key, work, threads, ceremony) => result,
     };
     guard.end_work();
     match result {
@@ -383,7 +391,7 @@ fn name(work: &lease::Work) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    //! Whom to ask first is told at once, and again whenever it changes.
+    //! The coordinators are told at once, and again whenever the leader changes.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Route, tell_homes};

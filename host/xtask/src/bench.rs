@@ -1,8 +1,8 @@
-//! `cargo xtask bench [NAME]`: figures as ratios measured side by side in one run.
+//! `cargo xtask bench [NAME]`: benchmarks, mostly as ratios of two things measured in the same run.
 //!
-//! The benches are binaries of the packages in `tests/`, built in release. Each prints for people
-//! first; its last line is one JSON object. Without a name all are measured, one after the other, and
-//! written to one page with the commands beside the figures.
+//! The benches are binaries of the packages in `tests/`, built in release mode. Each prints its
+//! results for people, then one JSON object as its last line. Without a name, all benches run one
+//! after the other, and their figures are written to one page.
 
 mod page;
 mod stamp;
@@ -19,20 +19,20 @@ use serde_json::Value;
 use self::stamp::Stamp;
 use crate::{shell, test};
 
-/// Which figure to measure.
+/// Which benches to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// All of them by default, written to `host/BENCHMARKS.md`
+    /// The bench to run [default: all, written to `host/BENCHMARKS.md`]
     #[command(subcommand)]
     verb: Option<Verb>,
-    /// Of all, only as many rounds as five minutes take, what is built not counted; nothing is written
+    /// Run fewer rounds of all benches, for at most five minutes after building, and write no page
     #[arg(long, conflicts_with = "verb")]
     quick: bool,
 }
 
 #[derive(Clone, Debug, Subcommand)]
 enum Verb {
-    /// The page, of what was measured last on this machine
+    /// Write the page from the newest results on this machine
     Page,
     #[command(flatten)]
     One(Bench),
@@ -40,61 +40,75 @@ enum Verb {
 
 #[derive(Clone, Debug, Subcommand)]
 enum Bench {
-    /// From the submission to the proof in hand, over stock `create_proof`, three coordinators
+    /// Time from submission to proof with three coordinators, compared with stock `create_proof`
     Overhead {
-        /// Proofs of each size each way
+        /// Proofs of each size on each side
         #[arg(long, default_value_t = 15)]
         proofs: u32,
     },
-    /// One proof with warm keys, over stock `create_proof` built as it comes
+    /// Time of one proof with keys in memory, compared with stock `create_proof`
     Prove {
-        /// Proofs of each size each way
+        /// Proofs of each size on each side
         #[arg(long, default_value_t = 15)]
         proofs: u32,
     },
-    /// Witnesses of a deep Merkle path built in the sandbox, over the same code run natively
+    /// Time to build witnesses of a deep Merkle path in the sandbox, compared with the same code
+    /// run natively
     Witness {
-        /// Witnesses to build each way
+        /// Witnesses to build on each side
         #[arg(long, default_value_t = 50)]
         witnesses: u32,
     },
-    /// A large witness from the plugin's process to the prover's, over one copy of its bytes
+    /// Time to move a large witness from the plugin's process to the prover, compared with one copy
     Transfer {
-        /// Witnesses to bring over
+        /// Witnesses to move
         #[arg(long, default_value_t = 20)]
         rounds: u32,
     },
-    /// Proofs a second with a deep queue, over a loop of stock `create_proof`
+    /// Proofs per second with a long queue, compared with a loop of stock `create_proof`
     Throughput {
         /// Proofs of a round
         #[arg(long, default_value_t = 30)]
         proofs: u32,
     },
-    /// From a plugin's upload to its first proof, over keys and a proof made by hand
+    /// Time from a plugin's upload to its first proof, compared with making keys and proof by hand
     ColdStart {
-        /// Nodes to start and uploads to make
+        /// Number of nodes to start, each with one upload
         #[arg(long, default_value_t = 5)]
         rounds: u32,
     },
-    /// Proofs of one key verified 64 at a time, over one by one
+    /// Speed of verifying 64 proofs of one key together, compared with one by one
     BatchVerify {
-        /// Batches to verify each way
+        /// Batches to verify on each side
         #[arg(long, default_value_t = 5)]
         rounds: u32,
     },
-    /// The most memory of a worker that proves, over a process of stock halo2
+    /// Time of one proof for Ethereum with keys in memory, compared with stock `create_proof`
+    Kzg {
+        /// Proofs on each side
+        #[arg(long, default_value_t = 15)]
+        proofs: u32,
+    },
+    /// Peak memory of a proving worker, compared with a process of stock halo2
     Memory {
-        /// Proofs each way
+        /// Proofs on each side
         #[arg(long, default_value_t = 3)]
         proofs: u32,
     },
-    /// No-op tasks per second through three members, over a PostgreSQL queue in the same run
+    /// Number of cores that can prove for a coordinator, measured with workers that return recorded
+    /// proofs
+    Replay {
+        /// Proofs to record; also the number of tasks that run at the same time
+        #[arg(long, default_value_t = 160)]
+        proofs: u32,
+    },
+    /// Empty tasks per second through three coordinators, compared with a PostgreSQL queue
     ControlPlane {
         /// Clients that submit, lease and complete at the same time
         #[arg(long, default_value_t = 90)]
         clients: u32,
     },
-    /// The same tasks with 1,000 to 100,000 others in the queue: cost, log and memory of a task
+    /// Speed, log size and memory with 1,000 to 100,000 queued tasks
     Queue {
         /// Clients that submit, lease and complete at the same time
         #[arg(long, default_value_t = 64)]
@@ -112,31 +126,31 @@ enum Bench {
         #[arg(long, default_value_t = 10)]
         kills: u32,
     },
-    /// Submissions and status reads a second through a gateway, over a bare echo server
+    /// Submissions and status reads per second through a gateway, compared with a plain echo server
     Api {
-        /// Seconds to measure each
+        /// Seconds for each measurement
         #[arg(long, default_value_t = 15)]
         seconds: u32,
     },
-    /// A plugin's calls beside each attack of the hostile catalogue, over the same calls alone
+    /// Time of a plugin's calls during each attack of the hostile catalogue, compared with the
+    /// calls alone
     Neighbour {
-        /// Calls to time each way for each attack
+        /// Calls to time on each side for each attack
         #[arg(long, default_value_t = 200)]
         calls: u32,
     },
 }
 
-/// The longest that `--quick` may measure: what somebody waits for before a change is sent off. Building
-/// comes before the clock starts, for it takes nothing or half an hour.
+/// The longest time for `--quick`, without the time for building.
 const QUICK_MAX: Duration = Duration::from_secs(300);
 
-/// What a program is told that has less to do under `--quick` than fewer rounds.
+/// The argument for programs that have a shorter mode for `--quick`.
 const QUICK: &str = "quick";
 
 /// Where stock halo2 is built without the platform's choices.
 const STOCK_TARGET: &str = "target/stock";
 
-/// A program of a bench, and what it is told.
+/// A bench's program with its arguments.
 struct Program {
     binary: &'static str,
     arguments: Vec<String>,
@@ -149,7 +163,6 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),
     };
-    test::build_plugins(workspace, &["first-party", "fixtures"])?;
     build(workspace, &benches)?;
     let (stamp, begun) = (Stamp::now(workspace), Instant::now());
     let mut lines = Vec::new();
@@ -171,14 +184,14 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     println!("measured in {:.0} s", took.as_secs_f64());
     ensure!(
         !options.quick || took <= QUICK_MAX,
-        "`--quick` took longer than the {} s that it promises",
+        "`--quick` took longer than its limit of {} s",
         QUICK_MAX.as_secs()
     );
     Ok(())
 }
 
-/// What the page shows, in its order. `neighbour` is not among them: it times 33 attacks, which takes
-/// minutes by itself, and its number stands in `tests/BENCHES.md`.
+/// The benches of the page, in its order. `neighbour` is not among them: it times 33 attacks, which
+/// takes minutes, and its figures are in `tests/BENCHES.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
     vec![
@@ -191,7 +204,11 @@ fn all(quick: bool) -> Vec<Bench> {
         Bench::Throughput { proofs: of(30, 6) },
         Bench::ColdStart { rounds: of(5, 1) },
         Bench::BatchVerify { rounds: of(5, 1) },
+        Bench::Kzg { proofs: of(15, 3) },
         Bench::Memory { proofs: of(3, 1) },
+        Bench::Replay {
+            proofs: of(160, 32),
+        },
         Bench::ControlPlane { clients: 90 },
         Bench::Queue { clients: 64 },
         Bench::Scale { proofs: of(20, 4) },
@@ -201,31 +218,45 @@ fn all(quick: bool) -> Vec<Bench> {
 }
 
 fn build(workspace: &Path, benches: &[Bench]) -> anyhow::Result<()> {
-    shell::step("building the node and the benches in release");
-    // One set of packages for all: another set could have other features, and be built anew.
-    let mut cargo = shell::cargo(workspace);
-    cargo.args(["build", "--release", "--bins"]);
-    for package in ["aureole-cli", "aureole-tests", "aureole-conformance"] {
-        cargo.args(["-p", package]);
+    let release = || {
+        let mut cargo = shell::cargo(workspace);
+        cargo.args(["build", "--release"]);
+        cargo
+    };
+    if benches.iter().any(Bench::uses_node) {
+        test::build_plugins(workspace, &["first-party", "fixtures"])?;
+        shell::step("building the node and the benches in release");
+        // One set of packages for all: another set could have other features, and be built anew.
+        let mut cargo = release();
+        cargo.arg("--bins");
+        for package in ["aureole-cli", "aureole-tests", "aureole-conformance"] {
+            cargo.args(["-p", package]);
+        }
+        shell::run(&mut cargo)?;
     }
-    shell::run(&mut cargo)?;
+    // Stock halo2 as users have it. What is switched on for a package reaches all of a build, so that these
+    // are built apart.
+    let target = workspace.join(STOCK_TARGET);
+    let stock = |package: &str, example: &str| {
+        let mut cargo = release();
+        cargo.args(["-p", package, "--example", example, "--target-dir"]);
+        cargo.arg(&target);
+        cargo
+    };
     if benches
         .iter()
         .any(|bench| matches!(bench, Bench::Prove { .. }))
     {
-        // Stock halo2 as it comes: what is switched on for the platform reaches all of a build, so
-        // that this one is apart.
-        let mut cargo = shell::cargo(workspace);
-        cargo.args([
-            "build",
-            "--release",
-            "-p",
-            "aureole-prover",
-            "--example",
-            "stock",
-        ]);
-        cargo.arg("--target-dir").arg(workspace.join(STOCK_TARGET));
+        let mut cargo = stock("aureole-prover", "stock");
         shell::run(cargo.env("RUSTFLAGS", "--cfg pasta_curves_noasm"))?;
+    }
+    if benches
+        .iter()
+        .any(|bench| matches!(bench, Bench::Kzg { .. }))
+    {
+        shell::step("building the bench of proofs for Ethereum, without and with assembly");
+        shell::run(release().args(["-p", "aureole-kzg", "--example", "speed"]))?;
+        shell::run(stock("aureole-kzg", "speed").args(["--features", "halo2-axiom/asm"]))?;
     }
     Ok(())
 }
@@ -244,13 +275,13 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
         .args(&arguments)
         .env(
             "AUREOLE_STOCK",
-            workspace.join(STOCK_TARGET).join("release/examples/stock"),
+            workspace.join(STOCK_TARGET).join(bench.stock()),
         )
         .current_dir(workspace)
         .stdout(Stdio::piped())
         .spawn()
         .with_context(|| format!("could not start `{binary}`"))?;
-    let output = child.stdout.take().context("its output is not a pipe")?;
+    let output = child.stdout.take().context("its output cannot be read")?;
     let mut last = String::new();
     for line in BufReader::new(output).lines() {
         last = line?;
@@ -258,12 +289,26 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
     }
     let status = child.wait()?;
     ensure!(status.success(), "`{binary}` ended with {status}");
-    serde_json::from_str(&last).with_context(|| format!("`{binary}` did not end with figures"))
+    serde_json::from_str(&last)
+        .with_context(|| format!("the last line of `{binary}`'s output is not JSON"))
 }
 
 // === impl Bench ===
 
 impl Bench {
+    /// Whether it measures a node or the worker's programs.
+    fn uses_node(&self) -> bool {
+        !matches!(self, Self::Kzg { .. })
+    }
+
+    /// The program with stock halo2, in the folder where it is built.
+    fn stock(&self) -> &'static str {
+        match self {
+            Self::Kzg { .. } => "release/examples/speed",
+            _ => "release/examples/stock",
+        }
+    }
+
     /// Whether its program has less to do when it is told so.
     fn knows_quick(&self) -> bool {
         matches!(
@@ -291,7 +336,12 @@ impl Bench {
             Self::Transfer { rounds } => of_bench("transfer", rounds),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::BatchVerify { rounds } => of_bench("batch-verify", rounds),
+            Self::Kzg { proofs } => own("examples/speed", proofs),
             Self::Memory { proofs } => of_bench("memory", proofs),
+            Self::Replay { proofs } => Program {
+                binary: "control_plane",
+                arguments: vec!["replay".to_owned(), proofs.to_string()],
+            },
             Self::ControlPlane { clients } => own("control_plane", clients),
             Self::Queue { clients } => Program {
                 binary: "control_plane",

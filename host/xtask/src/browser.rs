@@ -1,5 +1,5 @@
-//! The browser of the console's tests: Chromium, looked for and where that may be installed, and the
-//! npm packages that drive it, in a folder of their own.
+//! Finds or installs the browser for the console's tests: Chromium, and the npm packages that
+//! control it.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -61,8 +61,8 @@ fn installed() -> anyhow::Result<PathBuf> {
         return Ok(program);
     }
     servers::install(&["chromium"])
-        .context("there is no Chromium; install it, as by `apt-get install chromium`")?;
-    find(&NAMES).context("Chromium was installed and is not on the path")
+        .context("Chromium is missing; install it, for example with `apt-get install chromium`")?;
+    find(&NAMES).context("Chromium was installed but is not in the PATH")
 }
 
 fn find(names: &[&str]) -> Option<PathBuf> {
@@ -82,7 +82,7 @@ fn packages(workspace: &Path) -> anyhow::Result<PathBuf> {
     if std::fs::read_to_string(&stamp).is_ok_and(|installed| installed == wanted) {
         return Ok(folder);
     }
-    shell::step("installing what drives the browser");
+    shell::step("installing the packages that control the browser");
     std::fs::create_dir_all(&folder)?;
     std::fs::write(folder.join("package.json"), "{\"private\": true}\n")?;
     let mut npm = Command::new("npm");

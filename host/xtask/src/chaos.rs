@@ -4,13 +4,13 @@ use std::path::Path;
 
 use crate::{shell, test};
 
-/// How long, and which choices.
+/// Duration and random seed.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// How long faults go on; 3 minutes have about every kind once
+    /// Duration of the faults; 3 minutes include almost every kind once
     #[arg(long, default_value_t = 4)]
     minutes: u64,
-    /// Decides everything that is chosen; the time of day unless given
+    /// Random seed [default: the current time]
     #[arg(long)]
     seed: Option<u64>,
 }

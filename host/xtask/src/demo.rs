@@ -1,7 +1,10 @@
-//! `cargo xtask demo`: a node, two proofs and their verification, on a machine with Rust and nothing
-//! else prepared. It builds the one program that it starts, which carries the plugins.
+//! `cargo xtask demo`: starts a node, makes two proofs and verifies them. It needs only Rust: it
+//! builds the one program that it starts, and the program contains the plugins.
+//!
+//! With `--chain` it makes a proof for Ethereum instead, and calls the contract that verifies it.
 
 mod api;
+mod chain;
 
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
@@ -17,16 +20,27 @@ use crate::shell;
 /// The request that the README shows.
 const REQUEST: &str = r#"{"leaves":["0x1234567890abcdef1234567890abcdef1234567890abcdef1234567890abcdef","0xfedcba0987654321fedcba0987654321fedcba0987654321fedcba0987654321"],"leaf_index":0}"#;
 
+/// Settings for a node that is built once, to make a few proofs. They shorten the first build. A build after a
+/// change, and simulations of clusters, would be slower with them.
+const ONE_BUILD: [&str; 3] = [
+    "profile.dev.codegen-units=4",
+    "profile.dev.package.aureole-ledger.opt-level=0",
+    "profile.dev.package.libsqlite3-sys.opt-level=0",
+];
+
 /// How long a proof may take on a slow machine.
 const PROOF: Duration = Duration::from_secs(600);
 
-/// How the demo runs.
+/// Options of the demo.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Leave the node running afterwards; Ctrl-C stops it
+    /// Make a proof for Ethereum, and verify it with a contract in an EVM; needs Node.js with npm
+    #[arg(long, conflicts_with_all = ["stay", "listen", "data_dir"])]
+    chain: bool,
+    /// Keep the node running after the demo, until Ctrl-C
     #[arg(long)]
     stay: bool,
-    /// Address the node listens on
+    /// Address that the node listens on
     #[arg(long, default_value = "127.0.0.1:8080")]
     listen: String,
     /// Folder for the node's data [default: target/demo, emptied first]
@@ -51,12 +65,15 @@ struct Proof {
 
 /// Builds the node, starts it, and shows two proofs.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+    if options.chain {
+        return chain::run(workspace);
+    }
     let program = build_node(workspace)?;
     let data_dir = match &options.data_dir {
         Some(dir) => std::path::absolute(dir)?,
         None => emptied(workspace.join("target/demo"))?,
     };
-    shell::step("starting a node; a new one first prepares its plugins");
+    shell::step("starting a node; a new one prepares its plugins first");
     let params_dir = workspace.join("target/params");
     let mut node = Node::start(&program, &options.listen, &data_dir, &params_dir)?;
     let key_file = data_dir.join("admin.key");
@@ -74,7 +91,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let task = last.unwrap_or_default();
     next_steps(&program, &node.url, &key_file, text(&task, "/id"));
     if options.stay {
-        eprintln!("\nThe node stays at {} until Ctrl-C.", node.url);
+        eprintln!("\nThe node runs at {} until you press Ctrl-C.", node.url);
         node.process.wait()?;
     }
     Ok(())
@@ -85,7 +102,12 @@ fn build_node(workspace: &Path) -> anyhow::Result<PathBuf> {
     shell::step("building the node (several minutes the first time)");
     // Without the dashboard for terminals: it would take half a minute more.
     let arguments = ["build", "--package", "aureole-cli", "--no-default-features"];
-    shell::run(shell::cargo(workspace).args(arguments))?;
+    let mut build = shell::cargo(workspace);
+    build.args(arguments).env("CARGO_INCREMENTAL", "0");
+    for setting in ONE_BUILD {
+        build.args(["--config", setting]);
+    }
+    shell::run(&mut build)?;
     Ok(workspace.join("target/debug/aureole"))
 }
 
@@ -114,7 +136,7 @@ fn prove(api: &Api) -> anyhow::Result<Proof> {
         match state {
             "queued" | "running" => ensure!(
                 started.elapsed() < PROOF,
-                "there is no proof after {PROOF:?}"
+                "there was no proof within {PROOF:?}"
             ),
             "done" => break,
             _ => bail!("the task ended without a proof: {task}"),
@@ -139,10 +161,12 @@ fn verify(api: &Api, task: &Value) -> anyhow::Result<()> {
             "proof": proof,
         });
         let verdict = api.post("/api/v1/proofs/verify", &request.to_string())?;
-        verdict["valid"].as_bool().context("no verdict came")
+        verdict["valid"]
+            .as_bool()
+            .context("the node returned no verdict")
     };
     let proof = text(task, "/proof/base64");
-    ensure!(verdict(proof)?, "the proof does not verify");
+    ensure!(verdict(proof)?, "the proof is invalid");
     // A and B stand for six bits that differ in the last one.
     let (before, after) = proof
         .split_at_checked(64)
@@ -151,7 +175,10 @@ fn verify(api: &Api, task: &Value) -> anyhow::Result<()> {
         Some(rest) => format!("{before}B{rest}"),
         None => format!("{before}A{}", after.get(1..).unwrap_or_default()),
     };
-    ensure!(!verdict(&flipped)?, "a proof with a flipped bit verifies");
+    ensure!(
+        !verdict(&flipped)?,
+        "a proof with a flipped bit was accepted"
+    );
     Ok(())
 }
 
@@ -232,7 +259,8 @@ impl Node {
         BufReader::new(output.context("the node has no standard output")?).read_line(&mut line)?;
         ensure!(
             !line.is_empty(),
-            "the node ended before it was ready, see above; --listen takes another address"
+            "the node ended before it was ready, see above; if the port is in use, choose another \
+             with --listen"
         );
         let ready: Value = serde_json::from_str(&line)
             .with_context(|| format!("the node's first line is not JSON: {line}"))?;

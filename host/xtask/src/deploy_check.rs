@@ -33,20 +33,20 @@ const GROUPS: [&str; 10] = [
     "terraform",
 ];
 
-/// How much is tried.
+/// Which checks to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Without containers
+    /// Skip the checks that need containers
     #[arg(long)]
     quick: bool,
-    /// Only these groups: those of deployments/check.sh, scan, bootstrap, processes, containers
+    /// Run only these groups: those of deployments/check.sh, scan, bootstrap, processes, containers
     #[arg(long, value_name = "GROUP", value_delimiter = ',')]
     only: Vec<String>,
-    /// The binary that is run and put into the image [default: target/release/aureole, else
-    /// target/debug/aureole, which is built if there is neither]
+    /// The binary to run and to put into the image [default: target/release/aureole, else
+    /// target/debug/aureole, which is built if both are missing]
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
-    /// Also fail when something could not be tried here
+    /// Also fail if a check could not run on this machine
     #[arg(long)]
     strict: bool,
 }
@@ -95,7 +95,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     ensure!(report.failed() == 0, "{} checks failed", report.failed());
     ensure!(
         !options.strict || report.absent() == 0,
-        "{} groups could not be tried here, or not whole",
+        "{} groups could not be checked here completely",
         report.absent()
     );
     Ok(())
@@ -108,7 +108,7 @@ fn binary(workspace: &Path, options: &Options) -> anyhow::Result<PathBuf> {
     }
     if let Some(binary) = &options.binary {
         let named = binary.canonicalize();
-        return named.with_context(|| format!("{} is not there", binary.display()));
+        return named.with_context(|| format!("{} is missing", binary.display()));
     }
     let built = ["target/release/aureole", "target/debug/aureole"].map(|at| workspace.join(at));
     if let Some(binary) = built.iter().find(|binary| binary.is_file()) {

@@ -1,6 +1,6 @@
-//! `cargo xtask`: everything a developer does beyond plain cargo, one verb each.
+//! `cargo xtask`: developer commands beyond plain cargo.
 //!
-//! Each verb installs or builds what it needs, says what it is doing, and fails with what to do.
+//! Each command installs or builds what it needs, shows its steps, and explains its errors.
 
 #![allow(
     clippy::print_stdout,
@@ -39,33 +39,35 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Verb {
-    /// Build the node alone, start it, make a proof and verify it
+    /// Build a node, start it, make a proof and verify it
     Demo(demo::Options),
-    /// Build what the tests need and run all of them
+    /// Build what the tests need, and run all tests
     Test(test::Options),
-    /// Measure; each bench ends with one line of JSON
+    /// Run benchmarks; each ends with one line of JSON
     Bench(bench::Options),
-    /// Break a real cluster in every way that the machine allows, and look what is left
+    /// Test a real cluster with random faults, and check that it loses nothing
     Chaos(chaos::Options),
-    /// Hold a running node to its OpenAPI document, with requests that a fuzzer makes
+    /// Test a running node against its OpenAPI document with generated requests
     Schemathesis(schemathesis::Options),
-    /// Validate what deployments/ holds, run it as processes and, where docker can run, as containers
+    /// Check deployments/: validate the files, run them as processes and, if docker is available,
+    /// as containers
     DeployCheck(deploy_check::Options),
-    /// Make what people install: a tarball, a .deb and a Python wheel, with checksums
+    /// Build the packages: a tarball, a .deb and a Python wheel, with checksums
     Package(package::Options),
-    /// Build the first-party plugins into target/plugins, and those of the tests beside them
+    /// Build the first-party plugins and the tests' plugins into target/plugins
     Plugins {
-        /// Write the components that `aureole` carries, in plugins/bundled, anew
+        /// Also update the components in plugins/bundled, which `aureole` contains
         #[arg(long)]
         bundle: bool,
     },
-    /// Write the generated protobuf code
+    /// Generate the protobuf code
     Codegen {
-        /// Only say whether the committed code is up to date
+        /// Only check whether the committed code is up to date
         #[arg(long)]
         check: bool,
     },
-    /// Check what compilers do not: headers, file sizes, the top level, the arrows between crates
+    /// Check the project's own rules: file headers, file sizes, the top level, dependencies between
+    /// crates
     Tidy,
 }
 
@@ -105,18 +107,19 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
 }
 
-/// The workspace that cargo runs this task in; without cargo, the one it was built from. Checkouts
-/// may share a target folder, so what was compiled in can name another one.
+/// The workspace in which cargo runs this task. Without cargo, it is the one that the binary was
+/// built from. Checkouts may share a target folder, so the compiled-in path can name another
+/// checkout.
 fn workspace() -> anyhow::Result<PathBuf> {
     let manifest = std::env::var_os("CARGO_MANIFEST_DIR")
         .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")), PathBuf::from);
     let root = manifest
         .ancestors()
         .nth(2)
-        .context("host/xtask stands two levels deep")?;
+        .context("host/xtask must be two levels below the workspace")?;
     anyhow::ensure!(
         root.join("Cargo.lock").is_file(),
-        "{} is not the workspace any more: run `cargo xtask` from inside the checkout",
+        "{} is no longer the workspace: run `cargo xtask` inside the checkout",
         root.display()
     );
     Ok(root.to_owned())

@@ -1,7 +1,7 @@
-//! `cargo xtask package`: what people install. A tarball, a `.deb`, and a Python wheel with the program beside
-//! the client, each with the same stripped binary, and checksums of all.
+//! `cargo xtask package`: builds a tarball, a `.deb` and a Python wheel with the program and the
+//! client, with checksums. All have the same stripped binary.
 //!
-//! The binary must run here: its man pages and completions are written by itself.
+//! The binary must run on this machine, because it writes its own man pages and completions.
 
 mod deb;
 mod licences;
@@ -42,7 +42,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         .out
         .clone()
         .unwrap_or_else(|| workspace.join("target/package"));
-    fs::create_dir_all(&out).with_context(|| format!("could not make {}", out.display()))?;
+    fs::create_dir_all(&out).with_context(|| format!("could not create {}", out.display()))?;
     let out = out.canonicalize()?;
     let work = tempfile::tempdir_in(workspace.join("target"))?;
     let program = Program::prepare(workspace, &binary, work.path())?;
@@ -129,7 +129,7 @@ fn filled(template: &str, changes: &[(&str, &str)]) -> anyhow::Result<String> {
     for (from, to) in changes {
         ensure!(
             text.contains(from),
-            "a source of the package no longer says `{from}`"
+            "a source of the package no longer contains `{from}`"
         );
         text = text.replace(from, to);
     }
@@ -146,7 +146,7 @@ fn readable(folder: &Path) -> anyhow::Result<()> {
 }
 
 fn release(workspace: &Path) -> anyhow::Result<PathBuf> {
-    shell::step("building the program (half an hour the first time, on two cores)");
+    shell::step("building the program (takes half an hour the first time, with two cores)");
     shell::run(shell::cargo(workspace).args([
         "build",
         "--locked",

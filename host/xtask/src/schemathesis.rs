@@ -14,13 +14,13 @@ const PACKAGE: &str = "schemathesis==4.32.5";
 /// Where the tool is put, below the workspace.
 const FOLDER: &str = "target/schemathesis";
 
-/// How much, and which choices.
+/// Number of requests and random seed.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Decides everything that is chosen
+    /// Random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Requests of each operation that are tried in the fuzzing phase
+    /// Requests for each operation in the fuzzing phase
     #[arg(long, default_value_t = 100)]
     examples: u32,
 }

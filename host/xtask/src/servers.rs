@@ -1,5 +1,5 @@
-//! What tests start of the system's: PostgreSQL, Redis, Prometheus, and containers with a systemd of their own;
-//! looked for and, where that may be, installed.
+//! Installs what tests start: PostgreSQL, Redis, Prometheus, containers with their own systemd, and npm, which
+//! installs an EVM.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -7,12 +7,13 @@ use std::process::Command;
 use crate::shell;
 
 /// A program that some test starts, and Debian's package of it.
-const SERVERS: [(&str, &str); 5] = [
+const SERVERS: [(&str, &str); 6] = [
     ("initdb", "postgresql"),
     ("redis-server", "redis-server"),
     ("prometheus", "prometheus"),
     ("promtool", "prometheus"),
     ("systemd-nspawn", "systemd-container"),
+    ("npm", "npm"),
 ];
 
 /// Where Debian puts PostgreSQL's programs, below the folder of a version.
@@ -28,7 +29,8 @@ pub(crate) fn make_ready() {
     let names = packages.join(" ");
     if !may_install() {
         eprintln!(
-            "some tests need a server that is not here; install it, as by `apt-get install {names}`"
+            "some tests need servers that are missing; install them, for example with `apt-get \
+             install {names}`"
         );
         return;
     }
@@ -39,9 +41,9 @@ pub(crate) fn make_ready() {
 
 /// Installs packages by apt, where this process may.
 pub(crate) fn install(packages: &[&str]) -> anyhow::Result<()> {
-    anyhow::ensure!(may_install(), "there is no apt here, or this is not root");
+    anyhow::ensure!(may_install(), "installing needs apt and root");
     shell::step(&format!(
-        "installing what tests start: {}",
+        "installing servers for the tests: {}",
         packages.join(" ")
     ));
     let apt = |arguments: &[&str]| {
@@ -91,11 +93,13 @@ mod tests {
                 "postgresql",
                 "redis-server",
                 "prometheus",
-                "systemd-container"
+                "systemd-container",
+                "npm"
             ]
         );
-        std::fs::write(folder.path().join("initdb"), "")?;
-        std::fs::write(folder.path().join("systemd-nspawn"), "")?;
+        for program in ["initdb", "systemd-nspawn", "npm"] {
+            std::fs::write(folder.path().join(program), "")?;
+        }
         assert_eq!(missing(&folders), ["redis-server", "prometheus"]);
         std::fs::write(folder.path().join("prometheus"), "")?;
         assert_eq!(missing(&folders), ["redis-server", "prometheus"]);

@@ -1,4 +1,4 @@
-//! Running other programs, said aloud, with failures that name the command.
+//! Runs other programs, shows their commands, and names the command in errors.
 
 use std::path::Path;
 use std::process::Command;
@@ -48,7 +48,8 @@ pub(crate) fn output(command: &mut Command) -> anyhow::Result<String> {
         let said = String::from_utf8_lossy(&output.stderr);
         bail!("`{shown}` ended with {}: {}", output.status, said.trim());
     }
-    String::from_utf8(output.stdout).with_context(|| format!("`{shown}` printed no UTF-8"))
+    String::from_utf8(output.stdout)
+        .with_context(|| format!("the output of `{shown}` is not UTF-8"))
 }
 
 /// Whether a program is installed.

@@ -1,9 +1,12 @@
-//! `cargo xtask test`: makes ready what the tests start (servers, plugins, the node), then runs them
-//! all.
+//! `cargo xtask test`: prepares what the tests start (servers, plugins, the node), then runs all
+//! tests.
 
 use std::path::Path;
 
 use crate::{browser, schemathesis, servers, shell};
+
+/// How many tests run at a time, unless the caller's environment says it.
+const THREADS: &str = "RUST_TEST_THREADS";
 
 /// What to run.
 #[derive(Debug, clap::Args)]
@@ -28,20 +31,23 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     });
     built?;
     let (schemathesis, browser) =
-        tools.map_err(|_| anyhow::anyhow!("what fetches the tools of tests has panicked"))?;
+        tools.map_err(|_| anyhow::anyhow!("installing the tools for tests panicked"))?;
     let schemathesis = schemathesis.unwrap_or_else(|error| {
-        eprintln!("{error:#}; the OpenAPI document is not tried against a node");
+        eprintln!("{error:#}; skipping the test of the OpenAPI document");
         "none".into()
     });
     shell::step("running the tests");
     let mut test = shell::cargo(workspace);
     test.arg("test").env(schemathesis::VARIABLE, schemathesis);
+    if std::env::var_os(THREADS).is_none() {
+        test.env(THREADS, threads());
+    }
     match browser {
         Ok(browser) => test
             .env(browser::BROWSER, browser.program)
             .env(browser::TOOLS, browser.tools),
         Err(error) => {
-            eprintln!("{error:#}; the console is not tried in a browser");
+            eprintln!("{error:#}; skipping the test of the console");
             test.env(browser::BROWSER, browser::NONE)
         }
     };
@@ -53,6 +59,12 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         test.args(["--workspace", "--no-fail-fast"]);
     }
     shell::run(test.args(&options.arguments))
+}
+
+/// Four tests for each processor: most of them wait for elections, leases and disks.
+fn threads() -> String {
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    processors.saturating_mul(4).to_string()
 }
 
 /// Builds what tests start.

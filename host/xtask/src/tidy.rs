@@ -35,19 +35,24 @@ const TOP_LEVEL: [&str; 12] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 23] = [
+const ARROWS: [(&str, &[&str]); 29] = [
     ("plugins/ir", &[]),
-    ("plugins/sdk", &["ir"]),
+    ("plugins/bn254", &[]),
+    ("plugins/sdk", &["ir", "bn254"]),
+    ("plugins/axiom", &["sdk"]),
     ("plugins/merkle", &["sdk"]),
     ("plugins/range", &["sdk"]),
     ("plugins/preimage", &["sdk"]),
+    ("plugins/lean-imt", &["sdk"]),
+    ("plugins/preimage-evm", &["sdk"]),
+    ("plugins/audit", &["ir", "sdk"]),
     ("host/build", &[]),
-    ("plugins/audit", &["ir"]),
     ("host/ledger", &["receipts"]),
     ("host/receipts", &[]),
     ("host/api", &[]),
     ("host/runtime", &["ir"]),
-    ("host/prover", &["ir"]),
+    ("host/prover", &["ir", "bn254"]),
+    ("host/kzg", &["ir", "prover"]),
     ("host/draw", &["ir"]),
     ("host/store", &["ledger", "receipts"]),
     (
@@ -60,13 +65,16 @@ const ARROWS: [(&str, &[&str]); 23] = [
             "api",
             "draw",
             "ir",
+            "ledger",
             "runtime",
             "prover",
+            "kzg",
             "store",
             "telemetry",
         ],
     ),
-    ("host/gateway", &["ledger", "api", "telemetry"]),
+    ("host/verbs", &["ledger", "api"]),
+    ("host/gateway", &["ledger", "api", "telemetry", "verbs"]),
     ("host/telemetry", &[]),
     ("host/oidc", &[]),
     ("host/webhooks", &["ledger"]),
@@ -87,7 +95,7 @@ pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
     }
     for (room, allowed) in ARROWS {
         let manifest = fs::read_to_string(workspace.join(room).join("Cargo.toml"))
-            .with_context(|| format!("{room} has no manifest"))?;
+            .with_context(|| format!("{room} has no Cargo.toml"))?;
         breaches.extend(arrows(room, allowed, &manifest));
     }
     breaches.extend(owners::check(workspace, &rooms(&files))?);
@@ -107,7 +115,7 @@ fn tracked(workspace: &Path) -> anyhow::Result<Vec<String>> {
         .args(["ls-files", "--cached", "--others", "--exclude-standard"])
         .current_dir(workspace)
         .output()
-        .context("could not ask git which files there are")?;
+        .context("could not list the files with git")?;
     let listing = String::from_utf8(listing.stdout).context("a file name is not UTF-8")?;
     Ok(listing.lines().map(str::to_owned).collect())
 }
@@ -124,7 +132,7 @@ fn top_level(files: &[String]) -> Vec<String> {
         .filter(|name| {
             !name.starts_with('.') && !name.starts_with("LICENSE-") && !TOP_LEVEL.contains(name)
         })
-        .map(|name| format!("{name}: the top level has no room for it"))
+        .map(|name| format!("{name}: new files and folders are not allowed at the top level"))
         .collect()
 }
 
@@ -132,7 +140,9 @@ fn source_file(file: &str, text: &str) -> Vec<String> {
     let mut breaches = Vec::new();
     let generated = file.contains("/generated/");
     if !generated && !text.lines().take(12).any(|line| line.starts_with("//!")) {
-        breaches.push(format!("{file}: does not open with //! and what it is for"));
+        breaches.push(format!(
+            "{file}: must begin with a //! comment that says what it is for"
+        ));
     }
     let lines = text.lines().count();
     if !generated && !file.contains("/tests/") && lines > FILE_LINES_MAX {
@@ -140,7 +150,9 @@ fn source_file(file: &str, text: &str) -> Vec<String> {
     }
     // Below tests/ it is cargo's way to say that a file is no test of its own.
     if file.ends_with("/mod.rs") && !file.contains("/tests/") {
-        breaches.push(format!("{file}: name the module's file after the module"));
+        breaches.push(format!(
+            "{file}: name the file after its module instead of mod.rs"
+        ));
     }
     // Spelt in two halves so that this rule does not find itself.
     for mark in [
@@ -149,7 +161,7 @@ fn source_file(file: &str, text: &str) -> Vec<String> {
         concat!("#[ig", "nore"),
     ] {
         if text.contains(mark) {
-            breaches.push(format!("{file}: holds `{mark}`"));
+            breaches.push(format!("{file}: contains `{mark}`"));
         }
     }
     breaches
@@ -169,7 +181,7 @@ fn arrows(room: &str, allowed: &[&str], manifest: &str) -> Vec<String> {
     dependencies(manifest)
         .filter_map(|name| name.strip_prefix("aureole-"))
         .filter(|name| !allowed.contains(name))
-        .map(|name| format!("{room}: may not import aureole-{name}"))
+        .map(|name| format!("{room}: must not depend on aureole-{name}"))
         .collect()
 }
 
@@ -207,7 +219,7 @@ mod tests {
         let files = ["notes.txt".to_owned(), "host/api/src/lib.rs".to_owned()];
         assert_eq!(
             top_level(&files),
-            ["notes.txt: the top level has no room for it"]
+            ["notes.txt: new files and folders are not allowed at the top level"]
         );
     }
 
@@ -230,7 +242,7 @@ mod tests {
         let manifest = "[package]\n\n[dependencies]\naureole-prover.workspace = true\n\n[dev-dependencies]\naureole-node.workspace = true\n";
         assert_eq!(
             arrows("host/gateway", &["api"], manifest),
-            ["host/gateway: may not import aureole-prover"]
+            ["host/gateway: must not depend on aureole-prover"]
         );
     }
 }

@@ -17,8 +17,8 @@ mod values;
 
 use std::collections::BTreeMap;
 
-use aureole_ir::{Circuit, Column, Witness};
-use ff::Field;
+use aureole_ir::{Circuit, Column, Field, Witness};
+use aureole_sdk::{CircuitField, bn254::Fr};
 use pasta_curves::Fp;
 
 use self::{matrix::Matrix, table::Table};
@@ -63,14 +63,25 @@ pub enum FreedomError {
 ///
 /// [`FreedomError`] if the witness does not fit the circuit or does not satisfy its gates.
 pub fn freedom(circuit: &Circuit, witness: &Witness) -> Result<Freedom, FreedomError> {
-    let table = Table::new(circuit, witness)?;
-    let mut matrix = Matrix::default();
+    match circuit.field {
+        Field::PallasBase => freedom_over::<Fp>(circuit, witness),
+        Field::Bn254Scalar => freedom_over::<Fr>(circuit, witness),
+        _ => Err(missing("a known field")),
+    }
+}
+
+fn freedom_over<F: CircuitField>(
+    circuit: &Circuit,
+    witness: &Witness,
+) -> Result<Freedom, FreedomError> {
+    let table = Table::<F>::new(circuit, witness)?;
+    let mut matrix = Matrix::new();
     let rows = (0..1_u32 << circuit.k).filter(|row| table.is_usable(*row));
     for row in rows {
         for gate in &circuit.constraint_system.gates {
             for constraint in &gate.constraints {
                 let (value, gradient) = table.differentiate(constraint.expression, row)?;
-                if value != Fp::ZERO {
+                if value != F::ZERO {
                     return Err(FreedomError::Unsatisfied {
                         gate: gate.name.clone(),
                         constraint: constraint.name.clone(),
@@ -114,7 +125,7 @@ pub struct Unknown {
 }
 
 /// Derivatives by unknown; those not listed are zero.
-type Gradient = BTreeMap<Unknown, Fp>;
+type Gradient<F> = BTreeMap<Unknown, F>;
 
 fn missing(what: &'static str) -> FreedomError {
     FreedomError::Malformed { what }

@@ -14,7 +14,7 @@ use halo2_proofs::{
         FloorPlanner, Instance, Selector,
     },
 };
-use pasta_curves::Fp;
+use pasta_curves::arithmetic::VartimeField;
 
 /// An assigned advice cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,10 +56,10 @@ pub enum AuditError {
 /// # Errors
 ///
 /// [`AuditError`] if the circuit does not fit or its witness is not good to begin with.
-pub fn tampered_cells<C: Circuit<Fp>>(
+pub fn tampered_cells<C: Circuit<F>, F: VartimeField + Ord>(
     k: u32,
     circuit: C,
-    public_inputs: &[Vec<Fp>],
+    public_inputs: &[Vec<F>],
 ) -> Result<Vec<TamperedCell>, AuditError> {
     let circuit = Tampering(circuit);
     TARGET.with_borrow_mut(|target| {
@@ -95,10 +95,10 @@ pub fn tampered_cells<C: Circuit<Fp>>(
 /// # Errors
 ///
 /// [`AuditError`] if the circuit does not fit or its witness is not good to begin with.
-pub fn tampered_public_inputs<C: Circuit<Fp>>(
+pub fn tampered_public_inputs<C: Circuit<F>, F: VartimeField + Ord>(
     k: u32,
     circuit: &C,
-    public_inputs: &[Vec<Fp>],
+    public_inputs: &[Vec<F>],
 ) -> Result<Vec<(usize, usize)>, AuditError> {
     expect_good(&run(k, circuit, public_inputs)?)?;
     let mut unnoticed = Vec::new();
@@ -106,7 +106,7 @@ pub fn tampered_public_inputs<C: Circuit<Fp>>(
         for row in 0..values.len() {
             let mut tampered = public_inputs.to_vec();
             if let Some(value) = tampered.get_mut(column).and_then(|c| c.get_mut(row)) {
-                *value += Fp::ONE;
+                *value += F::ONE;
             }
             if run(k, circuit, &tampered)?.verify().is_ok() {
                 unnoticed.push((column, row));
@@ -116,16 +116,16 @@ pub fn tampered_public_inputs<C: Circuit<Fp>>(
     Ok(unnoticed)
 }
 
-fn run<C: Circuit<Fp>>(
+fn run<C: Circuit<F>, F: VartimeField + Ord>(
     k: u32,
     circuit: &C,
-    public_inputs: &[Vec<Fp>],
-) -> Result<MockProver<Fp>, AuditError> {
+    public_inputs: &[Vec<F>],
+) -> Result<MockProver<F>, AuditError> {
     MockProver::run(k, circuit, public_inputs.to_vec())
         .map_err(|source| AuditError::Layout { k, source })
 }
 
-fn expect_good(prover: &MockProver<Fp>) -> Result<(), AuditError> {
+fn expect_good<F: VartimeField + Ord>(prover: &MockProver<F>) -> Result<(), AuditError> {
     prover.verify().map_err(|failures| AuditError::NotGood {
         failures: failures.len(),
         first: failures
@@ -158,7 +158,7 @@ struct TamperingAssignment<'a, CS>(&'a mut CS);
 
 // === impl Tampering ===
 
-impl<C: Circuit<Fp>> Circuit<Fp> for Tampering<C> {
+impl<C: Circuit<F>, F: Field> Circuit<F> for Tampering<C> {
     type Config = C::Config;
     type FloorPlanner = TamperingPlanner<C::FloorPlanner>;
 
@@ -166,14 +166,14 @@ impl<C: Circuit<Fp>> Circuit<Fp> for Tampering<C> {
         Self(self.0.without_witnesses())
     }
 
-    fn configure(meta: &mut ConstraintSystem<Fp>) -> Self::Config {
+    fn configure(meta: &mut ConstraintSystem<F>) -> Self::Config {
         C::configure(meta)
     }
 
     fn synthesize(
         &self,
         config: Self::Config,
-        layouter: impl halo2_proofs::circuit::Layouter<Fp>,
+        layouter: impl halo2_proofs::circuit::Layouter<F>,
     ) -> Result<(), Error> {
         self.0.synthesize(config, layouter)
     }

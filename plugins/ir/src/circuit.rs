@@ -10,6 +10,12 @@ use crate::{ConstraintSystem, Field, Layout};
 pub enum Backend {
     /// PLONK with the inner product argument over Vesta: crate `halo2_proofs`.
     Halo2Ipa,
+    /// PLONK with KZG commitments over BN254: crate `halo2-axiom`.
+    Halo2Kzg {
+        /// Whether several selectors may share a fixed column: the proof gets smaller and the key
+        /// another one. Stock key generation keeps them apart unless it is told to combine them.
+        compress_selectors: bool,
+    },
 }
 
 /// One named run of instance cells.
@@ -44,6 +50,19 @@ pub struct Circuit {
 /// SHA-256 of a circuit's canonical bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct CircuitDigest(pub [u8; 32]);
+
+// === impl Backend ===
+
+impl Backend {
+    /// What plugins and workers call it: `halo2-ipa` or `halo2-kzg`.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Halo2Ipa => "halo2-ipa",
+            Self::Halo2Kzg { .. } => "halo2-kzg",
+        }
+    }
+}
 
 // === impl Circuit ===
 

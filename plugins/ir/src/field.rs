@@ -8,6 +8,8 @@ use std::fmt;
 pub enum Field {
     /// The base field of Pallas, which is the scalar field of Vesta (`pasta_curves::Fp`).
     PallasBase,
+    /// The scalar field of BN254, which Ethereum's precompiled contracts compute with.
+    Bn254Scalar,
 }
 
 /// A field element: the canonical integer in 32 bytes, little-endian.
@@ -20,6 +22,15 @@ pub struct FieldElement(pub [u8; 32]);
 // === impl Field ===
 
 impl Field {
+    /// What plugins call it: `pallas-base` or `bn254-scalar`.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::PallasBase => "pallas-base",
+            Self::Bn254Scalar => "bn254-scalar",
+        }
+    }
+
     /// The modulus, little-endian.
     #[must_use]
     pub const fn modulus(self) -> [u8; 32] {
@@ -30,6 +41,12 @@ impl Field {
                 0x46, 0x22, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00,
                 0x00, 0x00, 0x00, 0x40,
             ],
+            // 0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001
+            Self::Bn254Scalar => [
+                0x01, 0x00, 0x00, 0xf0, 0x93, 0xf5, 0xe1, 0x43, 0x91, 0x70, 0xb9, 0x79, 0x48, 0xe8,
+                0x33, 0x28, 0x5d, 0x58, 0x81, 0x81, 0xb6, 0x45, 0x50, 0xb8, 0x29, 0xa0, 0x31, 0xe1,
+                0x72, 0x4e, 0x64, 0x30,
+            ],
         }
     }
 
@@ -38,6 +55,7 @@ impl Field {
     pub const fn two_adicity(self) -> u32 {
         match self {
             Self::PallasBase => 32,
+            Self::Bn254Scalar => 28,
         }
     }
 }

@@ -57,6 +57,28 @@ fn the_digest_of_the_sample_circuit_is_what_it_always_was() {
     );
 }
 
+/// As above, for each way to prove over BN254.
+#[test]
+fn circuits_over_bn254_have_digests_of_their_own() {
+    let digest = |compress_selectors| {
+        let circuit = Circuit {
+            backend: Backend::Halo2Kzg { compress_selectors },
+            field: Field::Bn254Scalar,
+            ..circuit()
+        };
+        assert_eq!(Circuit::decode(&circuit.encode()).as_ref(), Ok(&circuit));
+        circuit.digest().to_string()
+    };
+    assert_eq!(
+        digest(false),
+        "4e25f53c1ea2fca98a68ef1d8f3e2615679d05965ebd9e6555f3df87a710cd57"
+    );
+    assert_eq!(
+        digest(true),
+        "7224b0210331cd0be36a39344f0fc79b1c068e4e348d759b0f5673cc5e88396d"
+    );
+}
+
 #[test]
 fn the_digest_tells_circuits_apart() {
     let mut other = circuit();
@@ -100,7 +122,7 @@ fn bytes_after_the_end_are_refused() {
 #[test]
 fn a_number_that_stands_for_no_case_is_refused() {
     for (at, what) in [(16, "backend"), (17, "field")] {
-        for value in [0, 2, 255] {
+        for value in [0, 4, 255] {
             let mut bytes = circuit().encode();
             bytes[at] = value;
             let expected = DecodeError::Tag {

@@ -6,8 +6,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{Plugin, Problem, PublicInput, ir::FieldElement};
-use ff::PrimeField;
+use aureole_sdk::{Plugin, Problem, PublicInput, field_element};
 use pasta_curves::Fp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -84,13 +83,4 @@ impl fmt::Debug for Input {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Input").finish_non_exhaustive()
     }
-}
-
-/// Reads a field element; `path` is its place in the input, as a JSON pointer.
-fn field_element(path: &str, text: &str) -> Result<Fp, Problem> {
-    let element = FieldElement::from_hex(text)
-        .ok_or_else(|| Problem::new(path, "must be 0x and exactly 64 hex digits"))?;
-    // An integer that is not below the modulus would be another name for a smaller one.
-    Option::from(Fp::from_repr(element.0))
-        .ok_or_else(|| Problem::new(path, format!("must be below the modulus {}", Fp::MODULUS)))
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{Plugin, Problem, PublicInput, ir::FieldElement};
+use aureole_sdk::{Plugin, Problem, PublicInput, field_element};
 use ff::PrimeField;
 use pasta_curves::Fp;
 use schemars::JsonSchema;
@@ -180,11 +180,4 @@ fn whole(path: &str, whole: &Whole) -> Result<u128, Problem> {
             let right = "must be a decimal number from 0 to 2^128 - 1 without leading zeros";
             Problem::new(path, right)
         })
-}
-
-fn field_element(path: &str, text: &str) -> Result<Fp, Problem> {
-    let element = FieldElement::from_hex(text)
-        .ok_or_else(|| Problem::new(path, "must be 0x and exactly 64 hex digits"))?;
-    Option::from(Fp::from_repr(element.0))
-        .ok_or_else(|| Problem::new(path, format!("must be below the modulus {}", Fp::MODULUS)))
 }

@@ -2,7 +2,7 @@
 
 use schemars::{JsonSchema, SchemaGenerator};
 
-use crate::Plugin;
+use crate::{CircuitField, Plugin};
 
 /// What a plugin says of itself; the same for every call.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Description {
 }
 
 /// Describes a plugin.
-pub(crate) fn describe<P: Plugin>() -> Result<Description, serde_json::Error> {
+pub(crate) fn describe<F: CircuitField, P: Plugin<F>>() -> Result<Description, serde_json::Error> {
     let default_params = P::default_params()
         .map(|params| serde_json::to_string(&params))
         .transpose()?;

@@ -1,6 +1,6 @@
 //! The macro that makes a plugin of a crate.
 
-/// Exports a [`Plugin`](crate::Plugin) as the component's world, `aureole:circuit/circuit-plugin`.
+/// Exports a [`Plugin`](crate::Plugin) as a component of the contract in `wit/`.
 ///
 /// Call it once, in a crate whose `crate-type` includes `cdylib`. On any target but `wasm32` it
 /// emits nothing, so the crate is an ordinary library in tests.
@@ -8,8 +8,23 @@
 /// ```text
 /// aureole_sdk::export!(MyPlugin);
 /// ```
+///
+/// A plugin over another field than `Fp` is named together with it:
+///
+/// ```text
+/// aureole_sdk::export!(Over<MyPlugin, bn254::Fr>);
+/// ```
 #[macro_export]
 macro_rules! export {
+    (Over<$plugin:ty, $field:ty>) => {
+        #[cfg(target_arch = "wasm32")]
+        const _: () = {
+            type Component = $crate::guest::Component<$crate::Over<$plugin, $field>>;
+            $crate::guest::v0_2::bindings::export!(
+                Component with_types_in $crate::guest::v0_2::bindings
+            );
+        };
+    };
     ($plugin:ty) => {
         #[cfg(target_arch = "wasm32")]
         const _: () = {

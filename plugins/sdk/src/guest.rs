@@ -1,5 +1,7 @@
 //! The sandbox's side of the contract: `wit/circuit.wit` in terms of [`native`](crate::native).
 //!
+//! That is version 0.1.0, which plugins over [`Fp`](crate::Fp) go on using. `v0_2` is for the other fields.
+//!
 //! Only compiled for `wasm32`, and only [`export!`](crate::export) refers to it.
 
 use std::marker::PhantomData;
@@ -8,9 +10,10 @@ use std::sync::Once;
 use aureole_ir as ir;
 
 use crate::native::{self, Error};
-use crate::{Plugin, Problem};
+use crate::{AnyPlugin, Description, Plugin, Problem};
 
 mod convert;
+pub mod v0_2;
 
 /// What `wit-bindgen` makes of the contract.
 #[allow(
@@ -46,14 +49,7 @@ pub struct Component<P>(PhantomData<P>);
 impl<P: Plugin> Guest for Component<P> {
     fn describe() -> types::Description {
         report_panics();
-        match native::describe::<P>() {
-            Ok(description) => convert::description(description),
-            Err(error) => {
-                // The contract has no error here, and there is nothing a caller could change.
-                log::write(log::Level::Error, &chain(&error));
-                std::process::abort()
-            }
-        }
+        convert::description(described::<P>())
     }
 
     fn circuit(params: String) -> Result<types::Circuit, types::Error> {
@@ -76,6 +72,14 @@ impl<P: Plugin> Guest for Component<P> {
             .map(convert::witness)
             .map_err(error)
     }
+}
+
+fn described<P: AnyPlugin>() -> Description {
+    native::describe::<P>().unwrap_or_else(|error| {
+        // The contract has no error here, and there is nothing a caller could change.
+        log::write(log::Level::Error, &chain(&error));
+        std::process::abort()
+    })
 }
 
 /// A panic in WASM is a bare `unreachable`; the hook tells the host what it was.

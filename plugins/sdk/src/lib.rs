@@ -4,15 +4,20 @@
 //! sandbox the circuit only *records*: its constraint system, its layout, and for each proof its
 //! witness. The same code runs natively through [`native`], so a plugin is tested with plain
 //! `cargo test`. [`record`] does it for any circuit, without the trait.
+//!
+//! Circuits are over [`Fp`], or over [`bn254::Fr`] for proofs that Ethereum checks.
 
+pub mod bn254;
 mod decimal;
 mod describe;
 mod export;
+mod field;
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod guest;
 mod json;
 pub mod native;
+mod over;
 mod plugin;
 pub mod record;
 
@@ -21,7 +26,9 @@ pub use aureole_ir::PublicInput;
 pub use decimal::Decimal;
 pub use describe::Description;
 pub use ff;
+pub use field::{CircuitField, field_element};
 pub use halo2_proofs;
+pub use over::{AnyPlugin, Over};
 pub use pasta_curves;
 pub use pasta_curves::Fp;
 pub use plugin::{K, Plugin, Problem};

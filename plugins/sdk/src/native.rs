@@ -5,9 +5,13 @@
 use aureole_ir as ir;
 use ff::PrimeField;
 use halo2_proofs::dev::MockProver;
-use pasta_curves::Fp;
 
-use crate::{Description, Plugin, Problem, describe, json, record};
+use crate::{AnyPlugin, Description, Plugin, Problem, describe, json, record};
+
+/// The plugin's parameters.
+type Params<P> = <<P as AnyPlugin>::Plugin as Plugin<<P as AnyPlugin>::Field>>::Params;
+/// The plugin's circuit.
+type Circuit<P> = <<P as AnyPlugin>::Plugin as Plugin<<P as AnyPlugin>::Field>>::Circuit;
 
 /// Why a call failed.
 #[derive(Debug, thiserror::Error)]
@@ -77,8 +81,8 @@ pub enum Error {
 ///
 /// # Errors
 /// When the default parameters or a schema cannot be written as JSON.
-pub fn describe<P: Plugin>() -> Result<Description, Error> {
-    describe::describe::<P>().map_err(Error::Description)
+pub fn describe<P: AnyPlugin>() -> Result<Description, Error> {
+    describe::describe::<P::Field, P::Plugin>().map_err(Error::Description)
 }
 
 /// Records the circuit for these parameters, twice: under stock halo2 it is laid out anew for the key and
@@ -86,7 +90,7 @@ pub fn describe<P: Plugin>() -> Result<Description, Error> {
 ///
 /// # Errors
 /// When the parameters are no good, or the circuit cannot be recorded or changes from call to call.
-pub fn circuit<P: Plugin>(params_json: &str) -> Result<ir::Circuit, Error> {
+pub fn circuit<P: AnyPlugin>(params_json: &str) -> Result<ir::Circuit, Error> {
     let params = params::<P>(params_json)?;
     // Of the first one only the digest is kept: a sandbox's memory would not hold two of the largest.
     let first = recorded::<P>(&params)?.digest();
@@ -97,18 +101,21 @@ pub fn circuit<P: Plugin>(params_json: &str) -> Result<ir::Circuit, Error> {
     Ok(circuit)
 }
 
-fn recorded<P: Plugin>(params: &P::Params) -> Result<ir::Circuit, Error> {
-    let public_inputs = P::public_inputs(params);
+fn recorded<P: AnyPlugin>(params: &Params<P>) -> Result<ir::Circuit, Error> {
+    let public_inputs = P::Plugin::public_inputs(params);
     for input in &public_inputs {
-        if !P::PUBLIC_INPUTS.iter().any(|(name, _)| *name == input.name) {
+        if !P::Plugin::PUBLIC_INPUTS
+            .iter()
+            .any(|(name, _)| *name == input.name)
+        {
             return Err(Error::UndescribedPublicInput {
                 name: input.name.clone(),
             });
         }
     }
-    let k = P::k(params);
+    let k = P::Plugin::k(params);
     // Nothing of the author's runs between `shape` and `configure`.
-    let circuit = record::circuit(&P::shape(params), k, public_inputs)?;
+    let circuit = record::circuit_over(&P::Plugin::shape(params), k, public_inputs)?;
     let columns = circuit.constraint_system.instance_columns;
     for input in &circuit.public_inputs {
         if input.column >= columns {
@@ -126,7 +133,7 @@ fn recorded<P: Plugin>(params: &P::Params) -> Result<ir::Circuit, Error> {
 ///
 /// # Errors
 /// As [`circuit`], or when the circuit breaks a rule.
-pub fn check<P: Plugin>(params_json: &str) -> Result<ir::CheckedCircuit, Error> {
+pub fn check<P: AnyPlugin>(params_json: &str) -> Result<ir::CheckedCircuit, Error> {
     circuit::<P>(params_json)?
         .check(&ir::Limits::default())
         .map_err(Error::Refused)
@@ -136,19 +143,19 @@ pub fn check<P: Plugin>(params_json: &str) -> Result<ir::CheckedCircuit, Error> 
 ///
 /// # Errors
 /// As [`circuit`].
-pub fn annotate<P: Plugin>(params_json: &str) -> Result<ir::Annotations, Error> {
+pub fn annotate<P: AnyPlugin>(params_json: &str) -> Result<ir::Annotations, Error> {
     let params = params::<P>(params_json)?;
-    Ok(record::annotations(&P::shape(&params))?)
+    Ok(record::annotations_over(&P::Plugin::shape(&params))?)
 }
 
 /// Records the witness for one input.
 ///
 /// # Errors
 /// When the parameters or the input are no good, or the witness cannot be recorded.
-pub fn witness<P: Plugin>(params_json: &str, input_json: &str) -> Result<ir::Witness, Error> {
+pub fn witness<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<ir::Witness, Error> {
     let assigned = assign::<P>(params_json, input_json)?;
     // Not before there is a circuit: its constructor may choose what `configure` makes.
-    let configured = record::Configured::<P::Circuit>::new()?;
+    let configured = record::Configured::<P::Field, Circuit<P>>::new()?;
     let instance = assigned.instance(configured.instance_columns())?;
     let mut witness = configured
         .assign(&assigned.circuit, &instance)
@@ -165,7 +172,7 @@ pub fn witness<P: Plugin>(params_json: &str, input_json: &str) -> Result<ir::Wit
 ///
 /// # Errors
 /// What failed, one line each.
-pub fn mock<P: Plugin>(params_json: &str, input_json: &str) -> Result<(), Vec<String>> {
+pub fn mock<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<(), Vec<String>> {
     let lines = |error: &dyn std::fmt::Display| vec![error.to_string()];
     let recorded = circuit::<P>(params_json).map_err(|error| lines(&error))?;
     let assigned = assign::<P>(params_json, input_json).map_err(|error| lines(&error))?;
@@ -179,42 +186,42 @@ pub fn mock<P: Plugin>(params_json: &str, input_json: &str) -> Result<(), Vec<St
 }
 
 /// An author's circuit with its witness.
-struct AssignedCircuit<C> {
+struct AssignedCircuit<F, C> {
     circuit: C,
     public_inputs: Vec<ir::PublicInput>,
     /// In the order of the public inputs.
-    public_values: Vec<Fp>,
+    public_values: Vec<F>,
 }
 
 /// The error with the author's names, where there are any.
-fn named<P: Plugin>(params_json: &str, error: record::RecordError) -> Error {
+fn named<P: AnyPlugin>(params_json: &str, error: record::RecordError) -> Error {
     let record::RecordError::UnknownAdvice { column, row } = error else {
         return error.into();
     };
     // Of the circuit without its witness: a name must not repeat a value of the input.
     let name = params::<P>(params_json)
         .ok()
-        .and_then(|params| record::advice_name(&P::shape(&params), column, row));
+        .and_then(|params| record::advice_name(&P::Plugin::shape(&params), column, row));
     match name {
         Some(name) => Error::UnknownAdvice { column, row, name },
         None => error.into(),
     }
 }
 
-fn params<P: Plugin>(params_json: &str) -> Result<P::Params, Error> {
+fn params<P: AnyPlugin>(params_json: &str) -> Result<Params<P>, Error> {
     let params = json::parse(params_json).map_err(Error::Params)?;
-    P::validate(&params).map_err(Error::Params)?;
+    P::Plugin::validate(&params).map_err(Error::Params)?;
     Ok(params)
 }
 
-fn assign<P: Plugin>(
+fn assign<P: AnyPlugin>(
     params_json: &str,
     input_json: &str,
-) -> Result<AssignedCircuit<P::Circuit>, Error> {
+) -> Result<AssignedCircuit<P::Field, Circuit<P>>, Error> {
     let params = params::<P>(params_json)?;
     let input = json::parse(input_json).map_err(Error::Input)?;
-    let public_inputs = P::public_inputs(&params);
-    let (circuit, public_values) = P::assign(&params, input).map_err(Error::Input)?;
+    let public_inputs = P::Plugin::public_inputs(&params);
+    let (circuit, public_values) = P::Plugin::assign(&params, input).map_err(Error::Input)?;
     let declared: u64 = public_inputs
         .iter()
         .map(|input| u64::from(input.rows))
@@ -234,9 +241,9 @@ fn assign<P: Plugin>(
 
 // === impl AssignedCircuit ===
 
-impl<C> AssignedCircuit<C> {
+impl<F: Copy, C> AssignedCircuit<F, C> {
     /// The public values column by column.
-    fn instance(&self, columns: u32) -> Result<Vec<Vec<Fp>>, Error> {
+    fn instance(&self, columns: u32) -> Result<Vec<Vec<F>>, Error> {
         let mut instance = vec![Vec::new(); columns as usize];
         let mut values = self.public_values.iter().copied();
         for input in &self.public_inputs {

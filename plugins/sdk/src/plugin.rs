@@ -8,12 +8,14 @@ use pasta_curves::Fp;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 
-/// A circuit, its parameters and its witness builder.
+use crate::CircuitField;
+
+/// A circuit, its parameters and its witness builder, over [`Fp`] or another [`CircuitField`].
 ///
 /// Nothing here may depend on anything but its arguments: the platform compares what two nodes
 /// record. Put `#[serde(deny_unknown_fields)]` on `Params` and `Input`, so that a misspelt field
 /// is an error and not a default.
-pub trait Plugin: Sized + 'static {
+pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     /// Lower-case letters, digits and dashes; 1 to 63 characters.
     const NAME: &'static str;
     /// A semantic version, usually `env!("CARGO_PKG_VERSION")`. Bytes published under a name and
@@ -29,7 +31,7 @@ pub trait Plugin: Sized + 'static {
     /// What one proof is made from. Private.
     type Input: DeserializeOwned + JsonSchema;
     /// The circuit.
-    type Circuit: Circuit<Fp>;
+    type Circuit: Circuit<F>;
 
     /// The parameters used when a caller gives none.
     #[must_use]
@@ -66,7 +68,7 @@ pub trait Plugin: Sized + 'static {
     fn assign(
         params: &Self::Params,
         input: Self::Input,
-    ) -> Result<(Self::Circuit, Vec<Fp>), Problem>;
+    ) -> Result<(Self::Circuit, Vec<F>), Problem>;
 }
 
 /// How many rows a circuit has: 2^k.

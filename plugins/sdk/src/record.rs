@@ -1,16 +1,15 @@
-//! Records any halo2 circuit over `Fp`: what it is, what a proof's witness is, what its regions
-//! are called.
+//! Records any halo2 circuit: what it is, what a proof's witness is, what its regions are called.
+//! The functions that end in `_over` take circuits over any field, the others those over `Fp`.
 //!
 //! The circuit meets the same calls as under stock halo2 (`keygen_vk` for [`circuit`],
 //! `create_proof` for [`witness`], `MockProver` for [`annotations`]), so what is recorded is what
 //! halo2 itself would have made of it.
 
 use aureole_ir as ir;
-use ff::PrimeField;
 use halo2_proofs::plonk::{self, Circuit, ConstraintSystem, FloorPlanner};
 use pasta_curves::Fp;
 
-use crate::K;
+use crate::{CircuitField, K};
 
 mod annotations;
 mod assignment;
@@ -111,6 +110,18 @@ pub fn circuit<C: Circuit<Fp>>(
     k: K,
     public_inputs: Vec<ir::PublicInput>,
 ) -> Result<ir::Circuit, RecordError> {
+    circuit_over(circuit, k, public_inputs)
+}
+
+/// As [`circuit`], over any field.
+///
+/// # Errors
+/// As [`circuit`].
+pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    k: K,
+    public_inputs: Vec<ir::PublicInput>,
+) -> Result<ir::Circuit, RecordError> {
     let mut cs = ConstraintSystem::default();
     let config = C::configure(&mut cs);
     let constraint_system = debug::parse(&cs)?;
@@ -126,8 +137,8 @@ pub fn circuit<C: Circuit<Fp>>(
     let (layout, rows_used) = recorder.finish()?;
 
     let mut recorded = ir::Circuit {
-        backend: ir::Backend::Halo2Ipa,
-        field: ir::Field::PallasBase,
+        backend: F::BACKEND,
+        field: F::FIELD,
         k: 0,
         constraint_system,
         layout,
@@ -153,7 +164,19 @@ pub fn witness<C: Circuit<Fp>>(
     recorded: &ir::Circuit,
     instance: &[Vec<Fp>],
 ) -> Result<ir::Witness, RecordError> {
-    let configured = Configured::<C>::new()?;
+    witness_over(circuit, recorded, instance)
+}
+
+/// As [`witness`], over any field.
+///
+/// # Errors
+/// As [`witness`].
+pub fn witness_over<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    recorded: &ir::Circuit,
+    instance: &[Vec<F>],
+) -> Result<ir::Witness, RecordError> {
+    let configured = Configured::<F, C>::new()?;
     let (found, expected) = (&configured.shape, &recorded.constraint_system);
     same(
         "advice columns",
@@ -192,6 +215,16 @@ pub fn witness<C: Circuit<Fp>>(
 /// # Errors
 /// When the circuit cannot be laid out.
 pub fn annotations<C: Circuit<Fp>>(circuit: &C) -> Result<ir::Annotations, RecordError> {
+    annotations_over(circuit)
+}
+
+/// As [`annotations`], over any field.
+///
+/// # Errors
+/// As [`annotations`].
+pub fn annotations_over<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+) -> Result<ir::Annotations, RecordError> {
     let mut cs = ConstraintSystem::default();
     let config = C::configure(&mut cs);
     let handles = Handles::new(&debug::parse(&cs)?);
@@ -207,7 +240,11 @@ pub fn annotations<C: Circuit<Fp>>(circuit: &C) -> Result<ir::Annotations, Recor
 }
 
 /// What the author calls an advice cell, with its region; nothing if the circuit has no such cell.
-pub(crate) fn advice_name<C: Circuit<Fp>>(circuit: &C, column: u32, row: u64) -> Option<String> {
+pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
+    circuit: &C,
+    column: u32,
+    row: u64,
+) -> Option<String> {
     let mut cs = ConstraintSystem::default();
     let config = C::configure(&mut cs);
     let handles = Handles::new(&debug::parse_without_gates(&cs).ok()?);
@@ -224,7 +261,7 @@ pub(crate) fn advice_name<C: Circuit<Fp>>(circuit: &C, column: u32, row: u64) ->
 }
 
 /// A circuit's configuration and as much of its shape as laying out a witness takes.
-pub(crate) struct Configured<C: Circuit<Fp>> {
+pub(crate) struct Configured<F: CircuitField, C: Circuit<F>> {
     shape: ir::ConstraintSystem,
     config: C::Config,
 }
@@ -273,7 +310,7 @@ fn same(what: &'static str, found: u32, expected: u32) -> Result<(), RecordError
 
 // === impl Configured ===
 
-impl<C: Circuit<Fp>> Configured<C> {
+impl<F: CircuitField, C: Circuit<F>> Configured<F, C> {
     pub(crate) fn new() -> Result<Self, RecordError> {
         let mut cs = ConstraintSystem::default();
         let config = C::configure(&mut cs);
@@ -289,7 +326,7 @@ impl<C: Circuit<Fp>> Configured<C> {
     pub(crate) fn assign(
         self,
         circuit: &C,
-        instance: &[Vec<Fp>],
+        instance: &[Vec<F>],
     ) -> Result<ir::Witness, RecordError> {
         let found = u32::try_from(instance.len()).unwrap_or(u32::MAX);
         same("instance columns", self.shape.instance_columns, found)?;

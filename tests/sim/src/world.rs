@@ -6,6 +6,10 @@ mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, CreateWebhook, LeaseTask, PutTenant, RegisterCircuit, RegisterPlugin,
+    SharePlugin, SubmitTask,
+};
 use aureole_ledger::limits::PLAN_MAX;
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, CircuitId, Command, Completion, Digest, EventSet, Millis,
@@ -233,15 +237,15 @@ impl World {
         let worker = worker.ok_or("a world without workers")?;
         let _ = self.apply(&register_plugin(component, inspection), quiet)?;
         self.finish(inspection, &worker, inspected(), quiet)?;
-        let publish = Command::SharePlugin {
+        let publish = Command::from(SharePlugin {
             component,
             tenant: TenantId::default(),
             visibility: Visibility::Public,
             actor: "operator".to_owned(),
             now: self.now,
-        };
+        });
         let _ = self.apply(&publish, quiet)?;
-        let flood = Command::PutTenant {
+        let flood = Command::from(PutTenant {
             tenant: TenantId::new("flood").unwrap_or_default(),
             weight: Some(100),
             quotas: Some(Quotas {
@@ -251,7 +255,7 @@ impl World {
             suspended: Some(false),
             actor: "operator".to_owned(),
             now: self.now,
-        };
+        });
         let _ = self.apply(&flood, quiet)?;
         for (number, (gib, work)) in [(1, 20_000), (2, 100_000), (5, 300_000)]
             .into_iter()
@@ -259,13 +263,13 @@ impl World {
         {
             let params = Digest::of(&[u8::try_from(number).unwrap_or(0)]);
             let task = TaskId::from_bytes([0xf0 + u8::try_from(number).unwrap_or(0); 16]);
-            let register = Command::RegisterCircuit {
+            let register = Command::from(RegisterCircuit {
                 plugin: component,
                 params,
                 task,
                 now: self.now,
                 tenant: TenantId::default(),
-            };
+            });
             let _ = self.apply(&register, quiet)?;
             let facts = CircuitFacts {
                 circuit_digest: params,
@@ -292,7 +296,7 @@ impl World {
             created_at: self.now,
             missed: 0,
         };
-        let create = Command::CreateWebhook { webhook };
+        let create = Command::from(CreateWebhook { webhook });
         self.apply(&create, &mut []).map(drop)
     }
 
@@ -303,7 +307,7 @@ impl World {
         completion: Completion,
         invariants: &mut [&mut dyn Invariant],
     ) -> Result<(), String> {
-        let lease = Command::LeaseTask {
+        let lease = Command::from(LeaseTask {
             task,
             attempt: 1,
             worker: worker.clone(),
@@ -312,9 +316,9 @@ impl World {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        };
+        });
         let _ = self.apply(&lease, invariants)?;
-        let complete = Command::CompleteTask {
+        let complete = Command::from(CompleteTask {
             task,
             attempt: 1,
             worker: worker.clone(),
@@ -323,7 +327,7 @@ impl World {
             now: self.now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
-        };
+        });
         self.apply(&complete, invariants).map(drop)
     }
 
@@ -345,7 +349,7 @@ impl World {
                 let now = self.now + later;
                 self.after(
                     later,
-                    Event::ToNode(ToNode::Propose(Box::new(Command::CancelTask { task, now }))),
+                    Event::ToNode(ToNode::Propose(Box::new(CancelTask { task, now }.into()))),
                 );
             }
         }
@@ -381,7 +385,7 @@ impl World {
             .chance(self.profile.deadlines)
             .then(|| self.now + at + self.random.between(5_000, 60_000));
         let level = u8::try_from(self.random.below(10)).unwrap_or(5);
-        let command = Command::SubmitTask {
+        let command = Command::from(SubmitTask {
             task,
             circuit: circuit.unwrap_or(CircuitId::from_bytes([0; 16])),
             input: Digest::of(&id),
@@ -391,7 +395,7 @@ impl World {
             tenant: TenantId::new(tenant).unwrap_or_default(),
             deadline,
             input_bytes: 0,
-        };
+        });
         self.submissions.insert(task, command);
         task
     }
@@ -523,13 +527,13 @@ impl World {
         for command in commands {
             let outcome = self.apply(&command, invariants)?;
             if let (
-                Command::LeaseTask {
+                Command::LeaseTask(LeaseTask {
                     task,
                     attempt,
                     worker,
                     threads,
                     ..
-                },
+                }),
                 Outcome::Leased,
             ) = (&command, outcome)
                 && let Some(worker) = self.views.iter().position(|view| view.id == *worker)
@@ -552,13 +556,13 @@ impl World {
 }
 
 fn register_plugin(component: Digest, task: TaskId) -> Command {
-    Command::RegisterPlugin {
+    Command::from(RegisterPlugin {
         component,
         bytes: 1,
         task,
         now: BEGIN,
         tenant: TenantId::default(),
-    }
+    })
 }
 
 fn inspected() -> Completion {

@@ -1,5 +1,8 @@
 //! What the clients' deeds are as commands.
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, LeaseTask, RegisterPlugin, SetWeight, SubmitTask,
+};
 use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Millis, Priority, TaskId,
     TenantId, Timings, WorkerId,
@@ -11,7 +14,7 @@ use crate::history::Deed;
 pub(crate) fn command(deed: Deed, now: Millis) -> Command {
     match deed {
         Deed::Prepare(step) => prepare(step, now),
-        Deed::Submit(task, patience) => Command::SubmitTask {
+        Deed::Submit(task, patience) => Command::from(SubmitTask {
             task,
             circuit: CircuitId::of(&Digest::of(b"component"), &Digest::of(b"params")),
             input: Digest::of(b"sealed"),
@@ -21,12 +24,12 @@ pub(crate) fn command(deed: Deed, now: Millis) -> Command {
             tenant: TenantId::default(),
             deadline: patience.map(|patience| now.saturating_add(patience)),
             input_bytes: 0,
-        },
-        Deed::Cancel(task) => Command::CancelTask { task, now },
-        Deed::Weigh(client, weight) => Command::SetWeight {
+        }),
+        Deed::Cancel(task) => CancelTask { task, now }.into(),
+        Deed::Weigh(client, weight) => Command::from(SetWeight {
             tenant: TenantId::new(format!("client-{client}")).unwrap_or_default(),
             weight,
-        },
+        }),
     }
 }
 
@@ -35,14 +38,14 @@ fn prepare(step: u8, now: Millis) -> Command {
     let task = TaskId::from_bytes([200; 16]);
     let worker = inspector();
     match step {
-        0 => Command::RegisterPlugin {
+        0 => Command::from(RegisterPlugin {
             component: Digest::of(b"component"),
             bytes: 1,
             task,
             now,
             tenant: TenantId::default(),
-        },
-        1 => Command::LeaseTask {
+        }),
+        1 => Command::from(LeaseTask {
             task,
             attempt: 1,
             worker,
@@ -51,8 +54,8 @@ fn prepare(step: u8, now: Millis) -> Command {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        },
-        _ => Command::CompleteTask {
+        }),
+        _ => Command::from(CompleteTask {
             task,
             attempt: 1,
             worker,
@@ -75,7 +78,7 @@ fn prepare(step: u8, now: Millis) -> Command {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
-        },
+        }),
     }
 }
 

@@ -11,8 +11,8 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_api::internal::v1::members_server::MembersServer;
 use aureole_coordinator::{
-    CircuitKey, Clock, Config, Coordinator, InputKeys, KeyError, MembersService, ProposeError,
-    Verdict, Verifier, VerifyError,
+    CircuitKey, Claim, Clock, Config, Coordinator, InputKeys, KeyError, MembersService,
+    ProposeError, Verdict, Verifier, VerifyError,
 };
 use aureole_ledger::{Digest, Reading, TaskId};
 use aureole_store::Depot;
@@ -143,9 +143,8 @@ impl Verifier for Nobody {
     async fn verify(
         &self,
         _circuit: Digest,
-        _public_inputs: Vec<u8>,
-        _proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
+        _claims: &[Claim],
+    ) -> Result<Vec<Verdict>, VerifyError> {
         Err(VerifyError {
             reason: "nobody verifies here".to_owned(),
         })

@@ -8,15 +8,14 @@
 //! on a connection of its own. What has ended is deleted on either side, 128 at a time.
 //!
 //! Our clients propose within the leader's process, as the gateway does that a coordinator has: what the
-//! members take. Beside that they come over gRPC on loopback, each step a call and its answer, by the streams
-//! on which a gateway's callers and a worker's attempts share a connection; members and clients are one
-//! process. A real lease takes less: the leader plans it, and tells the worker without being asked.
+//! members take. Beside that they come over gRPC on loopback, each step a call and its answer; members and
+//! clients are one process. A real lease takes less: the leader plans it, and tells the worker without being asked.
 //! PostgreSQL's come over its Unix socket to another process.
 //!
 //! All take turns in one run, so that a noisy machine is noisy to each. The last line is one JSON
 //! object whose `ratio` is ours over PostgreSQL's; before it, one turn each shows the ratio with fewer
 //! clients, which wait for three fsyncs and two ways over the network where PostgreSQL's wait for one
-//! fsync. `control_plane queue N` measures ours alone, with more
+//! fsync. `control_plane replay N` has proofs verified, `control_plane queue N` measures ours alone, with more
 //! and more tasks in the queue.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
@@ -28,6 +27,8 @@ mod group;
 mod postgres;
 #[path = "control_plane/queue.rs"]
 mod queue;
+#[path = "control_plane/replay.rs"]
+mod replay;
 
 use std::collections::BTreeMap;
 use std::process;
@@ -86,6 +87,12 @@ trait Queue: Clone + Send + 'static {
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args().skip(1).peekable();
+    if arguments.next_if(|argument| argument == "replay").is_some() {
+        let proofs = arguments
+            .next()
+            .context("give the number of proofs, such as 160")?;
+        return replay::run(proofs.parse()?).await;
+    }
     let of_queue = arguments.next_if(|argument| argument == "queue").is_some();
     let clients: u32 = match arguments.next() {
         Some(text) => text

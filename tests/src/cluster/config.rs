@@ -36,9 +36,14 @@ pub(super) fn servers(
         .collect();
     let known = known.join(", ");
     let common = |name: &str| -> anyhow::Result<String> {
+        let data = folder.join(name).join("data");
+        let ceremony = match layout.own_ceremony {
+            true => format!("ceremony_dir = {}\n", quoted(&data.join("params/bn254"))),
+            false => String::new(),
+        };
         Ok(format!(
-            "data_dir = {}\nparams_dir = {}\n",
-            quoted(&folder.join(name).join("data")),
+            "data_dir = {}\nparams_dir = {}\n{ceremony}",
+            quoted(&data),
             quoted(&params_dir()?)
         ))
     };

@@ -11,7 +11,7 @@ use rustix::process::Signal;
 
 use crate::faults::Faults;
 use crate::net::Net;
-use crate::place::{binary, share_code};
+use crate::place::{binary, keep_own_code, share_code};
 use crate::processes::{Process, descendants, send};
 use crate::wait::PATIENCE;
 
@@ -80,6 +80,14 @@ impl Server {
     #[must_use]
     pub fn data_dir(&self) -> PathBuf {
         self.folder.join("data")
+    }
+
+    /// Gives it compiled code of its own, so that a test can damage it.
+    ///
+    /// # Errors
+    /// When it has its own already, or a file operation fails.
+    pub fn keep_own_code(&self) -> anyhow::Result<()> {
+        keep_own_code(&self.data_dir())
     }
 
     /// Its configuration file.

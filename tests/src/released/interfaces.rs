@@ -20,13 +20,13 @@ pub type Interfaces = BTreeMap<&'static str, Value>;
 pub fn of_sources(root: &Path) -> anyhow::Result<Interfaces> {
     let text = |path: &str| read(&root.join(path));
     let crates = |folders: &[&str]| -> anyhow::Result<Value> {
-        let mut all = BTreeMap::new();
+        let mut outlines = Vec::new();
         for folder in folders {
             for file in files(&root.join(folder), "rs")? {
-                outline::rust(&outline::read(&read(&file)?), &mut all);
+                outlines.push(outline::read(&read(&file)?));
             }
         }
-        Ok(json!(all))
+        Ok(json!(outline::crates(&outlines)))
     };
     let whole = |folder: &str, kind: &str| -> anyhow::Result<Value> {
         let mut packages = Map::new();
@@ -66,7 +66,10 @@ pub fn of_sources(root: &Path) -> anyhow::Result<Interfaces> {
             "client-python",
             outline::python(&text("host/client/python/aureole.py")?),
         ),
-        ("sdk", crates(&["plugins/sdk/src", "plugins/ir/src"])?),
+        (
+            "sdk",
+            crates(&["plugins/sdk/src", "plugins/ir/src", "plugins/bn254/src"])?,
+        ),
     ]))
 }
 

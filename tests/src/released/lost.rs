@@ -26,12 +26,16 @@ pub fn lost(old: &Value, new: &Value) -> Vec<String> {
 
 fn compare<'a>(place: &mut Vec<&'a str>, old: &'a Value, new: &Value, lost: &mut Vec<String>) {
     match (old, new) {
-        (Value::Object(old), Value::Object(new)) => {
+        (Value::Object(old), Value::Object(all)) => {
             for (name, old) in old {
-                let Some(new) = new.get(name) else {
+                let Some(new) = all.get(name) else {
                     lost.push(format!("{}: `{name}` is gone", told(place)));
                     continue;
                 };
+                // An error's title is for people. Programs read the code beside it.
+                if name == "title" && new.is_string() && all.contains_key("code") {
+                    continue;
+                }
                 place.push(name);
                 compare(place, old, new, lost);
                 place.pop();

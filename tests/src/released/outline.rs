@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
+use super::generics;
+
 /// A declaration, and what stands in its braces if it has any.
 #[derive(Debug)]
 pub(super) struct Entry {
@@ -43,9 +45,19 @@ pub(super) fn whole(entries: &[Entry]) -> Value {
     Value::Object(all)
 }
 
+/// What the Rust files of some crates declare for others.
+pub(super) fn crates(files: &[Vec<Entry>]) -> BTreeMap<String, Value> {
+    let mut all = BTreeMap::new();
+    for file in files {
+        rust(file, &mut all);
+    }
+    generics::add_narrower(files, &mut all);
+    all
+}
+
 /// What a Rust file declares for others, added to what its crate does: functions with their signatures,
 /// types with fields, variants and methods.
-pub(super) fn rust(entries: &[Entry], all: &mut BTreeMap<String, Value>) {
+fn rust(entries: &[Entry], all: &mut BTreeMap<String, Value>) {
     for entry in entries {
         let inner = entry.inner.as_deref().unwrap_or_default();
         let Some(public) = entry.head.strip_prefix("pub ") else {
@@ -77,6 +89,7 @@ pub(super) fn rust(entries: &[Entry], all: &mut BTreeMap<String, Value>) {
                 {
                     fields.insert(format!("({unnamed}"), Value::Null);
                 }
+                let fields = generics::by_default(public, fields);
                 add(all, type_name(public), fields);
             }
             "enum" | "trait" => {
@@ -88,7 +101,8 @@ pub(super) fn rust(entries: &[Entry], all: &mut BTreeMap<String, Value>) {
                     ),
                     _ => (before(&entry.head, " = "), Value::Null),
                 });
-                add(all, type_name(public), known.collect());
+                let known = generics::by_default(public, known.collect());
+                add(all, type_name(public), known);
             }
             // A constant may get another value.
             "const" | "static" if !public.contains('(') => {
@@ -191,7 +205,7 @@ fn parameters_of(text: &str) -> Value {
 }
 
 /// Cuts at a character outside all brackets.
-fn split(text: &str, at: char) -> Vec<String> {
+pub(super) fn split(text: &str, at: char) -> Vec<String> {
     let (mut parts, mut part, mut depth) = (Vec::new(), String::new(), 0_i32);
     for each in text.chars() {
         match each {
@@ -395,11 +409,9 @@ fn on_one_line(text: &str) -> String {
 mod tests {
     //! What stands for others is seen, what does not is not.
 
-    use std::collections::BTreeMap;
-
     use serde_json::{Value, json};
 
-    use super::{python, read, rust, typescript, whole};
+    use super::{crates, python, read, typescript, whole};
 
     #[test]
     fn rust_is_read_without_bodies_and_private_parts() {
@@ -417,14 +429,12 @@ mod tests {
             #[macro_export]
             macro_rules! export { () => {}; }
         "##;
-        let mut all = BTreeMap::new();
-        rust(&read(source), &mut all);
         let expected = json!({
             "Task": {"id: String": null, "async fn prove(&self, of: &'static str) -> Result<(), Error>": null},
             "use": {"Client": null, "Error": null},
             "macro_rules! export": null,
         });
-        assert_eq!(json!(all), expected);
+        assert_eq!(json!(crates(&[read(source)])), expected);
     }
 
     #[test]

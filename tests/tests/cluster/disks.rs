@@ -22,7 +22,7 @@ const MORE_THAN_THERE_IS: u64 = 1 << 60;
 const LONG_SYNC: Duration = Duration::from_secs(2);
 
 /// What a coordinator's log says that had a torn record.
-const DROPPED: &str = "the newest record of the log was not finished, and is dropped";
+const DROPPED: &str = "dropping the newest record of the log";
 
 /// What a coordinator may take to end well.
 const END: Duration = Duration::from_secs(30);

@@ -60,6 +60,7 @@ async fn a_corrupt_blob_is_never_served_and_is_repaired() -> anyhow::Result<()> 
         let mut flipped = flip_all(cluster, &rotten, "depot", random)?;
         // What a worker keeps: blobs it has pulled, and compiled plugins.
         for worker in cluster.workers() {
+            cluster.server(&worker)?.keep_own_code()?;
             flipped += flip_all(cluster, &worker, "", random)?;
         }
         eprintln!("flipped {flipped} bits, one in each file of {rotten}'s depot and the workers");

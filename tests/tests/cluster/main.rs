@@ -12,6 +12,7 @@
 
 mod archive;
 mod backup;
+mod ceremony;
 mod clocks;
 mod disks;
 mod drain;

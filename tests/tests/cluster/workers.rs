@@ -52,8 +52,8 @@ const LOSSES: usize = 3;
 const ENDS_WITHOUT_RESULT: [&str; 4] = [
     "attempt stopped",
     "attempt failed",
-    "the coordinators refused a completion",
-    "result not delivered",
+    "the coordinators refused the result",
+    "the result could not be delivered to the coordinators",
 ];
 
 /// Uploads what proves as long as it is told to, and returns the circuit's id.

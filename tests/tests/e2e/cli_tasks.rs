@@ -66,7 +66,7 @@ async fn a_file_of_tasks_is_submitted_once_listed_downloaded_and_verified() -> a
     );
     desk.write("broken.jsonl", &format!("{}\nnothing\n", line(3)))?;
     let broken = desk.run("task submit --batch broken.jsonl")?;
-    ensure!(broken.stderr.contains("line 2 is no task"), "{broken:?}");
+    ensure!(broken.stderr.contains("line 2 is not a task"), "{broken:?}");
     // One alone, under a key of its own.
     desk.write("input.json", &preimage_input(4).to_string())?;
     let submit = "task submit preimage --input input.json --priority 7 --idempotency-key last";
@@ -119,7 +119,7 @@ fn listed(desk: &Desk, submitted: &[&str; 3]) -> anyhow::Result<()> {
 fn verified(desk: &Desk) -> anyhow::Result<()> {
     let one = desk.json("verify b0 --on-node")?;
     ensure!(
-        one["valid"] == true && one["plugin"] == "preimage@0.1.1",
+        one["valid"] == true && one["plugin"] == "preimage@0.1.2",
         "{one}"
     );
     let all = desk.run("verify b0 b1 b2 --on-node")?.text()?;

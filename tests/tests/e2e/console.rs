@@ -68,6 +68,7 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
     let node = Node::start_with(Options {
         unlimited: true,
         config: WEBHOOKS.to_owned(),
+        unsafe_setup: true,
         ..Options::default()
     })?;
     let mut story = Command::new("node");
@@ -77,6 +78,7 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
         .arg(workspace().join("target/console"))
         .arg(plugin_path("merkle")?)
         .arg(fixture_path("workload")?)
+        .arg(plugin_path("preimage-evm")?)
         .env("AUREOLE_KEY", KEY)
         .env("AUREOLE_BROWSER", program)
         .env("AUREOLE_BROWSER_TOOLS", tools)
@@ -164,10 +166,17 @@ fn formulas(bytes: &[u8]) -> anyhow::Result<Value> {
 
 #[tokio::test]
 async fn the_consoles_mathematics_is_that_of_the_log_and_of_the_circuits() -> anyhow::Result<()> {
-    let node = Node::with_plugins(&["merkle"]).await?;
+    let node = Node::start_with(Options {
+        unsafe_setup: true,
+        ..Options::default()
+    })?;
+    let node = node.having(&["merkle", "preimage-evm"]).await?;
     node.upload(fixture("circuits")?).await?;
     let client = node.client()?;
-    let mut made = vec![node.circuit("merkle", json!({"depth": 8})).await?];
+    let mut made = vec![
+        node.circuit("merkle", json!({"depth": 8})).await?,
+        node.circuit("preimage-evm", json!({})).await?,
+    ];
     for name in ["instances", "lookups", "names", "selectors"] {
         let params = json!({"circuit": name});
         made.push(node.circuit("circuits", params).await?);

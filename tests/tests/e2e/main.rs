@@ -18,6 +18,7 @@ mod console;
 mod crash;
 mod cubic;
 mod deadlines;
+mod evm;
 mod faithful;
 mod first_party;
 mod first_proof;

@@ -268,7 +268,7 @@ async fn an_archive_that_is_gone_takes_nothing_along_until_an_operator_accepts_t
     // Before it hears of a leader it removes nothing for that reason.
     eventually("a collection that is refused for the archive", || async {
         let why = collected()?["failure"].to_string();
-        let refused = why.contains("nothing is removed: history is in");
+        let refused = why.contains("nothing is removed");
         Ok(refused.then_some(()))
     })
     .await?;

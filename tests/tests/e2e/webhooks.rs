@@ -76,7 +76,7 @@ async fn the_end_of_a_proof_is_told_signed_and_without_what_went_in() -> anyhow:
     let event = told.event()?;
     assert_eq!(event["type"], "task.done");
     assert_eq!(event["data"]["id"], task.id.as_str());
-    assert_eq!(event["data"]["plugin"], "preimage@0.1.1");
+    assert_eq!(event["data"]["plugin"], "preimage@0.1.2");
     let done = client.task(&task.id, Duration::ZERO).await?;
     let proof = done.proof.context("no proof")?;
     assert_eq!(event["data"]["proof"]["digest"], proof.digest.as_str());
@@ -280,7 +280,7 @@ async fn the_command_line_makes_tries_shows_replays_and_ends_webhooks() -> anyho
     assert!(
         run(&["webhook", "test", &id])?
             .text()?
-            .contains("took it (200")
+            .contains("delivered (200")
     );
     let rotated = json(&["webhook", "rotate", &id])?;
     assert_ne!(rotated["secret"], made["secret"]);
@@ -303,7 +303,7 @@ async fn the_command_line_makes_tries_shows_replays_and_ends_webhooks() -> anyho
     assert!(
         run(&["webhook", "delete", &id])?
             .text()?
-            .contains("is gone")
+            .contains("is deleted")
     );
     let unknown = run(&["webhook", "show", &id])?;
     assert!(

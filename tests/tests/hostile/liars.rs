@@ -9,10 +9,11 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use aureole_api::internal::v1::{self, workers_client::WorkersClient};
 use aureole_coordinator::{
-    CircuitKey, Config, Coordinator, DialNothing, InputKeys, KeyError, SystemClock, Verdict,
+    CircuitKey, Claim, Config, Coordinator, DialNothing, InputKeys, KeyError, SystemClock, Verdict,
     Verifier, VerifyError,
 };
 use aureole_ir::{CheckedCircuit, Limits};
+use aureole_ledger::commands::{CancelTask, CompleteTask, LeaseTask, RegisterPlugin, SubmitTask};
 use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Outcome, Priority, TaskId,
     TaskPhase, TenantId, Timings, WorkerId, codes,
@@ -62,22 +63,23 @@ impl Verifier for Real {
         })
     }
 
-    async fn verify(
-        &self,
-        circuit: Digest,
-        public_inputs: Vec<u8>,
-        proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
+    async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
         let failed = |reason: String| VerifyError { reason };
         let known = self.circuits.get(&circuit);
         let known = known.ok_or_else(|| failed("another circuit".to_owned()))?;
-        match self.prover.verify(known, &public_inputs, &proof) {
-            Ok(aureole_prover::Verdict::Valid) => Ok(Verdict::Valid),
-            Ok(aureole_prover::Verdict::Invalid { reason }) => Ok(Verdict::Invalid {
+        let claims = claims.iter();
+        let claims: Vec<(&[u8], &[u8])> = claims
+            .map(|claim| (claim.public_inputs.as_slice(), claim.proof.as_slice()))
+            .collect();
+        let verdicts = self.prover.verify_batch(known, &claims);
+        let verdicts = verdicts.map_err(|error| failed(error.to_string()))?;
+        let verdicts = verdicts.into_iter().map(|verdict| match verdict {
+            aureole_prover::Verdict::Valid => Verdict::Valid,
+            aureole_prover::Verdict::Invalid { reason } => Verdict::Invalid {
                 reason: reason.to_string(),
-            }),
-            Err(error) => Err(failed(error.to_string())),
-        }
+            },
+        });
+        Ok(verdicts.collect())
     }
 }
 
@@ -186,7 +188,7 @@ impl Scene {
         let mut id = [0; 16];
         id[..4].copy_from_slice(&self.tasks.to_be_bytes());
         let task = TaskId::from_bytes(id);
-        self.apply(Command::SubmitTask {
+        self.apply(Command::from(SubmitTask {
             task,
             circuit: self.circuit,
             input: Digest::of(&id),
@@ -196,7 +198,7 @@ impl Scene {
             now: self.coordinator.now(),
             tenant: TenantId::default(),
             deadline: None,
-        })
+        }))
         .await?;
         Ok(task)
     }
@@ -319,14 +321,14 @@ async fn make_ready(coordinator: &Coordinator, facts: CircuitFacts) -> anyhow::R
     let worker: WorkerId = "inspector".parse()?;
     let (attempt, now, component) = (1, coordinator.now(), Digest::of(b"component"));
     for command in [
-        Command::RegisterPlugin {
+        Command::from(RegisterPlugin {
             component,
             bytes: 1,
             task,
             now,
             tenant: TenantId::default(),
-        },
-        Command::LeaseTask {
+        }),
+        Command::from(LeaseTask {
             task,
             attempt,
             worker: worker.clone(),
@@ -335,8 +337,8 @@ async fn make_ready(coordinator: &Coordinator, facts: CircuitFacts) -> anyhow::R
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        },
-        Command::CompleteTask {
+        }),
+        Command::from(CompleteTask {
             task,
             attempt,
             worker,
@@ -351,7 +353,7 @@ async fn make_ready(coordinator: &Coordinator, facts: CircuitFacts) -> anyhow::R
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
-        },
+        }),
     ] {
         let outcome = coordinator.propose(command).await?;
         ensure!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
@@ -377,10 +379,10 @@ async fn of_a_thousand_corrupted_proofs_none_is_served_and_each_liar_is_quaranti
             ensure!(refused.code == codes::PROOF_INVALID, "{what}: {refused:?}");
             ensure!(scene.phase(task) == Some(TaskPhase::Queued), "{what}");
             scene
-                .apply(Command::CancelTask {
+                .apply(Command::from(CancelTask {
                     task,
                     now: scene.coordinator.now(),
-                })
+                }))
                 .await?;
             number += 1;
         }

@@ -9,8 +9,9 @@ use serde_json::json;
 
 use crate::author::{Author, checkout, ran};
 
-fn worked_example() -> anyhow::Result<String> {
-    let guide = fs::read_to_string(checkout()?.join("plugins/README.md"))?;
+/// The worked example of a page in `plugins/`.
+pub(crate) fn worked_example(page: &str) -> anyhow::Result<String> {
+    let guide = fs::read_to_string(checkout()?.join("plugins").join(page))?;
     let (_, rest) = guide
         .split_once("<!-- worked example -->\n```sh\n")
         .context("the guide has a worked example")?;
@@ -22,7 +23,7 @@ fn worked_example() -> anyhow::Result<String> {
 async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Result<()> {
     let node = Node::start()?;
     let author = Author::new(Some(node.url()))?;
-    author.write("guide.sh", &worked_example()?)?;
+    author.write("guide.sh", &worked_example("README.md")?)?;
     let said = ran(author
         .program(Path::new("/bin/sh"))?
         .args(["-eu", "guide.sh"]))?

@@ -7,6 +7,7 @@
 mod author;
 mod beginning;
 mod digest;
+mod ethereum;
 mod guide;
 mod publishing;
 mod refusals;

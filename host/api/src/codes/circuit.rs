@@ -1,47 +1,53 @@
-//! Codes of circuits, their parameters and what they cost.
+//! Codes of circuits, their parameters and their cost.
 
 codes! {
     UNKNOWN = "circuit.unknown", 404, "no such circuit",
         "No circuit has this id.",
-        "Register it with POST /api/v1/circuits.";
+        "Register the circuit with POST /api/v1/circuits.";
     NOT_READY = "circuit.not_ready", 409, "the circuit is still being prepared",
-        "A circuit can be downloaded and verified against once its keys were made.",
+        "A circuit can be downloaded, and proofs verified with it, when its keys are made.",
         "Ask GET /api/v1/circuits/{id}?wait=30s until it is ready.";
     REJECTED = "circuit.rejected", 409, "the circuit was rejected",
-        "Its preparation found the reason that its record names.",
-        "Read the record's problem.";
+        "The platform could not prepare this circuit. The circuit's record says why.",
+        "Read `problem` in GET /api/v1/circuits/{id}.";
     KEYGEN = "circuit.keygen", 422, "keys cannot be made for the circuit",
-        "The proof system refused the circuit.",
-        "The detail says why; run keygen natively in the plugin's tests.";
-    KEY_MISMATCH = "circuit.key_mismatch", 500, "two processes made different keys of the circuit",
-        "A circuit's key is believed once a worker and the verifier have made the same one.",
-        "Nodes of different versions, or a faulty machine: look at the log, then register the circuit again.";
+        "The proof system refused the circuit during key generation.",
+        "The detail says why. Run key generation natively in the plugin's tests to find the place.";
+    KEY_MISMATCH = "circuit.key_mismatch", 500, "two processes made different keys for the circuit",
+        "A worker and the verifier each make the circuit's verifying key, and the two must be equal.",
+        "The nodes have different versions, or a machine is faulty: read the node's log, then register the circuit again.";
     BACKEND = "circuit.backend", 422, "the circuit is for another proof system",
-        "This node proves halo2 with the inner product argument over Vesta.",
-        "Use a node that has the backend.";
-    K = "circuit.k", 422, "this node has no parameters for the circuit's k",
-        "The k is outside what the prover supports; the detail has the range.",
+        "The worker's program was built without this proof system.",
+        "Use a program with the feature `evm`, or build the plugin over `Fp`, the field that the SDK takes by default.";
+    NO_CONTRACT = "circuit.no_contract", 409, "no contract can verify the circuit's proofs",
+        "Contracts on Ethereum verify proofs with KZG over BN254. This circuit's proofs are of another kind.",
+        "Build the plugin for Ethereum: `aureole plugin new NAME --for evm` shows how.";
+    K = "circuit.k", 422, "this node has no public parameters for the circuit's k",
+        "The prover does not support this k. The detail names the supported range.",
         "Make the circuit smaller.";
-    TOO_LARGE_FOR_WORKERS = "circuit.too_large_for_workers", 422, "no worker is large enough",
-        "Parameters, keys and a proof of the circuit take more memory than any worker that is joined has.",
-        "Make the circuit smaller, or start a worker with the memory that the detail names; then send the \
+    TOO_LARGE_FOR_WORKERS = "circuit.too_large_for_workers", 422, "no worker has enough memory for the circuit",
+        "The circuit's parameters, keys and one proof need more memory than any connected worker has.",
+        "Make the circuit smaller, or start a worker with the memory that the detail names. Then send the \
          plugin or the circuit again.";
     PARAMS_REQUIRED = "params.required", 422, "the plugin needs parameters",
         "The plugin has no default parameters.",
-        "Add params; GET /api/v1/plugins/{name} shows their schema.";
-    PARAMS_SCHEMA = "params.schema", 422, "the parameters do not fit their schema",
-        "The plugin's JSON Schema for parameters does not hold.",
-        "The path names the place.";
+        "Add `params` to the request. GET /api/v1/plugins/{name} shows their schema.";
+    PARAMS_SCHEMA = "params.schema", 422, "the parameters do not match their schema",
+        "The plugin describes its parameters with a JSON Schema, and these parameters do not match it.",
+        "Correct the value that the path names.";
     PARAMS_INVALID = "params.invalid", 422, "the plugin refused the parameters",
-        "The plugin answered with an error of the parameters.",
-        "The path names the place.";
+        "The parameters match the schema, but the plugin's own check refused them.",
+        "Correct the value that the path names; the detail is the plugin's message.";
     PARAMS_TOO_LARGE = "params.too_large", 413, "the parameters are too large",
-        "Parameters have at most 64 KiB as JSON.",
-        "Move bulk data into the input.";
-    COST = "limits.cost", 422, "the circuit costs too much memory",
-        "Its keys or a proof of it would need more bytes than is allowed on any worker.",
-        "The detail has both numbers; use a smaller k or fewer columns.";
-    LEDGER = "limits.ledger", 503, "the ledger is full",
-        "The ledger holds as many plugins, circuits or tasks as it may; the detail has both numbers.",
-        "Wait until finished tasks are archived, or ask the operator.";
+        "Parameters may have up to 64 KiB as JSON.",
+        "Move large data into the input.";
+    COST = "limits.cost", 422, "the circuit needs too much memory",
+        "The circuit's keys or one proof would need more memory than the platform allows on any worker.",
+        "Use a smaller k or fewer columns. The detail names the need and the limit.";
+    LEDGER = "limits.ledger", 503, "the cluster's state is full",
+        "The coordinators hold as many plugins, circuits or tasks as they can. The detail names the number and the limit.",
+        "Try again when finished tasks are archived, or ask the operator.";
+    CEREMONY_MISSING = "ceremony.missing", 422, "the parameters for proofs on Ethereum are missing",
+        "Proofs for Ethereum need the public parameters of a ceremony. This node has none, or too few for the circuit.",
+        "Import the file that the detail names with `aureole params import`, then send the plugin or the circuit again.";
 }

@@ -2,15 +2,15 @@
 
 codes! {
     TILE = "log.tile", 404, "the log has no such tile",
-        "The path is none of C2SP tlog-tiles, or the log is not yet so long.",
-        "Read the checkpoint; it says how many leaves there are.";
+        "The path is not a C2SP tlog-tiles path, or the log has not reached this tile yet.",
+        "Read the checkpoint: it names the log's number of leaves.";
     BEYOND = "log.beyond", 422, "the log has fewer leaves",
-        "The index or size asked for is beyond the newest checkpoint, or the sizes are in the wrong order.",
-        "The detail has the numbers; ask GET /api/v1/log/checkpoint for the size.";
+        "The index or size is beyond the newest checkpoint, or the first size is larger than the second.",
+        "Ask GET /api/v1/log/checkpoint for the size. The detail names the numbers.";
     EMPTY = "log.empty", 404, "the log has no leaf yet",
-        "The first checkpoint is signed when the first proof was accepted.",
+        "The cluster signs the first checkpoint after it has accepted the first proof.",
         "Submit a task and wait for its proof.";
-    UNAVAILABLE = "log.unavailable", 503, "the log cannot be read now",
-        "The coordinator has no leader, lacks tiles or cannot sign; nothing is lost.",
-        "Try again after Retry-After; the node's log has the cause.";
+    UNAVAILABLE = "log.unavailable", 503, "the log cannot be read at the moment",
+        "The cluster has no leader, or the coordinator lacks a part of the log or cannot sign. No data is lost.",
+        "Try again after Retry-After. The node's log has the cause.";
 }

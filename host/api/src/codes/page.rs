@@ -1,4 +1,4 @@
-//! The documentation page of the codes, as `CODES.md` and as text of a running node.
+//! Writes `CODES.md`, the documentation page of the error codes.
 
 use std::fmt::Write as _;
 
@@ -6,10 +6,10 @@ use super::all;
 
 const HEAD: &str = "# Error codes
 
-Every refusal carries one of these codes in its `application/problem+json` body: `type`, `title`, `status`, `code`, `detail`, `request_id`, and where they apply `path` (a JSON pointer into the request's body, or into the input) and `task`.
-A failed task carries the same document in its `error`.
-Codes are stable: one keeps its meaning and its status.
-This page is generated from `src/codes.rs`; a running node answers it as JSON at `GET /api/v1/errors`.
+Every error response has an `application/problem+json` body with one of these codes in `code`. Its other fields are `type`, `title`, `status`, `detail` and `request_id`. Some errors also have `path`, a JSON pointer to the wrong value in the request's body or in the input, and `task`.
+A failed task has the same document in its `error`.
+Codes are stable: a code keeps its meaning and its status in all later versions.
+This page is generated from `src/codes.rs`. A running node returns the same list as JSON at `GET /api/v1/errors`.
 ";
 
 /// Writes the page in Markdown.

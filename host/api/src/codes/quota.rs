@@ -1,25 +1,25 @@
 //! Codes of a tenant's quotas. Each detail names the unit, the limit and the use.
 
 codes! {
-    LIVE_TASKS = "quota.live_tasks", 429, "the tenant has as many unfinished tasks as it may",
-        "Proofs, inspections and preparations that have not ended count alike.",
+    LIVE_TASKS = "quota.live_tasks", 429, "the tenant has too many unfinished tasks",
+        "Unfinished proofs, inspections and preparations all count.",
         "Wait until some have ended, or ask the administrator for a larger quota.";
-    QUEUED_BYTES = "quota.queued_bytes", 429, "the tenant has as many bytes of inputs queued as it may",
-        "The inputs of unfinished tasks count.",
-        "Wait until some have ended, or ask the administrator for a larger quota.";
-    CORE_SECONDS = "quota.core_seconds", 429, "the tenant has used its core-seconds of this hour",
-        "The time of one core that its tasks took since the hour began, in seconds; running tasks count with what they are expected to take.",
+    QUEUED_BYTES = "quota.queued_bytes", 429, "the inputs of the tenant's unfinished tasks are too large",
+        "The quota limits the total size of these inputs.",
+        "Wait until some tasks have ended, or ask the administrator for a larger quota.";
+    CORE_SECONDS = "quota.core_seconds", 429, "the tenant has used up its processor time for this hour",
+        "The quota limits the core-seconds that the tenant's tasks use in each hour. A running task counts with its expected time.",
         "Try again after Retry-After, or ask the administrator for a larger quota.";
-    STORED_BYTES = "quota.stored_bytes", 429, "the tenant stores as many bytes of components as it may",
-        "Every plugin that it uploaded and did not retire counts.",
-        "Retire what is not needed, or ask the administrator for a larger quota.";
-    PLUGINS = "quota.plugins", 429, "the tenant has as many plugins as one may",
-        "A tenth of the plugins that a cluster knows is the most for each tenant. Ready ones count, and retired ones that have circuits: their proofs are still verified.",
-        "Give new parameters to a plugin that is here instead of uploading another; rejected plugins, and retired ones without a circuit, make room by themselves.";
-    CIRCUITS = "quota.circuits", 429, "the tenant has registered as many circuits as one may",
-        "A tenth of the circuits that a cluster knows is the most for each tenant; a circuit stays, because its proofs do.",
-        "Use circuits that are here, or spread the work over tenants of their own.";
-    VERIFYING_KEYS = "quota.verifying_keys", 429, "the tenant publishes keys under as many names as one may",
-        "A tenth of the names that a cluster knows is the most for each tenant; a name stays, because proofs are verified by it.",
-        "Publish the key under a name that is here: the keys before it go on verifying.";
+    STORED_BYTES = "quota.stored_bytes", 429, "the tenant's plugins take too much space",
+        "The components of all the tenant's plugins count, except retired ones.",
+        "Retire plugins that you no longer need, or ask the administrator for a larger quota.";
+    PLUGINS = "quota.plugins", 429, "the tenant has too many plugins",
+        "One tenant may have a tenth of the plugins that a cluster can hold. Retired plugins with circuits count too, because their proofs can still be verified.",
+        "Use an existing plugin with other parameters instead of uploading another one. Rejected plugins, and retired ones without a circuit, are removed automatically when space is needed.";
+    CIRCUITS = "quota.circuits", 429, "the tenant has too many circuits",
+        "One tenant may have a tenth of the circuits that a cluster can hold. Circuits are kept because their proofs must stay verifiable.",
+        "Use existing circuits, or divide the work among several tenants.";
+    VERIFYING_KEYS = "quota.verifying_keys", 429, "the tenant has published too many names of verifying keys",
+        "One tenant may have a tenth of the names that a cluster can hold. Names are kept because proofs are verified with them.",
+        "Publish the key under an existing name: the earlier keys of that name still verify their proofs.";
 }

@@ -2,60 +2,60 @@
 
 codes! {
     ROUTE = "request.route", 404, "no such route",
-        "The path is none of this API's routes.",
-        "Check the path; every route but /health/* stands under /api/v1.";
-    METHOD = "request.method", 405, "the route does not take this method",
-        "The route exists, the method does not belong to it.",
+        "The API has no route with this path.",
+        "Check the path: GET /openapi.json lists all routes.";
+    METHOD = "request.method", 405, "the route does not support this method",
+        "The route exists, but not with this HTTP method.",
         "Use one of the methods in the Allow header.";
     PATH = "request.path", 400, "the path cannot be decoded",
-        "A percent escape in the path is broken or does not decode to UTF-8.",
-        "Send names and ids as they were given; none of them needs escaping.";
+        "A percent escape in the path is malformed or does not decode to UTF-8.",
+        "Send names and ids as the API gave them: they need no escaping.";
     ID = "request.id", 400, "the id is malformed",
-        "A task id is tsk_ and 32 lower-case hex digits, a circuit id cir_ and 32, a digest 64, a plugin a name or name@version.",
+        "A task id is tsk_ and 32 lower-case hexadecimal digits. A circuit id is cir_ and 32 of them, a digest 64. A plugin is a name or name@version.",
         "Send the id exactly as the API gave it.";
-    QUERY = "request.query", 422, "the query is not understood",
+    QUERY = "request.query", 422, "a query parameter is invalid",
         "A query parameter is unknown, given twice, or has a value outside its range.",
         "Correct the parameter that the detail names.";
     WAIT = "request.wait", 422, "the wait is malformed or too long",
-        "wait is a duration with its unit, such as 30s or 500ms, at most 60 s, of which the node waits 50.",
-        "Ask for at most 50s and ask again when the answer is not final.";
-    CURSOR = "request.cursor", 422, "the cursor is not understood",
-        "before must be the next value of an earlier page.",
+        "`wait` is a duration with its unit, such as 30s or 500ms. The longest is 60s, and the node answers after 50 seconds at the latest.",
+        "Wait for 50s or less, and ask again while the answer is not final.";
+    CURSOR = "request.cursor", 422, "the cursor is invalid",
+        "`before` must be the `next` value of an earlier page.",
         "Start again without a cursor.";
     IDEMPOTENCY_KEY = "request.idempotency_key", 422, "the Idempotency-Key is malformed",
-        "The header is given twice, or is not 1 to 128 visible ASCII characters.",
+        "The header is given twice, or does not have 1 to 128 visible ASCII characters.",
         "Use a UUID or another short random text.";
-    CONTENT_TYPE = "request.content_type", 415, "the content type is not taken here",
-        "JSON routes take application/json in UTF-8; POST /plugins takes application/wasm or application/octet-stream.",
-        "Set the content-type header that the detail names.";
-    CONTENT_ENCODING = "request.content_encoding", 415, "compressed bodies are not taken",
+    CONTENT_TYPE = "request.content_type", 415, "the route does not accept this content type",
+        "JSON routes accept application/json in UTF-8. POST /api/v1/plugins accepts application/wasm and application/octet-stream.",
+        "Send the Content-Type that the detail names.";
+    CONTENT_ENCODING = "request.content_encoding", 415, "compressed bodies are not accepted",
         "The request has a Content-Encoding other than identity.",
-        "Send the body as it is.";
+        "Send the body uncompressed.";
     TOO_LARGE = "request.too_large", 413, "the body is too large",
-        "The body is over the route's limit; it was not read further and the connection is closed.",
-        "Send fewer bytes; the detail names the limit.";
+        "The body is larger than the route's limit. The node stopped reading it and closed the connection.",
+        "Send fewer bytes. The detail names the limit.";
     TIMEOUT = "request.timeout", 408, "the body did not arrive in time",
-        "The body paused for too long, or its whole took too long.",
-        "Send it again over a better line.";
+        "The client paused for too long while it sent the body, or took too long in total.",
+        "Send the request again over a faster connection.";
     BODY = "request.body", 400, "the body could not be read",
-        "The body ended early or its framing is broken.",
-        "Send it again; check Content-Length if you set it yourself.";
+        "The body ended early, or its framing is malformed.",
+        "Send the request again. If you set Content-Length yourself, check it.";
     IDEMPOTENCY_CONFLICT = "request.idempotency_conflict", 409, "the Idempotency-Key was used for another request",
-        "A task was submitted with this key and another circuit, input or priority.",
-        "Use a fresh key for a new task.";
-    PRECONDITION = "request.precondition", 412, "it has changed since",
-        "If-Match names what the caller has seen, and that is not what is here now.",
-        "Look at it again, and decide again.";
+        "An earlier task has this key, but another circuit, input or priority.",
+        "Use a new key for a new task.";
+    PRECONDITION = "request.precondition", 412, "the resource has changed",
+        "The ETag in If-Match is not that of the current version, or the one in If-None-Match is.",
+        "Read the resource again, and repeat the request if it is still right.";
     BATCH = "request.batch", 422, "the batch is empty or too large",
         "A batch has 1 to 100 tasks, or 1 to 64 proofs.",
-        "Send fewer, in several batches.";
+        "Divide a large batch into several.";
     MESSAGE = "request.message", 400, "the gRPC message is malformed",
-        "Its framing is broken, it is no message of the method, or a string in it is not UTF-8.",
-        "Use generated code; the detail says what was found.";
+        "The message has malformed framing, is not of the method's type, or has a string that is not UTF-8.",
+        "Use a client generated from the .proto files. The detail says what was found.";
     SERVICE = "request.service", 404, "no such gRPC service",
-        "Health was asked for by the name of a service that is not here.",
-        "Ask for the empty name, which is the node, or for a service that reflection lists.";
-    DEADLINE = "request.deadline", 504, "the call's own deadline has passed",
-        "grpc-timeout named it; what the call began may still happen.",
-        "Ask what came of it, and give the next call more time.";
+        "The health check names a service that this node does not have.",
+        "Leave the name empty to check the node, or use a service that reflection lists.";
+    DEADLINE = "request.deadline", 504, "the call's deadline has passed",
+        "The client set this deadline with grpc-timeout. The node may still complete what the call began.",
+        "Check whether the call took effect, and set a later deadline for the next one.";
 }

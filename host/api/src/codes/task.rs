@@ -4,103 +4,103 @@ codes! {
     UNKNOWN = "task.unknown", 404, "no such task",
         "No task has this id.",
         "List the tasks with GET /api/v1/tasks.";
-    TARGET = "task.target", 422, "the task names no circuit, or two",
-        "A task names either a circuit by its id, or a plugin with optional params.",
-        "Send exactly one of circuit and plugin; params belong to plugin.";
+    TARGET = "task.target", 422, "the task must name one circuit or one plugin",
+        "A task names either a circuit by its id, or a plugin with optional parameters.",
+        "Send exactly one of `circuit` and `plugin`. `params` is allowed only with `plugin`.";
     PRIORITY = "task.priority", 422, "the priority is out of range",
-        "A priority is 0 to 9; 9 goes first and 5 is the default.",
+        "The priority is a number from 0 to 9. Tasks with 9 run first, and 5 is the default.",
         "Send a number from 0 to 9.";
     DEADLINE_PAST = "task.deadline_past", 422, "the deadline is in the past",
-        "A task was submitted with a deadline that has passed already, by the cluster's clock.",
-        "Send a later deadline, or none; look at the clock of the machine that made it.";
+        "By the cluster's clock, the task's deadline has already passed.",
+        "Send a later deadline or none. Check the clock of the client's machine.";
     NOT_DONE = "task.not_done", 409, "the task has no proof yet",
-        "A proof can be downloaded once the task's state is done.",
+        "A proof can be downloaded when the task's state is `done`.",
         "Ask GET /api/v1/tasks/{id}?wait=30s first.";
     NO_PROOF = "task.no_proof", 409, "the task ended without a proof",
         "The task failed, was cancelled, or is not a proving task.",
-        "GET /api/v1/tasks/{id} shows why.";
-    FINISHED = "task.finished", 409, "the task has finished already",
-        "A finished task stays as it is; the cancel came too late.",
+        "GET /api/v1/tasks/{id} shows the reason.";
+    FINISHED = "task.finished", 409, "the task has already finished",
+        "A finished task cannot be cancelled.",
         "GET /api/v1/tasks/{id} shows how it ended.";
-    FORGOTTEN = "task.forgotten", 409, "the task of this Idempotency-Key is kept no more",
-        "The submission was made before and its task has ended, but no history has it: there is no archive, or the time for which it keeps tasks is over.",
-        "Submit with another Idempotency-Key to prove it again.";
+    FORGOTTEN = "task.forgotten", 409, "the task of this Idempotency-Key is no longer stored",
+        "An earlier request with this key made a task. It has ended and is no longer in the history: there is no archive, or the task was older than the archive keeps.",
+        "To prove it again, submit it with another Idempotency-Key.";
     CANCELLED = "task.cancelled", 409, "the task was cancelled",
-        "Somebody cancelled the task before it finished.",
-        "Submit it again.";
+        "A client cancelled the task before it finished.",
+        "Submit it again if you still need the proof.";
     ATTEMPTS_EXHAUSTED = "task.attempts_exhausted", 500, "every attempt failed",
-        "The task lost as many workers as it is given; it is parked so that it cannot take more.",
-        "The attempts list what was seen at each; if the input or plugin is to blame it shows there.";
+        "The task has used up its attempts. It is not tried again, so that it cannot disturb more workers.",
+        "Read the task's `attempts`: they show what happened each time, and whether the input or the plugin is the cause.";
     LEASE_EXPIRED = "task.lease_expired", 500, "the worker was lost",
-        "The attempt's worker fell silent; the task goes on with the next attempt.",
-        "Nothing, unless every attempt ends so.";
-    HANDED_BACK = "task.handed_back", 503, "the worker gave the attempt back",
-        "The worker was stopped; the attempt does not count and the task goes on with the next one.",
+        "The worker stopped sending heartbeats. The task continues with its next attempt.",
+        "Nothing, unless every attempt ends like this.";
+    HANDED_BACK = "task.handed_back", 503, "the worker returned the task",
+        "The worker was stopped while it had the task. The attempt does not count, and the task continues with the next one.",
         "Nothing.";
     WORKER_RESTARTED = "task.worker_restarted", 503, "the worker was restarted",
-        "The worker came back without this attempt; the task goes on with the next one.",
+        "The worker lost this attempt when it restarted. The task continues with its next attempt.",
         "Nothing.";
-    NODE_RESTARTED = "task.node_restarted", 503, "the worker was lost with its leader",
-        "The worker came back without the attempt after a change or restart of the leader; that does not count.",
+    NODE_RESTARTED = "task.node_restarted", 503, "the worker lost the attempt while the leader changed",
+        "The leader changed or restarted, and the worker came back without the attempt. It does not count, and the task continues with the next one.",
         "Nothing.";
-    PROVER_CRASHED = "task.prover_crashed", 500, "the prover ended unexpectedly",
-        "The process that ran the attempt crashed or met its memory limit.",
-        "The task is tried again; the detail says what was seen.";
+    PROVER_CRASHED = "task.prover_crashed", 500, "the prover crashed",
+        "The proving process crashed or reached its memory limit.",
+        "Nothing: the platform tries the task again. The detail has the process's exit code or last message.";
     TIMEOUT = "task.timeout", 500, "the attempt took too long",
-        "The work did not end in time, most often because the worker was busy with other work.",
-        "The task is tried again. If it goes on, ask the operator for more workers.";
+        "The attempt did not end in time, usually because the worker was busy with other work.",
+        "Nothing: the platform tries the task again. If this repeats, ask the operator for more workers.";
     INPUT_LOST = "task.input_lost", 500, "the input can no longer be read",
-        "The sealed input or its key is gone.",
+        "The encrypted input or its key is lost.",
         "Submit the task again.";
-    SANDBOX_CRASHED = "task.sandbox_crashed", 500, "the sandbox ended unexpectedly",
-        "The process that ran the plugin crashed or met its memory limit.",
-        "The task is tried again; the detail says what was seen.";
+    SANDBOX_CRASHED = "task.sandbox_crashed", 500, "the plugin's process crashed",
+        "The process that ran the plugin crashed or reached its memory limit.",
+        "Nothing: the platform tries the task again. The detail has the process's exit code or last message.";
     WORKER_FAILED = "task.worker_failed", 500, "the worker failed",
-        "A fault of the worker's node, not of the task.",
-        "The task is tried again; the node's log has the cause.";
+        "The fault is in the worker's node, not in the task.",
+        "Nothing: the platform tries the task again. The worker's log has the cause.";
     RESULT_MISSING = "task.result_missing", 500, "the worker's result cannot be read",
-        "A blob that the result names is missing or damaged.",
-        "The task is tried again.";
-    NOT_CANCELLABLE = "task.not_cancellable", 409, "the task serves others too",
-        "Only proofs can be cancelled: inspections and preparations belong to a plugin or circuit.",
-        "Retire the plugin instead.";
-    EXISTS = "task.exists", 409, "the task's id is taken",
-        "A submission drew the id of another task.",
-        "Submit again.";
+        "A part of the result is missing or damaged.",
+        "Nothing: the platform tries the task again.";
+    NOT_CANCELLABLE = "task.not_cancellable", 409, "only proving tasks can be cancelled",
+        "Inspections and preparations belong to a plugin or circuit, and other tasks may need them.",
+        "To stop them, retire the plugin.";
+    EXISTS = "task.exists", 409, "another task has the same id",
+        "The node drew a random id for the new task, and another task has it already.",
+        "Submit the task again: the node draws another id.";
     NOT_LEASED = "task.not_leased", 409, "no worker has the task",
-        "A worker spoke of a lease that has ended.",
+        "A worker reported on a task after its lease had ended.",
         "Nothing: the worker drops the attempt.";
     NOT_WAITING = "task.not_waiting", 409, "the task does not wait for a worker",
-        "It runs, has finished, or its circuit is not ready.",
-        "Nothing: the scheduler looks again.";
-    STALE_ATTEMPT = "task.stale_attempt", 409, "the attempt is not the current one",
-        "A worker spoke of an attempt that a later one replaced; its result does not count.",
+        "The task is running or has finished, or its circuit is not ready.",
+        "Nothing: the scheduler checks again.";
+    STALE_ATTEMPT = "task.stale_attempt", 409, "a later attempt has replaced this one",
+        "A worker reported on an earlier attempt of the task. Its result does not count.",
         "Nothing: the worker drops the attempt.";
-    FOREIGN_LEASE = "task.foreign_lease", 409, "the lease is another worker's",
-        "A worker spoke of an attempt that it does not have.",
+    FOREIGN_LEASE = "task.foreign_lease", 409, "another worker has the task",
+        "A worker reported on an attempt that belongs to another worker.",
         "Nothing: the worker drops the attempt.";
-    DEADLINE = "task.deadline", 504, "the deadline has passed",
-        "The task was not done when its deadline came; what was running was stopped.",
-        "Submit it with a later deadline, or add workers; the task's explanation shows the queue.";
+    DEADLINE = "task.deadline", 504, "the task's deadline has passed",
+        "The task had not finished at its deadline, so the platform stopped it.",
+        "Submit it with a later deadline, or add workers. GET /api/v1/tasks/{id}/explain shows what it waited for.";
     WORKER_TOO_SMALL = "task.worker_too_small", 503, "the worker has too little memory",
-        "The circuit takes more memory than this worker has; the detail has both numbers.",
-        "Nothing: the task goes to a larger worker, and the attempt does not count against it.";
-    TOO_LARGE_FOR_WORKERS = "task.too_large_for_workers", 503, "no worker is large enough",
-        "A proof of the circuit takes more memory than any worker that is joined has.",
+        "The circuit needs more memory than this worker has. The detail names both.",
+        "Nothing: a larger worker gets the task, and this attempt does not count.";
+    TOO_LARGE_FOR_WORKERS = "task.too_large_for_workers", 503, "no worker has enough memory for the task",
+        "A proof of the circuit needs more memory than any connected worker has.",
         "Start a worker with the memory that the detail names, or make the circuit smaller.";
-    SUPERSEDED = "task.superseded", 409, "the task ended under this attempt",
-        "Another attempt brought the result first, or the task failed or was cancelled meanwhile.",
+    SUPERSEDED = "task.superseded", 409, "the task ended before this attempt did",
+        "Another attempt delivered the result first, or the task failed or was cancelled.",
         "Nothing: the worker drops the attempt.";
-    DEADLINE_AHEAD = "task.deadline_ahead", 409, "the deadline has not passed",
-        "A task was called late that has no deadline, or one that is ahead.",
-        "Nothing: the scheduler looks again.";
-    NOT_SPECULATIVE = "task.not_speculative", 409, "there is no second attempt",
-        "A running task gets a second attempt on another worker only, only one, and not as its last.",
-        "Nothing: the scheduler looks again.";
-    LEASE_ALIVE = "task.lease_alive", 409, "the lease still lasts",
-        "A lease was renewed before it could be called expired.",
-        "Nothing: the scheduler looks again.";
-    COMPLETION_MISMATCH = "task.completion_mismatch", 409, "the result is of another kind",
-        "A worker ended a task with a result of another kind of task.",
-        "Nothing: the attempt does not count; worker and node may have different versions.";
+    DEADLINE_AHEAD = "task.deadline_ahead", 409, "the task's deadline has not passed",
+        "The scheduler wanted to end an overdue task, but its deadline is in the future, or it has none.",
+        "Nothing: the scheduler checks again.";
+    NOT_SPECULATIVE = "task.not_speculative", 409, "the task cannot have a second attempt at the same time",
+        "A running task may have one more attempt, on another worker, unless that would be its last.",
+        "Nothing: the scheduler checks again.";
+    LEASE_ALIVE = "task.lease_alive", 409, "the lease has not expired",
+        "The worker renewed its lease before the scheduler could end it.",
+        "Nothing: the scheduler checks again.";
+    COMPLETION_MISMATCH = "task.completion_mismatch", 409, "the result is of another kind than the task",
+        "A worker delivered the result of another kind of task, such as a proof for an inspection.",
+        "Nothing: the attempt does not count. If this repeats, check that worker and coordinators have the same version.";
 }

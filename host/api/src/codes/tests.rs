@@ -1,4 +1,4 @@
-//! What is promised of the table of codes.
+//! Checks of the table of codes: unique, complete, and documented in `CODES.md`.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
 use std::{
@@ -10,10 +10,14 @@ use std::{
 use super::{all, find, page};
 
 #[test]
-fn every_code_stands_once_and_is_found_by_its_name() {
+fn every_code_is_unique_and_found_by_its_name() {
     let mut seen = BTreeSet::new();
     for code in all() {
-        assert!(seen.insert(code.code), "{} stands twice", code.code);
+        assert!(
+            seen.insert(code.code),
+            "{} is in the table twice",
+            code.code
+        );
         assert_eq!(find(code.code).unwrap().title, code.title);
     }
     assert!(find("plugin.no_such").is_none());
@@ -33,13 +37,16 @@ fn every_code_has_a_form_a_status_and_all_its_texts() {
 }
 
 #[test]
-fn a_family_stands_together() {
+fn the_codes_of_a_family_follow_each_other() {
     let mut closed = BTreeSet::new();
     let mut family = "";
     for code in all() {
         let of = code.code.split('.').next().unwrap();
         if of != family {
-            assert!(closed.insert(of), "family {of} stands in two places");
+            assert!(
+                closed.insert(of),
+                "the codes of family {of} are in two places"
+            );
             family = of;
         }
     }
@@ -55,7 +62,7 @@ fn the_page_in_the_repository_is_the_generated_one() {
     assert_eq!(committed, page::markdown(), "run with AUREOLE_BLESS=1");
 }
 
-/// The rooms that name codes as strings.
+/// Crates that name codes as strings.
 const ROOMS: [&str; 7] = [
     "../coordinator",
     "../ledger",
@@ -66,7 +73,7 @@ const ROOMS: [&str; 7] = [
     "../../plugins/ir",
 ];
 
-/// Families that those rooms write; `node.`, `task.` and so on in other texts are not codes.
+/// The families that these crates use. A string with another beginning is not a code.
 const WRITTEN: [&str; 16] = [
     "circuit",
     "input",
@@ -98,7 +105,7 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
 }
 
 #[test]
-fn every_code_that_a_room_names_is_in_the_table() {
+fn every_code_that_a_crate_names_is_in_the_table() {
     let mut files = Vec::new();
     for room in ROOMS {
         sources(
@@ -112,7 +119,7 @@ fn every_code_that_a_room_names_is_in_the_table() {
         for literal in text.split('"').filter(|literal| is_code(literal)) {
             assert!(
                 find(literal).is_some(),
-                "{literal} of {} has no entry",
+                "{literal} in {} is not in the table",
                 file.display()
             );
             named += 1;

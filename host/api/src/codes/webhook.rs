@@ -1,25 +1,25 @@
 //! Codes of webhooks.
 
 codes! {
-    OFF = "webhook.off", 403, "webhooks are off",
-        "This node sends nothing to receivers outside: its configuration does not say that it may.",
-        "Ask the operator for `[webhooks] enabled`, or wait for tasks with `?wait`.";
-    URL_DENIED = "webhook.url_denied", 422, "the URL may not be called",
-        "Only HTTPS to public addresses on the allowed ports, without a user, a password or a fragment, or what the operator allowed besides.",
-        "Give the URL of a public receiver, or ask the operator to allow its network.";
-    EVENTS = "webhook.events", 422, "the webhook would tell of nothing",
-        "`events` is empty.",
-        "Name at least one of task.done, task.failed and task.cancelled, or leave `events` out.";
-    LIMIT = "webhook.limit", 409, "the tenant has as many webhooks as it may",
-        "A tenant has sixteen at the most.",
-        "Delete one that nobody listens to any more.";
+    OFF = "webhook.off", 403, "webhooks are turned off",
+        "This node's configuration does not allow webhooks.",
+        "Ask the operator to set `enabled` under `[webhooks]`, or wait for tasks with `?wait`.";
+    URL_DENIED = "webhook.url_denied", 422, "the webhook's URL is not allowed",
+        "The URL must be HTTPS, lead to a public address and an allowed port, and have no user, password or fragment. The operator may allow more.",
+        "Use the URL of a public receiver, or ask the operator to allow its network.";
+    EVENTS = "webhook.events", 422, "the webhook has no events",
+        "`events` is empty, so the webhook would never send anything.",
+        "List at least one of task.done, task.failed and task.cancelled, or leave `events` out.";
+    LIMIT = "webhook.limit", 409, "the tenant has too many webhooks",
+        "A tenant may have sixteen webhooks.",
+        "Delete a webhook that you no longer need.";
     UNKNOWN = "webhook.unknown", 404, "no such webhook",
-        "No webhook has this id, or it belongs to somebody else.",
-        "List the webhooks.";
-    EXISTS = "webhook.exists", 409, "the idempotency key belongs to another webhook",
-        "The same key was used for a webhook with another URL, other events or other content.",
+        "Your tenant has no webhook with this id.",
+        "List the webhooks with GET /api/v1/webhooks.";
+    EXISTS = "webhook.exists", 409, "the Idempotency-Key belongs to another webhook",
+        "An earlier webhook has this key, but another URL, other events or other content.",
         "Use another key.";
     DELIVERY_UNKNOWN = "webhook.delivery_unknown", 404, "no such delivery",
-        "The webhook has no event of this task, and the task is not known any more or is somebody else's.",
-        "List the deliveries.";
+        "The webhook has no event for this task, or the task is no longer stored or belongs to another tenant.",
+        "List the webhook's deliveries.";
 }

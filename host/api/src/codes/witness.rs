@@ -1,25 +1,25 @@
 //! Codes of an input and of the witness that a plugin makes from it.
 
 codes! {
-    INPUT_SCHEMA = "input.schema", 422, "the input does not fit its schema",
-        "The plugin's JSON Schema for inputs does not hold.",
-        "The path names the place; GET /api/v1/plugins/{name} shows the schema.";
+    INPUT_SCHEMA = "input.schema", 422, "the input does not match its schema",
+        "The plugin describes its inputs with a JSON Schema, and this input does not match it.",
+        "Correct the value that the path names. GET /api/v1/plugins/{name} shows the schema.";
     INPUT_INVALID = "input.invalid", 422, "the plugin refused the input",
-        "The plugin answered with an error of the input.",
-        "The path names the place.";
+        "The input matches the schema, but the plugin's own check refused it.",
+        "Correct the value that the path names. The detail is the plugin's message.";
     INPUT_TOO_LARGE = "input.too_large", 413, "the input is too large",
-        "An input has at most 8 MiB as JSON.",
+        "An input may have up to 8 MiB as JSON.",
         "Send less in one task.";
     SHAPE = "witness.shape", 422, "the witness does not fit the circuit",
         "The plugin assigned cells that the circuit does not have, or too many values.",
-        "Build the witness with the same parameters as the circuit.";
+        "Correct the plugin: it must build circuit and witness from the same parameters.";
     UNSATISFIED = "witness.unsatisfied", 422, "the input does not satisfy the circuit",
-        "A gate, copy or lookup does not hold; the detail names the first ones, never values.",
-        "Check the input; nothing was proved.";
-    LOOKUP = "witness.lookup", 422, "a looked-up value is not in its table",
-        "A lookup does not hold.",
-        "Check the input's ranges.";
+        "A gate, copy constraint or lookup is not satisfied. The detail names the first ones, never their values.",
+        "Check the input. No proof was made.";
+    LOOKUP = "witness.lookup", 422, "a value is not in its lookup table",
+        "A lookup constraint is not satisfied.",
+        "Check that the input's values are in their ranges.";
     FIELD_NON_CANONICAL = "witness.field_non_canonical", 422, "a witness value is not canonical",
-        "32 bytes of the witness hold a number that is not below the field's modulus.",
-        "Build with the SDK.";
+        "A witness value is written as 32 bytes. Their number must be below the field's modulus.",
+        "Build the plugin with the SDK.";
 }

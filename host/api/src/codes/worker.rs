@@ -2,9 +2,9 @@
 
 codes! {
     QUARANTINED = "worker.quarantined", 409, "the worker is in quarantine",
-        "Three of its proofs did not verify, so it gets no further leases.",
-        "Look at the machine, then DELETE /api/v1/workers/{worker}/quarantine or `aureole worker trust`.";
+        "The worker delivered three invalid proofs, so it gets no more tasks.",
+        "Check the machine. Then lift the quarantine with `aureole worker trust` or DELETE /api/v1/workers/{worker}/quarantine.";
     UNKNOWN = "worker.unknown", 404, "no such worker",
-        "No worker of this name is joined, and nothing is held against one.",
-        "GET /api/v1/workers lists them.";
+        "No worker with this name is connected, and none is in quarantine under it.",
+        "GET /api/v1/workers lists the workers.";
 }

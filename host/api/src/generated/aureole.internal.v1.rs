@@ -1190,23 +1190,16 @@ pub mod replicas_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-/// Debug output leaves the request out: it may hold a private input.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-#[prost(skip_debug)]
 pub struct Ask {
-    /// Counted by the caller; the answer names it.
     #[prost(uint64, tag = "1")]
     pub number: u64,
-    /// A method of the service that has the stream, such as `Call`.
     #[prost(string, tag = "2")]
     pub method: ::prost::alloc::string::String,
-    /// The method's message.
     #[prost(bytes = "vec", tag = "3")]
     pub request: ::prost::alloc::vec::Vec<u8>,
-    /// The W3C traceparent of what the call is part of; empty if nobody follows it.
     #[prost(string, tag = "4")]
     pub traceparent: ::prost::alloc::string::String,
-    /// Nobody waits for this number's answer any more. Nothing else is set.
     #[prost(bool, tag = "5")]
     pub dropped: bool,
 }
@@ -1226,20 +1219,16 @@ pub struct Answer {
 pub mod answer {
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Outcome {
-        /// The method's reply.
         #[prost(bytes, tag = "2")]
         Reply(::prost::alloc::vec::Vec<u8>),
-        /// The method's status.
         #[prost(message, tag = "3")]
         Refusal(super::Refusal),
-        /// The member does not lead, and says who does.
         #[prost(message, tag = "4")]
         Elsewhere(super::Elsewhere),
     }
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Refusal {
-    /// A status code of gRPC.
     #[prost(int32, tag = "1")]
     pub code: i32,
     #[prost(string, tag = "2")]
@@ -1247,10 +1236,8 @@ pub struct Refusal {
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Elsewhere {
-    /// host:port; absent during an election.
     #[prost(string, optional, tag = "1")]
     pub leader: ::core::option::Option<::prost::alloc::string::String>,
-    /// The members, the refusing one included.
     #[prost(string, repeated, tag = "2")]
     pub coordinators: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -1423,7 +1410,7 @@ pub mod desk_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Desk", "Call"));
             self.inner.unary(req, path, codec).await
         }
-        /// Those of a gateway's callers that share a stream.
+        /// Only release 646502ce calls it. It is answered UNIMPLEMENTED, and the caller goes on with single calls.
         pub async fn calls(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::Ask>,
@@ -1521,7 +1508,7 @@ pub mod desk_server {
             >
             + std::marker::Send
             + 'static;
-        /// Those of a gateway's callers that share a stream.
+        /// Only release 646502ce calls it. It is answered UNIMPLEMENTED, and the caller goes on with single calls.
         async fn calls(
             &self,
             request: tonic::Request<tonic::Streaming<super::Ask>>,
@@ -3254,7 +3241,7 @@ pub struct HelloReply {
     /// Whether it has a log or has voted: such a member is part of a group already.
     #[prost(bool, tag = "3")]
     pub has_data: bool,
-    /// The level of its build: which commands of the ledger it knows. 0 from before there were levels.
+    /// The level of its build: which commands of the ledger it knows.
     #[prost(uint32, tag = "4")]
     pub level: u32,
     /// Drawn when the process started: two processes that run as one member differ in it.
@@ -3373,7 +3360,7 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Raft", "Append"));
             self.inner.unary(req, path, codec).await
         }
-        /// The same, one after another, answered in their order. A request that is refused ends it.
+        /// Only leaders of release 646502ce call it. It is answered UNIMPLEMENTED, and they go on with Append.
         pub async fn appends(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::RaftRequest>,
@@ -3557,7 +3544,7 @@ pub mod raft_server {
             >
             + std::marker::Send
             + 'static;
-        /// The same, one after another, answered in their order. A request that is refused ends it.
+        /// Only leaders of release 646502ce call it. It is answered UNIMPLEMENTED, and they go on with Append.
         async fn appends(
             &self,
             request: tonic::Request<tonic::Streaming<super::RaftRequest>>,
@@ -4538,6 +4525,10 @@ pub struct Lease {
     /// The W3C traceparent of the request that the task came with; empty if nobody follows it.
     #[prost(string, tag = "7")]
     pub traceparent: ::prost::alloc::string::String,
+    /// Digest of the ceremony's parameters, with which the worker makes proofs for Ethereum. Empty until
+    /// somebody imports parameters.
+    #[prost(bytes = "vec", tag = "8")]
+    pub ceremony: ::prost::alloc::vec::Vec<u8>,
     #[prost(oneof = "lease::Work", tags = "3, 4, 5")]
     pub work: ::core::option::Option<lease::Work>,
 }
@@ -4987,7 +4978,7 @@ pub mod workers_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Workers", "Fail"));
             self.inner.unary(req, path, codec).await
         }
-        /// Progress, Complete and Fail of a worker's attempts, which share a stream.
+        /// Only release 646502ce calls it. It is answered UNIMPLEMENTED, and the caller goes on with single calls.
         pub async fn calls(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::Ask>,
@@ -5086,7 +5077,7 @@ pub mod workers_server {
             >
             + std::marker::Send
             + 'static;
-        /// Progress, Complete and Fail of a worker's attempts, which share a stream.
+        /// Only release 646502ce calls it. It is answered UNIMPLEMENTED, and the caller goes on with single calls.
         async fn calls(
             &self,
             request: tonic::Request<tonic::Streaming<super::Ask>>,

@@ -1,4 +1,4 @@
-//! Tenants, keys, quotas, usage and the trail on the wire.
+//! Tenants, keys, quotas, usage and administrative acts on the wire.
 
 use serde::{Deserialize, Deserializer, Serialize, de::Error as _};
 
@@ -6,36 +6,36 @@ use super::Timestamp;
 #[cfg(feature = "schema")]
 use super::form;
 
-/// What a caller may do.
+/// The role of an API key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// Runs the cluster.
+    /// Manages the cluster.
     Admin,
     /// Publishes plugins, and uses them.
     Author,
     /// Uses plugins.
     Submitter,
-    /// Reads what its tenant has and did.
+    /// Reads everything of its tenant.
     Auditor,
 }
 
-/// What a tenant may have; without a number there is no limit but the cluster's.
+/// A tenant's quotas. A missing quota means that only the cluster's limits apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Quotas {
-    /// Tasks that have not ended.
+    /// The number of unfinished tasks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub live_tasks: Option<u64>,
-    /// Bytes of their inputs.
+    /// The total bytes of their inputs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queued_bytes: Option<u64>,
-    /// Seconds of one core within an hour.
+    /// Core-seconds in each hour.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub core_seconds: Option<u64>,
-    /// Bytes of components; retired plugins do not count.
+    /// The total bytes of the tenant's plugins, without retired ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stored_bytes: Option<u64>,
 }
@@ -46,26 +46,27 @@ pub struct Quotas {
 pub struct Tenant {
     /// Its name.
     pub id: String,
-    /// Its part of the cluster beside the others who have work; 100 is ordinary.
+    /// Its share of the workers when several tenants have queued tasks. The default is 100.
     pub weight: u32,
-    /// What it may have.
+    /// Its quotas.
     pub quotas: Quotas,
-    /// Whether it may do nothing.
+    /// Whether the tenant is suspended.
     pub suspended: bool,
-    /// When it was made; absent for the default tenant while nobody has changed it.
+    /// When it was created. Missing for the default tenant until it is changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub created_at: Option<Timestamp>,
 }
 
-/// Every tenant.
+/// All tenants.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TenantList {
-    /// By name.
+    /// The tenants by name.
     pub tenants: Vec<Tenant>,
 }
 
-/// Makes or changes a tenant; what is absent stays as it is, and is ordinary for a new one.
+/// Creates or changes a tenant. Missing fields keep their value, or get the default for a new
+/// tenant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -74,134 +75,135 @@ pub struct TenantRequest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(min = 1, max = 10_000)))]
     pub weight: Option<u32>,
-    /// All of them at once: a limit that is not named is none.
+    /// Replaces all quotas: a missing one is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quotas: Option<Quotas>,
-    /// Whether it may do nothing.
+    /// Whether the tenant is suspended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suspended: Option<bool>,
 }
 
-/// A key, without its secret, which nobody has but its holder.
+/// An API key without its secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Key {
     /// Its public part.
     pub id: String,
-    /// Whose it is.
+    /// The tenant that owns it.
     pub tenant: String,
-    /// What it lets its holder do.
+    /// Its role.
     pub role: Role,
-    /// What it is for, in its maker's words.
+    /// A note about its purpose.
     pub label: String,
-    /// When it was made.
+    /// When it was created.
     pub created_at: Timestamp,
-    /// From when on it opens nothing.
+    /// When it expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Timestamp>,
-    /// Since when it opens nothing.
+    /// When it was revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked_at: Option<Timestamp>,
 }
 
-/// Some keys.
+/// API keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct KeyList {
-    /// By their public parts.
+    /// The keys by their public parts.
     pub keys: Vec<Key>,
 }
 
-/// Makes a key.
+/// A request to create an API key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct KeyRequest {
-    /// Whose; the tenant must be there.
+    /// The tenant. It must exist.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::TENANT)))]
     pub tenant: String,
-    /// What it lets its holder do.
+    /// Its role.
     pub role: Role,
-    /// What it is for: at most 128 bytes of plain text.
+    /// A note about its purpose: at most 128 bytes of plain text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(max = 128), regex(pattern = form::PLAIN)))]
     pub label: Option<String>,
-    /// From when on it opens nothing; never when absent.
+    /// When it expires. Default: never.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Timestamp>,
 }
 
-/// A key that was just made. Its `Debug` form leaves the secret out.
+/// A new API key. Its `Debug` form leaves the secret out.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct NewKey {
-    /// What is kept of it.
+    /// The key's record.
     pub key: Key,
-    /// The key itself, shown this once, and again to who repeats the request under its Idempotency-Key.
+    /// The key itself. Only this answer has it, and repetitions of the request with the same
+    /// Idempotency-Key.
     pub secret: String,
 }
 
-/// What a tenant has used and has, beside what it may.
+/// A tenant's usage and quotas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Usage {
     /// The tenant.
     pub tenant: String,
-    /// Tasks that were accepted so far.
+    /// All accepted tasks.
     pub tasks: u64,
-    /// Proofs that were made so far.
+    /// All finished proofs.
     pub proofs: u64,
-    /// Tasks that failed so far.
+    /// All failed tasks.
     pub failed: u64,
-    /// Seconds of one core so far.
+    /// All used core-seconds.
     pub core_seconds: u64,
-    /// Bytes of inputs so far.
+    /// The total bytes of all inputs.
     pub input_bytes: u64,
-    /// Seconds of one core within this hour.
+    /// Core-seconds used in this hour.
     pub core_seconds_this_hour: u64,
-    /// Tasks that have not ended.
+    /// The number of unfinished tasks.
     pub live_tasks: u64,
-    /// Bytes of their inputs.
+    /// The total bytes of their inputs.
     pub queued_bytes: u64,
-    /// Attempts that run now.
+    /// The number of running attempts.
     pub running: u64,
-    /// Plugins that it uploaded.
+    /// The number of its plugins.
     pub plugins: u64,
-    /// Bytes of their components.
+    /// The total bytes of its plugins.
     pub stored_bytes: u64,
-    /// What it may have.
+    /// Its quotas.
     pub quotas: Quotas,
 }
 
-/// Who a caller is.
+/// The identity of the caller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Me {
     /// The tenant.
     pub tenant: String,
-    /// What the caller may do.
+    /// The caller's role.
     pub role: Role,
     /// The public part of the key, or the subject of the token.
     pub credential: String,
-    /// What the tenant has used and has.
+    /// The tenant's usage.
     pub usage: Usage,
 }
 
-/// Who may use a plugin beside those who uploaded it.
+/// Which other tenants may use a plugin.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case", tag = "visibility", deny_unknown_fields)]
 pub enum Sharing {
-    /// Nobody.
+    /// None.
     #[default]
     Private,
-    /// The tenants that are named, at most 32.
+    /// The listed tenants, at most 32.
     Shared {
         /// Their names.
         #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 32), inner(regex(pattern = form::TENANT))))]
         with: Vec<String>,
     },
-    /// Everybody.
+    /// All tenants.
     Public,
 }
 
@@ -209,38 +211,40 @@ pub enum Sharing {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct AuditEntry {
-    /// Its place in the trail.
+    /// Its number.
     pub number: u64,
-    /// When.
+    /// When it happened.
     pub at: Timestamp,
-    /// Who: the public part of a key, the subject of a token, or the name in a certificate.
+    /// The actor: the public part of a key, the subject of a token, or the name in a certificate.
     pub actor: String,
-    /// Whom it concerns.
+    /// The affected tenant.
     pub tenant: String,
-    /// What was done: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
-    /// `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
-    /// `certificate_signed`, `blobs_collected` or `archive_accepted`.
+    /// The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`,
+    /// `plugin_retired`, `verifying_key_revoked`, `worker_trusted`, `member_added`,
+    /// `member_removed`, `leader_moved`, `certificate_signed`, `blobs_collected` or
+    /// `archive_accepted`.
     pub act: String,
-    /// To what: an API key's public part, the digest of a plugin or a verifying key, a worker's name, a
-    /// coordinator's id, the name in a certificate, or an archive.
+    /// The changed object: an API key's public part, the digest of a plugin or a verifying key, a
+    /// worker's name, a coordinator's id, the name in a certificate, or an archive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
-    /// How, in words.
+    /// Details as text.
     pub detail: String,
 }
 
-/// A page of the trail of administrative acts.
+/// A page of administrative acts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct AuditTrail {
-    /// Newest first.
+    /// The acts, newest first.
     pub acts: Vec<AuditEntry>,
-    /// Where the next page begins: its `before`. Absent at the end.
+    /// The value for `before` to get the next page; missing on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
 }
 
-/// [`Sharing`] as it comes. By itself serde takes any further field beside a variant that has none.
+/// [`Sharing`] as received. By default, serde accepts additional fields beside a variant without
+/// fields.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Shared {

@@ -1,4 +1,4 @@
-//! Many at once: tasks to be submitted, proofs to be verified.
+//! Batches: submitting several tasks, and verifying several proofs.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ pub const BATCH_TASKS_MAX: u32 = 100;
 /// Proofs in a batch. The work that they share is nearly all shared at 64.
 pub const BATCH_PROOFS_MAX: u32 = 64;
 
-/// Asks for many proofs to be made.
+/// A request for several proofs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -23,29 +23,29 @@ pub struct BatchRequest {
     pub tasks: Vec<TaskRequest>,
 }
 
-/// What came of each submission, in the order given.
+/// The result of each submission, in the same order.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct BatchReport {
-    /// One for each submission.
+    /// One item for each submission.
     pub items: Vec<BatchItem>,
 }
 
-/// What came of one submission: a task, or the problem that it was refused with.
+/// The result of one submission: a task or a problem.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct BatchItem {
-    /// The status that the submission alone would have been answered with.
+    /// The HTTP status that a single submission would have got.
     pub status: u16,
     /// The task.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub task: Option<Task>,
-    /// Why there is none.
+    /// Why the submission was refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
 }
 
-/// Asks whether many proofs of one circuit verify.
+/// A request to verify several proofs of one circuit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -58,7 +58,7 @@ pub struct VerifyBatchRequest {
     pub proofs: Vec<ProofClaim>,
 }
 
-/// A proof and what it is said to prove.
+/// A proof with its public inputs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -74,8 +74,8 @@ pub struct ProofClaim {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct VerifyBatchReport {
-    /// Whether every proof verifies.
+    /// Whether all proofs are valid.
     pub valid: bool,
-    /// One for each proof, in the order given.
+    /// One verdict for each proof, in the same order.
     pub verdicts: Vec<Verdict>,
 }

@@ -1,48 +1,48 @@
-//! A check of an input against a circuit: what does not hold, by name, region, row and cell.
+//! Checks of an input against a circuit: the failed constraints by name, region, row and cell.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Asks whether an input satisfies a circuit, without proving anything.
+/// A request to check whether an input satisfies a circuit, without a proof.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CheckRequest {
     /// The input.
     pub input: Value,
-    /// Whether the report shows what cells hold. The values follow from the input, which whoever
-    /// asks has; they are neither logged nor kept.
+    /// Whether the report contains the values of cells. They are calculated from the input, and are
+    /// neither logged nor stored.
     #[serde(default)]
     pub reveal: bool,
 }
 
-/// What a check came to.
+/// The result of a check.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct CheckReport {
-    /// Whether a proof could be made.
+    /// Whether the input satisfies the circuit.
     pub satisfied: bool,
     /// Stable code of the first failure: `witness.unsatisfied`, `witness.lookup`,
     /// `witness.shape`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
-    /// What does not hold, the first sixteen.
+    /// The first sixteen failures.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<Failure>,
-    /// How many more there are.
+    /// The number of further failures.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub more: u64,
 }
 
-/// A constraint, lookup or copy that does not hold, on one or more rows.
+/// A constraint, lookup or copy that fails on one or more rows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Failure {
     /// `constraint`, `unusable_row`, `lookup`, `copy` or `malformed`.
     pub fault: String,
-    /// In one sentence, without a value.
+    /// The failure in one sentence, without values.
     pub message: String,
     /// Index of the gate.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -59,14 +59,14 @@ pub struct Failure {
     /// Index of the lookup.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lookup: Option<u32>,
-    /// The first row on which it does not hold.
+    /// The first row on which it fails.
     pub row: u32,
-    /// On how many rows.
+    /// The number of rows on which it fails.
     pub rows: u32,
-    /// The region around that row.
+    /// The region of that row.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub region: Option<Region>,
-    /// The cells that are read there.
+    /// The cells that it reads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cells: Vec<Cell>,
 }
@@ -77,7 +77,7 @@ pub struct Failure {
 pub struct Region {
     /// Namespaces and name, joined by `/`.
     pub name: String,
-    /// Rows from its first.
+    /// The offset from the region's first row.
     pub offset: u32,
 }
 
@@ -85,7 +85,7 @@ pub struct Region {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Cell {
-    /// As in formulas: `a0`, `f1[+1]`.
+    /// The cell as in formulas: `a0`, `f1[+1]`.
     pub name: String,
     /// `advice`, `fixed` or `instance`.
     pub kind: String,
@@ -93,10 +93,10 @@ pub struct Cell {
     pub column: u32,
     /// Row.
     pub row: u32,
-    /// The public input it holds.
+    /// The public input in this cell.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_input: Option<String>,
-    /// What it holds, where that was asked for.
+    /// Its value, if requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
 }

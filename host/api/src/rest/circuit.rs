@@ -1,4 +1,4 @@
-//! Circuits on the wire: a plugin with parameters, and what was found out about it.
+//! Circuits on the wire: a plugin with parameters, and the result of its preparation.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -8,55 +8,55 @@ use super::form;
 use super::{PluginRef, Timestamp};
 use crate::Problem;
 
-/// Asks for a plugin's circuit.
+/// A request for a plugin's circuit.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CircuitRequest {
     /// The plugin.
     pub plugin: PluginRef,
-    /// Its parameters; the plugin's defaults when absent.
+    /// Its parameters. Default: the plugin's own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub params: Option<Value>,
 }
 
-/// Where a circuit stands.
+/// The state of a circuit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum CircuitState {
-    /// A worker builds it and makes its keys.
+    /// A worker is building the circuit and its keys.
     Preparing,
-    /// It takes tasks.
+    /// The circuit can be used.
     Ready,
-    /// It was refused; `problem` says why.
+    /// The circuit was rejected; `problem` has the reason.
     Rejected,
 }
 
-/// A circuit. Shape and digests are there once it is ready.
+/// A circuit. Its shape and digests are available when it is ready.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Circuit {
     /// Its id, computed from the component and the parameters.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::CIRCUIT)))]
     pub id: String,
-    /// Where it stands.
+    /// Its state.
     pub state: CircuitState,
-    /// Digest of the component it comes from.
+    /// Digest of its plugin's component.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub component: String,
     /// `name@version` of the plugin.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plugin: Option<String>,
-    /// The parameters in full.
+    /// The complete parameters.
     pub params: Value,
-    /// When it was first asked for.
+    /// When it was registered.
     pub registered_at: Timestamp,
     /// SHA-256 of the circuit's canonical bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub circuit_digest: Option<String>,
-    /// Digest that names its verifying key.
+    /// Digest of its verifying key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub key_digest: Option<String>,
@@ -72,52 +72,92 @@ pub struct Circuit {
     /// Its public inputs in the order of their columns.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub public_inputs: Vec<PublicInput>,
-    /// Its regions by the names that the author gave them, in the order of their rows: the 64 names
-    /// that take most.
+    /// Its named regions in the order of their rows: the 64 names with the most rows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub regions: Vec<NamedRegions>,
-    /// What is odd about it, and was accepted.
+    /// Warnings about the circuit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lints: Vec<Lint>,
-    /// What keys and a proof cost in memory, as the prover estimates.
+    /// The estimated memory for its keys and a proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub estimate: Option<Value>,
+    /// What the contract takes on Ethereum that verifies its proofs. Missing if none can.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contract: Option<ContractCost>,
     /// Why it was rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
 }
 
-/// All regions of one name, numbers aside: the rounds of a loop are one.
+/// What a contract takes on Ethereum, and what its proofs depend on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct ContractCost {
+    /// The size of its code in bytes, within 2%.
+    pub code_bytes: u64,
+    /// The most bytes of code that Ethereum accepts.
+    pub code_bytes_max: u64,
+    /// The size in bytes of the calldata with public inputs and a proof.
+    pub calldata_bytes: u64,
+    /// The gas of a transaction that verifies a proof, within 2%.
+    pub gas: u64,
+    /// SHA-256 of the ceremony's parameters.
+    #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
+    pub params_digest: String,
+    /// Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs.
+    pub forgeable: bool,
+}
+
+/// The contract that verifies a circuit's proofs on Ethereum.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Contract {
+    /// Its source in Solidity. A call with a task's `calldata` reverts unless the proof is valid.
+    pub solidity: String,
+    /// Its ABI.
+    pub abi: Value,
+    /// The version of solc to compile it with.
+    pub solc_version: String,
+    /// The `settings` for solc's JSON input.
+    pub solc_settings: Value,
+    /// Digest of the verifying key that it contains.
+    #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
+    pub key_digest: String,
+    /// What it takes on Ethereum.
+    pub cost: ContractCost,
+}
+
+/// All regions with the same name, except for numbers in it: the rounds of a loop are one entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct NamedRegions {
-    /// Namespaces and name, joined by `/`; `#` stands for any number.
+    /// Namespaces and name, joined by `/`. `#` replaces numbers.
     pub name: String,
-    /// How many regions have it.
+    /// The number of regions.
     pub regions: u64,
-    /// Their rows together. Regions may stand side by side.
+    /// The sum of their rows. Regions may be side by side.
     pub rows: u64,
-    /// Their cells together: rows times columns.
+    /// The sum of their cells: rows times columns.
     pub cells: u64,
-    /// The first row of the first.
+    /// The first row of the first region.
     pub first_row: u32,
-    /// One more than the last row of the last.
+    /// The row after the last region.
     pub end_row: u32,
 }
 
-/// Something odd about a circuit that keeps every rule: a guess at a mistake of its author's.
+/// A warning about a valid circuit: a possible mistake of its author.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Lint {
-    /// Stable, and none of an error: `lint.gate_never_on`.
+    /// A stable code, such as `lint.gate_never_on`. These are not error codes.
     pub code: String,
-    /// What it is about: a gate, a column, a public input.
+    /// The affected item: a gate, a column or a public input.
     pub item: String,
-    /// What is odd about it.
+    /// The warning.
     pub detail: String,
 }
 
-/// One named run of instance cells.
+/// A public input: consecutive cells of an instance column.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct PublicInput {
@@ -125,11 +165,11 @@ pub struct PublicInput {
     pub name: String,
     /// The instance column.
     pub column: u32,
-    /// How many field elements it takes, after those before it in the column.
+    /// The number of field elements, after those of earlier public inputs in the same column.
     pub rows: u32,
 }
 
-/// The counts of a circuit. A reader takes what it knows; `more` holds the rest.
+/// The numbers of a circuit. `more` contains further ones.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Shape {
@@ -143,9 +183,9 @@ pub struct Shape {
     pub instance_columns: u32,
     /// The highest degree of gates and lookups.
     pub degree: u32,
-    /// Rows with something in them.
+    /// The number of used rows.
     pub rows_used: u64,
-    /// Every other count, such as selectors, gates, lookups, copies.
+    /// Further numbers, such as selectors, gates, lookups and copies.
     #[serde(flatten)]
     pub more: serde_json::Map<String, Value>,
 }

@@ -7,42 +7,42 @@ use super::form;
 use super::{Stage, TaskState, Timestamp};
 use crate::Problem;
 
-/// Where a task stands, and why it is not further.
+/// The state of a task, and what it waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Explanation {
     /// The task.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::TASK)))]
     pub task: String,
-    /// Where it stands.
+    /// Its state.
     pub state: TaskState,
     /// What it waits for.
     pub wait: Wait,
-    /// The same as a sentence.
+    /// The explanation in one sentence.
     pub summary: String,
-    /// Whose share it uses.
+    /// The tenant that owns it.
     pub tenant: String,
-    /// The tenant's weight beside others'; 100 is ordinary.
+    /// The tenant's weight. The default is 100.
     pub weight: u32,
-    /// How many attempts the tenant has running.
+    /// The tenant's number of running attempts.
     pub tenant_running: u64,
-    /// Tasks that are leased before this one, while it could be leased.
+    /// The number of tasks that will start before this one, if it can start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ahead: Option<u64>,
-    /// Whether there are more than `ahead`: counting stops somewhere.
+    /// Whether there are more than `ahead`, because counting has a limit.
     #[serde(default)]
     pub ahead_is_more: bool,
-    /// How many tasks are queued in all.
+    /// The total number of queued tasks.
     pub queued: u64,
-    /// What an attempt takes.
+    /// The estimated cost of an attempt.
     pub estimate: Estimate,
-    /// When it starts, in milliseconds from now; absent when that cannot be foreseen.
+    /// The estimated time until it starts, in milliseconds. Missing if it cannot be estimated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts_in_ms: Option<u64>,
-    /// When it is done, in milliseconds from now; absent when that cannot be foreseen.
+    /// The estimated time until it is done, in milliseconds. Missing if it cannot be estimated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ends_in_ms: Option<u64>,
-    /// When its result is of no use any more.
+    /// Its deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deadline: Option<Timestamp>,
 }
@@ -54,64 +54,64 @@ pub struct Explanation {
 pub enum Wait {
     /// Nothing: it has ended.
     Ended,
-    /// Its result: workers have it.
+    /// The result: a worker runs the task.
     Result,
-    /// Its circuit, which is being prepared.
+    /// The preparation of its circuit.
     Circuit,
-    /// The end of the back-off after a lost attempt.
+    /// The pause after a lost attempt.
     BackOff,
-    /// A worker: none is joined, or all are draining.
+    /// A worker: none is connected, or all are draining.
     Worker,
-    /// A larger worker than any that is joined.
+    /// A worker with more memory than the connected ones.
     LargerWorker,
-    /// Memory of a worker that runs others now.
+    /// Memory that other tasks use at the moment.
     Memory,
-    /// A slot: all of them are taken.
+    /// A slot: all are in use.
     Slot,
-    /// Its turn, or its tenant's.
+    /// Other tasks that come first.
     Turn,
-    /// Nothing: it is leased at once.
+    /// Nothing: it starts at once.
     Nothing,
-    /// A reason that this reader does not know.
+    /// A reason that this version of the client does not know.
     #[serde(other)]
     Other,
 }
 
-/// What an attempt takes.
+/// The estimated cost of an attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Estimate {
-    /// How long it runs.
+    /// The expected time.
     pub duration_ms: u64,
-    /// The memory that is set aside for it.
+    /// The reserved memory.
     pub memory_bytes: u64,
-    /// The threads that this assumes.
+    /// The number of threads.
     pub threads: u32,
-    /// What it rests on, such as `measured 12 times here` or `predicted from the shape`.
+    /// The basis of the estimate, such as `measured 12 times here` or `predicted from the shape`.
     pub basis: String,
 }
 
-/// Where a watched task stands, and what remains.
+/// The progress of a watched task, with estimates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TaskEvent {
     /// The task.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::TASK)))]
     pub task: String,
-    /// Where it stands.
+    /// Its state.
     pub state: TaskState,
-    /// What is being done to it.
+    /// Its current stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<Stage>,
-    /// Its newest attempt; 0 before the first.
+    /// The number of its newest attempt; 0 before the first.
     pub attempt: u32,
-    /// What it waits for, as a sentence.
+    /// What it waits for, in one sentence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
-    /// When it starts, in milliseconds from now; absent when that cannot be foreseen.
+    /// The estimated time until it starts, in milliseconds. Missing if it cannot be estimated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub starts_in_ms: Option<u64>,
-    /// When it is done, in milliseconds from now; absent when that cannot be foreseen.
+    /// The estimated time until it is done, in milliseconds. Missing if it cannot be estimated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ends_in_ms: Option<u64>,
     /// Why it failed.

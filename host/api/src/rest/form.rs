@@ -1,6 +1,6 @@
-//! The forms of texts as regular expressions, for JSON Schemas: what the edge takes, no more.
+//! Regular expressions for the texts in JSON Schemas.
 //!
-//! Whoever parses such a text does so in its own type; tests of the gateway hold the two together.
+//! The parsers are in the types themselves; tests of the gateway check that both agree.
 
 use schemars::Schema;
 use serde_json::{Value, json};

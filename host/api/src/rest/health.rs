@@ -2,26 +2,27 @@
 
 use serde::{Deserialize, Serialize};
 
-/// That the process answers.
+/// The answer of a running process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Live {
-    /// Always so.
+    /// Always true.
     pub live: bool,
 }
 
-/// Whether the node takes work, and what it depends on.
+/// Whether the node accepts work, with the checks of what it depends on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Health {
-    /// Whether it can be asked: `ledger` holds. The other checks are told, and what they refuse has a code.
+    /// Whether the node accepts requests: the check `ledger` passes. The other checks are
+    /// informative; requests that need them fail with a specific code.
     pub ready: bool,
     /// The node's version.
     pub version: String,
     /// The node's id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
-    /// The checks, each by the class of what it looks at, never an address or a path.
+    /// The checks by name. They contain no addresses or paths.
     #[serde(default)]
     pub checks: Vec<Check>,
 }
@@ -30,11 +31,11 @@ pub struct Health {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Check {
-    /// Its class: `ledger`, `depot`, `workers`, ...
+    /// Its name: `ledger`, `depot`, `workers`, ...
     pub name: String,
-    /// Whether it holds.
+    /// Whether the check passes.
     pub ok: bool,
-    /// In words, for an operator.
+    /// An explanation for operators.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<String>,
 }

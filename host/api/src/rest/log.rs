@@ -2,30 +2,30 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Where the log has a task's proof.
+/// The place of a task's proof in the log of proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TaskReceipt {
     /// The index of its leaf.
     pub leaf: u64,
-    /// The salt with which the leaf commits to the public inputs; whoever has it and the public
-    /// inputs can show that the leaf is of them.
+    /// The salt of the leaf's commitment to the public inputs. With it and the public inputs,
+    /// anyone can check that the leaf belongs to them.
     pub salt: String,
     /// SHA-256 of the public inputs, 32 little-endian bytes each, in the circuit's order.
     pub public_inputs_digest: String,
-    /// Where the receipt is: a path on this node.
+    /// The path of the receipt on this node.
     pub url: String,
 }
 
-/// A proof about the log, to be checked against the checkpoint beside it.
+/// A proof about the log. Check it against the checkpoint in the same answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct LogProof {
-    /// The leaf that it shows to be in the log, or the size that the log had before.
+    /// The index of the proven leaf, or the log's earlier size.
     pub of: u64,
-    /// How many leaves the log of the proof has.
+    /// The number of leaves that the proof is for.
     pub size: u64,
-    /// The root over them, 64 hexadecimal digits.
+    /// Their root hash, 64 hexadecimal digits.
     pub root: String,
     /// The hashes, 64 hexadecimal digits each, in the order of RFC 9162.
     pub hashes: Vec<String>,

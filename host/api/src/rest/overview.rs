@@ -1,39 +1,39 @@
-//! The cluster at one moment, on the wire: what waits, who works, who leads.
+//! The state of the cluster on the wire: queue, tenants, workers and coordinators.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Timestamp, WorkerInfo};
 
-/// Tenants that an overview names: those with the most to do.
+/// The maximum number of tenants in an overview.
 pub const OVERVIEW_TENANTS_MAX: u32 = 100;
 
-/// The cluster at one moment.
+/// The state of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Overview {
-    /// When, by the leader's clock.
+    /// The time of this state, by the leader's clock.
     pub at: Timestamp,
     /// The coordinators.
     pub cluster: ClusterStanding,
-    /// The tasks that have not ended.
+    /// The numbers of unfinished tasks.
     pub tasks: TaskCounts,
-    /// The tenants with the most live tasks, those with the most first; at most 100.
+    /// The tenants with the most unfinished tasks, largest first; at most 100.
     pub tenants: Vec<TenantLoad>,
-    /// How many tenants there are.
+    /// The number of tenants.
     pub tenant_count: u64,
-    /// The workers that are joined or in quarantine, by name.
+    /// The workers that are connected or in quarantine, by name.
     pub workers: Vec<WorkerInfo>,
 }
 
-/// The group of coordinators.
+/// The coordinators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct ClusterStanding {
     /// Its name.
     pub name: String,
-    /// Which election its leader won.
+    /// The Raft term.
     pub term: u64,
-    /// The member that leads.
+    /// The id of the leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<u64>,
     /// Index of the last entry that the leader has applied.
@@ -49,39 +49,39 @@ pub struct ClusterStanding {
 pub struct ClusterMember {
     /// Its id.
     pub id: u64,
-    /// Whether it leads.
+    /// Whether it is the leader.
     pub leader: bool,
-    /// Whether it votes; a learner does not yet.
+    /// Whether it is a voter. A learner is not.
     pub voter: bool,
-    /// How many of the leader's entries it lacks; absent where the leader has not heard of it.
+    /// The number of log entries that it lacks. Missing if the leader has no information.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag: Option<u64>,
 }
 
-/// How many tasks have not ended.
+/// The numbers of unfinished tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TaskCounts {
-    /// Those that wait for a worker, or for the end of a back-off.
+    /// Tasks that wait for a worker, or for the pause after a lost attempt.
     pub queued: u64,
-    /// Those that wait for their circuit.
+    /// Tasks that wait for their circuit.
     pub waiting: u64,
-    /// Those that workers have.
+    /// Running tasks.
     pub running: u64,
 }
 
-/// What a tenant has to do, and had done.
+/// The load of a tenant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TenantLoad {
     /// Its name.
     pub tenant: String,
-    /// Tasks that have not ended.
+    /// Unfinished tasks.
     pub live: u64,
-    /// Attempts that run.
+    /// Running attempts.
     pub running: u64,
-    /// Proofs that were made so far.
+    /// All finished proofs.
     pub proofs: u64,
-    /// Tasks that failed so far.
+    /// All failed tasks.
     pub failed: u64,
 }

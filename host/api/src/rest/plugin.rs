@@ -8,36 +8,36 @@ use super::form;
 use super::{Lint, PluginRef, Sharing, Timestamp};
 use crate::Problem;
 
-/// Where an uploaded plugin stands.
+/// The state of an uploaded plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum PluginState {
-    /// A worker finds out what it is.
+    /// A worker is inspecting the plugin.
     Inspecting,
-    /// It takes circuits and tasks.
+    /// The plugin can be used.
     Ready,
-    /// The inspection refused it; `problem` says why.
+    /// The inspection rejected the plugin; `problem` has the reason.
     Rejected,
-    /// It takes nothing new.
+    /// The plugin gets no new circuits or tasks.
     Retired,
 }
 
-/// A plugin. What it says of itself is there once it was inspected.
+/// A plugin. Its description is available after the inspection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Plugin {
-    /// SHA-256 of the component: its identity.
+    /// SHA-256 of the component. It identifies the plugin.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub digest: String,
     /// Size of the component.
     pub bytes: u64,
-    /// Where it stands.
+    /// Its state.
     pub state: PluginState,
-    /// The task that inspects it, for the one who uploaded it and for as long as the inspection goes on.
+    /// The task that inspects the plugin. Only its owner sees it, until the inspection ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub task: Option<String>,
-    /// Who signed it first: `ed25519:` and the public key in hex.
+    /// The first publisher who signed it: `ed25519:` and the public key in hex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signer: Option<String>,
     /// When it was first uploaded.
@@ -48,7 +48,7 @@ pub struct Plugin {
     /// Its version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// One sentence.
+    /// A summary in one sentence.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
     /// The proof system, such as `halo2-ipa`.
@@ -63,37 +63,37 @@ pub struct Plugin {
     /// JSON Schema of one input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub input_schema: Option<Value>,
-    /// The parameters used when a caller gives none.
+    /// The default parameters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub default_params: Option<Value>,
-    /// Id of the circuit that the default parameters give.
+    /// Id of the circuit for the default parameters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub default_circuit: Option<String>,
-    /// The public inputs that its circuits may have.
+    /// The public inputs of its circuits.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub public_inputs: Vec<PublicInputName>,
-    /// What is odd about the circuit that the default parameters give.
+    /// Warnings about the circuit for the default parameters.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lints: Vec<Lint>,
     /// Why it was rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
-    /// Who may use it beside its uploader; absent on what another tenant shares with the caller.
+    /// Which other tenants may use it. Missing if another tenant shares it with the caller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sharing: Option<Sharing>,
 }
 
-/// A public input in words.
+/// The description of a public input.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct PublicInputName {
     /// Its name.
     pub name: String,
-    /// What it means.
+    /// Its meaning.
     pub summary: String,
 }
 
-/// All plugins, by name and version; schemas and lints are left out.
+/// All plugins by name and version, without schemas and warnings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct PluginList {

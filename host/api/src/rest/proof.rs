@@ -11,7 +11,7 @@ use super::form;
 /// Public inputs by name.
 pub type PublicInputs = BTreeMap<String, Elements>;
 
-/// The field elements of one public input: a lone one is written without brackets.
+/// The field elements of one public input. A single element is written without brackets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(untagged)]
@@ -32,16 +32,20 @@ pub struct ProofRecord {
     /// SHA-256 of the bytes.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub digest: String,
-    /// How many bytes.
+    /// The size in bytes.
     pub bytes: u64,
-    /// Where the bytes are: a path on this node.
+    /// The path of the bytes on this node.
     pub url: String,
-    /// The bytes in base64; left out of lists.
+    /// The bytes in base64. Missing in lists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub base64: Option<String>,
+    /// The public inputs and the proof as the circuit's contract on Ethereum takes them: `0x` and hex digits.
+    /// Missing in lists, and for circuits without a contract.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calldata: Option<String>,
 }
 
-/// Asks whether a proof verifies.
+/// A request to verify a proof.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -56,20 +60,20 @@ pub struct VerifyRequest {
     pub proof: String,
 }
 
-/// The answer.
+/// The result of a verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Verdict {
-    /// Whether the proof verifies under the circuit's key for exactly these public inputs, and that key
-    /// is not revoked.
+    /// Whether the proof is valid for the circuit's key and these public inputs, and the key is not
+    /// revoked.
     pub valid: bool,
-    /// Whether it verifies, be the key revoked or not. Older nodes do not say.
+    /// Whether the proof itself is valid, regardless of a revoked key. Older nodes leave this out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verifies: Option<bool>,
     /// Why it is not valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// That the circuit's key is revoked. The proof is not valid then, whatever the mathematics say.
+    /// Set if the circuit's key is revoked. Then the proof is not valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Revocation>,
 }
@@ -77,7 +81,7 @@ pub struct Verdict {
 // === impl Verdict ===
 
 impl Verdict {
-    /// Whether the proof itself is good, whatever became of its key.
+    /// Returns whether the proof itself is valid, regardless of a revoked key.
     pub fn verifies(&self) -> bool {
         self.verifies.unwrap_or(self.valid)
     }

@@ -1,4 +1,4 @@
-//! How a caller names a plugin: `merkle`, `merkle@0.1.0`, or the component's digest.
+//! References to a plugin: `merkle`, `merkle@0.1.0`, or the component's digest.
 
 use std::{fmt, str::FromStr};
 
@@ -24,7 +24,7 @@ pub enum PluginRef {
     Digest([u8; 32]),
 }
 
-/// Why a text is no reference to a plugin.
+/// Why a text is not a reference to a plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReferenceError;
 

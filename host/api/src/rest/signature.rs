@@ -1,4 +1,4 @@
-//! A publisher's signature of a component, as the upload's header carries it.
+//! A publisher's signature of a component, in the header of the upload.
 //!
 //! `aureole-signature: ed25519:<public key, hex>:<signature, hex>`. This room writes and reads the
 //! text; the node verifies it.
@@ -20,7 +20,7 @@ pub struct ComponentSignature {
     pub signature: [u8; 64],
 }
 
-/// Why a text is no signature.
+/// Why a text is not a signature.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignatureError;
 

@@ -4,10 +4,10 @@ use serde::Serialize;
 
 use crate::codes::Code;
 
-/// Every stable code.
+/// All stable error codes.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct CodeTable {
-    /// The codes, family by family.
+    /// The codes by family.
     pub errors: Vec<&'static Code>,
 }

@@ -13,99 +13,99 @@ use crate::Problem;
 /// The highest priority; the lowest is 0.
 pub const PRIORITY_MAX: u8 = 9;
 
-/// The priority of a task that names none.
+/// The default priority.
 pub const PRIORITY_DEFAULT: u8 = 5;
 
-/// Asks for a proof: of a circuit by its id, or of a plugin's circuit.
+/// A request for a proof: of a circuit by its id, or of a plugin's circuit.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[cfg_attr(feature = "schema", schemars(transform = form::one_target))]
 #[serde(deny_unknown_fields)]
 pub struct TaskRequest {
-    /// Id of a circuit. Exactly one of this and `plugin` is given.
+    /// Id of the circuit. Exactly one of `circuit` and `plugin` is required.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::CIRCUIT)))]
     pub circuit: Option<String>,
-    /// A plugin.
+    /// The plugin: a name, name@version, or the component's digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plugin: Option<PluginRef>,
-    /// Parameters for the plugin; its defaults when absent.
+    /// Parameters for the plugin. Default: the plugin's own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub params: Option<Value>,
     /// The input.
     pub input: Value,
-    /// 0 to 9; 9 goes first.
+    /// 0 to 9. Tasks with 9 run first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(range(max = PRIORITY_MAX)))]
     pub priority: Option<u8>,
-    /// When the proof is of no use any more: what is not done by then fails. Never, unless given.
+    /// The deadline: an unfinished task fails then. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deadline: Option<Timestamp>,
 }
 
-/// Where a task stands.
+/// The state of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum TaskState {
-    /// It waits for a worker, or for its circuit.
+    /// The task waits for a worker or for its circuit.
     Queued,
-    /// A worker has it.
+    /// A worker runs the task.
     Running,
-    /// Its proof was made and verified.
+    /// The proof was made and verified.
     Done,
-    /// It ended without; `error` says why.
+    /// The task failed; `error` has the reason.
     Failed,
-    /// Somebody stopped it.
+    /// A client cancelled the task.
     Cancelled,
 }
 
-/// What a task is for.
+/// The kind of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum TaskKind {
-    /// Finding out what an uploaded component is.
+    /// Inspect an uploaded plugin.
     Inspect,
-    /// Building a circuit and its keys.
+    /// Prepare a circuit and its keys.
     Prepare,
-    /// Proving.
+    /// Prove.
     Prove,
 }
 
-/// What is being done to a task.
+/// The current stage of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
-    /// It waits for a worker.
+    /// The task waits for a worker.
     Queue,
-    /// It waits for its circuit to be prepared.
+    /// The task waits until its circuit is prepared.
     Circuit,
-    /// The component is compiled.
+    /// The component is being compiled.
     Compile,
-    /// The plugin describes itself.
+    /// The plugin's description and circuit are being read.
     Inspect,
-    /// Keys are made.
+    /// The keys are being made.
     Keygen,
-    /// The plugin computes the witness.
+    /// The plugin is computing the witness.
     Witness,
-    /// The witness is checked row by row.
+    /// The witness is being checked.
     Check,
-    /// The proof is made.
+    /// The proof is being made.
     Prove,
-    /// The proof is verified by another process than the one that made it.
+    /// The proof is being verified, by another process than the one that made it.
     Verify,
-    /// A stage that this reader does not know.
+    /// A stage that this version of the client does not know.
     #[serde(other)]
     Other,
 }
 
-/// Milliseconds by stage, of the attempt that ended the task.
+/// The time of each stage in milliseconds, for the attempt that ended the task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Timings {
-    /// From submission to the lease.
+    /// From submission to the start on a worker.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub queue: Option<f64>,
     /// Compiling the component.
@@ -123,13 +123,13 @@ pub struct Timings {
     /// Checking it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check: Option<f64>,
-    /// Proving.
+    /// Making the proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prove: Option<f64>,
     /// Verifying.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verify: Option<f64>,
-    /// From submission to the end, all attempts and waits included.
+    /// From submission to the end, with all attempts and waits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<f64>,
 }
@@ -138,38 +138,38 @@ pub struct Timings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Attempt {
-    /// From 1; the fence of its completion.
+    /// The number of the attempt, from 1.
     pub attempt: u32,
-    /// Who had it.
+    /// The worker.
     pub worker: String,
-    /// When it was leased.
+    /// When the worker got the task.
     pub leased_at: Timestamp,
     /// When it ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Timestamp>,
-    /// Why it ended without a proof.
+    /// Why the attempt failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
 }
 
-/// A task. It never shows its input.
+/// A task. It never contains the input.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Task {
     /// Its id.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::TASK)))]
     pub id: String,
-    /// Whose it is.
+    /// The tenant that owns it.
     #[serde(default)]
     pub tenant: String,
-    /// What it is for.
+    /// Its kind.
     pub kind: TaskKind,
-    /// Where it stands.
+    /// Its state.
     pub state: TaskState,
-    /// What is being done to it.
+    /// Its current stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stage: Option<Stage>,
-    /// 0 to 9; 9 goes first.
+    /// 0 to 9. Tasks with 9 run first.
     pub priority: u8,
     /// `name@version` of its plugin, or the component's digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -180,7 +180,7 @@ pub struct Task {
     pub circuit: Option<String>,
     /// When it was submitted.
     pub submitted_at: Timestamp,
-    /// When it fails if it is not done.
+    /// Its deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deadline: Option<Timestamp>,
     /// When it ended.
@@ -189,7 +189,7 @@ pub struct Task {
     /// The newest attempts, oldest first.
     #[serde(default)]
     pub attempts: Vec<Attempt>,
-    /// How long each stage took.
+    /// The time of each stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timings_ms: Option<Timings>,
     /// The public inputs by name.
@@ -198,7 +198,7 @@ pub struct Task {
     /// The proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<ProofRecord>,
-    /// Where the log has the proof.
+    /// The proof's place in the log of proofs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<TaskReceipt>,
     /// Why it failed.
@@ -212,7 +212,7 @@ pub struct Task {
 pub struct TaskPage {
     /// The tasks.
     pub tasks: Vec<Task>,
-    /// The `before` of the next page; absent on the last.
+    /// The value for `before` to get the next page; missing on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
 }
@@ -229,7 +229,7 @@ impl TaskState {
         Self::Cancelled,
     ];
 
-    /// Whether the task has ended, which nothing undoes.
+    /// Returns whether the task has ended. This is final.
     pub const fn is_final(self) -> bool {
         matches!(self, Self::Done | Self::Failed | Self::Cancelled)
     }

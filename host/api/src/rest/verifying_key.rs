@@ -8,98 +8,98 @@ use super::form;
 
 /// A circuit's verifying key.
 ///
-/// halo2 has no bytes of a key to publish: whoever verifies makes the key from the circuit's canonical
-/// bytes and compares its digest with this one.
+/// halo2 keys have no binary form. A verifier makes the key from the circuit's canonical bytes and
+/// compares its digest with this one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct CircuitKey {
     /// The circuit.
     pub circuit: String,
-    /// Identity of the key: a hash over proof system, crate versions, k, circuit and pinned key.
+    /// The key's digest: a hash over proof system, crate versions, k, circuit and pinned key.
     pub key_digest: String,
     /// SHA-256 of the circuit's canonical bytes.
     pub circuit_digest: String,
-    /// Where those are: a path on this node.
+    /// The path of these bytes on this node.
     pub url: String,
-    /// The exact size of proofs under it.
+    /// The exact size of its proofs.
     pub proof_bytes: u64,
-    /// The names it is published under, each with its version there.
+    /// Its published names, each with the key's version.
     #[serde(default)]
     pub names: Vec<String>,
-    /// That it is revoked.
+    /// Set if the key is revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Revocation>,
 }
 
-/// That a key is revoked.
+/// The revocation of a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Revocation {
-    /// Identity of the key.
+    /// The key's digest.
     pub key_digest: String,
-    /// Why.
+    /// The reason.
     pub reason: String,
-    /// When.
+    /// When it was revoked.
     pub at: Timestamp,
 }
 
-/// A name and the keys that were published under it.
+/// A published name and its keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct VerifyingKey {
     /// The name.
     pub name: String,
-    /// Whose it is: each tenant has its own names.
+    /// The tenant that owns it. Each tenant has its own names.
     #[serde(default)]
     pub tenant: String,
-    /// The keys, newest first. The first is the current one; the others verify as before unless they
-    /// are revoked.
+    /// The keys, newest first. The first is the current one. Earlier ones still verify their
+    /// proofs, unless they are revoked.
     pub versions: Vec<VerifyingKeyVersion>,
 }
 
-/// A key under a name.
+/// A version of a published key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct VerifyingKeyVersion {
     /// Its number, from 1.
     pub version: u32,
-    /// What it is good for.
+    /// Its state.
     pub state: VerifyingKeyState,
     /// The circuit.
     pub circuit: String,
-    /// Identity of the key.
+    /// The key's digest.
     pub key_digest: String,
     /// When it became the current one.
     pub published_at: Timestamp,
-    /// That it is revoked.
+    /// Set if the key is revoked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Revocation>,
 }
 
-/// What a key under a name is good for.
+/// The state of a published key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum VerifyingKeyState {
-    /// New proofs are to be made under it.
+    /// The current key, for new proofs.
     Current,
-    /// Another one has taken its place; proofs under it verify.
+    /// A newer key has replaced it. It still verifies its proofs.
     Superseded,
-    /// Proofs under it are worth nothing.
+    /// Revoked: its proofs are no longer valid.
     Revoked,
 }
 
-/// Names and revocations.
+/// Published names and revoked keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct VerifyingKeyList {
-    /// The names, in their order.
+    /// The names in alphabetical order.
     pub keys: Vec<VerifyingKey>,
-    /// The revoked keys of circuits that the caller may use, named or not.
+    /// The revoked keys of the circuits that the caller may use, published or not.
     pub revocations: Vec<Revocation>,
 }
 
-/// Publishes a circuit's key under a name.
+/// A request to publish a circuit's key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
@@ -109,12 +109,12 @@ pub struct VerifyingKeyRequest {
     pub circuit: String,
 }
 
-/// Revokes a circuit's key.
+/// A request to revoke a circuit's key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RevocationRequest {
-    /// Why, for whoever meets a proof under it: 1 to 512 bytes of plain text.
+    /// The reason, shown with every proof under this key: 1 to 512 bytes of plain text.
     #[cfg_attr(feature = "schema", schemars(length(min = 1, max = 512), regex(pattern = form::PLAIN)))]
     pub reason: String,
 }

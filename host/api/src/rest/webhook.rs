@@ -1,4 +1,4 @@
-//! Webhooks on the wire: subscriptions, what is sent, what came of it.
+//! Webhooks on the wire: their settings, events and deliveries.
 
 use std::fmt;
 
@@ -7,34 +7,34 @@ use serde_json::Value;
 
 use super::Timestamp;
 
-/// An end of a task that somebody wants to hear of.
+/// The kinds of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub enum EventKind {
     /// A proof was made and verified.
     #[serde(rename = "task.done")]
     Done,
-    /// A task ended without.
+    /// A task failed.
     #[serde(rename = "task.failed")]
     Failed,
-    /// Somebody stopped a task.
+    /// A task was cancelled.
     #[serde(rename = "task.cancelled")]
     Cancelled,
 }
 
-/// Asks for a webhook.
+/// A request to create a webhook.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct WebhookRequest {
-    /// Where events are sent to, in at most 1024 bytes.
+    /// The receiver's URL, at most 1024 bytes.
     #[cfg_attr(feature = "schema", schemars(length(max = 1024)))]
     pub url: String,
-    /// Which, one at least; all of them unless given.
+    /// The events to send, at least one. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(length(min = 1)))]
     pub events: Option<Vec<EventKind>>,
-    /// Whether an event holds the task's public inputs.
+    /// Whether events contain the task's public inputs.
     #[serde(default)]
     pub public_inputs: bool,
 }
@@ -45,26 +45,27 @@ pub struct WebhookRequest {
 pub struct Webhook {
     /// Its id.
     pub id: String,
-    /// Where events are sent to.
+    /// The receiver's URL.
     pub url: String,
-    /// Which.
+    /// The events that it sends.
     pub events: Vec<EventKind>,
-    /// Whether an event holds the task's public inputs.
+    /// Whether events contain the task's public inputs.
     pub public_inputs: bool,
-    /// When it was made.
+    /// When it was created.
     pub created_at: Timestamp,
-    /// Events that are to be delivered.
+    /// The number of waiting events.
     pub pending: u64,
-    /// Events that were not even queued, because too many waited.
+    /// The number of events that were dropped because too many were waiting.
     pub missed: u64,
-    /// Since when nothing is sent, because the receiver answered 410. Events wait for as long as failed ones are
-    /// tried. A test event that the receiver takes enables the webhook again.
+    /// When the webhook was disabled, because the receiver answered 410. Events wait for as long as
+    /// failed ones are retried. A delivered test event enables the webhook again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disabled_at: Option<Timestamp>,
-    /// When the secret before the newest one stops signing events; absent unless the secret was rotated.
+    /// Until this time, events are also signed with the previous secret. Missing unless the secret
+    /// was changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_secret_until: Option<Timestamp>,
-    /// What signatures are checked with, `whsec_...`. Only in the answer that made it.
+    /// The secret for checking signatures, `whsec_...`. Only the answer that created it has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
 }
@@ -77,80 +78,80 @@ pub struct WebhookList {
     pub webhooks: Vec<Webhook>,
 }
 
-/// Where a delivery stands.
+/// The state of a delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum DeliveryState {
-    /// It is tried until it is taken.
+    /// The event is waiting or being retried.
     Pending,
-    /// The receiver took it.
+    /// The receiver accepted the event.
     Delivered,
-    /// It was given up; a replay tries again.
+    /// The event was given up. It can be sent again with a replay.
     Dead,
 }
 
-/// An event on its way to a webhook, or what came of it.
+/// The delivery of an event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Delivery {
-    /// The event's `webhook-id`, the same over all attempts.
+    /// The event's `webhook-id`, the same in all attempts.
     pub id: String,
     /// The task.
     pub task: String,
-    /// What happened.
+    /// The kind of event.
     pub event: EventKind,
-    /// Where it stands.
+    /// Its state.
     pub state: DeliveryState,
-    /// Since when it is to be delivered.
+    /// When the event was created.
     pub since: Timestamp,
-    /// Attempts made, as far as the leader of the moment knows.
+    /// The number of attempts that the current leader knows of.
     pub attempts: u32,
     /// When it was delivered or given up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_at: Option<Timestamp>,
-    /// The status of the last answer.
+    /// The HTTP status of the last answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_status: Option<u16>,
-    /// Why the last attempt did not succeed: `unresolved`, `denied`, `connect`, `tls`, `timeout`,
-    /// `answer`, `status`, `forgotten` or `unattempted`.
+    /// Why the last attempt failed: `unresolved`, `denied`, `connect`, `tls`, `timeout`, `answer`,
+    /// `status`, `forgotten` or `unattempted`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_failure: Option<String>,
     /// When the last attempt ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_attempt_at: Option<Timestamp>,
-    /// When the next one is made.
+    /// When the next attempt will be made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_attempt_at: Option<Timestamp>,
 }
 
-/// A webhook's deliveries: those that wait, oldest first, then the others, newest first.
+/// A webhook's deliveries: the waiting ones, oldest first, then the others, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct DeliveryList {
     /// The deliveries.
     pub deliveries: Vec<Delivery>,
-    /// Whether more wait than are shown.
+    /// Whether there are more waiting events than shown.
     pub more: bool,
 }
 
-/// What came of a test event.
+/// The result of a test event.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct WebhookTest {
-    /// Whether the receiver answered with a success.
+    /// Whether the receiver accepted the event.
     pub delivered: bool,
     /// Its status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
-    /// Why it did not succeed; see [`Delivery::last_failure`].
+    /// Why the delivery failed; see [`Delivery::last_failure`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure: Option<String>,
-    /// How long it took, in milliseconds.
+    /// The time of the delivery in milliseconds.
     pub took_ms: u64,
 }
 
-/// What a receiver reads.
+/// An event, as the receiver gets it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Event {
@@ -159,8 +160,8 @@ pub struct Event {
     pub kind: String,
     /// When it happened.
     pub timestamp: Timestamp,
-    /// The task as the API shows it, without its proof's bytes, its error's detail and, unless asked
-    /// for, its public inputs.
+    /// The task as in the API, without the proof's bytes, the error's detail and, by default, the
+    /// public inputs.
     pub data: Value,
 }
 

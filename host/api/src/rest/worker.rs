@@ -4,31 +4,31 @@ use serde::{Deserialize, Serialize};
 
 use super::Timestamp;
 
-/// A worker that is joined, or that something is held against.
+/// A worker that is connected or has delivered invalid proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct WorkerInfo {
     /// Its name.
     pub name: String,
-    /// Whether it is joined now.
+    /// Whether it is connected.
     pub joined: bool,
-    /// Tasks it runs at a time, while it is joined.
+    /// The number of tasks that it runs at the same time, while it is connected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slots: Option<u32>,
-    /// Cores it may use, while it is joined.
+    /// The number of cores that it uses, while it is connected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cores: Option<u32>,
-    /// Whether it takes no further tasks because it is about to stop.
+    /// Whether it is draining: it finishes its tasks and accepts no more.
     pub draining: bool,
-    /// Attempts that it has now.
+    /// The number of its running attempts.
     #[serde(default)]
     pub leases: u64,
-    /// Circuits whose keys it has in memory.
+    /// The number of circuits whose keys it has in memory.
     #[serde(default)]
     pub warm: u64,
-    /// How many of its proofs did not verify.
+    /// The number of its invalid proofs.
     pub invalid_proofs: u32,
-    /// Since when it gets no tasks because of them.
+    /// When it was put into quarantine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quarantined_at: Option<Timestamp>,
 }
@@ -37,6 +37,6 @@ pub struct WorkerInfo {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct WorkerList {
-    /// In the order of their names.
+    /// The workers by name.
     pub workers: Vec<WorkerInfo>,
 }

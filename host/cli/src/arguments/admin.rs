@@ -1,4 +1,4 @@
-//! The command line of administrators.
+//! The arguments of `aureole admin`.
 
 use std::time::Duration;
 
@@ -8,41 +8,41 @@ use super::cluster::duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Admin {
-    /// Make, change, show and suspend tenants
+    /// Create, change, show and suspend tenants
     #[command(subcommand)]
     Tenant(Tenant),
-    /// Make, list and revoke keys
+    /// Create, list and revoke API keys
     #[command(subcommand)]
     Key(Key),
-    /// Set what a tenant may have; a limit that is not given is none
+    /// Set a tenant's quotas; a quota that is not given becomes unlimited
     Quota {
         /// The tenant
         tenant: String,
         #[command(flatten)]
         quotas: Quotas,
     },
-    /// Show what a tenant has used and has, beside what it may
+    /// Show a tenant's usage and its quotas
     Usage {
         /// The tenant
         tenant: String,
     },
     /// Show administrative acts, newest first
     Audit {
-        /// Only those before this number
+        /// Only acts before this number
         #[arg(long, value_name = "NUMBER")]
         before: Option<u64>,
         /// How many at most
         #[arg(long, value_name = "N", default_value_t = 50)]
         limit: u32,
     },
-    /// Verify every proof of a circuit again, after a fault of a verifier was mended: names those that do
-    /// not verify, and exits with 1 if there are any
+    /// Verify every proof of a circuit again, for example after a fault in a verifier was
+    /// corrected. Lists invalid proofs, and exits 1 if there are any
     Reverify {
         /// The circuit
         circuit: String,
     },
-    /// Make the first administrator's key, with no node: prints the key, and the hash for a gateway's
-    /// `access.bootstrap_key`
+    /// Create the first administrator's key without a node: prints the key, and its hash for a
+    /// gateway's `access.bootstrap_key`
     BootstrapKey,
 }
 
@@ -55,77 +55,77 @@ pub(crate) enum Tenant {
         /// The tenant
         tenant: String,
     },
-    /// Make a tenant, with ordinary quotas, or change one
+    /// Create a tenant with the default quotas, or change one
     Set {
-        /// The tenant: 1 to 63 of a-z 0-9 -
+        /// The tenant's name: 1 to 63 of a-z 0-9 -
         tenant: String,
-        /// Its part of the cluster beside the others who have work; 100 is ordinary
+        /// Its share of the workers when several tenants have queued tasks; the default is 100
         #[arg(long, value_name = "N")]
         weight: Option<u32>,
     },
-    /// Let a tenant do nothing: its keys open nothing, what is queued is still done
+    /// Suspend a tenant: its keys are refused, but its queued tasks still run
     Suspend {
         /// The tenant
         tenant: String,
     },
-    /// Let a suspended tenant go on
+    /// Make a suspended tenant active again
     Resume {
         /// The tenant
         tenant: String,
     },
 }
 
-/// Limits, in real units.
+/// A tenant's quotas.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct Quotas {
-    /// Tasks that have not ended
+    /// Unfinished tasks
     #[arg(long, value_name = "N")]
     pub(crate) live_tasks: Option<u64>,
-    /// Bytes of their inputs
+    /// Total bytes of the inputs of unfinished tasks
     #[arg(long, value_name = "BYTES")]
     pub(crate) queued_bytes: Option<u64>,
-    /// Seconds of one core within an hour
+    /// Core-seconds in each hour
     #[arg(long, value_name = "SECONDS")]
     pub(crate) core_seconds: Option<u64>,
-    /// Bytes of components
+    /// Total bytes of plugins
     #[arg(long, value_name = "BYTES")]
     pub(crate) stored_bytes: Option<u64>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Key {
-    /// Make a key; it is shown this once
+    /// Create a key; it is shown only once
     New {
-        /// Whose it is
+        /// The tenant that the key belongs to
         #[arg(long, default_value = "default")]
         tenant: String,
-        /// What it lets its holder do
+        /// The key's role
         #[arg(long, value_enum)]
         role: KeyRole,
-        /// What it is for
+        /// A note about the key's purpose
         #[arg(long, value_name = "TEXT")]
         label: Option<String>,
-        /// How long it opens anything, such as 24h or 90d; for ever when it is not given
+        /// How long the key is valid, such as 24h or 90d [default: without limit]
         #[arg(long, value_name = "TIME", value_parser = duration)]
         expires: Option<Duration>,
     },
     /// List keys, without their secrets
     List {
-        /// Of this tenant only
+        /// Only keys of this tenant
         #[arg(long)]
         tenant: Option<String>,
     },
-    /// Make a key open nothing more, at once
+    /// Revoke a key; it stops working at once
     Revoke {
-        /// Its public part: aur_ and 16 hex digits
+        /// The key's public part: aur_ and 16 hex digits
         key: String,
     },
 }
 
-/// What a key lets its holder do.
+/// The role of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum KeyRole {
-    /// Everything, and tenants and keys beside it.
+    /// Does everything, and manages tenants and keys.
     Admin,
     /// Publishes plugins, and uses them.
     Author,

@@ -1,4 +1,4 @@
-//! The command line of clusters.
+//! The arguments of `aureole serve` and `aureole cluster`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -12,14 +12,15 @@ use super::Settings;
 
 /// Run one process of a cluster: a coordinator, a gateway, a worker, or several of them.
 ///
-/// `aureole cluster init` writes a configuration for each. SIGTERM and Ctrl-C drain: running proofs
-/// are finished or handed back.
+/// `aureole cluster init` writes a configuration for each process. SIGTERM and Ctrl-C stop it:
+/// running proofs are finished or returned to the queue.
 #[derive(Debug, Args)]
 pub(crate) struct Serve {
-    /// What it does; several may be given, also separated by commas
+    /// The process's roles, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', env = "AUREOLE_ROLE")]
     pub(crate) role: Vec<Role>,
-    /// Join a cluster by a token: internal address of a coordinator with `tls.enrol = true`
+    /// Join a cluster with a token: the internal address of a coordinator that has `tls.enrol =
+    /// true`
     #[arg(long, value_name = "HOST:PORT", requires = "token_file")]
     pub(crate) join: Option<String>,
     /// File with the token, from `aureole cluster token new`
@@ -32,19 +33,20 @@ pub(crate) struct Serve {
 /// A role of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Role {
-    /// Keeps the facts and the bytes.
+    /// Stores the cluster's state and data.
     Coordinator,
     /// Serves the REST API.
     Gateway,
-    /// Proves.
+    /// Makes proofs.
     Worker,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
-    /// Make the authority of a new cluster, and for each process a certificate and a configuration
+    /// Create a new cluster: its certificate authority, and a certificate and a configuration for
+    /// each process
     Init {
-        /// Folder for all of it; keep its ca.key away from the machines of the cluster
+        /// Folder for these files. Keep its ca.key away from the machines of the cluster
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
         /// Internal addresses of the coordinators
@@ -55,66 +57,67 @@ pub(crate) enum Cluster {
             required = true
         )]
         coordinators: Vec<String>,
-        /// Where each coordinator serves the REST API; without it they serve none
+        /// Address of each coordinator's REST API; without it, coordinators serve none
         #[arg(long, value_name = "ADDRESS,...", value_delimiter = ',')]
         http: Vec<SocketAddr>,
         /// Workers to make certificates for
         #[arg(long, value_name = "N", default_value_t = 0)]
         workers: u32,
-        /// Have the coordinators sign certificates for join tokens. Each gets a copy of the authority's
-        /// key: whoever breaks into one can then be anybody in the cluster
+        /// Let the coordinators sign certificates for join tokens. Each gets a copy of the
+        /// authority's key, so an attacker who takes over a coordinator can join as any member
         #[arg(long)]
         enrol: bool,
-        /// What the log of accepted proofs is called, such as a host name and a path; for good
+        /// Name of the log of proofs, such as a host name and a path. It cannot be changed later
         /// [default: a random name]
         #[arg(long, value_name = "NAME")]
         origin: Option<String>,
     },
-    /// Make a certificate for one more process
+    /// Create a certificate for another process
     Certificate {
         /// Folder of `cluster init`
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
-        /// What the process is: coordinator, worker, gateway or admin
+        /// The process's role: coordinator, worker, gateway or admin
         #[arg(long)]
         role: String,
-        /// Its name
+        /// The process's name
         #[arg(long)]
         name: String,
-        /// Folder for the certificate and the key: the process's tls.dir
+        /// Folder for the certificate and the key: the process's `tls.dir`
         #[arg(short = 'o', long = "out", value_name = "DIR")]
         out: PathBuf,
     },
-    /// Make tokens with which workers and gateways join
+    /// Create tokens with which workers and gateways join
     #[command(subcommand)]
     Token(JoinToken),
-    /// Remove the blobs that nothing refers to any more, on every coordinator
+    /// Remove unused data from the disks of all coordinators
     Gc {
-        /// Only say what would be removed
+        /// Show what would be removed, and remove nothing
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
         way: Way,
     },
-    /// Show whether the archive at hand is the one that history is in
+    /// Show whether the connected archive has the cluster's history
     ///
-    /// While it is not, finished tasks wait in the ledger and nothing is removed from the disks.
+    /// If it does not, finished tasks wait in the ledger, and no data is removed from the disks.
     Archive {
-        /// Have history in this one from now on: what only the one before had is lost, its proofs too
+        /// Use this archive from now on. Everything that only the previous one has is lost,
+        /// including proofs
         #[arg(long)]
         accept: bool,
         #[command(flatten)]
         way: Way,
     },
-    /// Show who belongs to the cluster, who leads, who lags behind
+    /// Show the cluster's members, the leader, and which members are behind
     Status {
-        /// What the asked coordinator knows itself, whether it leads or not
+        /// Show this coordinator's own view, even if it is not the leader
         #[arg(long)]
         local: bool,
         #[command(flatten)]
         way: Way,
     },
-    /// Add a coordinator that runs and is empty, or tell where one is now
+    /// Add a running coordinator without data, or change the address of a member
     Add {
         /// Its id
         id: u64,
@@ -123,7 +126,7 @@ pub(crate) enum Cluster {
         #[command(flatten)]
         way: Way,
     },
-    /// Remove a coordinator, alive or not
+    /// Remove a coordinator, running or not
     Remove {
         /// Its id
         id: u64,
@@ -141,21 +144,22 @@ pub(crate) enum Cluster {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum JoinToken {
-    /// Make a token; whoever has it gets a certificate of that role until it expires
+    /// Create a token. Every process that has it can get a certificate for that role until the
+    /// token expires
     New {
         /// Folder of `cluster init`
         #[arg(long, value_name = "DIR")]
         dir: PathBuf,
-        /// What joins with it: worker or gateway
+        /// Role that can join with the token: worker or gateway
         #[arg(long)]
         role: String,
-        /// How long it counts, such as 30m, 24h or 7d; a month at the most
+        /// How long the token is valid, such as 30m, 24h or 7d; at most a month
         #[arg(long, value_name = "TIME", default_value = "24h", value_parser = duration)]
         ttl: Duration,
     },
 }
 
-/// Reads a number with a unit of time.
+/// Reads a duration.
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
     let unit = |unit: char| match unit {
         's' => Some(1),
@@ -170,26 +174,26 @@ pub(super) fn duration(text: &str) -> Result<Duration, String> {
     });
     seconds
         .map(Duration::from_secs)
-        .ok_or_else(|| "give a number and s, m, h or d, such as 24h".to_owned())
+        .ok_or_else(|| "expected a number with s, m, h or d, such as 24h".to_owned())
 }
 
-/// The way to a coordinator. What stands on the command line counts, the environment where nothing
-/// does.
+/// How to reach a coordinator. The command line overrides the environment.
 #[derive(Debug)]
 pub(crate) enum Way {
-    /// On a coordinator's own machine, by its configuration file.
+    /// On a coordinator's own machine, through its configuration file.
     Beside(PathBuf),
-    /// To an address, as the admin or in plain on the loopback interface.
+    /// At an address: with the admin's certificate, or unencrypted on the loopback interface.
     To {
         coordinator: String,
         admin: Option<PathBuf>,
     },
 }
 
-/// How the way is given.
+/// The flags that say how to reach a coordinator.
 #[derive(Debug, Args)]
 struct WayFlags {
-    /// Internal address of any coordinator; of several, separated by commas, the first that answers is asked
+    /// Internal address of any coordinator. Of several, separated by commas, the first that answers
+    /// is used
     #[arg(
         long,
         value_name = "HOST:PORT,...",
@@ -197,11 +201,11 @@ struct WayFlags {
         required_unless_present = "config"
     )]
     coordinator: Option<String>,
-    /// Folder of the admin's certificate, which `cluster init` made; without it, plain connections on
-    /// the loopback interface
+    /// Folder of the admin's certificate, which `cluster init` created. Without it, connections are
+    /// unencrypted and only possible on the loopback interface
     #[arg(long, value_name = "DIR", env = "AUREOLE_ADMIN")]
     admin: Option<PathBuf>,
-    /// On a coordinator's own machine: its configuration file, instead of both
+    /// A coordinator's configuration file, on its own machine; replaces the two flags above
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
 }
@@ -222,7 +226,7 @@ impl FromArgMatches for Way {
             None => Ok(Self::Beside(config)),
             Some(flag) => Err(clap::Error::raw(
                 ErrorKind::ArgumentConflict,
-                format!("--config says everything that --{flag} would: give one of them\n"),
+                format!("--config already says how to reach the coordinator: leave --{flag} out\n"),
             )),
         }
     }

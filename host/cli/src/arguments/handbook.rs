@@ -1,4 +1,4 @@
-//! The handbook's commands are commands of this build, and what the help names as an example is one.
+//! Checks that the commands in the manual and the examples in the help exist.
 
 #![allow(
     clippy::unwrap_used,
@@ -49,7 +49,8 @@ fn every_command_of_the_handbook_and_the_guides_parses() {
     let mut count = 0;
     let manual = fs::read_dir(root.join("deployments/manual")).unwrap();
     let mut pages: Vec<_> = manual.map(|page| page.unwrap().path()).collect();
-    pages.extend(["README.md", "plugins/README.md"].map(|page| root.join(page)));
+    let others = ["README.md", "plugins/README.md", "plugins/ETHEREUM.md"];
+    pages.extend(others.map(|page| root.join(page)));
     for page in pages {
         let text = fs::read_to_string(&page).unwrap();
         let text = text.replace("\\\n", " ");

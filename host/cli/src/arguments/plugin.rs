@@ -1,6 +1,6 @@
-//! `aureole plugin`: the verbs of authors and those that talk to a node.
+//! `aureole plugin`: commands for plugin authors, and commands that call a node.
 //!
-//! What a verb of the kit takes stands in its own file below `commands/plugin`, beside what it does.
+//! The arguments of an author's command are in its own file in `commands/plugin`.
 
 use std::path::PathBuf;
 
@@ -37,22 +37,22 @@ pub(crate) enum Plugin {
         /// NAME for the newest version, or NAME@VERSION
         plugin: String,
     },
-    /// Say who may use a plugin beside your tenant
+    /// Share a plugin with other tenants
     #[command(group(ArgGroup::new("whom").required(true)))]
     Share {
         /// NAME, NAME@VERSION or digest
         plugin: String,
-        /// These tenants
+        /// Share it with these tenants
         #[arg(long, value_name = "TENANT,...", value_delimiter = ',', group = "whom")]
         with: Vec<String>,
-        /// Everybody; for administrators
+        /// Share it with all tenants; for administrators
         #[arg(long, group = "whom")]
         public: bool,
-        /// Nobody
+        /// Stop sharing it
         #[arg(long, group = "whom")]
         private: bool,
     },
-    /// Retire a version: no new tasks, running ones finish
+    /// Retire a version: it gets no new tasks, and running ones finish
     Retire {
         /// NAME@VERSION
         plugin: String,

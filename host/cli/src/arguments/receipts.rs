@@ -1,57 +1,58 @@
-//! `aureole receipts`, `verifying-key` and `worker`, as clap reads them.
+//! The arguments of `aureole receipts`, `verifying-key` and `worker`.
 
 use std::path::PathBuf;
 
 use clap::Subcommand;
 
-/// Receipts of accepted proofs, and the log that they are in.
+/// Receipts of accepted proofs, and the log of proofs.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Receipts {
     /// Fetch the receipt of a task's proof
     Show {
         /// Task id (tsk_...)
         id: String,
-        /// File for it; standard output unless given
+        /// File for the receipt [default: standard output]
         #[arg(short = 'o', long = "out", value_name = "FILE")]
         out: Option<PathBuf>,
     },
-    /// Check a receipt with no node and no network; exits 1 if it does not hold
+    /// Check a receipt offline; exits 1 if it is invalid
     Verify {
         /// File of the receipt
         file: PathBuf,
         /// The log's key, as `aureole receipts key` shows it
         #[arg(long, value_name = "VKEY", required = true)]
         key: Vec<String>,
-        /// A verification bundle that the receipt must be of
+        /// A verification bundle; checks that the receipt is for its proof
         #[arg(long, value_name = "DIR")]
         bundle: Option<PathBuf>,
     },
-    /// Read a whole log, every leaf against its tiles and the signed root; exits 1 if anything is off
+    /// Check a whole log: every leaf against the tiles and the signed root; exits 1 if it finds a
+    /// fault
     Audit {
-        /// A folder with a log, as coordinators keep it in `receipts`; the node's log unless given
+        /// A folder with a log, such as a coordinator's `receipts` [default: the node's log]
         folder: Option<PathBuf>,
         /// The log's key
         #[arg(long, value_name = "VKEY", required = true)]
         key: Vec<String>,
-        /// A checkpoint kept from before: a history rewritten since is found by it
+        /// An earlier checkpoint; detects whether the log was rewritten since
         #[arg(long, value_name = "FILE")]
         since: Option<PathBuf>,
-        /// Where to keep the checkpoint, if all is well, for the next time
+        /// File in which to save the checkpoint for the next audit, if no fault is found
         #[arg(long, value_name = "FILE")]
         keep: Option<PathBuf>,
     },
-    /// Have the node prove that its log continues a checkpoint kept from before
+    /// Check that the node's log continues an earlier checkpoint
     Consistency {
         /// File of the earlier checkpoint
         checkpoint: PathBuf,
         /// The log's key
         #[arg(long, value_name = "VKEY", required = true)]
         key: Vec<String>,
-        /// Where to keep the newer checkpoint, if it does
+        /// File in which to save the newer checkpoint, if the check succeeds
         #[arg(long, value_name = "FILE")]
         keep: Option<PathBuf>,
     },
-    /// Have the node prove that its log, as it is now, has the leaf of a receipt; exits 1 if not
+    /// Check that the node's current log contains a receipt's leaf; exits 1 if it does not
     Inclusion {
         /// File of the receipt
         file: PathBuf,
@@ -61,7 +62,7 @@ pub(crate) enum Receipts {
     },
     /// Fetch the newest signed checkpoint
     Checkpoint,
-    /// Fetch what the node says is its log's key
+    /// Fetch the key of the node's log
     Key,
 }
 
@@ -70,36 +71,37 @@ pub(crate) enum Receipts {
 pub(crate) enum VerifyingKey {
     /// List the published keys, and the revoked ones
     List,
-    /// Show the keys under a name, or the key of a circuit
+    /// Show the keys of a name, or the key of a circuit
     Show {
         /// A name, or a circuit's id (cir_...)
         key: String,
     },
-    /// Make a circuit's key the current one under a name; those before it go on verifying
+    /// Publish a circuit's key as the current one of a name. Earlier keys of the name still verify
+    /// their proofs
     Publish {
         /// The name
         name: String,
         /// The circuit's id (cir_...)
         circuit: String,
     },
-    /// Declare that proofs under a circuit's key are worth nothing any more, for good
+    /// Revoke a circuit's key: proofs under it are no longer valid. This cannot be undone
     Revoke {
         /// The circuit's id (cir_...)
         circuit: String,
-        /// Why, for whoever meets such a proof
+        /// The reason; it is shown with every such proof
         #[arg(long)]
         reason: String,
     },
 }
 
-/// Look at workers, let one out of quarantine.
+/// List workers, and lift a worker's quarantine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Worker {
-    /// List the workers that are joined or in quarantine
+    /// List the workers that are connected or in quarantine
     List,
-    /// Give tasks again to a worker whose proofs did not verify
+    /// Lift a worker's quarantine, so that it gets tasks again
     Trust {
-        /// Its name
+        /// The worker's name
         name: String,
     },
 }

@@ -1,4 +1,4 @@
-//! `aureole task`: what was asked for, and what became of it.
+//! The arguments of `aureole task`.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -18,7 +18,8 @@ pub(crate) enum Task {
         /// Task id (tsk_...)
         id: String,
     },
-    /// Say why a task waits: its place, the limit it waits for, and an estimate with its basis
+    /// Show why a task waits: its position, the limit that holds it back, and an estimate of the
+    /// time
     Explain {
         /// Task id (tsk_...)
         id: String,
@@ -33,20 +34,21 @@ pub(crate) enum Task {
         /// Task id (tsk_...)
         id: String,
     },
-    /// Download a done task as a verification bundle, which `aureole verify` checks offline
+    /// Download the proof of a finished task as a verification bundle, which `aureole verify`
+    /// checks offline
     Bundle {
         /// Task id (tsk_...)
         id: String,
-        /// Folder for it
+        /// Folder for the bundle
         #[arg(short = 'o', long = "out", value_name = "DIR")]
         out: PathBuf,
     },
 }
 
-/// Submit a task, or many, and do not wait for the proof.
+/// Submit one or more tasks without waiting for the proofs.
 ///
-/// Prints the task's id; `aureole task watch ID` follows it, `aureole task bundle ID -o DIR` has the
-/// proof. `aureole prove` does all of that at once.
+/// Prints the task's id. `aureole task watch ID` follows the task, and `aureole task bundle ID -o
+/// DIR` downloads the proof. `aureole prove` does all of this at once.
 #[derive(Debug, Args)]
 pub(crate) struct Submit {
     /// A circuit's id (cir_...), or a plugin as NAME or NAME@VERSION
@@ -60,22 +62,21 @@ pub(crate) struct Submit {
         conflicts_with = "batch"
     )]
     pub(crate) input: Option<PathBuf>,
-    /// JSON file with the plugin's parameters, where its defaults will not do
+    /// JSON file with the plugin's parameters [default: the plugin's own]
     #[arg(long, value_name = "FILE", conflicts_with = "batch")]
     pub(crate) params: Option<PathBuf>,
-    /// From 0 to 9; higher goes first
+    /// Priority from 0 to 9; tasks with a higher one run first
     #[arg(long, value_name = "N", conflicts_with = "batch")]
     pub(crate) priority: Option<u8>,
-    /// When the task fails if it is not done: from now, such as 90s, 10m or 2h, or an instant such as
-    /// 2026-01-31T12:00:00Z
+    /// Deadline, after which an unfinished task fails: a time from now such as 90s, 10m or 2h, or
+    /// an instant such as 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = deadline, conflicts_with = "batch")]
     pub(crate) deadline: Option<Deadline>,
-    /// File with one task a line, each a JSON object such as {"plugin": "merkle", "input": {...}};
-    /// `-` reads standard input. Exits 1 if any is refused
+    /// File with one task per line, each a JSON object such as {"plugin": "merkle", "input":
+    /// {...}}; `-` reads standard input. Exits 1 if any task is refused
     #[arg(long, value_name = "FILE.jsonl")]
     pub(crate) batch: Option<PathBuf>,
-    /// Do nothing twice: the same key with the same task, or file, gives the same tasks, however
-    /// often it is sent
+    /// Idempotency key: sending the same task or file again with the same key creates no new tasks
     #[arg(long, value_name = "KEY")]
     pub(crate) idempotency_key: Option<String>,
 }
@@ -92,29 +93,30 @@ pub(crate) struct List {
     /// Only tasks of this circuit (cir_...)
     #[arg(long)]
     pub(crate) circuit: Option<String>,
-    /// Only tasks that failed with this code, such as task.deadline; `aureole errors` has them all
+    /// Only tasks that failed with this code, such as task.deadline; `aureole errors` lists all
+    /// codes
     #[arg(long)]
     pub(crate) code: Option<String>,
     /// Only tasks of this tenant, for administrators
     #[arg(long, value_name = "NAME")]
     pub(crate) tenant: Option<String>,
-    /// Only tasks submitted since: so long ago, such as 10m or 2d, or an instant such as
+    /// Only tasks submitted after this time: how long ago, such as 10m or 2d, or an instant such as
     /// 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub(crate) since: Option<Moment>,
-    /// Only tasks submitted before
+    /// Only tasks submitted before this time
     #[arg(long, value_name = "TIME", value_parser = moment)]
     pub(crate) until: Option<Moment>,
-    /// In which order
+    /// Order of the list
     #[arg(long, value_enum, default_value_t = Order::Newest)]
     pub(crate) sort: Order,
-    /// How many at the most
+    /// The most tasks to show
     #[arg(long, value_name = "N", default_value_t = 20)]
     pub(crate) limit: u32,
-    /// All of them, however many
+    /// Show all matching tasks
     #[arg(long, conflicts_with = "limit")]
     pub(crate) all: bool,
-    /// Go on where an earlier list ended, which said so
+    /// Continue an earlier list; its end shows the value to give here
     #[arg(long, value_name = "CURSOR")]
     pub(crate) before: Option<String>,
 }
@@ -126,16 +128,16 @@ pub(crate) enum Order {
     Newest,
     /// The oldest first.
     Oldest,
-    /// What ended last first; not together with a state, plugin, circuit, code or times.
+    /// Last ended first; not together with a state, plugin, circuit, code or times.
     Ended,
 }
 
-/// A moment that has passed.
+/// A time in the past.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Moment {
-    /// So long ago.
+    /// How long ago.
     Ago(Duration),
-    /// Then.
+    /// An instant.
     At(Timestamp),
 }
 
@@ -144,7 +146,8 @@ fn moment(text: &str) -> Result<Moment, String> {
         (Ok(instant), _) => Ok(Moment::At(instant)),
         (_, Ok(ago)) => Ok(Moment::Ago(ago)),
         (Err(_), Err(_)) => Err(
-            "give how long ago, such as 10m, or an instant such as 2026-01-31T12:00:00Z".to_owned(),
+            "expected how long ago, such as 10m, or an instant such as 2026-01-31T12:00:00Z"
+                .to_owned(),
         ),
     }
 }

@@ -1,50 +1,54 @@
-//! `aureole webhook`: who is told of the ends of tasks.
+//! The arguments of `aureole webhook`.
 
 use aureole_client::rest::EventKind;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Webhook {
-    /// Have the ends of tasks sent to a URL; prints the secret that signs them, once
+    /// Create a webhook, which sends an event to a URL when a task ends. Prints the secret that
+    /// signs the events, only once
     Create {
-        /// Where to, such as https://hooks.example/aureole
+        /// The receiver's URL, such as https://hooks.example/aureole
         #[arg(value_name = "URL")]
         receiver: String,
-        /// Only this event: task.done, task.failed or task.cancelled; may be given again [default: all]
+        /// Only this event: task.done, task.failed or task.cancelled; may be given several times
+        /// [default: all]
         #[arg(long = "event", value_name = "EVENT", value_parser = event)]
         events: Vec<EventKind>,
-        /// Tell the public inputs, too
+        /// Include the task's public inputs in events
         #[arg(long)]
         public_inputs: bool,
     },
     /// List the webhooks
     List,
-    /// Show a webhook and how many events wait for it
+    /// Show a webhook and its number of waiting events
     Show {
         /// Webhook id (whk_...)
         id: String,
     },
-    /// End a webhook; what waits for it is forgotten
+    /// Delete a webhook; its waiting events are dropped
     Delete {
         /// Webhook id (whk_...)
         id: String,
     },
-    /// Send a test event now; exits 1 if it does not arrive, enables a disabled webhook if it does
+    /// Send a test event now; exits 1 if it is not delivered. A delivered one enables a disabled
+    /// webhook again
     Test {
         /// Webhook id (whk_...)
         id: String,
     },
-    /// Make a new secret and print it, once; for a day the one before signs events, too
+    /// Create a new secret and print it, only once. For one day, events are signed with the
+    /// previous secret too
     Rotate {
         /// Webhook id (whk_...)
         id: String,
     },
-    /// List the events that wait, and what came of the others
+    /// List waiting events and past deliveries
     Deliveries {
         /// Webhook id (whk_...)
         id: String,
     },
-    /// Deliver the end of a task again
+    /// Send a task's event again
     Replay {
         /// Webhook id (whk_...)
         id: String,

@@ -1,4 +1,4 @@
-//! `aureole admin`: tenants, keys, quotas, usage, the trail.
+//! `aureole admin`: tenants, keys, quotas, usage and administrative acts.
 
 use std::time::SystemTime;
 
@@ -33,13 +33,14 @@ pub(crate) async fn run(context: &Context, verb: Admin) -> anyhow::Result<()> {
         }
         Admin::Reverify { circuit } => reverify::run(context, &circuit).await,
         Admin::BootstrapKey => {
-            let key = ApiKey::fresh().context("no randomness for a key")?;
+            let key = ApiKey::fresh().context("the system returned no random bytes for a key")?;
             let made = json!({"key": *key.text(), "hash": key.hash().to_string()});
             print::result(context.output, &made, |_| {
                 print::line(format_args!("key   {}", *key.text()));
                 print::line(format_args!("hash  {}", key.hash()));
                 print::line(
-                    "Keep the key; put the hash into access.bootstrap_key of every gateway.",
+                    "Store the key safely. Put the hash into access.bootstrap_key of every \
+                     gateway.",
                 );
             })
         }
@@ -104,7 +105,7 @@ async fn key(context: &Context, verb: Key) -> anyhow::Result<()> {
             let made = client.create_key(&request).await?;
             print::result(context.output, &made, |made| {
                 print::line(&made.secret);
-                print::remark("it is shown this once; it is kept nowhere");
+                print::remark("this key is shown only now and is not stored: save it");
             })
         }
         Key::List { tenant } => {

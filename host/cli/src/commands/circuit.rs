@@ -1,4 +1,7 @@
-//! `aureole circuit`: show a circuit, check an input against it.
+//! `aureole circuit`: shows a circuit, checks an input against it, and writes its contract for Ethereum.
+
+#[cfg(feature = "evm")]
+pub(crate) mod contract;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -31,6 +34,11 @@ pub(crate) async fn run(context: &Context, verb: Circuit) -> anyhow::Result<Exit
             params,
             reveal,
         } => check(context, &circuit, &input, params.as_deref(), reveal).await,
+        #[cfg(feature = "evm")]
+        Circuit::Contract(options) => {
+            contract::run(context, &options).await?;
+            Ok(ExitCode::SUCCESS)
+        }
     }
 }
 

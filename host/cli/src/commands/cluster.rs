@@ -1,4 +1,5 @@
-//! `aureole cluster`: founding, certificates, tokens, status, membership, collection.
+//! `aureole cluster`: creating a cluster, certificates, tokens, status, members, and removing
+//! unused data.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -74,13 +75,11 @@ fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
     });
     print::result(context.output, &made, |_| {
         print::line(format_args!(
-            "cluster {} is founded in {}",
+            "created cluster {} in {}",
             founded.cluster,
             dir.display()
         ));
-        print::line(
-            "copy each folder to its machine, set data_dir to where it stands there, and run:",
-        );
+        print::line("copy each folder to its machine, set data_dir to its path there, and run:");
         for config in founded.coordinators.iter().chain(&founded.workers) {
             print::line(format_args!(
                 "  aureole serve --config {}",
@@ -88,10 +87,10 @@ fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
             ));
         }
         print::line(format_args!(
-            "receipts of its log verify with the key {}",
+            "verify receipts of this cluster with the log key {}",
             founded.log_key
         ));
-        print::line("keep ca.key: with it anybody can be anybody in the cluster");
+        print::line("keep ca.key secret: it can create certificates for any member of the cluster");
     })
 }
 
@@ -127,7 +126,7 @@ fn token(context: &Context, dir: &Path, role: &str, ttl: Duration) -> anyhow::Re
 
 fn read_role(role: &str) -> anyhow::Result<Role> {
     role.parse()
-        .map_err(|()| anyhow!("`{role}` is no role: coordinator, worker, gateway or admin"))
+        .map_err(|()| anyhow!("`{role}` is not a role: use coordinator, worker, gateway or admin"))
 }
 
 fn collected(collection: &Collection) {
@@ -139,7 +138,7 @@ fn collected(collection: &Collection) {
         match &member.failure {
             Some(why) => print::line(format_args!("  {:<4} failed: {why}", member.member)),
             None => print::line(format_args!(
-                "  {:<4} {verb} {} blobs of {} bytes; {} are referred to, {} too young",
+                "  {:<4} {verb} {} blobs of {} bytes; {} are in use, {} are too new",
                 member.member, member.count, member.bytes, member.referenced, member.young
             )),
         }
@@ -153,18 +152,18 @@ fn archive_told(archive: &ArchiveStanding) {
     };
     let (blobs, bytes) = (archive.lost_blobs, archive.lost_bytes);
     if archive.accepted {
-        print::line(format_args!("history is in {name} from now on"));
+        print::line(format_args!("history is now in {name}"));
         print::line(format_args!(
-            "each coordinator removes {blobs} blobs of {bytes} bytes that only the history before named, \
-             within the hour"
+            "within an hour, each coordinator removes {blobs} blobs of {bytes} bytes that only \
+             the previous archive used"
         ));
         return;
     }
     print::line(trouble);
     print::line("finished tasks wait in the ledger, and no blob is removed");
     print::line(format_args!(
-        "bring the right database back; or have history in this one with `aureole cluster archive \
-         --accept`: what it lacks is lost then, and {blobs} blobs of {bytes} bytes with it"
+        "connect the right database again, or use this one with `aureole cluster archive \
+         --accept`: then everything that it lacks is lost, with {blobs} blobs of {bytes} bytes"
     ));
 }
 
@@ -226,8 +225,8 @@ fn half(member: &Standpoint) -> Option<String> {
         false => ("removed", format!("remove {id}")),
     };
     Some(format!(
-        "member {id} is only half {change}: until that is finished, the old voters and the new must both \
-         have a majority; if it stays so, finish it with `aureole cluster {verb}`"
+        "member {id} is only half {change}: until that is finished, both the old and the new \
+         voters need a majority; if it does not finish, run `aureole cluster {verb}`"
     ))
 }
 

@@ -1,4 +1,4 @@
-//! `aureole dev`: a node with everything embedded, or a whole cluster on this machine.
+//! `aureole dev`: a complete node, or a whole cluster on this machine.
 
 mod cluster;
 
@@ -16,9 +16,18 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
         return cluster::run(context, nodes, &options).await;
     }
     let mut config = serve::configure(options.settings, &[], None)?;
+    #[cfg(feature = "evm")]
+    {
+        config.unsafe_setup = options.unsafe_setup;
+        if config.params_dir.is_none() {
+            // What this user has imported, and will import.
+            let imported = super::evm::imported_dir().ok();
+            config.ceremony_dir = config.ceremony_dir.or(imported);
+        }
+    }
     let told = telemetry::install(&config)?;
     let first = match config.access {
-        // Whoever configured a first key has it.
+        // A user who configured the first key already has it.
         Access {
             bootstrap_key: None,
             bootstrap_key_file: None,
@@ -42,7 +51,7 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
             ));
             let path = path.display();
             print::announce(format_args!(
-                "  with aureole:     in this folder no key is needed; elsewhere --key-file {path}"
+                "  with aureole:     no key needed in this folder; elsewhere use --key-file {path}"
             ));
         }
         print::announce(format_args!(

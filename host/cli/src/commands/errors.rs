@@ -1,4 +1,4 @@
-//! `aureole errors`: the table of stable codes, which is compiled in; no node is asked.
+//! `aureole errors`: prints the table of stable error codes, without a node.
 
 use anyhow::Context as _;
 use aureole_client::codes;
@@ -21,7 +21,7 @@ pub(crate) fn run(context: &Context, code: Option<&str>) -> anyhow::Result<()> {
     };
     let known = codes::find(code).with_context(|| {
         format!(
-            "there is no code `{}`; `aureole errors` lists them",
+            "there is no code `{}`; `aureole errors` lists all codes",
             code.escape_debug()
         )
     })?;

@@ -1,4 +1,4 @@
-//! `aureole health`: whether the node takes work.
+//! `aureole health`: shows whether the node accepts work.
 
 use std::process::ExitCode;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! `aureole prove --local`: the same sandbox, prover and verifier as a node's, with no node.
+//! `aureole prove --local`: proves on this machine, with the same sandbox, prover and verifier as a
+//! node.
 
 use std::path::Path;
 
@@ -9,8 +10,7 @@ use aureole_store::Secret;
 use serde_json::{Value, json};
 
 use super::{Context, unsatisfied};
-use crate::arguments::Output;
-use crate::bundle::{Bundle, Manifest, named_public_inputs};
+use crate::bundle::{Bundle, Chain, Manifest, named_public_inputs};
 use crate::workbench::Workbench;
 use crate::{print, progress};
 
@@ -23,7 +23,7 @@ pub(crate) async fn run(
     out: Option<&Path>,
 ) -> anyhow::Result<()> {
     aureole_runtime::scan(&component, &aureole_runtime::Limits::default())
-        .context("the component is no plugin")?;
+        .context("the component is not a plugin")?;
     let bench = Workbench::open()?;
     let component = bench.depot.put(component).await?;
     let spinner = progress::spinner(context.output, "compiling the component");
@@ -47,6 +47,13 @@ pub(crate) async fn run(
         .context("the plugin's circuit does not read")?
         .check(&limits)
         .context("the plugin's circuit is refused")?;
+    if Chain::of(circuit.circuit()).is_some() {
+        bail!(
+            "contracts on Ethereum verify the proofs of {}: make them with `aureole plugin prove \
+             --for evm`",
+            described.name
+        );
+    }
     spinner.set_message("making keys");
     let prepared = bench.provers.prepare(&circuit_bytes).await?;
     let digest = bench.depot.put(circuit_bytes.clone()).await?;
@@ -69,11 +76,11 @@ pub(crate) async fn run(
                 .await?;
             let broken = named.unwrap_or(unsatisfied);
             spinner.finish_and_clear();
-            if context.output == Output::Text {
-                let failures = unsatisfied::failures(&broken.0);
-                unsatisfied::print(&failures, broken.0.more, Some(circuit.circuit()));
-            }
-            bail!("{}", broken.to_problem())
+            return Err(unsatisfied::refusal(
+                context.output,
+                broken.0,
+                circuit.circuit(),
+            ));
         }
     };
     spinner.set_message("verify");
@@ -114,6 +121,7 @@ pub(crate) async fn run(
             manifest,
             circuit: circuit_bytes,
             proof: proved.proof,
+            calldata: None,
         }
         .write(folder)?;
     }

@@ -1,4 +1,4 @@
-//! `aureole me`: who the caller is to the node.
+//! `aureole me`: shows the key's tenant and role.
 
 use super::Context;
 use crate::print;

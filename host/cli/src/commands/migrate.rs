@@ -1,4 +1,4 @@
-//! `aureole migrate`: the schema of the archive.
+//! `aureole migrate`: updates the archive's database schema.
 
 use aureole_node::Config;
 use aureole_node::migrations::Schema;

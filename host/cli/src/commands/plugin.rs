@@ -1,4 +1,4 @@
-//! `aureole plugin`: what authors do with a plugin, one file a verb, and what a node does with it.
+//! `aureole plugin`: commands for plugin authors, one file each, and commands that call a node.
 
 pub(crate) mod build;
 pub(crate) mod check;

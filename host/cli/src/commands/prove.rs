@@ -1,4 +1,4 @@
-//! `aureole prove`: a proof from a node, written as a bundle.
+//! `aureole prove`: gets a proof from a node and writes it as a bundle.
 
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -8,7 +8,7 @@ use aureole_client::rest::{TaskRequest, TaskState, Timestamp};
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Prove};
-use crate::bundle::{Bundle, Manifest};
+use crate::bundle::{Bundle, Chain, Kzg, Manifest};
 use crate::print;
 
 /// Submits, follows, downloads.
@@ -23,14 +23,12 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     let plugin = options
         .plugin
         .as_deref()
-        .context("name a plugin, or give --local FILE.wasm")?;
+        .context("give a plugin, or --local FILE.wasm")?;
     let request = TaskRequest {
         circuit: None,
-        plugin: Some(
-            plugin
-                .parse()
-                .with_context(|| format!("`{plugin}` names no plugin"))?,
-        ),
+        plugin: Some(plugin.parse().with_context(|| {
+            format!("`{plugin}` is not a plugin: expected NAME or NAME@VERSION")
+        })?),
         params,
         input,
         priority: options.priority,
@@ -44,6 +42,14 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         (_, Some(problem)) => bail!("task {}: {problem}", task.id),
         (state, None) => bail!("task {} is {state}", task.id),
     }
+    let proof = task.proof.as_ref();
+    let for_evm = proof.is_some_and(|proof| proof.calldata.is_some());
+    if options.chain.is_some() && !for_evm {
+        bail!(
+            "the proof of task {} is not for Ethereum: build the plugin with `--for evm` and publish it",
+            task.id
+        );
+    }
     if let Some(folder) = &options.out {
         download(&client, &task.id, folder).await?;
     }
@@ -51,6 +57,9 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         print::task(task);
         if let Some(folder) = &options.out {
             print::written(folder);
+            if for_evm {
+                print::call(folder);
+            }
         }
     })
 }
@@ -63,7 +72,7 @@ pub(super) fn deadline(given: Deadline) -> anyhow::Result<Timestamp> {
     };
     let since = SystemTime::now()
         .duration_since(UNIX_EPOCH)
-        .context("this machine's clock stands before 1970")?;
+        .context("this machine's clock shows a time before 1970")?;
     let millis = since.saturating_add(from_now).as_millis();
     Ok(Timestamp::from_millis(u64::try_from(millis)?))
 }
@@ -86,10 +95,15 @@ pub(super) async fn download(
             .collect(),
     );
     manifest.revoked = downloaded.revoked;
+    manifest.kzg = downloaded.circuit.contract.map(|contract| Kzg {
+        params_digest: contract.params_digest,
+        proof_for: Chain::Evm,
+    });
     let bundle = Bundle {
         manifest,
         circuit: downloaded.circuit_bytes.to_vec(),
         proof: downloaded.proof.to_vec(),
+        calldata: downloaded.task.proof.and_then(|proof| proof.calldata),
     };
     bundle.write(folder)
 }

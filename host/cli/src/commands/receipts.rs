@@ -1,4 +1,4 @@
-//! `aureole receipts`: what was accepted, shown by the log to anybody who has its key.
+//! `aureole receipts`: checks receipts and the log of proofs with the log's key.
 
 use std::fs;
 use std::path::Path;
@@ -73,7 +73,7 @@ pub(crate) async fn run(context: &Context, verb: Receipts) -> anyhow::Result<Exi
 }
 
 fn text(bytes: &[u8]) -> anyhow::Result<()> {
-    let text = std::str::from_utf8(bytes).context("the node answered with no text")?;
+    let text = std::str::from_utf8(bytes).context("the node's answer is not text")?;
     print::line(text.trim_end_matches('\n'));
     Ok(())
 }
@@ -83,7 +83,7 @@ fn trusted(keys: &[String]) -> anyhow::Result<TrustedKeys> {
     let parsed = keys.iter().map(|key| {
         key.trim()
             .parse()
-            .with_context(|| format!("{} is no key of a log", key.escape_debug()))
+            .with_context(|| format!("{} is not a log's key", key.escape_debug()))
     });
     let keys = parsed.collect::<anyhow::Result<_>>()?;
     Ok(TrustedKeys::new(keys)?)
@@ -92,8 +92,8 @@ fn trusted(keys: &[String]) -> anyhow::Result<TrustedKeys> {
 async fn show(context: &Context, id: &str, out: Option<&Path>) -> anyhow::Result<()> {
     let receipt = context.client()?.receipt(id).await?;
     let text = serde_json::to_string_pretty(&receipt)?;
-    // Read as what it is to be: whoever keeps it finds out now.
-    Receipt::from_json(&text).context("the node answered with no receipt")?;
+    // Parsed now, so that the user learns of an invalid checkpoint before storing it.
+    Receipt::from_json(&text).context("the node's answer is not a receipt")?;
     let Some(file) = out else {
         print::line(text);
         return Ok(());
@@ -112,7 +112,7 @@ fn verify(
 ) -> anyhow::Result<ExitCode> {
     let trusted = trusted(keys)?;
     let receipt = Receipt::from_json(&read(file)?)
-        .with_context(|| format!("{} is no receipt", file.display()))?;
+        .with_context(|| format!("{} is not a receipt", file.display()))?;
     let bundle = bundle.map(Bundle::read).transpose()?;
     let held = receipt
         .verify(&trusted)
@@ -159,7 +159,7 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
     let same = |what: &str, found: String, expected: &Digest| {
         ensure!(
             found == expected.to_string(),
-            "the bundle's {what} is {found}, the receipt is of {expected}"
+            "the bundle's {what} is {found}, the receipt's is {expected}"
         );
         Ok(())
     };
@@ -171,10 +171,13 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
     )?;
     same("key", bundle.manifest.key_digest.clone(), &leaf.key)?;
     let Some(opening) = &receipt.opening else {
-        bail!("the receipt does not open its public inputs, so it shows nothing of the bundle's");
+        bail!(
+            "the receipt does not show its public inputs, so they cannot be compared with the \
+             bundle's"
+        );
     };
     let circuit =
-        aureole_ir::Circuit::decode(&bundle.circuit).context("circuit.bin is no circuit")?;
+        aureole_ir::Circuit::decode(&bundle.circuit).context("circuit.bin is not a circuit")?;
     let inputs = Digest::of(&bundle.manifest.flat_public_inputs(&circuit)?).to_string();
     same("public inputs", inputs, &opening.public_inputs)
 }
@@ -201,7 +204,7 @@ async fn walk(
         None => {
             let client = context.client()?;
             let note = String::from_utf8(client.log_checkpoint().await?.to_vec())
-                .context("the node's checkpoint is no text")?;
+                .context("the node's checkpoint is not text")?;
             let handle = Handle::current();
             let asked = note.clone();
             let found = tokio::task::spawn_blocking(move || {
@@ -282,7 +285,7 @@ async fn consistency(
 async fn inclusion(context: &Context, file: &Path, keys: &[String]) -> anyhow::Result<ExitCode> {
     let trusted = trusted(keys)?;
     let receipt = Receipt::from_json(&read(file)?)
-        .with_context(|| format!("{} is no receipt", file.display()))?;
+        .with_context(|| format!("{} is not a receipt", file.display()))?;
     let index = receipt.index;
     let proof = context.client()?.log_inclusion(index, None).await?;
     let head = *Checkpoint::open(&proof.checkpoint, &trusted)?

@@ -1,4 +1,4 @@
-//! A component's circuit on this machine: recorded in a node's sandbox, checked, with names.
+//! Reads the circuit of a component in a node's sandbox on this machine, and checks it.
 //!
 //! No code of the plugin runs outside the sandbox, and no native build of it is needed.
 
@@ -36,9 +36,18 @@ impl Recorded {
         component: Vec<u8>,
         params: Option<&Path>,
     ) -> anyhow::Result<Self> {
-        aureole_runtime::scan(&component, &aureole_runtime::Limits::default())
-            .context("the component is no plugin")?;
         let params = params.map(read_json).transpose()?;
+        Self::record(context, component, params).await
+    }
+
+    /// Records the circuit of a component for these parameters.
+    pub(crate) async fn record(
+        context: &Context,
+        component: Vec<u8>,
+        params: Option<Value>,
+    ) -> anyhow::Result<Self> {
+        aureole_runtime::scan(&component, &aureole_runtime::Limits::default())
+            .context("the component is not a plugin")?;
         let bench = Workbench::open()?;
         let component = bench.depot.put(component).await?;
         let spinner = progress::spinner(context.output, "compiling the component");
@@ -60,11 +69,11 @@ impl Recorded {
             ..Limits::default()
         };
         let circuit = Circuit::decode(&bytes)
-            .context("the plugin's circuit does not read")?
+            .context("the plugin's circuit cannot be read")?
             .check(&limits)
             .context("the plugin's circuit is refused")?;
         let annotations =
-            Annotations::decode(&annotations).context("the names of the regions do not read")?;
+            Annotations::decode(&annotations).context("the names of the regions cannot be read")?;
         Ok(Self {
             bench,
             description,
@@ -89,7 +98,7 @@ impl Recorded {
             .sandboxes
             .witness(&self.component, &self.params, &input)
             .await?;
-        let witness = Witness::decode(made.value.expose()).context("the witness does not read")?;
+        let witness = Witness::decode(made.value.expose()).context("the witness cannot be read")?;
         self.circuit.check_witness(&witness)?;
         Ok(witness)
     }

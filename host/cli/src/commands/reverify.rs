@@ -1,7 +1,9 @@
-//! `aureole admin reverify`: the proofs of a circuit, verified again by the node as it is now.
+//! `aureole admin reverify`: verifies all proofs of a circuit again with the node's current
+//! version.
 //!
-//! For after a fault of a verifier was found and mended: what an earlier build let pass is named, in the
-//! ledger and in history alike. Nothing is changed; a key that let wrong proofs pass is revoked by hand.
+//! For use after a fault in a verifier was corrected. It lists the proofs that the earlier version
+//! accepted wrongly, in the ledger and in history. It changes nothing; the operator decides whether
+//! to revoke the circuit's key.
 
 use std::time::Duration;
 
@@ -61,7 +63,7 @@ pub(super) async fn run(context: &Context, circuit: &str) -> anyhow::Result<()> 
                 report.invalid.push(Invalid { task, reason });
             }
             spinner.set_message(format!(
-                "verified {} again, {} do not verify",
+                "verified {} again, {} are invalid",
                 report.verified,
                 report.invalid.len()
             ));
@@ -81,7 +83,7 @@ pub(super) async fn run(context: &Context, circuit: &str) -> anyhow::Result<()> 
     match report.invalid.len() {
         0 => Ok(()),
         count => bail!(
-            "{count} of {} proofs do not verify; revoke the circuit's key if that is its doing",
+            "{count} of {} proofs are invalid; if the circuit is the cause, revoke its key",
             report.verified
         ),
     }

@@ -1,4 +1,4 @@
-//! `aureole serve`: one process of a cluster, and what every process does at its start and end.
+//! `aureole serve`: runs one process of a cluster. Also the start and the stop of every node.
 
 use std::io::IsTerminal as _;
 
@@ -52,7 +52,7 @@ pub(super) async fn node(
 ) -> anyhow::Result<()> {
     no_core_files()?;
     widen_descriptors();
-    // Before the start: whoever is told to stop while it starts stops too.
+    // Installed before the start, so that a signal during the start also stops the node.
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
     let hangup = signal(SignalKind::hangup())?;
@@ -91,8 +91,8 @@ async fn hung_up(mut hangup: Signal, has_terminal: bool) {
             return;
         }
         tracing::info!(
-            "SIGHUP changes nothing: the log goes to standard error, and configuration, keys and certificates are \
-             read at the start; restart the node for them"
+            "ignoring SIGHUP: restart the node to read its configuration, keys and certificates \
+             again"
         );
     }
     std::future::pending().await
@@ -105,7 +105,8 @@ fn no_core_files() -> anyhow::Result<()> {
         current: Some(0),
         maximum: Some(0),
     };
-    setrlimit(Resource::Core, none).map_err(|error| anyhow!("core files stay possible: {error}"))
+    setrlimit(Resource::Core, none)
+        .map_err(|error| anyhow!("core files could not be turned off: {error}"))
 }
 
 fn node_role(role: Role) -> NodeRole {

@@ -1,5 +1,4 @@
-//! `aureole completions` and `aureole man`: what a shell and `man` are told of the commands. Both are
-//! made from the command line's own declaration, so they cannot say anything else.
+//! `aureole completions` and `aureole man`, generated from the declaration of the arguments.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! `aureole top`: the cluster at a glance, again and again or once.
+//! `aureole top`: shows the state of the cluster, continuously or once.
 
 use std::io::IsTerminal as _;
 

@@ -1,4 +1,4 @@
-//! What an input breaks, for people: name, region, row, formula and cells.
+//! Prints the constraints that an input does not satisfy: name, region, row, formula and cells.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,16 @@ use aureole_draw::Formulas;
 use aureole_ir::Circuit;
 use aureole_prover::Unsatisfied;
 
+use crate::arguments::Output;
 use crate::print;
+
+/// The error for an input that cannot be proved. With text output, the failures are printed first.
+pub(crate) fn refusal(output: Output, broken: Unsatisfied, circuit: &Circuit) -> anyhow::Error {
+    if output == Output::Text {
+        print(&failures(&broken), broken.more, Some(circuit));
+    }
+    anyhow::anyhow!("{}", aureole_worker::Unsatisfied(broken).to_problem())
+}
 
 /// Prints failures; the circuit gives formulas where it is at hand.
 pub(crate) fn print(failures: &[Failure], more: u64, circuit: Option<&Circuit>) {

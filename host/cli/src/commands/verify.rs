@@ -8,12 +8,14 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::rest::Revocation;
-use aureole_ir::{Circuit, Limits};
+use aureole_ir::{CheckedCircuit, Circuit, Limits};
 use aureole_prover::{Halo2Ipa, K_MAX, ParamsDir, Verdict};
 use serde::Serialize;
 use serde_json::json;
 
 use super::Context;
+#[cfg(feature = "evm")]
+use super::evm;
 use crate::arguments::Verify;
 use crate::bundle::Bundle;
 use crate::workbench::params_dir;
@@ -111,8 +113,8 @@ fn check_key(key: &str, wanted: Option<&str>) -> anyhow::Result<()> {
 
 /// Verifies on this machine.
 fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Result<Judged> {
-    let circuit = Circuit::decode(&bundle.circuit).context("circuit.bin is no circuit")?;
-    // Whoever verifies chose the bundle; only what the prover itself cannot do is refused.
+    let circuit = Circuit::decode(&bundle.circuit).context("circuit.bin is not a circuit")?;
+    // The user chose the bundle, so only what the prover itself cannot do is refused.
     let limits = Limits {
         k_max: K_MAX,
         ..Limits::default()
@@ -128,31 +130,51 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         manifest.circuit_digest.escape_debug()
     );
     let public_inputs = manifest.flat_public_inputs(circuit.circuit())?;
-    let spinner = progress::spinner(context.output, "rebuilding the verifying key");
-    let prover = Halo2Ipa::new(ParamsDir::open(params_dir()?)?, 0);
-    let keys = prover.verifying(&circuit)?;
-    let key = keys.key_digest().to_string();
-    ensure!(
-        key == manifest.key_digest,
-        "the circuit's key is {key}, bundle.json says {}: another version of the prover, or a \
-         bundle that was tampered with",
-        manifest.key_digest.escape_debug()
-    );
-    check_key(&key, wanted)?;
-    let verdict = prover.verify(&circuit, &public_inputs, &bundle.proof)?;
-    spinner.finish_and_clear();
-    let reason = match &verdict {
-        Verdict::Valid => manifest.revoked.as_ref().map(revocation),
-        Verdict::Invalid { reason } => Some(reason.to_string()),
+    let accept = |key: &str| {
+        ensure!(
+            key == manifest.key_digest,
+            "the circuit's key is {key}, bundle.json says {}: another version of the prover, or a \
+             bundle that was tampered with",
+            manifest.key_digest.escape_debug()
+        );
+        check_key(key, wanted)
     };
+    let spinner = progress::spinner(context.output, "rebuilding the verifying key");
+    let fault = match &manifest.kzg {
+        None => with_ipa(&circuit, &public_inputs, &bundle.proof, accept)?,
+        #[cfg(feature = "evm")]
+        Some(kzg) => evm::verify(&circuit, kzg, &public_inputs, &bundle.proof, accept)?,
+        #[cfg(not(feature = "evm"))]
+        Some(_) => anyhow::bail!(
+            "the bundle has a proof for Ethereum, which this program cannot verify: build it with \
+             the feature `evm`"
+        ),
+    };
+    spinner.finish_and_clear();
+    let reason = fault.or_else(|| manifest.revoked.as_ref().map(revocation));
     Ok(Judged {
-        valid: verdict.is_valid() && manifest.revoked.is_none(),
+        valid: reason.is_none(),
         revoked: manifest.revoked,
         reason,
         plugin: None,
         claimed_plugin: manifest.plugin,
-        key_digest: key,
+        key_digest: manifest.key_digest,
         public_inputs: manifest.public_inputs,
+    })
+}
+
+/// Verifies a proof and returns why it is invalid, if it is. `accept` checks the key's digest first.
+fn with_ipa(
+    circuit: &CheckedCircuit,
+    public_inputs: &[u8],
+    proof: &[u8],
+    accept: impl FnOnce(&str) -> anyhow::Result<()>,
+) -> anyhow::Result<Option<String>> {
+    let prover = Halo2Ipa::new(ParamsDir::open(params_dir()?)?, 0);
+    accept(&prover.verifying(circuit)?.key_digest().to_string())?;
+    Ok(match prover.verify(circuit, public_inputs, proof)? {
+        Verdict::Valid => None,
+        Verdict::Invalid { reason } => Some(reason.to_string()),
     })
 }
 

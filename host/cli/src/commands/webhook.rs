@@ -32,7 +32,7 @@ pub(crate) async fn run(context: &Context, verb: Webhook) -> anyhow::Result<Exit
         Webhook::Delete { id } => {
             client.delete_webhook(&id).await?;
             print::result(output, &serde_json::json!({"deleted": id}), |_| {
-                print::line(format_args!("{id} is gone"));
+                print::line(format_args!("{id} is deleted"));
             })?;
         }
         Webhook::Test { id } => {
@@ -78,23 +78,24 @@ fn show(webhook: &View) {
     if let Some(since) = &webhook.disabled_at {
         print::line(format_args!("disabled       {since}"));
         print::remark(format_args!(
-            "the receiver answered 410 (gone); once it takes events again: aureole webhook test {}",
+            "the receiver answered 410 Gone; when it accepts events again, run: aureole webhook \
+             test {}",
             webhook.id
         ));
     }
     if let Some(until) = &webhook.previous_secret_until {
-        print::line(format_args!("old secret     signs until {until}"));
+        print::line(format_args!("old secret     valid until {until}"));
     }
     if let Some(secret) = &webhook.secret {
         print::line(format_args!("secret         {secret}"));
-        print::remark("the secret is not shown again");
+        print::remark("the secret is shown only now: save it");
     }
 }
 
 fn test(tried: &WebhookTest) {
     let status = tried.status.map(|status| status.to_string());
     let what = match (tried.delivered, &tried.failure) {
-        (true, _) => "the receiver took it",
+        (true, _) => "delivered",
         (false, Some(failure)) => failure.as_str(),
         (false, None) => "not delivered",
     };
@@ -105,7 +106,7 @@ fn test(tried: &WebhookTest) {
 fn deliveries(list: &DeliveryList) {
     list.deliveries.iter().for_each(delivery);
     if list.more {
-        print::remark("more events wait than are shown");
+        print::remark("more events are waiting than shown here");
     }
 }
 

@@ -1,4 +1,4 @@
-//! `aureole worker`: who is joined, who is in quarantine.
+//! `aureole worker`: lists workers and lifts quarantines.
 
 use aureole_client::rest::WorkerList;
 
@@ -25,7 +25,7 @@ fn show(listed: &WorkerList) {
             (None, false, _) => "away".to_owned(),
         };
         print::line(format_args!(
-            "{}  {standing}  {} proofs did not verify",
+            "{}  {standing}  {} invalid proofs",
             worker.name, worker.invalid_proofs
         ));
     }

@@ -1,4 +1,4 @@
-//! Tenants, keys, usage and the trail as text.
+//! Prints tenants, keys, usage and administrative acts as text.
 
 use aureole_client::rest::{AuditTrail, Key, Me, Quotas, Tenant, Usage};
 
@@ -41,7 +41,7 @@ pub(crate) fn key(key: &Key) {
     let state = match (key.revoked_at, key.expires_at) {
         (Some(at), _) => format!("revoked {at}"),
         (None, Some(end)) => format!("until {end}"),
-        (None, None) => "without an end".to_owned(),
+        (None, None) => "no expiry".to_owned(),
     };
     line(format_args!(
         "{}  {:<10} {:<24} {state:<34} {}",
@@ -52,7 +52,7 @@ pub(crate) fn key(key: &Key) {
     ));
 }
 
-/// Who the caller is, and what its tenant has used and has.
+/// Prints the caller's identity and the tenant's usage.
 pub(crate) fn me(me: &Me) {
     line(format_args!("{:<24} {:>16}", "tenant", me.tenant));
     line(format_args!("{:<24} {:>16}", "role", me.role.name()));

@@ -25,7 +25,8 @@ use recorder::{CIRCUIT, EMPTY, KEY, KEY_DIGEST, Recorder, TASK, checkpoint};
 const OPENAPI: &str = include_str!("../../../api/openapi.json");
 
 /// Operations that no command asks for.
-const ABSENT: [(&str, &str); 10] = [
+const ABSENT: [(&str, &str); 11] = [
+    ("listVersions", "they stand in `aureole plugin list`"),
     (
         "prove",
         "submitTask does it with more options: `aureole prove`",
@@ -60,6 +61,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("showCircuit", "circuit show CIRCUIT"),
     ("checkInput", "circuit check CIRCUIT --input input.json"),
     ("downloadCircuit", "task bundle TASK -o downloaded"),
+    ("getContract", "circuit contract CIRCUIT -o Verifier.sol"),
     ("showCircuitKey", "verifying-key show CIRCUIT"),
     (
         "revokeVerifyingKey",

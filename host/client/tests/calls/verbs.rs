@@ -81,6 +81,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "ready": |client| client.ready();
     "me": |client| client.me();
     "listPlugins": |client| client.plugins();
+    "listVersions": |client| client.versions("merkle");
     "showPlugin": |client| client.plugin("merkle", WAIT);
     "showPluginVersion": |client| client.plugin("merkle@0.1.0", WAIT);
     "putPlugin": |client| client.publish_plugin(component(), Some(&signature()), WAIT, |_, _| {});
@@ -90,6 +91,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "putCircuit": |client| client.put_circuit(&circuit(), WAIT);
     "showCircuit": |client| client.circuit(CIRCUIT, WAIT);
     "downloadCircuit": |client| client.circuit_ir(CIRCUIT);
+    "getContract": |client| client.contract(CIRCUIT);
     "checkInput": |client| client.check(CIRCUIT, &check());
     "showCircuitKey": |client| client.circuit_key(CIRCUIT);
     "revokeVerifyingKey": |client| client.revoke_verifying_key(CIRCUIT, "leaked");

@@ -1,4 +1,4 @@
-//! One peer, as seen from this member: its depot and its vault.
+//! A client of another member's depot and vault.
 
 use std::time::Duration;
 
@@ -18,12 +18,12 @@ use super::limits::CALL_PATIENCE;
 use super::peers::{Membership, Peers};
 use crate::dial::DialError;
 
-/// A peer did not do what it was asked.
+/// A call to another member failed.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum PeerError {
-    /// Its address cannot be dialled.
-    #[error("member {member} cannot be dialled")]
+    /// Its address or the TLS settings are unusable.
+    #[error("cannot connect to member {member}")]
     Dial {
         /// The member.
         member: u64,
@@ -31,7 +31,10 @@ pub enum PeerError {
         source: DialError,
     },
     /// It answered with an error, or the connection broke.
-    #[error("member {member} at {address} refused or broke off: {}", source.message())]
+    #[error(
+        "member {member} at {address} refused the request or closed the connection: {}",
+        source.message()
+    )]
     Call {
         /// The member.
         member: u64,
@@ -50,8 +53,8 @@ pub enum PeerError {
         /// How long it was waited for.
         patience: Duration,
     },
-    /// It answered with something that is no answer.
-    #[error("member {member} at {address} answered with {what}")]
+    /// Its answer is malformed.
+    #[error("member {member} at {address} sent an invalid answer: {what}")]
     Nonsense {
         /// The member.
         member: u64,
@@ -101,7 +104,7 @@ pub(super) fn peers_of(peers: &dyn Peers, group: &Membership) -> Vec<Peer> {
         peer.inspect_err(|error| {
             tracing::warn!(
                 error = error as &dyn std::error::Error,
-                "a member is left out"
+                "skipping a member: cannot connect to it"
             );
         })
         .ok()
@@ -144,7 +147,7 @@ impl Peer {
         let mut client = self.client.clone();
         let has = self.within(CALL_PATIENCE, client.has(request)).await?.has;
         if has.len() != digests.len() {
-            return Err(self.nonsense("another number of answers than questions"));
+            return Err(self.nonsense("the number of answers is wrong"));
         }
         Ok(has)
     }
@@ -183,7 +186,7 @@ impl Peer {
         };
         let key = InputKey::from_bytes(key);
         key.map(Some)
-            .ok_or_else(|| self.nonsense("a key that is none"))
+            .ok_or_else(|| self.nonsense("the key is malformed"))
     }
 
     /// Has the peer collect.

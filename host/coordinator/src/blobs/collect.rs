@@ -1,9 +1,8 @@
-//! Collection: what nothing refers to any more is removed, on this member or on all.
+//! Removes unused blobs, on this member or on all.
 //!
-//! A blob stays while a root refers to it: the ledger, and whoever else shows history. It also
-//! stays while it was put less than a grace ago, for whoever put it may be about to refer to it. A
-//! reference that is made after the roots were asked comes with a put, which makes its blob young
-//! even if it was here before.
+//! A blob is kept while the ledger or another source of references, such as history, refers to it.
+//! It is also kept for a grace period after it was stored, because a reference may follow. A later
+//! reference always comes with storing the blob again, which renews its age.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -24,7 +23,7 @@ use super::replicated::Replicated;
 /// A root could not tell what it refers to.
 pub type RootsError = Box<dyn Error + Send + Sync>;
 
-/// Somebody who refers to blobs.
+/// A source of references to blobs.
 #[async_trait]
 pub trait Roots: Send + Sync + fmt::Debug + 'static {
     /// Every blob it refers to, in any order, some perhaps more than once. It must not leave one
@@ -40,13 +39,13 @@ pub trait Roots: Send + Sync + fmt::Debug + 'static {
 #[non_exhaustive]
 pub enum CollectError {
     /// What is referred to is not known.
-    #[error("what is still referred to is not known, so nothing is removed")]
+    #[error("nothing is removed, because the blobs in use could not be determined")]
     Roots(#[source] RootsError),
     /// The depot failed.
-    #[error("the depot failed while it was collected")]
+    #[error("the disk failed while unused blobs were removed")]
     Depot(#[from] DepotError),
     /// Another member failed.
-    #[error("another member did not collect")]
+    #[error("another member could not remove its unused blobs")]
     Peer(#[from] PeerError),
 }
 
@@ -85,7 +84,7 @@ pub struct CollectedReport {
 // === impl Collector ===
 
 impl Collector {
-    /// Takes a member's depot and everybody who refers to what is in it.
+    /// Creates a collector for a member's depot, with all sources of references.
     pub fn new(depot: Depot, roots: Vec<Arc<dyn Roots>>) -> Self {
         Self::with_grace(depot, roots, COLLECT_GRACE)
     }
@@ -120,7 +119,7 @@ impl Collector {
             bytes = collected.bytes(),
             referenced = collected.referenced,
             young = collected.young,
-            "collected the depot"
+            "removed unused blobs"
         );
         Ok(collected)
     }

@@ -1,5 +1,4 @@
-//! Upkeep of one member's disk: what the ledger calls for is here, whole, and what it calls off is
-//! gone.
+//! Maintains a member's disk: fetches missing and damaged blobs, and removes unused ones.
 //!
 //! ```text
 //! events ──▶ watch ── a task ended ─────▶ its key is destroyed, its sealed input removed
@@ -9,7 +8,7 @@
 //!        ──▶ collect: removes what nothing refers to
 //! ```
 //!
-//! Everything here may be late or done twice; nothing waits for it but the disk.
+//! All of this may happen late or twice. Only the state of the disk depends on it.
 
 mod pull;
 mod scrub;
@@ -161,7 +160,7 @@ impl Keeper {
         self.stop.cancel();
         for task in std::mem::take(&mut self.tasks) {
             if let Err(error) = task.await {
-                tracing::error!(%error, "a part of the upkeep did not end well");
+                tracing::error!(%error, "a background task failed");
             }
         }
     }
@@ -250,13 +249,13 @@ async fn collect(shared: Arc<Shared>) {
             caught_up = shared.coordinator.caught_up() => caught_up,
         };
         if let Err(error) = caught_up {
-            tracing::warn!(%error, "nothing is collected in this round");
+            tracing::warn!(%error, "unused blobs are not removed in this round");
             continue;
         }
         if let Err(error) = shared.collector.collect(false).await {
             tracing::warn!(
                 error = &error as &dyn std::error::Error,
-                "nothing was collected"
+                "unused blobs could not be removed"
             );
         }
     }
@@ -279,7 +278,7 @@ impl Shared {
     /// The same for keys of submissions that never came to be. A member that may lack facts destroys none:
     /// their tasks may stand in what it has not read yet.
     async fn sweep_orphans(&self) {
-        // There hardly are any, and then nobody need be asked.
+        // Usually no key is left over, and the other members need not be asked.
         if matches!(self.keys.orphans(ORPHAN_GRACE).await, Ok(found) if found.is_empty()) {
             return;
         }
@@ -303,7 +302,7 @@ impl Shared {
             Err(error) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    "keys are not swept"
+                    "the keys of ended tasks could not be destroyed"
                 );
             }
         }
@@ -320,7 +319,7 @@ impl Shared {
         let Some(input) = input else { return };
         if let Err(error) = self.keys.forget(id, input).await {
             tracing::error!(task = %id, error = &error as &dyn std::error::Error,
-                "an input's key is not destroyed");
+                "the key of an input could not be destroyed");
         }
         self.remove_input(id, &input).await;
     }
@@ -328,7 +327,7 @@ impl Shared {
     async fn remove_input(&self, task: TaskId, input: &Digest) {
         if let Err(error) = self.replicated.remove(input).await {
             tracing::warn!(%task, error = &error as &dyn std::error::Error,
-                "a sealed input stays until it is collected");
+                "a sealed input could not be removed; it will be removed with other unused blobs");
         }
     }
 }

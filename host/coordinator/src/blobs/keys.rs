@@ -1,10 +1,8 @@
-//! The keys of private inputs, on a majority of the members' disks, and nowhere once a task has
-//! ended.
+//! The keys of private inputs: on the disks of a majority, and destroyed when the task has ended.
 //!
-//! A key goes from the member that seals to the others' vaults, never through Raft's log. Each
-//! sealing has a key of its own, stored under the task and the digest of what was sealed, and the
-//! ledger names that digest: whoever reads a key reads the right one, however often a submission
-//! was tried and wherever.
+//! Keys are copied directly to the other members' vaults, not through Raft's log. Each encrypted
+//! input has its own key, stored under the task and the digest of the encrypted data. The ledger
+//! has that digest, so the right key is found even if a submission was repeated on another member.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
@@ -38,12 +36,11 @@ pub enum Fate {
 #[non_exhaustive]
 pub enum KeysError {
     /// This member's vault failed.
-    #[error("the vault of input keys failed")]
+    #[error("the store of input keys failed")]
     Vault(#[from] VaultError),
     /// Too few members have the key on disk.
     #[error(
-        "the key is on disk at {stored} of {members} members, {needed} are needed before anything \
-         may rely on it"
+        "only {stored} of {members} coordinators have stored the key, and {needed} must have it"
     )]
     NoMajority {
         /// Members that have it.
@@ -53,8 +50,8 @@ pub enum KeysError {
         /// Voting members.
         members: u32,
     },
-    /// Nobody who answered has the key, and somebody did not answer.
-    #[error("the key of {task} is not here, and not every member could be asked: {detail}")]
+    /// No answering member has the key, and at least one did not answer.
+    #[error("this member lacks the key of {task}, and not every other member answered: {detail}")]
     Unreachable {
         /// The task.
         task: TaskId,
@@ -181,7 +178,7 @@ impl KeyRing {
         }
         let vault = self.inner.vault.clone();
         blocking(move || vault.put(task, &input, &key)).await?;
-        // It may have ended while the key was being written, and whoever destroys keys found none.
+        // The task may have ended while the key was being written, too late for its destruction.
         if self.fate(task, &input) == Fate::Ended {
             self.forget(task, input).await?;
         }
@@ -273,7 +270,8 @@ impl KeyRing {
             Ok(Some(key)) => return Ok(Some(key)),
             Ok(None) => {}
             Err(KeysError::Vault(VaultError::BadKey { bytes, .. })) => {
-                tracing::warn!(%task, bytes, "a key is damaged; looking for a peer's");
+                tracing::warn!(%task, bytes,
+                    "an input key is damaged on disk; fetching it from another member");
                 self.forget(task, input).await?;
             }
             Err(error) => return Err(error),

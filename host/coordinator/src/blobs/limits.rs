@@ -1,4 +1,4 @@
-//! The numbers of blob replication, each with its reason.
+//! The limits of blob replication, each with its reason.
 
 use std::time::Duration;
 
@@ -29,8 +29,8 @@ pub(super) const PUTS_AT_ONCE: usize = 16;
 /// largest. More uploads wait.
 pub(super) const RECEIVED_KIB_MAX: u32 = 512 << 10;
 
-/// How long a blob may take to arrive once it has a place: the largest at 10 Mbit/s. Whoever is
-/// slower gives its place to others.
+/// How long a transfer may take once it has a slot: the largest blob at 10 Mbit/s. A slower sender
+/// loses its slot.
 pub(super) const RECEIVE_PATIENCE: Duration = Duration::from_secs(60);
 
 /// Parts of blobs that are sent at a time, of 1 MiB each. More requests wait.
@@ -71,7 +71,7 @@ pub(super) const REPAIR_REST_MAX: Duration = Duration::from_secs(120);
 /// election takes less. A member that reads a longer log looks again with the next round.
 pub(super) const CAUGHT_UP_PATIENCE: Duration = Duration::from_secs(2);
 
-/// The pause before it is asked again: that nobody leads is answered at once.
+/// The pause before the next try, because a group without a leader answers at once.
 pub(super) const CAUGHT_UP_PAUSE: Duration = Duration::from_millis(50);
 
 /// Bytes that repair pulls a second at most, so that it leaves room for proofs and Raft on a gigabit.

@@ -1,4 +1,4 @@
-//! Who the members are, and how each is reached.
+//! The other members and their channels.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -19,7 +19,7 @@ pub struct Membership {
     pub addresses: BTreeMap<u64, String>,
 }
 
-/// Tells who the members are and reaches them. Called often; must not block.
+/// Lists the members and connects to them. Called often; must not block.
 pub trait Peers: Send + Sync + fmt::Debug + 'static {
     /// The members as of now.
     fn group(&self) -> Membership;
@@ -34,8 +34,8 @@ pub trait Peers: Send + Sync + fmt::Debug + 'static {
 /// Asks for the members.
 type Ask = Box<dyn Fn() -> Membership + Send + Sync>;
 
-/// The members of a coordinator that starts later than what needs to reach them: until it is
-/// attached there are none, and whatever needs a majority is refused.
+/// The members of a coordinator that starts later than its users. Until it is attached the list is
+/// empty, and everything that needs a majority is refused.
 pub struct Links {
     dial: Arc<dyn Dial>,
     ask: OnceLock<Ask>,
@@ -51,7 +51,8 @@ impl Membership {
         others.map(|(id, address)| (*id, address.as_str()))
     }
 
-    /// Whether these members are a majority of every set of voters. Without voters nobody is.
+    /// Returns whether these members are a majority of every set of voters. Without voters there is
+    /// no majority.
     #[must_use]
     pub fn is_majority(&self, members: &BTreeSet<u64>) -> bool {
         let majority =
@@ -91,7 +92,7 @@ impl Links {
         }
     }
 
-    /// Says from now on who the members are. Only the first call counts.
+    /// Sets the source of the members. Only the first call counts.
     pub fn attach(&self, ask: impl Fn() -> Membership + Send + Sync + 'static) {
         let _ = self.ask.set(Box::new(ask));
     }

@@ -1,4 +1,4 @@
-//! Which blobs the ledger refers to.
+//! Lists the blobs that the ledger refers to.
 
 use async_trait::async_trait;
 use aureole_ledger::{
@@ -13,6 +13,7 @@ use crate::Coordinator;
 /// caller holds the facts for as long as it runs, and sorts afterwards.
 pub fn references(state: &State) -> Vec<Digest> {
     let mut found = Vec::new();
+    found.extend(state.ceremony().map(|params| params.digest));
     state
         .plugins()
         .for_each(|plugin| of_plugin(plugin, &mut found));

@@ -1,4 +1,4 @@
-//! Blobs on a majority of the members' disks.
+//! Stores blobs on the disks of a majority of the members.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -109,11 +109,11 @@ impl Replicated {
             Err(error) => return Err(error),
         };
         if !matches!(seen, DepotError::NotFound { .. }) {
-            tracing::warn!(%digest, "a rotten blob was replaced by a peer's");
+            tracing::warn!(%digest, "replaced a damaged blob with a copy from another member");
         }
         if let Err(error) = self.local().put(bytes.clone()).await {
             tracing::warn!(%digest, error = &error as &dyn std::error::Error,
-                "a pulled blob is not kept");
+                "a blob from another member could not be stored");
         }
         Ok(bytes)
     }

@@ -1,9 +1,8 @@
-//! Blobs and keys over the internal wire.
+//! gRPC services for blobs and keys.
 //!
-//! [`BlobsService`] is for workers: it stores on a majority and pulls what this member lacks.
-//! [`ReplicasService`] is for the other members: it answers from this member's disk alone, so that
-//! no question goes round in circles. Who may call which is decided before a call gets here, by the
-//! interceptor of whoever serves them.
+//! [`BlobsService`] is for workers: it stores on a majority and fetches missing blobs.
+//! [`ReplicasService`] is for the other members: it uses only this member's disk, so that requests
+//! do not go in circles. An interceptor checks the caller's permission before.
 
 use std::fmt;
 use std::pin::Pin;
@@ -30,7 +29,7 @@ use super::replicated::Replicated;
 /// Parts of a blob on their way out. The stream keeps its place among those that are sent.
 type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
 
-/// Bounds what a service holds in memory; whoever finds it full waits.
+/// Limits the memory of a service; further callers wait.
 #[derive(Clone, Debug)]
 struct Gates {
     received_kib: Arc<Semaphore>,
@@ -75,9 +74,10 @@ impl Gates {
         let kib = u32::try_from(head.total.div_ceil(1024)).unwrap_or(RECEIVED_KIB_MAX);
         let _room = permit(Arc::clone(&self.received_kib).acquire_many_owned(kib).await)?;
         let body = timeout(RECEIVE_PATIENCE, transfer::read_body(&mut stream, head)).await;
-        let upload = body.map_err(|_| Status::deadline_exceeded("the blob came too slowly"))??;
+        let upload =
+            body.map_err(|_| Status::deadline_exceeded("the blob arrived too slowly"))??;
         if Digest::of(&upload.bytes) != claimed {
-            let told = format!("the bytes that came are not those of {claimed}");
+            let told = format!("the received bytes do not have the digest {claimed}");
             return Err(Status::data_loss(told));
         }
         store(upload.bytes).await.map_err(|error| status(&error))?;
@@ -279,7 +279,7 @@ async fn has(
 ) -> Result<Response<v1::HasBlobsReply>, Status> {
     let asked = request.digests.len();
     if asked > HAS_DIGESTS_MAX {
-        let told = format!("{asked} digests in one question, {HAS_DIGESTS_MAX} are taken");
+        let told = format!("the request has {asked} digests, {HAS_DIGESTS_MAX} are allowed");
         return Err(Status::out_of_range(told));
     }
     let mut has = Vec::with_capacity(asked);

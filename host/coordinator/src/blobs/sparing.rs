@@ -1,8 +1,8 @@
-//! Pulling from peers, without waiting blob after blob for one that does not answer.
+//! Fetches blobs from other members, and skips those that keep failing.
 //!
-//! Each peer has a circuit breaker. It is for reading alone, which needs one peer that has the blob: who
-//! kept failing is left out for a while, and asked after all when nobody else could help. What is
-//! written goes to everybody at once, and must (`spread.rs`); so does the question for a key (`keys.rs`).
+//! Each member has a circuit breaker, for reading only, because any member with the blob is enough.
+//! A failing member is asked only if no other could help. Writes (`spread.rs`) and requests for
+//! keys (`keys.rs`) go to all members.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -97,7 +97,8 @@ impl Holder for Spared {
             Err(recloser::Error::Rejected) => {
                 self.left_out.store(true, Ordering::Relaxed);
                 Err(HolderError {
-                    reason: "left alone for a while, it kept failing".to_owned(),
+                    reason: "skipped after repeated failures: its circuit breaker is open"
+                        .to_owned(),
                 })
             }
         }

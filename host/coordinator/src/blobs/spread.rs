@@ -1,4 +1,4 @@
-//! Bringing something to the disks of a majority.
+//! Writes blobs and keys to the disks of a majority.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -91,9 +91,9 @@ where
             }
             Ok(Err(error)) => {
                 let error = &error as &dyn std::error::Error;
-                tracing::warn!(member, error, "a member did not store what it was sent");
+                tracing::warn!(member, error, "a member could not store a blob");
             }
-            Err(_) => tracing::warn!(member, "a member did not store what it was sent in time"),
+            Err(_) => tracing::warn!(member, "a member did not store a blob in time"),
         }
     }
     let (stored, needed, members) = group.tally(&stored);

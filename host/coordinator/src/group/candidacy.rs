@@ -1,12 +1,13 @@
-//! When this member stands for election: while it hears no leader, and most of the others hear none either
-//! (Ongaro, *Consensus: bridging theory and practice*, section 9.6).
+//! Decides when this member starts an election: if it has lost the leader, and most of the others
+//! have lost it too (Ongaro, *Consensus: bridging theory and practice*, section 9.6).
 //!
-//! Openraft does not ask first. It raises its term, and a leader that hears of a higher term steps down, though
-//! only this member was cut off from it. It also has a leader vote for others, which its followers do not do while
-//! they hear it.
+//! openraft does not ask the others first. It increases its term, and a leader that sees a higher
+//! term steps down, even if only this member was disconnected. It also lets a leader vote for
+//! others, while followers refuse to vote as long as they hear their leader.
 //!
-//! The same questions find two members that must not go on: one that was removed from the group, and one that
-//! was started from a copy of another's folder. Two processes with one vote could elect two leaders.
+//! The same requests detect two kinds of members that must stop: one that was removed from the
+//! group, and one that was started from a copy of another member's folder. Two processes with the
+//! same vote could elect two leaders.
 
 use std::sync::Arc;
 
@@ -103,7 +104,8 @@ impl Group {
         is_in(members, self.identity.member, self.identity.incarnation)
     }
 
-    /// Asks every member, and whoever answers at this one's address. An error says why this member must stop.
+    /// Asks every member, and also this member's own address. An error is the reason why this
+    /// member must stop.
     async fn may_stand(&self, was_member: bool) -> Result<bool, Reason> {
         let members = self.raft.metrics().borrow().membership_config.clone();
         if !self.is_in(&members) {
@@ -161,9 +163,9 @@ impl Group {
             return Ok(());
         }
         Err(format!(
-            "another process runs as member {me}, at the address by which the group knows it: this one was \
-             started from a copy of its folder. Remove the copy; for a further coordinator take an empty folder \
-             and an id of its own, and add it to the group"
+            "another process runs as member {me} at its address: this process was started from a \
+             copy of its folder. Remove the copy. To have another coordinator, start it with an \
+             empty folder and its own id, and add it to the group"
         ))
     }
 

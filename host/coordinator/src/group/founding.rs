@@ -1,9 +1,9 @@
-//! How a group comes about, once.
+//! Founds a new group.
 //!
-//! Of several founders the one with the lowest id founds, and only when every other has answered
-//! that it is empty: a founder with data means that the group exists, and that this member's folder
-//! is empty because its disk was lost. Such a member must not found a second group, nor pass for the
-//! one that voted. The others wait to be told.
+//! The founder with the lowest id creates the group, but only when all others have answered that
+//! they have no data. If one has data, the group already exists, and this member's folder is empty
+//! because its disk was lost. Such a member must not create a second group, nor vote under its old
+//! identity. The other founders wait.
 
 use std::collections::BTreeMap;
 
@@ -97,10 +97,10 @@ pub(crate) async fn found(group: &Group, founding: &Founding) -> Result<(), Foun
         .map_err(|error| raft(error.to_string()))
 }
 
-/// Says now and then whom the group waits for.
+/// Logs occasionally which member the group waits for.
 fn waiting(asked: u32, founder: u64, error: &PeerError) {
     if asked.is_multiple_of(100) {
-        tracing::info!(founder, %error, "waiting for a founder");
+        tracing::info!(founder, %error, "waiting for another coordinator to found the cluster");
     }
 }
 
@@ -113,7 +113,8 @@ pub(crate) async fn alone(raft: &Raft, id: u64, me: Member) -> Result<(), Foundi
             .await
             .map_err(|error| failed(error.to_string()))?;
     } else if raft.metrics().borrow().state != openraft::ServerState::Leader {
-        // Nobody leads who has just started, and the only voter need not wait for an election timeout.
+        // There is no leader after a start, and the only voter need not wait for an election
+        // timeout.
         raft.trigger()
             .elect()
             .await

@@ -1,4 +1,4 @@
-//! Whether this member had to stop by itself, and why: for the process, which should end.
+//! Stops this member after an error and keeps the reason, so that the process can exit.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::raft::{Member, Raft};
 #[derive(Clone, Debug)]
 pub(crate) struct Halt {
     reason: watch::Sender<Option<String>>,
-    /// Raft is shut down once, whoever wants it first.
+    /// Raft is shut down only once.
     ended: Arc<OnceCell<()>>,
 }
 
@@ -29,7 +29,7 @@ impl Halt {
     pub(crate) async fn end(&self, raft: &Raft) {
         let shut_down = async {
             if let Err(error) = raft.shutdown().await {
-                tracing::error!(%error, "raft did not end well");
+                tracing::error!(%error, "Raft failed while it stopped");
             }
         };
         self.ended.get_or_init(|| shut_down).await;
@@ -62,17 +62,17 @@ impl Halt {
         let mut metrics = raft.metrics();
         let runs = |metrics: &RaftMetrics<u64, Member>| metrics.running_state.is_ok();
         let ended = tokio::select! {
-            // First: whoever stops Raft for a reason says it before.
+            // Checked first, because the reason is stored before Raft is stopped.
             biased;
             Ok(reason) = reason.wait_for(Option::is_some) => {
-                reason.clone().unwrap_or_else(|| "no reason".to_owned())
+                reason.clone().unwrap_or_else(|| "unknown reason".to_owned())
             }
             ended = metrics.wait_for(|metrics| !runs(metrics)) => match ended {
                 Ok(metrics) => match &metrics.running_state {
                     Err(fatal) => fatal.to_string(),
-                    Ok(()) => "raft has ended".to_owned(),
+                    Ok(()) => "Raft has stopped".to_owned(),
                 },
-                Err(_) => "raft has ended".to_owned(),
+                Err(_) => "Raft has stopped".to_owned(),
             },
         };
         self.reason().unwrap_or(ended)

@@ -1,4 +1,4 @@
-//! Who leads, as a value that can be watched.
+//! The current leader, as a value that can be watched.
 
 use openraft::ServerState;
 use tokio::sync::watch;
@@ -17,7 +17,7 @@ pub struct Leader {
 
 /// Follows who leads, as far as one member knows. Cheap to clone.
 ///
-/// Hands out copies only: whoever kept a borrow would stop the thread that sends the beats.
+/// Returns only copies, because holding a borrow would block the thread that sends heartbeats.
 #[derive(Clone, Debug)]
 pub struct LeaderWatch(watch::Receiver<Option<Leader>>);
 
@@ -43,7 +43,7 @@ impl LeaderWatch {
         Ok(self.0.borrow_and_update().clone())
     }
 
-    /// Waits until `is_it` holds of who leads, and returns who that is.
+    /// Waits until `is_it` accepts the leader, and returns it.
     ///
     /// # Cancel safety
     /// Dropping the future loses no change.
@@ -82,7 +82,7 @@ pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> Le
             leader.send_if_modified(|stands| {
                 let differs = *stands != now;
                 if differs {
-                    tracing::info!(leader = ?now, "the leader is another");
+                    tracing::info!(leader = ?now, "the leader has changed");
                     *stands = now;
                 }
                 differs
@@ -98,7 +98,7 @@ pub(crate) fn leader_of(metrics: &Metrics, misses: bool) -> Option<Leader> {
     let lost = (misses && metrics.state != ServerState::Leader)
         || metrics.running_state.is_err()
         || (metrics.state == ServerState::Leader && is_alone_in_it(metrics))
-        // Whoever stands for election follows nobody.
+        // A candidate has no leader.
         || metrics.state == ServerState::Candidate;
     if lost {
         return None;

@@ -1,5 +1,5 @@
-//! Linearizable reads: before one, a majority confirms that this member leads. Reads that come in
-//! while a confirmation is under way share the next one.
+//! Linearizable reads: before a read, a majority confirms that this member is still the leader.
+//! Reads that arrive during a confirmation share the next one.
 //!
 //! A follower asks the leader for its read index, and waits until it has applied that much (Ongaro,
 //! *Consensus: bridging theory and practice*, section 6.4).
@@ -22,7 +22,7 @@ type Answer = Result<(), ProposeError>;
 
 /// A member does not know whether it has all that was committed. What its facts do not show may exist.
 #[derive(Debug, Error)]
-#[error("this member may lack facts that were committed before: {why}")]
+#[error("this member may lack facts that the leader has: {why}")]
 pub struct Behind {
     why: String,
 }
@@ -115,18 +115,20 @@ impl Group {
         })
     }
 
-    /// Waits until everything that was committed before this call is applied here, whoever leads. The time
-    /// here is the leader's from then on.
+    /// Waits until everything that was committed before this call is applied here, on any member.
+    /// Afterwards this member's clock follows the leader's.
     pub(crate) async fn caught_up(&self) -> Result<(), Behind> {
         let behind = |why: String| Behind { why };
         let leader = self.leader.now();
-        let leader = leader.ok_or_else(|| behind("nobody leads".to_owned()))?;
+        let leader =
+            leader.ok_or_else(|| behind("the cluster has no leader at the moment".to_owned()))?;
         if leader.id == self.identity.member {
             let led = confirm(&self.raft).await;
             return led.map_err(|error| behind(error.to_string()));
         }
         let member = self.members().remove(&leader.id);
-        let member = member.ok_or_else(|| behind(format!("member {} has left", leader.id)))?;
+        let member =
+            member.ok_or_else(|| behind(format!("member {} has left the group", leader.id)))?;
         let asked = self.clock.stopwatch();
         let answer = self.network.peer(leader.id, &member).read_index().await;
         let ReadIndex { index, now } = answer.map_err(|error| behind(error.to_string()))?;

@@ -1,4 +1,4 @@
-//! What a record of the journal says: one change of the log, as postcard.
+//! The content of a journal record: one change of the log, as postcard.
 
 use serde::{Deserialize, Serialize, Serializer};
 

@@ -1,4 +1,4 @@
-//! One log entry as bytes: a checksum, then its position and payload.
+//! The binary form of a log entry: a checksum, then its position and payload.
 //!
 //! ```text
 //! 8 bytes    the first of SHA-256 over the rest: a flipped bit is noticed on read
@@ -12,7 +12,8 @@ use openraft::{EntryPayload, Membership};
 use super::LogError;
 use crate::raft::{Batch, Entry, LogId, Member};
 
-/// Bytes of the checksum. Eight catch what a disk does; nobody forges the own disk's bytes.
+/// Bytes of the checksum. Eight detect disk errors; forgery is not a concern on the member's own
+/// disk.
 pub(super) const CHECKSUM_BYTES: usize = 8;
 
 /// The most that position and kind take.
@@ -81,7 +82,7 @@ pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> 
         postcard::take_from_bytes(body).map_err(|error| unknown(error.to_string()))?;
     let (log_id, kind): (LogId, u32) = head;
     if log_id.index != index {
-        return Err(damaged(format!("it says it is entry {}", log_id.index)));
+        return Err(damaged(format!("its index is {}", log_id.index)));
     }
     let payload = match kind {
         BLANK => EntryPayload::Blank,

@@ -1,11 +1,11 @@
-//! Why the log cannot be opened, read or written.
+//! Errors of the Raft log.
 
 use std::io;
 use std::path::PathBuf;
 
 use thiserror::Error;
 
-/// Why the log cannot be opened, read or written.
+/// Errors of the Raft log.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum LogError {
@@ -16,7 +16,7 @@ pub enum LogError {
         path: PathBuf,
     },
     /// The file system refused.
-    #[error("the folder {} of the log", path.display())]
+    #[error("cannot use the folder {} of the Raft log", path.display())]
     Folder {
         /// The folder.
         path: PathBuf,
@@ -24,26 +24,16 @@ pub enum LogError {
         source: io::Error,
     },
     /// A read or a write failed.
-    #[error("the log {}: {source}", path.display())]
+    #[error("cannot read or write the log {}: {source}", path.display())]
     Io {
         /// The file.
         path: PathBuf,
         /// What the system said.
         source: io::Error,
     },
-    /// A write failed before: nobody knows what the disk has.
-    #[error("the log {} takes nothing more since a write failed", path.display())]
+    /// An earlier write failed, so the content of the disk is unknown.
+    #[error("the log {} accepts no more entries, because an earlier write failed", path.display())]
     Broken {
-        /// The file.
-        path: PathBuf,
-    },
-    /// The folder has a log of a build from before this form.
-    #[error(
-        "{} is a log that this build does not read: start this member with the build that wrote it, \
-         or give it an empty folder and add it to its group again",
-        path.display()
-    )]
-    Older {
         /// The file.
         path: PathBuf,
     },
@@ -88,7 +78,7 @@ pub enum LogError {
         reason: String,
     },
     /// Entries are missing in the middle.
-    #[error("log entry {expected} is missing: entry {found} follows on the one before")]
+    #[error("log entry {expected} is missing: entry {found} follows the previous one")]
     Gap {
         /// The position that is empty.
         expected: u64,
@@ -107,8 +97,8 @@ pub enum LogError {
     },
     /// The folder is another member's.
     #[error(
-        "the folder {} belongs to member {found_member} of cluster {found_cluster:?}, and this is to \
-         be member {member} of cluster {cluster:?}", path.display()
+        "the folder {} belongs to member {found_member} of cluster {found_cluster:?}, but this \
+         process is configured as member {member} of cluster {cluster:?}", path.display()
     )]
     Identity {
         /// The folder.
@@ -123,13 +113,13 @@ pub enum LogError {
         member: u64,
     },
     /// A new member's identity cannot be drawn.
-    #[error("the system has no randomness: {reason}")]
+    #[error("the system returned no random bytes: {reason}")]
     Randomness {
         /// What the system said.
         reason: String,
     },
     /// An entry cannot be encoded.
-    #[error("a log entry does not encode: {reason}")]
+    #[error("a log entry cannot be encoded: {reason}")]
     Encode {
         /// What was met.
         reason: String,

@@ -1,11 +1,12 @@
-//! The file: records one after another, each with one fsync into space that was made before.
+//! The log file: records one after another, each written with one fsync into preallocated space.
 //!
-//! The file is always a multiple of `LOG_CHUNK_BYTES` long and zeros behind its newest record: a write
-//! changes no length and no map of blocks, so its fsync waits for the data alone. Nothing is written
-//! over: what was dropped goes when the whole journal is written anew under another name and renamed.
+//! The length of the file is a multiple of `LOG_CHUNK_BYTES`, and the space after the newest record
+//! is filled with zeros. So a write does not change the file's length, and its fsync waits only for
+//! the data. Records are never overwritten. Dropped records disappear when the whole journal is
+//! written to a new file, which then replaces the old one.
 //!
-//! After a write or an fsync that failed the journal takes nothing more. What the disk then has nobody
-//! knows, and the system may say that it is there; so a log that is opened is written anew.
+//! After a failed write or fsync, the journal accepts no more records: the content of the disk is
+//! unknown then, even if reads succeed. So a log is always rewritten when it is opened.
 
 use std::fs::File;
 use std::io::{BufWriter, Write as _};
@@ -14,7 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::LogError;
-use super::reader::{FORMAT, MAGIC, Place};
+use super::reader::{FORMAT, MAGIC, RecordPosition};
 use super::sectors::cut;
 use crate::limits::LOG_CHUNK_BYTES;
 
@@ -52,11 +53,11 @@ fn as_u64(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
 
-fn framed(record: u64, content: &[u8], out: &mut Vec<u8>) -> Result<Place, LogError> {
+fn framed(record: u64, content: &[u8], out: &mut Vec<u8>) -> Result<RecordPosition, LogError> {
     cut(record, content, out).ok_or_else(|| LogError::Encode {
         reason: format!("a record of {} bytes", content.len()),
     })?;
-    Ok(Place {
+    Ok(RecordPosition {
         offset: 0,
         record,
         length: u32::try_from(content.len()).unwrap_or(u32::MAX),
@@ -93,14 +94,14 @@ impl Fresh {
     }
 
     /// Writes a record.
-    pub(super) fn write(&mut self, content: &[u8]) -> Result<Place, LogError> {
+    pub(super) fn write(&mut self, content: &[u8]) -> Result<RecordPosition, LogError> {
         let mut sectors = Vec::new();
         let place = framed(self.record, content, &mut sectors)?;
         self.output.write_all(&sectors).map_err(self.failed())?;
         let offset = self.end;
         self.end += as_u64(sectors.len());
         self.record += 1;
-        Ok(Place { offset, ..place })
+        Ok(RecordPosition { offset, ..place })
     }
 
     /// Puts it in the place of the one there is. On disk, with its name, when it returns.
@@ -137,7 +138,7 @@ impl Journal {
     }
 
     /// Appends a record. On disk when it returns.
-    pub(super) fn append(&mut self, content: &[u8]) -> Result<Place, LogError> {
+    pub(super) fn append(&mut self, content: &[u8]) -> Result<RecordPosition, LogError> {
         if self.broken {
             return Err(LogError::Broken {
                 path: self.path.clone(),
@@ -156,7 +157,7 @@ impl Journal {
         let offset = self.end;
         self.end += as_u64(self.framed.len());
         self.record += 1;
-        Ok(Place { offset, ..place })
+        Ok(RecordPosition { offset, ..place })
     }
 
     fn write(&mut self) -> Result<(), std::io::Error> {

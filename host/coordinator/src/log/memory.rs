@@ -1,4 +1,4 @@
-//! What the log says, in memory: where every entry stands, and the newest ones as they are.
+//! The log in memory: the position of every entry in the file, and the newest entries themselves.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -11,7 +11,7 @@ use openraft::RaftLogId as _;
 use super::LogError;
 use super::change::Change;
 use super::entry::decode_entry;
-use super::reader::{Place, Record, read_again};
+use super::reader::{Record, RecordPosition, read_again};
 use crate::identity::Identity;
 use crate::limits::LOG_CACHE_BYTES;
 use crate::raft::{Entry, LogId, Vote};
@@ -21,7 +21,7 @@ use crate::raft::{Entry, LogId, Vote};
 struct Slot {
     log_id: LogId,
     /// Its record.
-    place: Place,
+    place: RecordPosition,
     /// As it is encoded.
     bytes: usize,
     /// The newest ones: replication and the ledger read each shortly after it was written.
@@ -41,15 +41,11 @@ pub(super) struct Memory {
     warm_from: u64,
 }
 
-/// An entry as it was found.
+/// Where to get an entry from.
 #[derive(Debug)]
-pub(super) enum Found {
-    Here(Entry),
-    /// In the file.
-    There {
-        index: u64,
-        place: Place,
-    },
+pub(super) enum EntrySource {
+    Memory(Entry),
+    File { index: u64, place: RecordPosition },
 }
 
 // === impl Memory ===
@@ -89,7 +85,7 @@ impl Memory {
         Ok(())
     }
 
-    pub(super) fn append(&mut self, entry: Entry, bytes: usize, place: Place) {
+    pub(super) fn append(&mut self, entry: Entry, bytes: usize, place: RecordPosition) {
         let log_id = *entry.get_log_id();
         self.drop_entry(log_id.index);
         self.warm_from = self.warm_from.min(log_id.index);
@@ -149,7 +145,7 @@ impl Memory {
     }
 
     /// Says where entries stand now.
-    pub(super) fn moved(&mut self, places: Vec<(u64, Place)>) {
+    pub(super) fn moved(&mut self, places: Vec<(u64, RecordPosition)>) {
         for (index, place) in places {
             if let Some(slot) = self.slots.get_mut(&index) {
                 slot.place = place;
@@ -158,11 +154,11 @@ impl Memory {
     }
 
     /// Finds entries, in order.
-    pub(super) fn range(&self, range: (Bound<u64>, Bound<u64>)) -> Vec<Found> {
+    pub(super) fn range(&self, range: (Bound<u64>, Bound<u64>)) -> Vec<EntrySource> {
         let slots = self.slots.range(range);
         let found = slots.map(|(index, slot)| match &slot.entry {
-            Some(entry) => Found::Here(entry.clone()),
-            None => Found::There {
+            Some(entry) => EntrySource::Memory(entry.clone()),
+            None => EntrySource::File {
                 index: *index,
                 place: slot.place,
             },
@@ -191,10 +187,10 @@ impl Cold {
         }
     }
 
-    pub(super) fn entry(&mut self, found: Found) -> Result<Entry, LogError> {
+    pub(super) fn entry(&mut self, found: EntrySource) -> Result<Entry, LogError> {
         let (index, place) = match found {
-            Found::Here(entry) => return Ok(entry),
-            Found::There { index, place } => (index, place),
+            EntrySource::Memory(entry) => return Ok(entry),
+            EntrySource::File { index, place } => (index, place),
         };
         let record = match self.record.take() {
             Some(record) if record.place == place => record,

@@ -1,8 +1,8 @@
-//! Reading a journal: record after record, to the end or to what never came to be.
+//! Reads a journal record by record, up to its end or to an unfinished record.
 //!
-//! Space that was never written, or an unfinished newest record, is the end. Anything else that is not
-//! a whole record is damage: also a flipped bit in the zeros behind the end, because nothing says
-//! whether a record stood there. A record is unfinished only if nothing follows it: the next one is
+//! The journal ends at unused space or at an unfinished newest record. Everything else that is not
+//! a complete record is damage. This includes a flipped bit in the zeros after the end, because a
+//! record may have been there. Only the last record can be unfinished, because the next one is
 //! begun after its fsync.
 
 use std::fs::File;
@@ -23,7 +23,7 @@ pub(super) const FORMAT: u32 = 3;
 
 /// Where a record stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct RecordPosition {
     /// Of its first sector in the file.
     pub(super) offset: u64,
     pub(super) record: u64,
@@ -34,7 +34,7 @@ pub(super) struct Place {
 /// A record.
 #[derive(Debug)]
 pub(super) struct Record {
-    pub(super) place: Place,
+    pub(super) place: RecordPosition,
     pub(super) content: Vec<u8>,
 }
 
@@ -67,7 +67,7 @@ impl Reader {
         };
         if length == 0 || length % LOG_CHUNK_BYTES != 0 {
             return Err(reader.rotten(format!(
-                "its {length} bytes are no multiple of {LOG_CHUNK_BYTES}: it was cut"
+                "its {length} bytes are not a multiple of {LOG_CHUNK_BYTES}: it was cut"
             )));
         }
         let head = reader.next()?;
@@ -97,9 +97,10 @@ impl Reader {
                 };
             };
             let Some(part) = self.part(&bytes, number, start)? else {
-                if self.unfinished(start, place.map(|place: Place| place.length))? {
+                if self.unfinished(start, place.map(|place: RecordPosition| place.length))? {
                     tracing::info!(record, path = %self.path.display(),
-                        "the newest record of the log was not finished, and is dropped");
+                        "dropping the newest record of the log: the process ended while it was \
+                         written");
                 }
                 return Ok(None);
             };
@@ -125,7 +126,7 @@ impl Reader {
         bytes: &'a Bytes,
         expected: u32,
         start: u64,
-    ) -> Result<Option<(Place, &'a [u8])>, LogError> {
+    ) -> Result<Option<(RecordPosition, &'a [u8])>, LogError> {
         match Sector::of(bytes) {
             Sector::Empty => Ok(None),
             Sector::Part {
@@ -134,7 +135,7 @@ impl Reader {
                 length,
                 content,
             } if record == self.record && number == expected => {
-                let place = Place {
+                let place = RecordPosition {
                     offset: start,
                     record,
                     length,
@@ -142,7 +143,7 @@ impl Reader {
                 Ok(Some((place, content)))
             }
             Sector::Part { record, number, .. } => Err(self.rotten(format!(
-                "part {number} of record {record} stands where part {expected} of record {} belongs",
+                "found part {number} of record {record}, expected part {expected} of record {}",
                 self.record
             ))),
             Sector::Rotten => Err(self.rotten("a checksum differs".to_owned())),
@@ -203,7 +204,11 @@ fn sector_bytes() -> u64 {
 }
 
 /// Reads one record's content again, and checks it again.
-pub(super) fn read_again(file: &File, path: &Path, place: Place) -> Result<Vec<u8>, LogError> {
+pub(super) fn read_again(
+    file: &File,
+    path: &Path,
+    place: RecordPosition,
+) -> Result<Vec<u8>, LogError> {
     let mut content = Vec::new();
     let mut offset = place.offset;
     for number in 0..sectors_for(place.length) {
@@ -227,7 +232,7 @@ pub(super) fn read_again(file: &File, path: &Path, place: Place) -> Result<Vec<u
                 return Err(LogError::Rotten {
                     path: path.to_owned(),
                     before: offset,
-                    reason: format!("part {number} of record {} is gone", place.record),
+                    reason: format!("part {number} of record {} is missing", place.record),
                 });
             }
         }

@@ -1,8 +1,9 @@
-//! Records cut into sectors, each with a checksum and its place.
+//! Splits records into sectors, each with a checksum and its position.
 //!
-//! A disk writes a sector wholly or not at all, and the space behind the newest record is zeros that
-//! nothing was ever written over. So after a crash a sector of an unfinished record is either whole or
-//! zeros, and one that is neither has rotted: the two can be told apart with one fsync for a record.
+//! A disk writes a sector completely or not at all, and the space after the newest record contains
+//! only zeros. So after a crash, each sector of an unfinished record is either complete or zero.
+//! Any other content is damage. This distinguishes the two cases with only one fsync for each
+//! record.
 //!
 //! ```text
 //! 0 .. 8      the first of SHA-256 over the rest of the sector

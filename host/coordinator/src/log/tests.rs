@@ -14,6 +14,7 @@ use std::sync::Arc;
 use openraft::storage::{RaftLogStorage as _, RaftLogStorageExt as _};
 use openraft::{EntryPayload, RaftLogReader as _};
 
+use aureole_ledger::commands::ForgetTasks;
 use aureole_ledger::{Command, TaskId};
 
 use super::journal::Fresh;
@@ -26,7 +27,7 @@ use crate::raft::{Batch, Entry, Vote};
 /// An entry of about a hundred KiB that says which it is.
 fn large(index: u64) -> Entry {
     let tasks = vec![TaskId::from_bytes([u8::try_from(index % 251).unwrap(); 16]); 128];
-    let commands = vec![Command::ForgetTasks { tasks, now: index }; 48];
+    let commands: Vec<Command> = vec![ForgetTasks { tasks, now: index }.into(); 48];
     let encoded: Vec<_> = commands.iter().map(|one| one.encode().unwrap()).collect();
     Entry {
         log_id: openraft::testing::log_id(1, 1, index),

@@ -1,4 +1,4 @@
-//! Writing the log: on a thread of its own, one change after another.
+//! Writes the log in a thread of its own, one change after another.
 
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
@@ -8,8 +8,8 @@ use super::LogError;
 use super::change::{Change, Raw};
 use super::entry::encode_entry;
 use super::journal::{FILE, Fresh, Journal};
-use super::memory::{Cold, Found, Memory};
-use super::reader::Place;
+use super::memory::{Cold, EntrySource, Memory};
+use super::reader::RecordPosition;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_REWRITE_BYTES_MIN};
 use crate::raft::{Entry, LogId, Vote};
 
@@ -21,7 +21,7 @@ pub(super) struct Contents {
     file: Arc<std::fs::File>,
 }
 
-/// The contents, shared with those who read.
+/// The contents, shared with readers.
 pub(super) type Shared = Arc<Mutex<Contents>>;
 
 /// Something to write.
@@ -73,7 +73,7 @@ impl Writer {
         Arc::clone(&self.shared)
     }
 
-    /// Does what comes until nobody is left who could send more.
+    /// Handles requests until all senders are gone.
     pub(super) fn run(mut self, jobs: &mpsc::Receiver<Job>) {
         while let Ok(job) = jobs.recv() {
             job(&mut self);
@@ -131,7 +131,7 @@ impl Writer {
             let memory = &contents.memory;
             (marks(memory), memory.range(ALL), contents.cold())
         };
-        // Not while it is locked: readers go on meanwhile, and nobody else changes it.
+        // Done without the lock, so that readers are not blocked. No other thread changes it.
         let (journal, places) = rewritten(&self.dir, marks, found, cold)?;
         let mut contents = locked(&self.shared);
         contents.memory.moved(places);
@@ -161,9 +161,9 @@ fn marks(memory: &Memory) -> Vec<Change<'static>> {
 fn rewritten(
     dir: &Path,
     marks: Vec<Change<'_>>,
-    found: Vec<Found>,
+    found: Vec<EntrySource>,
     mut cold: Cold,
-) -> Result<(Journal, Vec<(u64, Place)>), LogError> {
+) -> Result<(Journal, Vec<(u64, RecordPosition)>), LogError> {
     let mut fresh = Fresh::begin(dir)?;
     for mark in marks {
         fresh.write(&mark.encode()?)?;

@@ -1,26 +1,28 @@
-//! Who asks the services for members and operators, as far as the trail wants to know.
+//! The identity of a caller of the members' service, for the record of administrative acts.
 
 use tonic::Request;
 
-use super::forward::Asked;
+use super::forward::Origin;
 
-/// Whoever has no certificate is on this machine: plain connections never leave it.
+/// Callers without a certificate are on this machine, because unencrypted connections never leave
+/// it.
 const UNNAMED: &str = "loopback";
 
-/// Who sent a request. Whoever serves the services puts it among the request's extensions, from the
-/// certificate that the caller showed.
+/// The sender of a request. The server adds it to the request's extensions, from the caller's
+/// certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Asker {
     /// Its name, as it is to stand on the trail.
     pub name: String,
-    /// Whether it is a coordinator: one says for whom it passes a request on, and is believed.
+    /// Whether it is a coordinator. Only coordinators may forward requests in another caller's
+    /// name.
     pub is_member: bool,
 }
 
 // === impl Asker ===
 
 impl Asker {
-    /// Says who sent a request. Where nobody shows a certificate everybody may be anybody.
+    /// Returns the sender of a request. Without certificates, the sender is unknown.
     pub fn of<T>(request: &Request<T>) -> Self {
         let known = request.extensions().get::<Self>();
         known.cloned().unwrap_or_else(|| Self {
@@ -29,10 +31,10 @@ impl Asker {
         })
     }
 
-    /// What it asks for is on its own account, or on that of whom it names, if it may.
-    pub(super) fn asks(self, forwarded: bool, named: Option<String>) -> Asked {
+    /// Returns the actor for the request: the sender, or the caller that a coordinator names.
+    pub(super) fn asks(self, forwarded: bool, named: Option<String>) -> Origin {
         let named = named.filter(|_| self.is_member);
-        Asked {
+        Origin {
             forwarded,
             actor: Some(named.unwrap_or(self.name)),
         }

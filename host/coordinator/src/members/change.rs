@@ -1,5 +1,4 @@
-//! Who belongs to the group: carried out at the leader, one change at a time, for `carry_out` holds
-//! `changing` meanwhile.
+//! Changes the members on the leader, one change at a time: `carry_out` holds the lock `changing`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -18,8 +17,8 @@ use crate::raft::Member;
 // === impl Group ===
 
 impl Group {
-    /// Adds a member, or learns the new address of one. Returns when it votes, and nobody votes any
-    /// more who did only before.
+    /// Adds a member, or updates its address. Returns when it is a voter and the change of the
+    /// voters is complete.
     pub(crate) async fn add(&self, id: u64, address: &str) -> Result<(), MemberError> {
         if self.address.is_empty() {
             return Err(MemberError::NoAddress);
@@ -57,7 +56,8 @@ impl Group {
             .await
     }
 
-    /// Asks who is at an address, and refuses a member that must not be added.
+    /// Asks for the identity of the member at an address, and refuses a member that must not be
+    /// added.
     async fn ask(
         &self,
         id: u64,
@@ -172,7 +172,7 @@ impl Group {
         }
     }
 
-    /// Who belongs to the group and who of them votes, as this member knows it.
+    /// The members and voters, as this member knows them.
     pub(super) fn membership(&self) -> Membership<u64, Member> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow();
@@ -186,7 +186,7 @@ impl Group {
         nodes.map(|(&id, member)| (id, member.clone())).collect()
     }
 
-    /// Everybody who votes: while the voters change, those before and those after.
+    /// All voters. During a change, both the old and the new ones.
     pub(crate) fn voters(&self) -> BTreeSet<u64> {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow();
@@ -198,7 +198,7 @@ impl Group {
     }
 }
 
-/// What an entry that was not written means for whoever wants to add a member.
+/// Converts the error of an unwritten entry for the caller that adds a member.
 fn unwritten(error: ProposeError) -> MemberError {
     match error {
         ProposeError::NotLeader { .. } => MemberError::NoLeader,

@@ -1,4 +1,4 @@
-//! The verbs as any member takes them: the leader carries them out, the others pass them on.
+//! Accepts changes on any member: the leader carries them out, the others forward them.
 
 use std::time::Duration;
 
@@ -20,12 +20,12 @@ pub(crate) enum Verb {
     Transfer { id: u64 },
 }
 
-/// How a verb came here.
+/// Where a change comes from.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Asked {
-    /// Whether another member passed it on: it is not passed on again.
+pub(crate) struct Origin {
+    /// Whether another member forwarded it. It is forwarded only once.
     pub(crate) forwarded: bool,
-    /// Whose act it is; nobody's where a member does it by itself.
+    /// The person or service that requested it. `None` if a member does it by itself.
     pub(crate) actor: Option<String>,
 }
 
@@ -62,8 +62,7 @@ impl Group {
         let answer = tokio::time::timeout(HELLO_PATIENCE, client.status(request)).await;
         let members = answer.ok()?.ok()?.into_inner().members;
         let member = members.into_iter().find(|member| member.id == id)?;
-        // A build from before there were levels does not tell one.
-        Some((member.missing_blobs, member.level.unwrap_or_default()))
+        Some((member.missing_blobs, member.level?))
     }
 
     /// Carries out a change here or at the leader. Beside the answer stands what was changed here: the
@@ -71,7 +70,7 @@ impl Group {
     pub(crate) async fn carry_out(
         &self,
         verb: Verb,
-        asked: &Asked,
+        asked: &Origin,
     ) -> (Result<ClusterStatus, MemberError>, Option<Act>) {
         if let Some(leader) = self.other_leader().filter(|_| !asked.forwarded) {
             let actor = asked.actor.clone();

@@ -1,12 +1,13 @@
-//! The cluster's level: what every member's build knows. Nothing above it is proposed.
+//! The cluster's level: the commands that the versions of all members support.
 //!
-//! It stands in the ledger, so that whoever comes to lead has it without asking, and it never falls. The
-//! leader raises it when every member, learners too, has just told a higher one. A member that does not
-//! answer keeps it where it is: it may come back with the build that it had.
+//! The level is stored in the ledger, so that every leader knows it, and it never decreases. The
+//! leader raises it when all members, including learners, have reported a higher one. A member that
+//! does not answer keeps it unchanged, because it may return with its old version.
 
 use std::sync::Arc;
 
-use aureole_ledger::{Command, LEVEL, State};
+use aureole_ledger::commands::RaiseLevel;
+use aureole_ledger::{LEVEL, State};
 use futures::future::join_all;
 use tokio::time::timeout;
 
@@ -46,8 +47,8 @@ impl Group {
         Err(ProposeError::Level { needed, level, why })
     }
 
-    /// Raises the level to what all members have, if that is higher, and notes who keeps it below this
-    /// build's.
+    /// Raises the level to the highest one that all members support, and remembers which member
+    /// keeps it below this version's level.
     pub(crate) async fn raise_level(&self, proposer: &Proposer) {
         let Err(why) = self.try_raise(proposer).await else {
             return;
@@ -56,7 +57,10 @@ impl Group {
         self.held_back.send_if_modified(|stands| {
             let differs = *stands != why;
             if differs {
-                tracing::info!(why, "the cluster's level stays below this build's");
+                tracing::info!(
+                    why,
+                    "the cluster cannot use all features of this version yet"
+                );
                 *stands = why;
             }
             differs
@@ -80,14 +84,17 @@ impl Group {
         }
         let (level, id) = lowest;
         if level > stands {
-            // Nobody is added meanwhile: `add` asks for the level too.
+            // No member can be added meanwhile, because `add` asks for the level too.
             let _one = self.changing.lock().await;
             if self.members() != members {
                 return Err("the members have just changed".to_owned());
             }
-            let raised = proposer.write(Command::RaiseLevel { level }).await;
+            let raised = proposer.write(RaiseLevel { level }.into()).await;
             let _ = raised.map_err(|error| error.to_string())?;
-            tracing::info!(level, "every member has this level, and the cluster too");
+            tracing::info!(
+                level,
+                "every member has this level; the cluster now uses its features"
+            );
         }
         match level < LEVEL {
             true => Err(format!("member {id} runs a build of level {level}")),
@@ -104,7 +111,7 @@ impl Group {
                 "member {} answers at {address}, where member {id} should be",
                 hello.member
             )),
-            Err(error) => Err(format!("member {id} does not tell its level: {error}")),
+            Err(error) => Err(format!("the level of member {id} is unknown: {error}")),
         }
     }
 }

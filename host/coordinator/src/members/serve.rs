@@ -1,4 +1,4 @@
-//! The members' service: what operators ask of any member.
+//! The gRPC service for members and operators.
 
 use std::sync::Arc;
 
@@ -7,8 +7,8 @@ use aureole_api::internal::v1::members_server::Members as MembersRpc;
 use aureole_ledger::{Command, LEVEL};
 use tonic::{Request, Response, Status};
 
-use super::forward::{Asked, Verb};
-use super::trail::{Scribe, Unrecorded};
+use super::forward::{Origin, Verb};
+use super::trail::{AuditRecorder, Unrecorded};
 use super::{Asker, ClusterStatus, MemberError, MemberStatus};
 use crate::blobs::UpkeepSeen;
 use crate::group::Group;
@@ -20,7 +20,7 @@ use crate::runtime::apart;
 pub struct MembersService {
     group: Arc<Group>,
     facts: Arc<Facts>,
-    scribe: Scribe,
+    audit: AuditRecorder,
     upkeep: UpkeepSeen,
 }
 
@@ -32,13 +32,13 @@ impl MembersService {
     pub(crate) fn new(
         group: Arc<Group>,
         facts: Arc<Facts>,
-        scribe: Scribe,
+        audit: AuditRecorder,
         upkeep: UpkeepSeen,
     ) -> Self {
         Self {
             group,
             facts,
-            scribe,
+            audit,
             upkeep,
         }
     }
@@ -75,12 +75,12 @@ impl MembersService {
 
     /// Carries a verb out, or passes it on. A caller that goes away neither ends it half-way nor keeps
     /// it from the trail.
-    async fn carry_out(&self, verb: Verb, asked: Asked) -> Reply {
-        let (group, scribe) = (Arc::clone(&self.group), self.scribe.clone());
+    async fn carry_out(&self, verb: Verb, asked: Origin) -> Reply {
+        let (group, audit) = (Arc::clone(&self.group), self.audit.clone());
         let done = tokio::spawn(async move {
             let (status, act) = group.carry_out(verb, &asked).await;
             if let (Some(act), Some(actor)) = (act, &asked.actor) {
-                scribe.record(act, actor).await;
+                audit.record(act, actor).await;
             }
             status
         });
@@ -146,16 +146,16 @@ impl MembersRpc for MembersService {
         request: Request<v1::RecordActRequest>,
     ) -> Result<Response<v1::RecordActReply>, Status> {
         if !Asker::of(&request).is_member {
-            let why = "only a coordinator puts acts on the trail";
+            let why = "only a coordinator may record administrative acts";
             return Err(Status::permission_denied(why));
         }
         let command = Command::decode(&request.into_inner().command);
         let command = command.map_err(|error| Status::invalid_argument(error.to_string()))?;
         if !matches!(command, Command::RecordAct { .. }) {
-            let why = format!("{} is no act for the trail", command.name());
+            let why = format!("{} is not an administrative act", command.name());
             return Err(Status::invalid_argument(why));
         }
-        match self.scribe.put(command).await {
+        match self.audit.put(command).await {
             Ok(()) => Ok(Response::new(v1::RecordActReply {})),
             Err(Unrecorded::Missed(why)) => Err(Status::unavailable(why)),
             Err(Unrecorded::Refused(why)) => Err(Status::invalid_argument(why)),

@@ -1,4 +1,4 @@
-//! How the group stands, as one member sees it.
+//! The state of the group, as seen by one member.
 
 use aureole_ledger::State;
 
@@ -40,8 +40,8 @@ pub struct MemberStatus {
     pub address: String,
     /// Whether it votes now. If not, it is a learner.
     pub voter: bool,
-    /// Whether it will vote when the change of the voters is finished that is about it. `None` when
-    /// there is none: a change takes milliseconds, and one that stays was interrupted.
+    /// Whether it will be a voter when the running change is complete. `None` if there is no
+    /// change. A change takes milliseconds; one that remains was interrupted.
     pub will_vote: Option<bool>,
     /// Whether it leads.
     pub leader: bool,

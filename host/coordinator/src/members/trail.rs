@@ -1,4 +1,4 @@
-//! Acts that were done to the cluster, told to the ledger by the member where they were done.
+//! Records administrative acts on the cluster in the ledger.
 //!
 //! ```text
 //!  the members changed ──┐
@@ -6,13 +6,14 @@
 //!  blobs collected ──────┘   another one does:  Members.Record, and it is proposed there
 //! ```
 //!
-//! An act is done by then. Whatever keeps it from the trail undoes nothing, fails nothing, and is
-//! logged. It may be told again whenever the answer is lost: the ledger takes it once.
+//! The act has already happened. If it cannot be recorded, this is logged, and the act remains. If
+//! the answer is lost, the member sends it again, and the ledger stores it once.
 
 use std::sync::Arc;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
+use aureole_ledger::commands;
 use aureole_ledger::{Act, Command, Outcome};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use tokio::time::{sleep, timeout};
@@ -25,7 +26,7 @@ use crate::proposer::{ProposeError, Proposer};
 
 /// Puts acts on the trail, wherever the leader is. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct Scribe {
+pub(crate) struct AuditRecorder {
     group: Arc<Group>,
     proposer: Proposer,
     clock: Arc<LedgerClock>,
@@ -34,15 +35,15 @@ pub(crate) struct Scribe {
 /// Why an act is not on the trail.
 #[derive(Debug)]
 pub(super) enum Unrecorded {
-    /// Whoever was asked does not lead, or did not answer: another try may end better.
+    /// The other member is not the leader, or did not answer. Another try may succeed.
     Missed(String),
     /// It is not taken, and never will be.
     Refused(String),
 }
 
-// === impl Scribe ===
+// === impl AuditRecorder ===
 
-impl Scribe {
+impl AuditRecorder {
     pub(crate) fn new(group: Arc<Group>, proposer: Proposer, clock: Arc<LedgerClock>) -> Self {
         Self {
             group,
@@ -54,13 +55,13 @@ impl Scribe {
     /// Puts an act on the trail. Returns when it stands there, or when it is logged that it does not:
     /// after `RECORD_PATIENCE` at the latest.
     pub(crate) async fn record(&self, act: Act, actor: &str) {
-        tracing::info!(target: "audit", actor, ?act, "done to the cluster");
-        let command = Command::RecordAct {
+        tracing::info!(target: "audit", actor, ?act, "administrative act");
+        let command = Command::from(commands::RecordAct {
             act,
             actor: actor.to_owned(),
             at: self.clock.now(),
-        };
-        let mut why = "nobody leads".to_owned();
+        });
+        let mut why = "the cluster has no leader at the moment".to_owned();
         let tries = async {
             loop {
                 match self.tell(&command).await {
@@ -76,20 +77,21 @@ impl Scribe {
         };
         let told = timeout(RECORD_PATIENCE, tries).await;
         if !matches!(told, Ok(true)) {
-            tracing::error!(target: "audit", ?command, why, "an act was done and is not on the trail");
+            tracing::error!(target: "audit", ?command, why,
+                "an administrative act could not be recorded");
         }
     }
 
-    /// Tells an act to whoever leads, as far as this member knows.
+    /// Sends an act to the leader, as far as this member knows it.
     async fn tell(&self, command: &Command) -> Result<(), Unrecorded> {
         let me = self.group.identity.member;
         let leader = self.group.leader_in(&self.group.raft.metrics().borrow());
         match leader {
             Some(leader) if leader.id == me => self.put(command.clone()).await,
             Some(leader) => self.pass_on(&leader.address, command).await,
-            None if self.group.member(me).is_some() => {
-                Err(Unrecorded::Missed("nobody leads now".to_owned()))
-            }
+            None if self.group.member(me).is_some() => Err(Unrecorded::Missed(
+                "the cluster has no leader at the moment".to_owned(),
+            )),
             None => self.ask_around(command).await,
         }
     }
@@ -100,7 +102,7 @@ impl Scribe {
         let ask = |address: String| async move { self.pass_on(&address, command).await };
         let asked = others.map(|member| ask(member.address));
         let mut answers: FuturesUnordered<_> = asked.collect();
-        let mut why = "there is no other member".to_owned();
+        let mut why = "there are no other members".to_owned();
         while let Some(answer) = answers.next().await {
             match answer {
                 Ok(()) => return Ok(()),
@@ -122,10 +124,7 @@ impl Scribe {
         match timeout(HELLO_PATIENCE, client.record(request)).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(status)) => Err(match status.code() {
-                // An earlier build does not know the verb.
-                Code::InvalidArgument | Code::PermissionDenied | Code::Unimplemented => {
-                    refused(status.message())
-                }
+                Code::InvalidArgument | Code::PermissionDenied => refused(status.message()),
                 _ => missed(status.message()),
             }),
             Err(_) => Err(missed("no answer in time")),

@@ -1,11 +1,11 @@
-//! Handing over leadership, which openraft 0.9 has no verb for.
+//! Transfers leadership to another member, which openraft 0.9 does not support itself.
 //!
 //! 1. The leader stops writing, and waits until the successor has its whole log.
 //! 2. It tells the other voters, and itself, to forget its lease (`Group::forget_lease`).
 //! 3. It tells the successor to stand for election, which now nobody refuses.
 //!
-//! Whatever fails on the way costs an election, nothing else: a vote is only ever granted to who has
-//! everything that was committed.
+//! A failure on the way only causes an election, because members vote only for a candidate that has
+//! all committed entries.
 
 use openraft::RaftMetrics;
 
@@ -50,7 +50,7 @@ impl Group {
             };
             // One that does not answer votes when the lease has ended, or is not needed.
             if let Err(error) = self.network.peer(id, &other).step_down(&hand_over).await {
-                tracing::warn!(%error, "a member was not told of the hand-over");
+                tracing::warn!(%error, "could not tell a member about the change of the leader");
             }
         }
         let stopped = |fatal: openraft::error::Fatal<u64>| MemberError::Stopped {

@@ -1,6 +1,6 @@
-//! What members say to each other, as bytes: a version byte, then postcard.
+//! The binary form of messages between members: a version byte, then postcard.
 //!
-//! Log entries travel in the form in which they stand on disk, checksum included.
+//! Log entries have the same form as on disk, including the checksum.
 
 use aureole_ledger::Millis;
 use openraft::raft::AppendEntriesRequest;
@@ -21,10 +21,10 @@ pub(crate) enum MessageError {
     #[error("a message of version {found}, this build speaks {known}")]
     Version { found: u8, known: u8 },
     /// No message at all.
-    #[error("{bytes} bytes are no message: {reason}")]
+    #[error("a message of {bytes} bytes is malformed: {reason}")]
     Malformed { bytes: usize, reason: String },
     /// A log entry inside.
-    #[error("a log entry in a message")]
+    #[error("a log entry in a message is malformed")]
     Entry(#[from] LogError),
 }
 
@@ -50,13 +50,13 @@ pub(crate) struct SnapshotHeader {
 /// What a leader that hands over says.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct HandOver {
-    /// The vote it leads by: whoever follows another by now ignores it.
+    /// The vote of the sending leader. Members that follow another leader ignore the message.
     pub(crate) vote: Vote,
-    /// Who shall lead.
+    /// The next leader.
     pub(crate) successor: u64,
 }
 
-/// What a leader answers whoever wants to catch up with it.
+/// The leader's answer to a member that wants to catch up.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct ReadIndex {
     /// Up to where the log was committed when it was asked.

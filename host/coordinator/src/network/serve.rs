@@ -1,18 +1,15 @@
-//! The other end of the network: what members ask of this one.
+//! Serves the requests of other members.
 //!
-//! An envelope that means another cluster, another member or another incarnation of this one is
-//! refused before the payload is looked at. An entry with a command that this build does not know
-//! stops the member: skipping it would make its facts differ from the others'. So does a snapshot of a
-//! newer build.
+//! A message for another cluster, another member or another incarnation is refused before its
+//! payload is read. An entry with an unknown command stops this member, because skipping it would
+//! make its state differ from the others'. The same applies to a snapshot from a newer version.
 
-use std::pin::Pin;
 use std::sync::Arc;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_server::Raft as RaftRpc;
 use aureole_ledger::{LEVEL, State, StateError};
-use futures::Stream;
-use futures::stream::try_unfold;
+use futures::stream::Empty;
 use openraft::Snapshot;
 use openraft::error::{Fatal, RaftError};
 use openraft::raft::AppendEntriesResponse;
@@ -20,7 +17,7 @@ use serde::Serialize;
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::appends::Answer;
+use super::Answer;
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
 use crate::group::Group;
 use crate::limits::{
@@ -30,7 +27,7 @@ use crate::log::LogError;
 use crate::runtime::apart;
 use crate::snapshot::{SnapshotState, Stored};
 
-/// The service for members. Only members may reach it: whoever does can rewrite the facts.
+/// The service for members. Only members may reach it, because its callers can rewrite the state.
 #[derive(Clone, Debug)]
 pub struct RaftService {
     group: Arc<Group>,
@@ -39,7 +36,6 @@ pub struct RaftService {
 }
 
 type Reply = Result<Response<v1::RaftReply>, Status>;
-type Replies = Pin<Box<dyn Stream<Item = Result<v1::RaftReply, Status>> + Send>>;
 
 // === impl RaftService ===
 
@@ -83,9 +79,10 @@ impl RaftService {
                 .facts
                 .members(|members| self.group.is_in(members))
             {
-                // The disk that this member lost before it was let in again: whoever names it reads of that time.
+                // The sender still refers to the disk that this member lost before it joined again.
                 return Err(Status::failed_precondition(format!(
-                    "member {} knows member {} by a disk that it has no more, and has not caught up with the group",
+                    "member {} still refers to the earlier disk of member {}, and has not caught \
+                     up with the group",
                     envelope.from, me.member
                 )));
             }
@@ -134,8 +131,8 @@ impl RaftService {
         Ok(request.payload)
     }
 
-    /// Has Raft take an append. It goes on with it when nobody waits for the answer any more: a disk that
-    /// stands still would otherwise fill its queue with what an impatient leader sends again and again.
+    /// Lets Raft handle an append, and completes it even if the caller no longer waits. Otherwise a
+    /// blocked disk would fill the queue with repeated requests of an impatient leader.
     async fn appended(&self, request: v1::RaftRequest) -> Result<Answer, Status> {
         self.check(request.envelope.as_ref())?;
         let append = decode_append(&request.payload).map_err(|error| self.unusable(&error))?;
@@ -222,7 +219,7 @@ async fn next_part(
 ) -> Result<Option<v1::SnapshotPart>, Status> {
     tokio::time::timeout(SNAPSHOT_SILENCE_MAX, parts.message())
         .await
-        .map_err(|_| Status::deadline_exceeded("the snapshot's stream is silent"))?
+        .map_err(|_| Status::deadline_exceeded("the snapshot stopped arriving"))?
 }
 
 /// Answers with what Raft said, also when that is that it has stopped.
@@ -244,31 +241,19 @@ fn fatal<T>(answer: Result<T, RaftError<u64>>) -> Result<T, Fatal<u64>> {
 
 #[tonic::async_trait]
 impl RaftRpc for RaftService {
-    type AppendsStream = Replies;
+    type AppendsStream = Empty<Result<v1::RaftReply, Status>>;
 
     async fn append(&self, request: Request<v1::RaftRequest>) -> Reply {
         let answer = self.appended(request.into_inner()).await?;
         Ok(Response::new(reply(&answer)?))
     }
 
+    /// Leaders of release 646502ce try such a stream first. They send single appends after this answer.
     async fn appends(
         &self,
-        request: Request<Streaming<v1::RaftRequest>>,
-    ) -> Result<Response<Replies>, Status> {
-        let begun = Some((self.clone(), request.into_inner()));
-        let replies = try_unfold(begun, |open| async move {
-            let Some((service, mut requests)) = open else {
-                return Ok(None);
-            };
-            let Some(request) = requests.message().await? else {
-                return Ok(None);
-            };
-            let answer = service.appended(request).await?;
-            // Nothing follows what a Raft says that has stopped.
-            let open = answer.is_ok().then_some((service, requests));
-            Ok(Some((reply(&answer)?, open)))
-        });
-        Ok(Response::new(Box::pin(replies)))
+        _: Request<Streaming<v1::RaftRequest>>,
+    ) -> Result<Response<Self::AppendsStream>, Status> {
+        Err(Status::unimplemented("call Append for each"))
     }
 
     async fn vote(&self, request: Request<v1::RaftRequest>) -> Reply {
@@ -360,7 +345,8 @@ async fn install(group: &Group, header: SnapshotHeader, state: Vec<u8>) -> Reply
     if answer.is_ok() {
         let file = group.snapshots.clone();
         if let Ok(Err(error)) = apart(move || file.decided()).await {
-            tracing::warn!(%error, "a snapshot that was not taken stays until the next start");
+            tracing::warn!(%error,
+                "an unused snapshot file could not be removed; the next start removes it");
         }
     }
     Ok(Response::new(reply(&answer)?))

@@ -1,8 +1,8 @@
-//! Snapshots for members that are far behind: in parts, over a channel of their own, so that a beat never waits
-//! behind one.
+//! Sends snapshots to members that are far behind: in parts, over a separate channel, so that
+//! heartbeats never wait for them.
 //!
-//! One is read from disk when the member has said who it is: a member that is gone for days costs a question every
-//! `BACKOFF`.
+//! A snapshot is read from disk only after the member has identified itself. So a member that is
+//! down for days costs only one request every `BACKOFF`.
 
 use std::io::Cursor;
 

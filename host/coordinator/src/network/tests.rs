@@ -1,20 +1,17 @@
-//! What goes to another member, and what is waited for.
+//! Calls to another member, and what openraft hears of them.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::VecDeque;
-use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_server::{self, RaftServer};
-use futures::StreamExt as _;
 use openraft::error::{Fatal, RPCError, StreamingError};
 use openraft::network::{RPCOption, RaftNetwork as _};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
-use openraft::storage::{RaftLogStorage as _, RaftLogStorageExt as _};
 use openraft::{EntryPayload, Snapshot};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
@@ -24,11 +21,11 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Channel, Endpoint, Server};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::message::{decode_append, encode};
+use super::message::encode;
 use super::{Answer, Network, Peer, RpcError};
 use crate::dial::{Dial, DialError};
 use crate::identity::Identity;
-use crate::limits::{APPEND_BYTES_MIN, APPENDS_UNREAD_MAX};
+use crate::limits::APPEND_BYTES_MIN;
 use crate::log::LogStore;
 use crate::raft::{Entry, LogId, Member, SnapshotMeta, Types, Vote};
 use crate::runtime::RaftRuntime;
@@ -63,12 +60,10 @@ impl Dial for Noting {
     }
 }
 
-/// A member that answers what it is told to, and says what came: by a call, or over a stream.
+/// A member that gives the answers of a list to appends.
 #[derive(Clone, Default)]
 struct Scripted {
-    is_older: bool,
-    seen: Arc<Mutex<Vec<(&'static str, usize)>>>,
-    /// Success when there is none left; no answer at all where there is `None`.
+    /// `None` is no answer at all. An empty list means success.
     answers: Arc<Mutex<VecDeque<Option<Answer>>>>,
 }
 
@@ -78,45 +73,24 @@ fn silent() -> Reply {
     Err(Status::unimplemented("it only takes appends"))
 }
 
-impl Scripted {
-    async fn answer(
-        &self,
-        how: &'static str,
-        request: v1::RaftRequest,
-    ) -> Result<v1::RaftReply, Status> {
-        let append = decode_append(&request.payload).unwrap();
-        self.seen.lock().unwrap().push((how, append.entries.len()));
+#[tonic::async_trait]
+impl raft_server::Raft for Scripted {
+    type AppendsStream = futures::stream::Empty<Result<v1::RaftReply, Status>>;
+
+    async fn append(&self, _: Request<v1::RaftRequest>) -> Reply {
         let answer = self.answers.lock().unwrap().pop_front();
         let Some(answer) = answer.unwrap_or(Some(Ok(AppendEntriesResponse::Success))) else {
             return std::future::pending().await;
         };
         let payload = encode(&answer).unwrap();
-        Ok(v1::RaftReply { payload })
-    }
-}
-
-#[tonic::async_trait]
-impl raft_server::Raft for Scripted {
-    type AppendsStream = Pin<Box<dyn futures::Stream<Item = Result<v1::RaftReply, Status>> + Send>>;
-
-    async fn append(&self, request: Request<v1::RaftRequest>) -> Reply {
-        let reply = self.answer("call", request.into_inner()).await?;
-        Ok(Response::new(reply))
+        Ok(Response::new(v1::RaftReply { payload }))
     }
 
     async fn appends(
         &self,
-        request: Request<Streaming<v1::RaftRequest>>,
+        _: Request<Streaming<v1::RaftRequest>>,
     ) -> Result<Response<Self::AppendsStream>, Status> {
-        if self.is_older {
-            return Err(Status::unimplemented("it has no streams"));
-        }
-        let scripted = self.clone();
-        let replies = request.into_inner().then(move |request| {
-            let scripted = scripted.clone();
-            async move { scripted.answer("stream", request?).await }
-        });
-        Ok(Response::new(Box::pin(replies)))
+        Err(Status::unimplemented("it only takes single appends"))
     }
 
     async fn vote(&self, _: Request<v1::RaftRequest>) -> Reply {
@@ -150,13 +124,13 @@ impl raft_server::Raft for Scripted {
 /// A leader's way to a scripted member.
 struct Way {
     peer: Peer,
-    log: LogStore,
     scripted: Scripted,
     dir: TempDir,
 }
 
 impl Way {
-    async fn to(scripted: Scripted) -> Self {
+    async fn new() -> Self {
+        let scripted = Scripted::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let member = Member {
             address: listener.local_addr().unwrap().to_string(),
@@ -175,7 +149,6 @@ impl Way {
         let network = Network::new(identity.into(), Arc::new(Plain), log.newest(), snapshots);
         Self {
             peer: network.peer(2, &member),
-            log,
             scripted,
             dir,
         }
@@ -199,17 +172,8 @@ impl Way {
         self.peer.append_entries(append, option).await
     }
 
-    /// Makes the member one that has just answered, however long this machine took.
-    fn hear(&mut self) {
-        self.peer.heard = Some(Instant::now());
-    }
-
     fn script(&self, answer: Option<Answer>) {
         self.scripted.answers.lock().unwrap().push_back(answer);
-    }
-
-    fn seen(&self) -> Vec<(&'static str, usize)> {
-        self.scripted.seen.lock().unwrap().clone()
     }
 }
 
@@ -225,144 +189,45 @@ fn blank(index: u64) -> Entry {
 }
 
 #[tokio::test]
-async fn appends_go_over_a_stream_from_the_second_on() {
-    let mut way = Way::to(Scripted::default()).await;
-    for previous in [None, Some(0), Some(1)] {
-        let answer = way.append(previous, None, true).await.unwrap();
+async fn every_answer_is_the_members_own() {
+    let mut way = Way::new().await;
+    let higher = Vote::new_committed(7, 3);
+    for has_entry in [true, false] {
+        let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
         assert!(matches!(answer, AppendEntriesResponse::Success));
+        way.script(Some(Ok(AppendEntriesResponse::Conflict)));
+        let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
+        assert!(matches!(answer, AppendEntriesResponse::Conflict));
+        way.script(Some(Ok(AppendEntriesResponse::HigherVote(higher))));
+        let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
+        assert!(matches!(answer, AppendEntriesResponse::HigherVote(vote) if vote == higher));
     }
-    assert_eq!(way.seen(), [("call", 1), ("stream", 1), ("stream", 1)]);
 }
 
 #[tokio::test]
-async fn a_member_of_a_build_without_streams_is_called() {
-    let older = Scripted {
-        is_older: true,
-        ..Scripted::default()
-    };
-    let mut way = Way::to(older).await;
-    for previous in [None, Some(0), Some(1)] {
-        let answer = way.append(previous, None, true).await.unwrap();
-        assert!(matches!(answer, AppendEntriesResponse::Success));
-    }
-    assert_eq!(way.seen(), [("call", 1); 3]);
-}
-
-#[tokio::test]
-async fn news_of_a_commit_is_not_waited_for_and_a_beat_is() {
-    let mut way = Way::to(Scripted::default()).await;
-    for previous in [None, Some(0)] {
-        way.append(previous, None, true).await.unwrap();
-    }
+async fn an_append_without_an_answer_is_an_error_also_where_it_only_reports_a_commit() {
+    let mut way = Way::new().await;
+    way.append(Some(0), None, true).await.unwrap();
     way.script(None);
-    way.hear();
-    let news = way.append(Some(1), Some(1), false).await.unwrap();
-    assert!(matches!(news, AppendEntriesResponse::Success));
-    let beat = way.append(Some(1), Some(1), false).await.unwrap_err();
-    assert!(matches!(beat, RPCError::Timeout(_)), "{beat}");
-}
-
-#[tokio::test]
-async fn a_refusal_that_nobody_waited_for_reaches_the_next_append() {
-    let mut way = Way::to(Scripted::default()).await;
-    for previous in [None, Some(0)] {
-        way.append(previous, None, true).await.unwrap();
-    }
-    let newer = AppendEntriesResponse::HigherVote(Vote::new_committed(7, 3));
-    way.script(Some(Ok(newer)));
-    way.hear();
-    way.append(Some(1), Some(1), false).await.unwrap();
-    let answer = way.append(Some(1), Some(1), true).await.unwrap();
-    assert!(
-        matches!(answer, AppendEntriesResponse::HigherVote(vote) if vote == Vote::new_committed(7, 3)),
-        "{answer:?}"
-    );
-    // That stream is given up, with the answer that is still to come on it.
-    let answer = way.append(Some(1), Some(1), true).await.unwrap();
-    assert!(matches!(answer, AppendEntriesResponse::Success));
-}
-
-#[tokio::test]
-async fn news_that_the_next_entry_brings_is_not_sent_by_itself() {
-    let mut way = Way::to(Scripted::default()).await;
-    let entries = [0, 1].map(blank);
-    way.log.blocking_append(entries).await.unwrap();
-    assert_eq!(
-        way.log.get_log_state().await.unwrap().last_log_id,
-        Some(position(1))
-    );
-    way.append(None, None, true).await.unwrap();
-    way.hear();
-    way.append(Some(0), Some(0), false).await.unwrap();
-    way.append(Some(0), Some(0), true).await.unwrap();
-    assert_eq!(way.seen(), [("call", 1), ("stream", 1)]);
-}
-
-#[tokio::test]
-async fn what_a_member_holds_is_asked_and_never_supposed() {
-    let mut way = Way::to(Scripted::default()).await;
-    let entries = [0, 1, 2].map(blank);
-    way.log.blocking_append(entries).await.unwrap();
-    way.script(Some(Ok(AppendEntriesResponse::Conflict)));
-    let answer = way.append(Some(2), None, true).await.unwrap();
-    assert!(matches!(answer, AppendEntriesResponse::Conflict));
-    way.hear();
-    // The commit is news to it, and the next entry is in the log: a yes would count as an entry held.
-    way.script(Some(Ok(AppendEntriesResponse::Conflict)));
-    let answer = way.append(Some(1), Some(1), false).await.unwrap();
-    assert!(matches!(answer, AppendEntriesResponse::Conflict));
-    way.append(Some(0), Some(1), true).await.unwrap();
-    way.hear();
-    way.script(Some(Ok(AppendEntriesResponse::Conflict)));
-    let answer = way.append(Some(2), Some(2), false).await.unwrap();
-    assert!(matches!(answer, AppendEntriesResponse::Conflict));
-}
-
-#[tokio::test]
-async fn a_late_answer_is_not_the_next_appends() {
-    let mut way = Way::to(Scripted::default()).await;
-    for previous in [None, Some(0)] {
-        way.append(previous, None, true).await.unwrap();
-    }
-    way.script(None);
-    let late = way.append(Some(1), None, true).await.unwrap_err();
+    let late = way.append(Some(1), Some(1), false).await.unwrap_err();
     assert!(matches!(late, RPCError::Timeout(_)), "{late}");
     way.script(Some(Ok(AppendEntriesResponse::Conflict)));
-    let answer = way.append(Some(1), None, true).await.unwrap();
+    let answer = way.append(Some(1), Some(2), false).await.unwrap();
     assert!(matches!(answer, AppendEntriesResponse::Conflict));
 }
 
 #[tokio::test]
-async fn news_is_waited_for_where_much_of_it_is_unanswered() {
-    let mut way = Way::to(Scripted::default()).await;
-    for previous in [None, Some(0)] {
-        way.append(previous, None, true).await.unwrap();
-    }
-    way.script(None);
-    for commit in 0..=APPENDS_UNREAD_MAX {
-        way.hear();
-        way.peer.told = None;
-        let news = way.append(Some(1), Some(commit as u64), false).await;
-        assert_eq!(news.is_ok(), commit < APPENDS_UNREAD_MAX, "{commit}");
-    }
-}
-
-#[tokio::test]
-async fn a_member_whose_raft_has_stopped_is_looked_for_anew() {
-    let mut way = Way::to(Scripted::default()).await;
-    for previous in [None, Some(0)] {
-        way.append(previous, None, true).await.unwrap();
-    }
+async fn a_member_whose_raft_has_stopped_says_so() {
+    let mut way = Way::new().await;
     way.script(Some(Err(Fatal::Stopped)));
     let stopped = way.append(Some(1), None, true).await.unwrap_err();
     assert!(matches!(stopped, RPCError::RemoteError(_)), "{stopped}");
-    assert!(way.peer.appends.is_none());
     way.append(Some(1), None, true).await.unwrap();
 }
 
 #[tokio::test]
 async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_appends() {
-    let mut way = Way::to(Scripted::default()).await;
+    let mut way = Way::new().await;
     way.append(None, None, true).await.unwrap();
     way.script(None);
     way.append(Some(0), None, true).await.unwrap_err();
@@ -387,7 +252,7 @@ async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_append
 
 #[tokio::test]
 async fn no_snapshot_is_read_for_a_member_that_does_not_say_who_it_is() {
-    let mut way = Way::to(Scripted::default()).await;
+    let mut way = Way::new().await;
     let file = SnapshotFile::open(way.dir.path()).unwrap();
     let snapshot = Snapshot {
         meta: SnapshotMeta::default(),
@@ -406,7 +271,7 @@ async fn no_snapshot_is_read_for_a_member_that_does_not_say_who_it_is() {
 
 #[tokio::test]
 async fn a_member_that_is_down_fails_a_read_when_the_others_have_had_time_to_answer() {
-    let mut way = Way::to(Scripted::default()).await;
+    let mut way = Way::new().await;
     way.peer.member.address = "127.0.0.1:1".to_owned();
     let begun = Instant::now();
     let down = way.append(Some(0), None, false).await.unwrap_err();

@@ -1,8 +1,8 @@
-//! Whether a member's tiles are what was written: read whole, and damage believed only when a second
-//! reading agrees.
+//! Checks a member's tiles by reading all of them. Damage is reported only if a second reading
+//! confirms it.
 //!
-//! A member's log is forgotten on this word, and another may be all that is left of it then. What only
-//! could not be read, or was not there because the log grew while it was read, proves nothing.
+//! A damaged log is deleted and fetched again, so a false alarm could destroy the last copy. A tile
+//! that cannot be read, or that is missing because the log grew meanwhile, is not damage.
 
 use std::error::Error;
 
@@ -14,10 +14,10 @@ use thiserror::Error;
 #[derive(Debug, Error)]
 pub(super) enum Finding {
     /// It could not be said what they are to be held against.
-    #[error("the tiles of the log on this disk have no head")]
+    #[error("the log of proofs on this disk has no valid size and root")]
     Head(#[from] CheckpointError),
     /// Something does not hold.
-    #[error("the tiles of the log on this disk")]
+    #[error("the log of proofs on this disk failed its check")]
     Audit(#[from] AuditError<TileLogError>),
 }
 
@@ -70,7 +70,11 @@ fn twice(examine: impl Fn() -> Result<(), Finding>) -> Verdict {
         };
         let damage = finding.is_damage();
         let error = &finding as &dyn Error;
-        tracing::error!(error, damage, "the tiles of the log do not pass an audit");
+        tracing::error!(
+            error,
+            damage,
+            "the log of proofs on this disk failed its check"
+        );
         let told = chain(error);
         if !damage {
             return Verdict::Unread(told);

@@ -1,5 +1,5 @@
-//! Upkeep of one member's log: leaves go to the disk, those that are missing come from the others,
-//! the leader signs, and the others keep what it signed.
+//! Maintains a member's log of proofs: writes leaves to disk, fetches missing ones from other
+//! members, signs checkpoints on the leader, and stores them on the others.
 
 use std::fmt;
 use std::sync::Arc;
@@ -44,18 +44,18 @@ struct Keeping {
     notary: Notary,
 }
 
-/// Why nobody could send what is missing.
+/// Why a member could not send missing entries.
 #[derive(Debug, thiserror::Error)]
 enum PullError {
-    #[error("it cannot be dialled")]
+    #[error("cannot connect to it")]
     Dial(#[from] crate::DialError),
-    #[error("it refused or broke off: {}", .0.message())]
+    #[error("it refused the request or closed the connection: {}", .0.message())]
     Call(Box<tonic::Status>),
     #[error("it did not answer in time")]
     Silent,
     #[error("it does not have {0}")]
     Lacks(aureole_receipts::Tile),
-    #[error("what it sent")]
+    #[error("it sent invalid data")]
     Sent(#[from] TileLogError),
 }
 
@@ -99,7 +99,7 @@ impl LogKeeper {
         self.stop.cancel();
         for task in std::mem::take(&mut self.tasks) {
             if let Err(error) = task.await {
-                tracing::error!(%error, "the upkeep of the log did not end well");
+                tracing::error!(%error, "a background task of the log of proofs failed");
             }
         }
     }
@@ -137,7 +137,7 @@ async fn run_audits(keeping: Arc<Keeping>, stop: CancellationToken) {
             () = keeping.log.suspected() => {}
         }
         keeping.audit().await;
-        // Whoever meets a bad tile again and again has it read whole no more often than this.
+        // Limits how often repeated reports of a damaged tile cause a full audit.
         tokio::select! {
             biased;
             () = stop.cancelled() => return,
@@ -163,7 +163,7 @@ impl Keeping {
                 false
             }
             Ok(Err(error)) => {
-                let told = format!("its tiles are not written: {}", chain(&error));
+                let told = format!("its tiles cannot be written: {}", chain(&error));
                 self.tell(Upkeep::Filling, &told);
                 return;
             }
@@ -186,7 +186,7 @@ impl Keeping {
         }
         tracing::error!(
             size = tree.size(),
-            "the tiles on this disk are of another log than the facts: they are forgotten"
+            "the tiles on this disk do not match the ledger; replacing them"
         );
         self.forget().await;
         false
@@ -224,13 +224,13 @@ impl Keeping {
             }
             Ok(Err(error)) => tracing::error!(
                 error = &error as &dyn std::error::Error,
-                "the tiles of another log stay"
+                "the tiles of another log of proofs could not be removed"
             ),
             Err(_) => {}
         }
     }
 
-    /// Makes the tiles anew from the leaves that are on this disk, where nobody else has any.
+    /// Rebuilds the tiles from the leaves on this disk, if no other member has them.
     async fn rebuild(&self, tree: &Tree) {
         let (log, facts) = (Arc::clone(&self.log), tree.clone());
         match apart(move || log.rebuild(&facts)).await {
@@ -239,7 +239,7 @@ impl Keeping {
                 self.log.report(Upkeep::Audit, None);
                 tracing::info!(
                     size = tree.size(),
-                    "the log's tiles were made anew from its leaves"
+                    "rebuilt the tiles of the log of proofs from its leaves"
                 );
             }
             Ok(Err(error)) => {
@@ -258,7 +258,7 @@ impl Keeping {
     /// Says what is wrong: once in the log, and in this member's health until it is right.
     fn tell(&self, by: Upkeep, trouble: &str) {
         if self.log.report(by, Some(trouble.to_owned())) {
-            tracing::error!(trouble, "the log of proofs on this disk");
+            tracing::error!(trouble, "the log of proofs on this disk has a problem");
         }
     }
 
@@ -272,7 +272,7 @@ impl Keeping {
                     tracing::info!(
                         member,
                         size = tree.size(),
-                        "the log was filled from a member"
+                        "fetched missing entries of the log of proofs from a member"
                     );
                     self.log.report(Upkeep::Filling, None);
                     return;
@@ -282,7 +282,7 @@ impl Keeping {
                     tracing::warn!(
                         member,
                         error = &error as &dyn std::error::Error,
-                        "the log is not filled from a member"
+                        "could not fetch missing entries of the log of proofs from a member"
                     );
                 }
             }
@@ -293,7 +293,7 @@ impl Keeping {
         }
         let have = self.log.size();
         let needed = tree.size();
-        let told = format!("it has {have} leaves of {needed}, and no member sends the others");
+        let told = format!("it has {have} of {needed} leaves, and no member could send the others");
         self.log.report(Upkeep::Filling, Some(told));
     }
 
@@ -324,7 +324,7 @@ impl Keeping {
                 Ok(_) | Err(NotaryError::NotLeader(_)) => {}
                 Err(error) => tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    "no checkpoint is signed"
+                    "the new checkpoint could not be signed"
                 ),
             }
             return;
@@ -342,7 +342,7 @@ impl Keeping {
                 tracing::error!(
                     member,
                     error = &error as &dyn std::error::Error,
-                    "a member's checkpoint is not this member's log"
+                    "another member's checkpoint does not match this member's log of proofs"
                 );
             }
         }
@@ -356,9 +356,9 @@ impl Keeping {
 }
 
 /// What an operator does about leaves that are nowhere on this disk.
-const PUT_BACK: &str = "put the files of receipts/tile/entries in data_dir back, from a backup or from a copy \
-     that an auditor keeps: they are checked against the ledger and taken up within a second; until then \
-     this member stops before its log is purged";
+const PUT_BACK: &str = "restore the files of receipts/tile/entries in data_dir from a backup or \
+     from an auditor's copy: this member checks and uses them within a second; until then it \
+     stops rather than shorten its Raft log";
 
 /// Whether tiles with a head may be those of the facts. If they have become longer the next round
 /// compares again; size and root must be of one moment, or a settling in between makes them foreign.

@@ -1,5 +1,5 @@
-//! Checkpoints: the leader signs what a majority has committed, and only what continues what was
-//! signed before.
+//! Signs checkpoints. Only the leader signs, only committed leaves, and only if the log continues
+//! the newest checkpoint.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ pub enum NotaryError {
     #[error("only the leader signs checkpoints")]
     NotLeader(#[from] ProposeError),
     /// The log is shorter than what was asked for.
-    #[error("the log has {have} leaves, {needed} are asked for")]
+    #[error("the log of proofs has {have} leaves, {needed} were requested")]
     Short {
         /// How many it has.
         have: u64,
@@ -29,13 +29,13 @@ pub enum NotaryError {
         needed: u64,
     },
     /// The tiles on this disk cannot be read or written.
-    #[error("the tiles of the log")]
+    #[error("the tiles of the log of proofs cannot be read or written")]
     Tiles(#[from] TileLogError),
     /// The tiles on this disk do not make a log.
-    #[error("the tiles of the log do not make one")]
+    #[error("the tiles of the log of proofs are inconsistent")]
     Log(#[from] LogError<TileLogError>),
     /// The tiles on this disk are of another log than the facts.
-    #[error("the tiles of {size} leaves hash to {found}, the facts say {expected}")]
+    #[error("the tiles of {size} leaves have the root {found}, the ledger expects {expected}")]
     Root {
         /// How many leaves.
         size: u64,
@@ -45,16 +45,18 @@ pub enum NotaryError {
         expected: Hash,
     },
     /// What would be signed does not continue what was signed.
-    #[error("the log does not continue the newest checkpoint: nothing is signed")]
+    #[error("the log of proofs does not continue the newest checkpoint, so no new one is signed")]
     Inconsistent(#[source] ProofError),
-    /// The newest checkpoint on this disk is none, or of another log.
-    #[error("the newest checkpoint on this disk")]
+    /// The newest checkpoint on this disk is invalid, or belongs to another log.
+    #[error("the newest checkpoint on this disk is invalid")]
     Checkpoint(#[from] CheckpointError),
     /// The file of the newest checkpoint is no signed note.
-    #[error("the newest checkpoint on this disk is no signed note")]
+    #[error("the newest checkpoint on this disk is not a signed note")]
     Note(#[from] NoteError),
     /// The newest checkpoint on this disk is of another log.
-    #[error("the newest checkpoint on this disk is of {found:?}, this log is {expected:?}")]
+    #[error(
+        "the newest checkpoint on this disk belongs to the log {found:?}, this log is {expected:?}"
+    )]
     Origin {
         /// Its origin.
         found: String,
@@ -103,7 +105,7 @@ impl Notary {
     /// Returns the newest checkpoint on this disk, and the size it is of.
     ///
     /// # Errors
-    /// [`NotaryError`] if it cannot be read or is none of this log's.
+    /// [`NotaryError`] if it cannot be read or belongs to another log.
     pub async fn newest(&self) -> Result<Option<(u64, String)>, NotaryError> {
         let (log, origin) = (Arc::clone(self.coordinator.log()), self.origin());
         on_disk(move || {

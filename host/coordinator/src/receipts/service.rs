@@ -1,4 +1,4 @@
-//! This member's log for the other members.
+//! Serves this member's log of proofs to the other members.
 
 use std::sync::Arc;
 
@@ -35,8 +35,9 @@ impl LogService {
     }
 }
 
-/// Reads a tile; if the log on disk is too short for it, what waits is written first. Whoever asks has
-/// applied as much as this member and would ask for ever while leaves go on coming.
+/// Reads a tile. If the log on disk is too short, the waiting leaves are written first. The caller
+/// has applied as many entries as this member, and would otherwise repeat its request while new
+/// leaves arrive.
 fn tile_of(log: &TileLog, tile: &Tile) -> Result<Option<Vec<u8>>, TileLogError> {
     if !tile.is_within(log.size()) {
         match log.settle() {
@@ -56,7 +57,7 @@ impl log_server::Log for LogService {
         let path = request.into_inner().path;
         let tile: Tile = path
             .parse()
-            .map_err(|_| Status::invalid_argument("this is no path of a tile"))?;
+            .map_err(|_| Status::invalid_argument("this is not the path of a tile"))?;
         let bytes = self.read(move |log| tile_of(log, &tile)).await?;
         Ok(Response::new(v1::GetTileReply { bytes }))
     }

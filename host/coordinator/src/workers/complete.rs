@@ -1,7 +1,7 @@
-//! The end of an attempt with a result: nothing is accepted before it was looked at.
+//! Checks the results of workers before they are accepted.
 //!
-//! Every blob that a result names must be in the depot, and a proof must have the circuit's exact
-//! length and verify under its key. A result that does not hold costs the task one attempt.
+//! All blobs of a result must be stored, and a proof must have the exact length and be valid for
+//! the circuit's key. An invalid result costs the task one attempt.
 
 #![allow(
     clippy::result_large_err,
@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use aureole_api::internal::v1;
+use aureole_ledger::commands::{CompleteTask, FailAttempt};
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, Command, Completion, Digest, Outcome, Problem, Refusal,
     Salt, Stage, State, TaskId, TaskKind, Timings, WorkerId, codes,
@@ -20,11 +21,11 @@ use aureole_store::DepotError;
 use aureole_telemetry::{adopt, is_on};
 use tracing::{Instrument as _, Span};
 
-use crate::coordinator::Inner;
+use crate::inner::Inner;
 use crate::limits::PUBLIC_INPUT_BYTES_MAX;
 use crate::proposer::ProposeError;
 use crate::turns::Turn;
-use crate::verify::Verdict;
+use crate::verify::{Claim, Verdict};
 use crate::wire;
 
 /// A blob that a result names is missing or damaged.
@@ -75,7 +76,7 @@ impl Inner {
         self: &Arc<Self>,
         reported: Reported,
     ) -> Result<v1::CompleteReply, ProposeError> {
-        // Until the completion is applied the facts do not say whose the proof is.
+        // Until the completion is applied, the facts do not say which task the proof belongs to.
         let turn = match &reported.completion {
             Completion::Proved { proof, .. } => Some(self.turns.take(*proof).await),
             _ => None,
@@ -163,7 +164,7 @@ impl Inner {
             peak_memory_bytes,
         } = reported;
         let now = self.clock.now();
-        let command = Command::CompleteTask {
+        let command = Command::from(CompleteTask {
             task,
             attempt,
             worker,
@@ -172,7 +173,7 @@ impl Inner {
             now,
             peak_memory_bytes,
             acceptance,
-        };
+        });
         match self.propose(command).await? {
             Outcome::Refused(refusal) => Ok(wire::refused(&refusal)),
             _ => Ok(v1::CompleteReply { refused: None }),
@@ -191,26 +192,26 @@ impl Inner {
             ..
         } = reported;
         tracing::warn!(%task, attempt, %worker, code = problem.code, detail = problem.detail,
-            "a result was not accepted");
+            "refused a worker's result");
         let liar = (problem.code == codes::PROOF_INVALID).then(|| worker.clone());
         let reply = wire::reply_with(&problem);
         let now = self.clock.now();
         let retryable = true;
-        let command = Command::FailAttempt {
+        let command = Command::from(FailAttempt {
             task,
             attempt,
             worker,
             problem,
             retryable,
             now,
-        };
+        });
         // A refusal says that the attempt ended in the meantime.
         let _ = self.propose(command).await?;
         if let Some(worker) = liar {
             let distrust = self.facts.read(|state| state.distrust(&worker));
             if distrust.quarantined_at.is_some() {
                 tracing::error!(%worker, invalid_proofs = distrust.invalid_proofs,
-                    "a worker is in quarantine: its proofs do not verify");
+                    "a worker is in quarantine: its proofs are invalid");
             }
         }
         Ok(reply)
@@ -225,7 +226,7 @@ impl Inner {
         getrandom::fill(&mut salt).map_err(|error| {
             Problem::new(
                 VERIFIER_FAILED,
-                format!("no randomness for the salt: {error}"),
+                format!("the system returned no random bytes for the salt: {error}"),
             )
         })?;
         Ok(Acceptance {
@@ -258,9 +259,12 @@ impl Inner {
         }
         let read = self.depot.get(public_inputs, PUBLIC_INPUT_BYTES_MAX).await;
         let public_inputs = read.map_err(|error| missing("public inputs", &error))?;
-        let verdict = self
-            .verifier
-            .verify(facts.circuit_digest, public_inputs.to_vec(), proof.to_vec())
+        let claim = Claim {
+            public_inputs: public_inputs.to_vec(),
+            proof: proof.to_vec(),
+        };
+        let verdict = self.verifier.verify(facts.circuit_digest, claim);
+        let verdict = verdict
             .await
             .map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))?;
         match verdict {
@@ -371,7 +375,7 @@ fn blobs(completion: &Completion) -> Vec<(&'static str, Digest)> {
 fn invalid(reason: &str) -> Problem {
     Problem::new(
         codes::PROOF_INVALID,
-        format!("the proof does not verify: {reason}"),
+        format!("the proof is invalid: {reason}"),
     )
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_coordinator::receipts::{LogKeeper, LogKeeperConfig, Notary, NotaryError};
+use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::{Acceptance, Command, Completion, Digest, Salt, Timings, WorkerId};
 use aureole_receipts::{Checkpoint, Head, Log, SignerKey, Tree, audit, verify_consistency};
 
@@ -18,7 +19,7 @@ async fn accept(town: &mut Town, tasks: std::ops::RangeInclusive<u8>) {
         town.submit(task, Digest::of(b"input")).await;
         let (worker, now) = (WorkerId::new("w").unwrap(), 1_000_002);
         let (task, attempt) = (task_id(task), 1);
-        town.tell(Command::LeaseTask {
+        town.tell(Command::from(LeaseTask {
             task,
             attempt,
             worker: worker.clone(),
@@ -27,10 +28,10 @@ async fn accept(town: &mut Town, tasks: std::ops::RangeInclusive<u8>) {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        })
+        }))
         .await;
         let salt = Salt::from_bytes([task.as_bytes()[0]; 32]);
-        town.tell(Command::CompleteTask {
+        town.tell(Command::from(CompleteTask {
             task,
             attempt,
             worker,
@@ -45,7 +46,7 @@ async fn accept(town: &mut Town, tasks: std::ops::RangeInclusive<u8>) {
                 verifier: "a test".to_owned(),
                 salt,
             },
-        })
+        }))
         .await;
     }
 }

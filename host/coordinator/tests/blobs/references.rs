@@ -4,6 +4,9 @@
 use std::collections::BTreeSet;
 
 use aureole_coordinator::blobs::references;
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, FailAttempt, LeaseTask, RetirePlugin, SubmitTask,
+};
 use aureole_ledger::{
     Acceptance, CircuitId, Command, Completion, Digest, Idempotency, Outcome, Priority, Problem,
     State, TenantId, Timings, WorkerId,
@@ -81,7 +84,7 @@ async fn every_blob_that_a_record_names_is_referred_to() {
     for (number, end) in (1_u8..).zip(ends) {
         let (task, now, attempt) = (task_id(number), 2_000_000, 1);
         let mut commands = vec![
-            Command::SubmitTask {
+            Command::from(SubmitTask {
                 task,
                 circuit,
                 input: blob(&format!("input {number}")),
@@ -94,8 +97,8 @@ async fn every_blob_that_a_record_names_is_referred_to() {
                 tenant: TenantId::default(),
                 deadline: None,
                 input_bytes: 0,
-            },
-            Command::LeaseTask {
+            }),
+            Command::from(LeaseTask {
                 task,
                 attempt,
                 worker: worker.clone(),
@@ -104,12 +107,12 @@ async fn every_blob_that_a_record_names_is_referred_to() {
                 threads: 1,
                 memory_bytes: 0,
                 speculative: false,
-            },
+            }),
         ];
         let worker = worker.clone();
         match end {
             None => {}
-            Some(Ok(completion)) => commands.push(Command::CompleteTask {
+            Some(Ok(completion)) => commands.push(Command::from(CompleteTask {
                 task,
                 attempt,
                 worker,
@@ -118,15 +121,15 @@ async fn every_blob_that_a_record_names_is_referred_to() {
                 now,
                 peak_memory_bytes: None,
                 acceptance: Acceptance::none(),
-            }),
-            Some(Err(problem)) => commands.push(Command::FailAttempt {
+            })),
+            Some(Err(problem)) => commands.push(Command::from(FailAttempt {
                 task,
                 attempt,
                 worker,
                 problem,
                 retryable: false,
                 now,
-            }),
+            })),
         }
         for command in commands {
             let outcome = state.apply(&command);
@@ -153,19 +156,19 @@ async fn every_blob_that_a_record_names_is_referred_to() {
     assert!(!all.contains(&blob("input 2")), "its task has ended");
 
     // A retired plugin's component goes when the last task that needs it has ended.
-    let retired = state.apply(&Command::RetirePlugin {
+    let retired = state.apply(&Command::from(RetirePlugin {
         component: blob("component"),
         now: 2_000_000,
         tenant: None,
         actor: "operator".to_owned(),
-    });
+    }));
     assert!(matches!(retired, Outcome::PluginRetired { .. }));
     let has = |state: &State| referenced(state).contains(&blob("component"));
     assert!(has(&state), "task 1 runs");
-    let cancelled = state.apply(&Command::CancelTask {
+    let cancelled = state.apply(&Command::from(CancelTask {
         task: task_id(1),
         now: 2_000_000,
-    });
+    }));
     assert!(!matches!(cancelled, Outcome::Refused(_)));
     assert!(!has(&state), "nobody needs it");
     assert!(referenced(&state).contains(&blob("report")), "proofs stay");

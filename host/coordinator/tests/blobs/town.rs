@@ -15,9 +15,10 @@ use aureole_coordinator::blobs::{
 };
 use aureole_coordinator::receipts::LogService;
 use aureole_coordinator::{
-    CircuitKey, Config, Coordinator, Dial, DialError, DialNothing, SystemClock, Verdict, Verifier,
-    VerifyError,
+    CircuitKey, Claim, Config, Coordinator, Dial, DialError, DialNothing, SystemClock, Verdict,
+    Verifier, VerifyError,
 };
+use aureole_ledger::commands::{CancelTask, CompleteTask, LeaseTask, RegisterPlugin, SubmitTask};
 use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Outcome, Priority, TaskId,
     TenantId, Timings, WorkerId,
@@ -101,9 +102,8 @@ impl Verifier for Nobody {
     async fn verify(
         &self,
         _circuit: Digest,
-        _public_inputs: Vec<u8>,
-        _proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
+        _claims: &[Claim],
+    ) -> Result<Vec<Verdict>, VerifyError> {
         let reason = "nobody verifies here".to_owned();
         Err(VerifyError { reason })
     }
@@ -281,15 +281,15 @@ impl Town {
             }),
         };
         let (attempt, now, expires_at) = (1, 1_000_000, u64::MAX);
-        self.tell(Command::RegisterPlugin {
+        self.tell(Command::from(RegisterPlugin {
             component: named[0],
             bytes: 1,
             task,
             now,
             tenant: TenantId::default(),
-        })
+        }))
         .await;
-        self.tell(Command::LeaseTask {
+        self.tell(Command::from(LeaseTask {
             task,
             attempt,
             worker: worker.clone(),
@@ -298,9 +298,9 @@ impl Town {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        })
+        }))
         .await;
-        self.tell(Command::CompleteTask {
+        self.tell(Command::from(CompleteTask {
             task,
             attempt,
             worker,
@@ -309,13 +309,13 @@ impl Town {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
-        })
+        }))
         .await;
         named
     }
 
     pub(crate) async fn submit(&mut self, task: u8, input: Digest) {
-        self.tell(Command::SubmitTask {
+        self.tell(Command::from(SubmitTask {
             task: task_id(task),
             circuit: CircuitId::of(&Digest::of(b"component"), &Digest::of(b"params")),
             input,
@@ -325,16 +325,16 @@ impl Town {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
-        })
+        }))
         .await;
     }
 
     pub(crate) async fn cancel(&mut self, task: u8) {
         let task = task_id(task);
-        self.tell(Command::CancelTask {
+        self.tell(Command::from(CancelTask {
             task,
             now: 1_000_001,
-        })
+        }))
         .await;
     }
 }

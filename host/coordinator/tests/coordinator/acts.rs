@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_coordinator::{Asker, Coordinator};
+use aureole_ledger::commands::{ArchiveActs, RecordAct};
 use aureole_ledger::limits::SUBJECT_BYTES_MAX;
 use aureole_ledger::{Act, Command};
 use tonic::{Code, Request};
@@ -129,11 +130,11 @@ async fn only_a_member_says_whose_act_it_is() {
     assert_eq!(acts(&leader), std::slice::from_ref(&moved));
 
     let act = Act::MemberRemoved { member: 9 };
-    let command = Command::RecordAct {
+    let command = Command::from(RecordAct {
         act: act.clone(),
         actor: BOB.to_owned(),
         at: 1,
-    };
+    });
     let encoded = |command: &Command| v1::RecordActRequest {
         command: command.encode().unwrap(),
     };
@@ -142,7 +143,7 @@ async fn only_a_member_says_whose_act_it_is() {
     let mut operator = MembersClient::new(leader.members_service());
     let refused = operator.record(by(ALICE, encoded(&command))).await;
     assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
-    let other = Command::ArchiveActs { through: 1 };
+    let other = Command::from(ArchiveActs { through: 1 });
     let refused = operator.record(encoded(&other)).await.unwrap_err();
     assert_eq!(refused.code(), Code::InvalidArgument);
     // A member that did not hear the answer tells it again.

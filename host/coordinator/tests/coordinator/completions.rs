@@ -2,9 +2,9 @@
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::complete_request::Result as Wire;
-use aureole_ledger::{
-    CircuitState, Command, Digest, PluginState, Stage, TaskPhase, TenantId, codes,
-};
+use aureole_ledger::commands::{RegisterCircuit, RegisterPlugin};
+use aureole_ledger::{CircuitState, Digest, PluginState, Stage, TaskPhase, TenantId, codes};
+use futures::future::join_all;
 
 use crate::kit::{Node, PROOF, Worker, attempt, attempt_of, facts, proved, task_id};
 
@@ -44,6 +44,42 @@ async fn a_proof_that_does_not_verify_is_a_strike_and_never_done() {
         task.attempts[0].problem.as_ref().unwrap().code,
         codes::PROOF_INVALID
     );
+}
+
+#[tokio::test]
+async fn of_many_proofs_at_once_a_bad_one_is_blamed_on_its_worker_alone() {
+    let node = Node::ready().await;
+    let mut workers = Vec::new();
+    for number in 1..=8 {
+        // The others are at work, so each task goes to the worker that has just joined.
+        let mut worker = node.join(&format!("w{number}")).await;
+        let _ = node.submit(number).await;
+        let held = attempt_of(&worker.lease().await);
+        workers.push((worker, held));
+    }
+    let mut forged = PROOF.to_vec();
+    forged[7] ^= 1;
+    let answers = workers.iter_mut().map(|(worker, held)| {
+        let proof = if worker.id == "w4" {
+            &forged[..]
+        } else {
+            PROOF
+        };
+        worker.prove(&node, held.clone(), proof)
+    });
+    let answers = join_all(answers).await;
+    for (number, answer) in (1..=8).zip(answers) {
+        let worker = format!("w{number}").parse().unwrap();
+        let distrust = node.coordinator.read(|state| state.distrust(&worker));
+        let code = answer.map(|problem| problem.code);
+        if number == 4 {
+            assert_eq!(code.as_deref(), Some(codes::PROOF_INVALID));
+            assert_eq!((distrust.invalid_proofs, node.task(number).strikes), (1, 1));
+        } else {
+            assert_eq!((code, distrust.invalid_proofs), (None, 0));
+            assert_eq!(node.task(number).phase(), TaskPhase::Done);
+        }
+    }
 }
 
 #[tokio::test]
@@ -133,7 +169,7 @@ async fn store(node: &Node, names: &[&[u8]]) {
 async fn an_inspection_needs_its_blobs() {
     let node = Node::new().await;
     let component = Digest::of(b"component");
-    let command = Command::RegisterPlugin {
+    let command = RegisterPlugin {
         component,
         bytes: 1,
         task: task_id(1),
@@ -180,7 +216,7 @@ async fn an_inspection_needs_its_blobs() {
 async fn a_prepared_circuit_lets_the_tasks_that_wait_for_it_run() {
     let node = Node::ready().await;
     let (plugin, params) = (Digest::of(b"component"), Digest::of(b"other params"));
-    let command = Command::RegisterCircuit {
+    let command = RegisterCircuit {
         plugin,
         params,
         task: task_id(5),
@@ -204,7 +240,7 @@ async fn a_prepared_circuit_lets_the_tasks_that_wait_for_it_run() {
 async fn a_key_that_the_verifier_does_not_make_too_is_a_strike() {
     let node = Node::ready().await;
     let (plugin, params) = (Digest::of(b"component"), Digest::of(b"other params"));
-    let command = Command::RegisterCircuit {
+    let command = RegisterCircuit {
         plugin,
         params,
         task: task_id(5),

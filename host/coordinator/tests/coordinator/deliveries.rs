@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use aureole_api::internal::v1;
 use aureole_coordinator::{InputKeys, KeyError};
-use aureole_ledger::{Command, Digest, TaskId};
+use aureole_ledger::commands::CancelTask;
+use aureole_ledger::{Digest, TaskId};
 use tokio::sync::Semaphore;
 
 use crate::kit::{KEY, Node, PATIENCE, attempt, attempt_of, task_id};
@@ -65,7 +66,7 @@ async fn a_lease_that_ended_while_its_key_was_looked_for_is_not_handed_out() {
     let _ = node.submit(1).await;
     keys.begun().await;
     let (task, now) = (task_id(1), node.coordinator.now());
-    let cancel = Command::CancelTask { task, now };
+    let cancel = CancelTask { task, now };
     let _ = node.coordinator.propose(cancel).await.unwrap();
     assert_eq!(worker.cancel().await, attempt(1, 1));
     keys.found.add_permits(1);

@@ -1,7 +1,8 @@
 //! Promise P20: a tenant with a thousand tasks waiting delays another tenant's first one by the task
 //! that is running, and by no more.
 
-use aureole_ledger::{Command, Digest, Outcome, Priority, TaskId, TenantId};
+use aureole_ledger::commands::SubmitTask;
+use aureole_ledger::{Digest, Outcome, Priority, TaskId, TenantId};
 
 use crate::kit::{Node, PROOF, attempt_of, circuit_id};
 
@@ -15,7 +16,7 @@ fn task(number: u32) -> TaskId {
 }
 
 async fn submit(node: &Node, number: u32, tenant: &str) {
-    let command = Command::SubmitTask {
+    let command = SubmitTask {
         task: task(number),
         circuit: circuit_id(),
         input: Digest::of(b"sealed"),

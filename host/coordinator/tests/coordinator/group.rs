@@ -13,12 +13,14 @@ use std::time::{Duration, Instant};
 use aureole_coordinator::{
     Clock, Config, Coordinator, Dial, DialError, Founding, ProposeError, StartError, SystemClock,
 };
-use aureole_ledger::{Command, Digest, Millis, Outcome, Priority, Reading, TaskId, TenantId};
+use aureole_ledger::commands::SubmitTask;
+use aureole_ledger::{Digest, Millis, Outcome, Priority, Reading, TaskId, TenantId};
+use aureole_servers::free_port;
 use aureole_store::Depot;
 use hyper_util::rt::TokioIo;
 use tempfile::TempDir;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 use tonic::body::Body;
 use tonic::codegen::http::Request;
@@ -202,8 +204,7 @@ impl Group {
 
     /// Makes a seat with an address of its own.
     pub(crate) async fn seat(&mut self, id: u64) -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
+        let address = SocketAddr::from(([127, 0, 0, 1], free_port().unwrap()));
         let seat = Seat {
             address,
             running: None,
@@ -391,7 +392,7 @@ pub(crate) async fn try_submit(
     coordinator: &Coordinator,
     task: TaskId,
 ) -> Result<Outcome, ProposeError> {
-    let command = Command::SubmitTask {
+    let command = SubmitTask {
         task,
         circuit: circuit_id(),
         input: Digest::of(b"sealed"),

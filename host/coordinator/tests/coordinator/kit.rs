@@ -10,9 +10,10 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_coordinator::{
-    CircuitKey, Clock, Config, Coordinator, DialNothing, InputKeys, KeyError, Verdict, Verifier,
-    VerifyError, WorkersService,
+    CircuitKey, Claim, Clock, Config, Coordinator, DialNothing, InputKeys, KeyError, Verdict,
+    Verifier, VerifyError, WorkersService,
 };
+use aureole_ledger::commands::{CompleteTask, LeaseTask, RegisterPlugin, SharePlugin, SubmitTask};
 use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Outcome, Priority, Reading,
     TaskId, TaskRecord, TenantId, Timings, Visibility, WorkerId,
@@ -75,24 +76,22 @@ impl Verifier for Script {
         })
     }
 
-    async fn verify(
-        &self,
-        circuit: Digest,
-        public_inputs: Vec<u8>,
-        proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
+    async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
         assert_eq!(circuit, facts().circuit_digest);
-        assert_eq!(public_inputs, b"public inputs");
-        match proof.first() {
-            // The rest is what makes one proof unlike another.
-            _ if proof[..32] == PROOF[..32] => Ok(Verdict::Valid),
-            Some(b'!') => Err(VerifyError {
-                reason: "the verifier crashed".to_owned(),
-            }),
-            _ => Ok(Verdict::Invalid {
-                reason: "the equation does not hold".to_owned(),
-            }),
-        }
+        let verdicts = claims.iter().map(|claim| {
+            assert_eq!(claim.public_inputs, b"public inputs");
+            match claim.proof.first() {
+                // The rest is what makes one proof unlike another.
+                _ if claim.proof[..32] == PROOF[..32] => Ok(Verdict::Valid),
+                Some(b'!') => Err(VerifyError {
+                    reason: "the verifier crashed".to_owned(),
+                }),
+                _ => Ok(Verdict::Invalid {
+                    reason: "the equation does not hold".to_owned(),
+                }),
+            }
+        });
+        verdicts.collect()
     }
 }
 
@@ -262,7 +261,7 @@ impl Node {
 }
 
 pub(crate) async fn submit(coordinator: &Coordinator, task: TaskId) -> Outcome {
-    let command = Command::SubmitTask {
+    let command = SubmitTask {
         task,
         circuit: circuit_id(),
         input: Digest::of(b"sealed"),
@@ -289,14 +288,14 @@ pub(crate) async fn make_ready(coordinator: &Coordinator) {
     };
     let (attempt, now, expires_at) = (1, 1_000_000, u64::MAX);
     for command in [
-        Command::RegisterPlugin {
+        Command::from(RegisterPlugin {
             component,
             bytes: 1,
             task,
             now,
             tenant: TenantId::default(),
-        },
-        Command::LeaseTask {
+        }),
+        Command::from(LeaseTask {
             task,
             attempt,
             worker: worker.clone(),
@@ -305,8 +304,8 @@ pub(crate) async fn make_ready(coordinator: &Coordinator) {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        },
-        Command::CompleteTask {
+        }),
+        Command::from(CompleteTask {
             task,
             attempt,
             worker,
@@ -315,14 +314,14 @@ pub(crate) async fn make_ready(coordinator: &Coordinator) {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
-        },
-        Command::SharePlugin {
+        }),
+        Command::from(SharePlugin {
             component,
             tenant: TenantId::default(),
             visibility: Visibility::Public,
             actor: "operator".to_owned(),
             now,
-        },
+        }),
     ] {
         let outcome = coordinator.propose(command).await.unwrap();
         assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
@@ -507,9 +506,8 @@ impl Verifier for Nobody {
     async fn verify(
         &self,
         _circuit: Digest,
-        _public_inputs: Vec<u8>,
-        _proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
+        _claims: &[Claim],
+    ) -> Result<Vec<Verdict>, VerifyError> {
         Err(VerifyError {
             reason: "nobody verifies here".to_owned(),
         })

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use aureole_api::internal::v1;
-use aureole_ledger::{Command, Outcome, TaskPhase, TenantId, codes};
+use aureole_ledger::commands::{CancelTask, RegisterPlugin};
+use aureole_ledger::{Outcome, TaskPhase, TenantId, codes};
 
 use crate::kit::{KEY, LEASE, Node, PATIENCE, PROOF, Worker, attempt, attempt_of, task_id};
 
@@ -39,7 +40,7 @@ async fn a_submission_wakes_the_planner_without_a_tick() {
 async fn a_worker_that_joins_finds_the_work_that_waits() {
     let node = Node::with(|config| config.tick = Duration::from_secs(3600)).await;
     let component = aureole_ledger::Digest::of(b"a");
-    let command = Command::RegisterPlugin {
+    let command = RegisterPlugin {
         component,
         bytes: 1,
         task: task_id(9),
@@ -228,7 +229,7 @@ async fn a_cancelled_task_is_stopped_at_its_worker() {
     let mut worker = node.join("w").await;
     let _ = node.submit(1).await;
     let held = attempt_of(&worker.lease().await);
-    let cancel = Command::CancelTask {
+    let cancel = CancelTask {
         task: task_id(1),
         now: 1,
     };

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use aureole_coordinator::{ProposeError, StartError};
-use aureole_ledger::{Command, Outcome};
+use aureole_ledger::Outcome;
+use aureole_ledger::commands::CancelTask;
 
 use crate::kit::{Node, config, make_ready, start, submit, task_id};
 
@@ -147,7 +148,7 @@ async fn a_stopped_coordinator_takes_no_commands() {
     let coordinator = node.coordinator.clone();
     coordinator.shutdown().await;
     coordinator.shutdown().await;
-    let command = Command::CancelTask {
+    let command = CancelTask {
         task: task_id(1),
         now: 1,
     };

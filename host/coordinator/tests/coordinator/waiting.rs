@@ -4,6 +4,9 @@ use std::time::Duration;
 
 use aureole_api::internal::v1;
 use aureole_coordinator::{Event, ProposeError};
+use aureole_ledger::commands::{
+    CompleteTask, ForgetTasks, LeaseTask, RegisterCircuit, RevokeVerifyingKey, SubmitTask,
+};
 use aureole_ledger::{
     Acceptance, CircuitId, Command, CommandError, Completion, Digest, Outcome, Stage, TaskPhase,
     TenantId, Timings, WorkerId, codes,
@@ -82,14 +85,14 @@ async fn progress_is_seen_while_the_attempt_runs() {
 async fn one_waits_for_a_preparation(node: &Node) {
     let (plugin, params) = (Digest::of(b"component"), Digest::of(b"other params"));
     let now = 1_000_000;
-    let register = Command::RegisterCircuit {
+    let register = Command::from(RegisterCircuit {
         plugin,
         params,
         task: task_id(5),
         now,
         tenant: TenantId::default(),
-    };
-    let submit = Command::SubmitTask {
+    });
+    let submit = Command::from(SubmitTask {
         task: task_id(6),
         circuit: CircuitId::of(&plugin, &params),
         input: Digest::of(b"sealed"),
@@ -99,7 +102,7 @@ async fn one_waits_for_a_preparation(node: &Node) {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
-    };
+    });
     for command in [register, submit] {
         take(node, command).await;
     }
@@ -125,18 +128,18 @@ async fn those_who_wait_for_a_rejected_circuit_are_told() {
 #[tokio::test]
 async fn those_who_wait_for_a_circuit_whose_key_is_revoked_are_told() {
     let node = Node::ready().await;
-    let revoke = Command::RevokeVerifyingKey {
+    let revoke = Command::from(RevokeVerifyingKey {
         key: facts().key_digest,
         reason: "unsound".to_owned(),
         actor: "operator".to_owned(),
         now: 1_000_000,
-    };
+    });
     take(&node, revoke).await;
     // Its parameters are others, and make the same key.
     one_waits_for_a_preparation(&node).await;
     let (task, attempt, now) = (task_id(5), 1, 1_000_000);
     let worker = WorkerId::new("w").unwrap();
-    let lease = Command::LeaseTask {
+    let lease = Command::from(LeaseTask {
         task,
         attempt,
         worker: worker.clone(),
@@ -145,10 +148,10 @@ async fn those_who_wait_for_a_circuit_whose_key_is_revoked_are_told() {
         threads: 1,
         memory_bytes: 0,
         speculative: false,
-    };
+    });
     take(&node, lease).await;
     let mut events = node.coordinator.subscribe();
-    let complete = Command::CompleteTask {
+    let complete = Command::from(CompleteTask {
         task,
         attempt,
         worker,
@@ -157,7 +160,7 @@ async fn those_who_wait_for_a_circuit_whose_key_is_revoked_are_told() {
         now,
         peak_memory_bytes: None,
         acceptance: Acceptance::none(),
-    };
+    });
     take(&node, complete).await;
     let problem = node.task(6).problem().unwrap().clone();
     assert_eq!(problem.code, codes::VERIFYING_KEY_REVOKED);
@@ -191,7 +194,7 @@ async fn changes_are_announced() {
 #[tokio::test]
 async fn a_command_over_its_limits_is_not_proposed() {
     let node = Node::new().await;
-    let command = Command::ForgetTasks {
+    let command = ForgetTasks {
         tasks: vec![task_id(1); 1000],
         now: 1,
     };

@@ -66,7 +66,7 @@ async fn a_report_must_be_whole() {
         stage: 99,
     };
     let status = client.progress(report).await.unwrap_err();
-    assert!(status.message().contains("stage: 99"), "{status}");
+    assert!(status.message().contains("no stage 99"), "{status}");
 }
 
 #[tokio::test]

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use aureole_api::internal::v1;
-use aureole_ledger::{Command, Digest, Outcome, TaskPhase, TenantId, codes};
+use aureole_ledger::commands::{CancelTask, RegisterPlugin, TrustWorker};
+use aureole_ledger::{Digest, Outcome, TaskPhase, TenantId, codes};
 use tonic::Code;
 
 use crate::kit::{
@@ -38,7 +39,7 @@ async fn a_second_process_of_a_name_waits_until_the_first_falls_silent() {
     let first = client.join(request(1)).await.unwrap().into_inner();
     let refused = client.join(request(2)).await.unwrap_err();
     assert_eq!(refused.code(), Code::AlreadyExists);
-    assert!(refused.message().contains("id of its own"), "{refused}");
+    assert!(refused.message().contains("its own id"), "{refused}");
     node.clock.pass(Duration::from_secs(2));
     beat(&mut client, 1).await.unwrap();
     node.clock.pass(Duration::from_secs(2));
@@ -118,7 +119,7 @@ async fn three_invalid_proofs_put_a_worker_into_quarantine_and_none_is_served() 
         let mut forged = PROOF.to_vec();
         forged[0] ^= 2;
         assert!(liar.prove(&node, held, &forged).await.is_some());
-        let cancel = Command::CancelTask {
+        let cancel = CancelTask {
             task: task_id(task),
             now: 1,
         };
@@ -185,7 +186,7 @@ async fn of_two_tasks_that_get_the_same_proof_at_once_one_has_it() {
 
 /// Uploads a plugin, whose inspection is task 1.
 async fn upload(node: &Node) {
-    let register = Command::RegisterPlugin {
+    let register = RegisterPlugin {
         component: Digest::of(b"large"),
         bytes: 1,
         task: task_id(1),
@@ -266,7 +267,7 @@ async fn an_inspection_waits_for_a_larger_worker_that_is_away_for_a_moment() {
     let (node, mut small) = left_by_the_large_one().await;
     node.clock.pass(Duration::from_secs(50));
     // The plan that leases the second has looked at the first.
-    let register = Command::RegisterPlugin {
+    let register = RegisterPlugin {
         component: Digest::of(b"ordinary"),
         bytes: 1,
         task: task_id(2),
@@ -299,7 +300,10 @@ async fn streams_beyond_the_limit_are_refused() {
     }
     let refused = node.client().join(request(1)).await.unwrap_err();
     assert_eq!(refused.code(), Code::ResourceExhausted);
-    assert!(refused.message().contains("1024 workers"), "{refused}");
+    assert!(
+        refused.message().contains("1024 connected workers"),
+        "{refused}"
+    );
     // Who leaves makes room.
     joined.pop();
     let again = async {
@@ -322,14 +326,14 @@ async fn an_operator_ends_a_quarantine() {
         let mut forged = PROOF.to_vec();
         forged[0] ^= 2;
         assert!(worker.prove(&node, held, &forged).await.is_some());
-        let cancel = Command::CancelTask {
+        let cancel = CancelTask {
             task: task_id(task),
             now: 1,
         };
         let _ = node.coordinator.propose(cancel).await.unwrap();
     }
     let _ = node.submit(9).await;
-    let trust = Command::TrustWorker {
+    let trust = TrustWorker {
         worker: "w".parse().unwrap(),
         actor: "operator".to_owned(),
         now: 1,
@@ -356,7 +360,7 @@ async fn after_a_cancel_was_acknowledged_no_proof_of_the_task_is_served() {
                 break attempt_of(&lease);
             }
         };
-        let cancel = Command::CancelTask {
+        let cancel = CancelTask {
             task: task_id(task),
             now: 1,
         };

@@ -1,22 +1,22 @@
-// The audit trail: what was done by whom, newest first.
+// The audit trail: administrative acts, newest first.
 
 import { get, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { number, short, when, words } from "../format.js";
 import { button, choice, doing, field, heading, save, table } from "../ui.js";
 
-// Acts of one page: as many as the API gives.
+// Acts on one page: the API's limit.
 const LIMIT = 200;
 
 const list = (acts) => table("Administrative acts", [
   ["Number", (act) => number(act.number), "right"],
   ["When", (act) => when(act.at)],
-  ["Who", (act) => h("code", {}, act.actor)],
+  ["Actor", (act) => h("code", {}, act.actor)],
   ["Act", (act) => words(act.act)],
   ["Tenant", (act) => act.tenant],
-  ["To what", (act) => (act.subject ? short(act.subject, 24) : "–")],
-  ["How", (act) => act.detail, "wide"],
-], acts, "Nothing was done yet.");
+  ["Object", (act) => (act.subject ? short(act.subject, 24) : "–")],
+  ["Details", (act) => act.detail, "wide"],
+], acts, "No administrative acts yet.");
 
 export const show = async (context) => {
   const page = (before) => get(withQuery("admin/audit", { limit: LIMIT, before }), context.signal);
@@ -32,7 +32,7 @@ export const show = async (context) => {
     next = found.next ?? undefined;
     more.hidden = next === undefined;
     const kinds = [...new Set(acts.map((act) => act.act))].sort();
-    kind = choice([["", "every act"], ...kinds.map((name) => [name, words(name)])], kind?.value ?? "", draw);
+    kind = choice([["", "all acts"], ...kinds.map((name) => [name, words(name)])], kind?.value ?? "", draw);
     put(filter, field("Act", kind));
     draw();
   };

@@ -6,7 +6,7 @@ import { h, put } from "../dom.js";
 import { lookup, polynomial } from "../formula.js";
 import { bytes, counted, number, quantile, span, when, words } from "../format.js";
 import { layout } from "../layout.js";
-import { badge, button, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, tile } from "../ui.js";
+import { badge, button, dialog, doing, facts, field, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
 import { STAGES, newest } from "./overview.js";
 import { trial } from "./trial.js";
 
@@ -15,12 +15,12 @@ const READ_MAX_K = 16;
 const GATES_MAX = 200;
 
 const shapeTiles = (circuit) => h("div", { class: "tiles" },
-  tile("Rows", `2^${circuit.shape.k}`, `${number(circuit.shape.rows_used)} with something in them`),
+  tile("Rows", `2^${circuit.shape.k}`, `${number(circuit.shape.rows_used)} used`),
   tile("Degree", number(circuit.shape.degree)),
   tile("Advice", number(circuit.shape.advice_columns), "columns"),
   tile("Fixed", number(circuit.shape.fixed_columns), "columns"),
   tile("Instance", number(circuit.shape.instance_columns), "columns"),
-  tile("Proof", bytes(circuit.proof_bytes), "each, exactly"));
+  tile("Proof", bytes(circuit.proof_bytes), "each"));
 
 const gateRows = (ir) => ir.gates.flatMap((gate, index) => gate.constraints.map((constraint, at) => ({
   gate: at === 0 ? gate.name || `gate ${index}` : "", name: constraint.name, ...polynomial(ir, constraint.expression),
@@ -29,23 +29,23 @@ const gateRows = (ir) => ir.gates.flatMap((gate, index) => gate.constraints.map(
 const inside = (ir, regions, signal) => {
   const rows = gateRows(ir);
   return [
-    h("p", { class: "quiet" }, `${counted(ir.gates.length, "gate")}, ${counted(ir.lookups.length, "lookup")}, ${counted(ir.permutation.length, "column")} with copies, `
+    h("p", { class: "quiet" }, `${counted(ir.gates.length, "gate")}, ${counted(ir.lookups.length, "lookup")}, ${counted(ir.permutation.length, "column")} in copy constraints, `
       + `${counted(ir.selectors.length, "selector")}; ${number(usableRows(ir))} rows are usable.`),
     table("Gates as formulas; each is zero where its selectors are on", [
       ["Gate", (row) => row.gate, "name"],
       ["Constraint", (row) => row.name, "name"],
-      ["Where", (row) => h("code", {}, row.when.join(" "))],
-      ["Zero there", (row) => h("code", { class: "formula" }, row.polynomial), "wide"],
+      ["Selectors", (row) => h("code", {}, row.when.join(" "))],
+      ["Must be zero", (row) => h("code", { class: "formula" }, row.polynomial), "wide"],
     ], rows.slice(0, GATES_MAX), "No gates."),
     rows.length > GATES_MAX && h("p", { class: "quiet" }, `The first ${GATES_MAX} of ${number(rows.length)} constraints.`),
     ir.lookups.length > 0 && table("Lookups", [
       ["Inputs", (row) => h("code", { class: "formula" }, row.inputs.join(", ")), "wide"],
-      ["Stand in", (row) => h("code", {}, row.table.join(", "))],
+      ["Must be in the table", (row) => h("code", {}, row.table.join(", "))],
     ], ir.lookups.map((each) => lookup(ir, each))),
     h("h3", {}, "Layout"), layout(ir, regions, signal),
     regions.length > 0 && table("Regions by name; # stands for any number", [
       ["Region", (each) => each.name, "name"],
-      ["How many", (each) => number(each.regions), "right"],
+      ["Count", (each) => number(each.regions), "right"],
       ["Rows", (each) => number(each.rows), "right"],
       ["Cells", (each) => number(each.cells), "right"],
       ["First row", (each) => number(each.first_row), "right"],
@@ -64,7 +64,7 @@ const reading = (circuit, signal) => {
     }
   };
   if (circuit.shape.k <= READ_MAX_K) read();
-  else put(place, button("Read gates and layout", read));
+  else put(place, button("Load gates and layout", read));
   return place;
 };
 
@@ -76,14 +76,26 @@ const cost = (circuit, tasks) => {
   }).filter((row) => row.half !== undefined);
   const estimate = Object.entries(circuit.estimate ?? {}).map(([name, value]) =>
     [words(name), name.includes("bytes") ? bytes(value) : typeof value === "number" ? number(value) : JSON.stringify(value)]);
-  return [facts(...estimate), table("What its proofs took lately", [
+  return [facts(...estimate), table("Times of recent proofs", [
     ["Stage", (row) => row.stage],
-    ["Half under", (row) => span(row.half), "right"],
-    ["95% under", (row) => span(row.most), "right"],
-  ], rows, "No proof of it yet.")];
+    ["Median", (row) => span(row.half), "right"],
+    ["95th percentile", (row) => span(row.most), "right"],
+  ], rows, "No proofs yet.")];
 };
 
-const publish = (circuit, context, again) => dialog("Publish its key under a name", (close) => {
+const onChain = (circuit, context) => {
+  const { code_bytes: size, code_bytes_max: most, calldata_bytes: call, gas, params_digest: params, forgeable } = circuit.contract;
+  const told = h("div", {});
+  const download = button("Download the contract", () => doing(download, told, async () =>
+    save("Verifier.sol", (await get(`circuits/${circuit.id}/contract`, context.signal)).solidity, "text/plain")), "main", { id: "download-contract" });
+  return [
+    forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this node was started with --unsafe-setup, and anybody can forge its proofs.")),
+    facts(["Code", `about ${number(size)} of ${number(most)} bytes`], ["Gas of a call", `about ${number(gas)}`],
+      ["Calldata", `${number(call)} bytes`], ["Public parameters", h("code", {}, params)]),
+    h("div", { class: "buttons" }, download), told];
+};
+
+const publish = (circuit, context, again) => dialog("Publish the verifying key", (close) => {
   const name = h("input", { type: "text", required: true, autocomplete: "off" });
   const told = h("div", {});
   const go = submit("Publish", async () => {
@@ -92,20 +104,20 @@ const publish = (circuit, context, again) => dialog("Publish its key under a nam
       again();
     }
   }, "main");
-  return [field("Name", name, "The keys before it under this name go on verifying."), told, h("div", { class: "buttons" }, go, button("Leave it", close))];
+  return [field("Name", name, "Earlier keys of this name still verify their proofs."), told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
-const revoke = (circuit, context, again) => dialog("Revoke its key for good", (close) => {
+const revoke = (circuit, context, again) => dialog("Revoke the verifying key", (close) => {
   const reason = h("input", { type: "text", required: true, maxlength: 512, autocomplete: "off" });
   const told = h("div", {});
-  const go = submit("Revoke it", async () => {
+  const go = submit("Revoke", async () => {
     if (await doing(go, told, () => post(`circuits/${circuit.id}/revocation`, { reason: reason.value.trim() }, context.signal))) {
       close();
       again();
     }
   }, "danger");
-  return [h("p", {}, "No proof under it counts as valid any more, the old ones included. This cannot be taken back."),
-    field("Why", reason, "For whoever meets a proof under it."), told, h("div", { class: "buttons" }, go, button("Leave it", close))];
+  return [h("p", {}, "All proofs under this key become invalid, including existing ones. This cannot be undone."),
+    field("Reason", reason, "Shown with every proof under this key."), told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
 const keySection = (circuit, context) => {
@@ -115,8 +127,8 @@ const keySection = (circuit, context) => {
       const key = await get(`circuits/${circuit.id}/key`, context.signal);
       put(place,
         key.revoked && h("div", { class: "problem" }, h("p", {}, badge("revoked"), " ", when(key.revoked.at), ": ", key.revoked.reason)),
-        facts(["Key", h("code", {}, key.key_digest)], ["Circuit's bytes", h("code", {}, key.circuit_digest)],
-          ["Published as", key.names.length > 0 ? key.names.join(", ") : "nothing"]),
+        facts(["Key", h("code", {}, key.key_digest)], ["Circuit digest", h("code", {}, key.circuit_digest)],
+          ["Published as", key.names.length > 0 ? key.names.join(", ") : "not published"]),
         h("div", { class: "buttons" },
           context.may("admin", "author") && button("Publish under a name", () => publish(circuit, context, look)),
           context.may("admin") && !key.revoked && button("Revoke", () => revoke(circuit, context, look), "danger")));
@@ -139,6 +151,7 @@ const ready = (circuit, plugin, tasks, context) => [
   context.may("admin", "author", "submitter") && section("Try it", trial(circuit, plugin, context)),
   section("Gates and layout", reading(circuit, context.signal)),
   section("Cost", cost(circuit, tasks)),
+  circuit.contract && section("Contract on Ethereum", onChain(circuit, context)),
   section("Verifying key", keySection(circuit, context)),
 ];
 
@@ -154,12 +167,12 @@ export const show = async (context) => {
   const fill = (shown, tasks) => put(place,
     heading("Circuit", badge(shown.state)),
     facts(["Id", h("code", {}, shown.id)], ["Plugin", link(shown.plugin ?? "its plugin", `plugins/${shown.component}`)],
-      ["Parameters", h("code", {}, JSON.stringify(shown.params))], ["Asked for", when(shown.registered_at)]),
+      ["Parameters", h("code", {}, JSON.stringify(shown.params))], ["Registered", when(shown.registered_at)]),
     shown.problem && problemBox({ body: shown.problem }),
-    shown.state === "preparing" && h("p", {}, "A worker builds it and makes its keys. This page goes on by itself."),
+    shown.state === "preparing" && h("p", {}, "A worker is building the circuit and its keys. This page updates automatically."),
     shown.state === "ready" && ready(shown, plugin, tasks, context),
-    section("Newest tasks", newest(tasks.slice(0, 10)), h("p", {}, link("All tasks for it", `tasks?circuit=${shown.id}`))),
-    folded("The circuit's document", shown));
+    section("Newest tasks", newest(tasks.slice(0, 10)), h("p", {}, link("All tasks of this circuit", `tasks?circuit=${shown.id}`))),
+    folded("Circuit as JSON", shown));
   fill(circuit, page.tasks);
   const wait = async () => {
     let found = circuit;

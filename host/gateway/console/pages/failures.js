@@ -1,4 +1,4 @@
-// What an input breaks: the gate and constraint by their authors' names, the region, the cells.
+// The table of constraints that an input does not satisfy.
 
 import { h } from "../dom.js";
 import { number } from "../format.js";
@@ -13,11 +13,11 @@ const what = (failure) => {
 const cell = (each) => h("div", {}, h("code", {}, each.name), ` row ${number(each.row)}`,
   each.public_input && ` (public input ${each.public_input})`, each.value && [" = ", h("code", { class: "formula" }, each.value)]);
 
-export const failures = (list) => table("What does not hold", [
+export const failures = (list) => table("Failed constraints", [
   ["Fault", (failure) => failure.fault],
   ["Constraint", (failure) => h("strong", {}, what(failure)), "name"],
   ["Row", (failure) => (failure.rows > 1 ? `${number(failure.row)} and ${number(failure.rows - 1)} more` : number(failure.row))],
-  ["Region", (failure) => (failure.region ? `${failure.region.name}, row ${failure.region.offset} of it` : "–")],
+  ["Region", (failure) => (failure.region ? `${failure.region.name}, offset ${failure.region.offset}` : "–")],
   ["Cells", (failure) => (failure.cells ?? []).map(cell), "wide"],
-  ["In words", (failure) => failure.message, "wide"],
-], list, "The node says no more than that.");
+  ["Details", (failure) => failure.message, "wide"],
+], list, "No further details.");

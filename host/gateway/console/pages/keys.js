@@ -1,11 +1,11 @@
-// API keys: all of them or one tenant's; made, shown once, revoked.
+// Lists, creates and revokes API keys, of all tenants or of one.
 
 import { get, post, remove, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { when } from "../format.js";
 import { ask, badge, button, choice, dialog, doing, field, link, problemBox, section, submit, table, unseen } from "../ui.js";
 
-const ROLES = [["submitter", "submitter: uses plugins"], ["author", "author: publishes plugins too"], ["auditor", "auditor: reads, and the trail"], ["admin", "admin: runs the cluster"]];
+const ROLES = [["submitter", "submitter: uses plugins"], ["author", "author: publishes plugins too"], ["auditor", "auditor: reads only, including the audit trail"], ["admin", "admin: manages the cluster"]];
 const ENDS = [["", "never"], ["30", "after 30 days"], ["90", "after 90 days"], ["365", "after a year"]];
 const DAY = 86_400_000;
 
@@ -14,7 +14,7 @@ const state = (key) => {
   return key.expires_at && new Date(key.expires_at) < new Date() ? "expired" : "ok";
 };
 
-// The key itself, which no answer shows again.
+// Shows the new key. The API never returns it again.
 const shown = (made) => dialog("The new key", (close) => {
   const told = h("span", { class: "quiet", role: "status" });
   const copy = button("Copy", async () => {
@@ -22,11 +22,11 @@ const shown = (made) => dialog("The new key", (close) => {
       await navigator.clipboard.writeText(made.secret);
       put(told, "copied");
     } catch {
-      put(told, "select it and copy it yourself");
+      put(told, "copying failed: select the key and copy it");
     }
   });
-  return [h("p", {}, "It is shown this once: it is kept as a hash only."), h("p", {}, h("code", { class: "secret" }, made.secret)),
-    h("div", { class: "buttons" }, copy, button("It is kept", close, "main"), told)];
+  return [h("p", {}, "The key is shown only now: the cluster stores only its hash."), h("p", {}, h("code", { class: "secret" }, made.secret)),
+    h("div", { class: "buttons" }, copy, button("I have saved it", close, "main"), told)];
 });
 
 const make = (tenant, context, again) => dialog("New key", (close) => {
@@ -35,7 +35,7 @@ const make = (tenant, context, again) => dialog("New key", (close) => {
   const label = h("input", { type: "text", maxlength: 128, autocomplete: "off" });
   const ends = choice(ENDS, "");
   const told = h("div", {});
-  const go = submit("Make it", async () => {
+  const go = submit("Create", async () => {
     const asked = { tenant: whose.value.trim(), role: role.value };
     if (label.value.trim()) asked.label = label.value.trim();
     if (ends.value) asked.expires_at = new Date(Date.now() + Number(ends.value) * DAY).toISOString();
@@ -45,8 +45,8 @@ const make = (tenant, context, again) => dialog("New key", (close) => {
     again();
     shown(made);
   }, "main");
-  return [field("Tenant", whose), field("Role", role), field("What it is for", label), field("Ends", ends), told,
-    h("div", { class: "buttons" }, go, button("Leave it", close))];
+  return [field("Tenant", whose), field("Role", role), field("Purpose", label), field("Expires", ends), told,
+    h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
 const list = (keys, context, again) => table("API keys", [
@@ -54,12 +54,12 @@ const list = (keys, context, again) => table("API keys", [
   ["Tenant", (key) => link(key.tenant, `tenants/${encodeURIComponent(key.tenant)}`)],
   ["Role", (key) => key.role],
   ["State", (key) => badge(state(key))],
-  ["For", (key) => key.label, "wide"],
-  ["Made", (key) => when(key.created_at)],
-  ["Ends", (key) => (key.expires_at ? when(key.expires_at) : "never")],
-  [unseen("Acts"), (key) => !key.revoked_at && button("Revoke", () => ask("Revoke this key?", `${key.id} (${key.label || key.role}) opens nothing from then on. This cannot be taken back.`,
-    "Revoke it", async () => { await remove(`admin/keys/${key.id}`, context.signal); again(); }), "small", { "aria-label": `Revoke ${key.id}` })],
-], keys, "No key.");
+  ["Purpose", (key) => key.label, "wide"],
+  ["Created", (key) => when(key.created_at)],
+  ["Expires", (key) => (key.expires_at ? when(key.expires_at) : "never")],
+  [unseen("Acts"), (key) => !key.revoked_at && button("Revoke", () => ask("Revoke this key?", `${key.id} (${key.label || key.role}) stops working at once. This cannot be undone.`,
+    "Revoke", async () => { await remove(`admin/keys/${key.id}`, context.signal); again(); }), "small", { "aria-label": `Revoke ${key.id}` })],
+], keys, "No keys.");
 
 export const keySection = async (context, tenant) => {
   const place = h("div", {});

@@ -1,17 +1,17 @@
-// Logging in: a key is tried on the node, and kept in this tab if it opens it.
+// The login: tries the key on the node, and keeps it in this tab if the node accepts it.
 
 import { forget, get, keep, Problem } from "../api.js";
 import { h } from "../dom.js";
 import { doing, field, heading, problemBox } from "../ui.js";
 
-// A header carries nothing else, and neither keys nor tokens have anything else.
+// Other characters cannot be sent in a header, and no key or token has them.
 const check = (text) => {
   const at = text.search(/[^!-~]/);
   if (at < 0) return text;
   throw new Problem({
     code: "console.key",
-    title: "this is no key",
-    detail: `Character ${at + 1} of it is in no key: keys have Latin letters, digits and signs only. Copy it anew.`,
+    title: "this is not a key",
+    detail: `Character ${at + 1} is invalid: keys have only Latin letters, digits and signs. Copy the key again.`,
   });
 };
 
@@ -21,10 +21,10 @@ export const show = (enter, problem) => {
   const go = h("button", { type: "submit", class: "main" }, "Log in");
   const form = h("form", { class: "login" },
     heading("Log in"),
-    h("p", {}, "With an API key, or a token of your identity provider. It stays in this tab and is forgotten with it."),
+    h("p", {}, "Use an API key, or a token of your identity provider. It is stored only in this tab and deleted when you close it."),
     field("Key", key), told, h("div", { class: "buttons" }, go),
-    h("p", { class: "quiet" }, "Keys are made by an administrator: ", h("code", {}, "aureole admin key new"),
-      ". ", h("code", {}, "aureole dev"), " says at its start where it keeps the first one."));
+    h("p", { class: "quiet" }, "An administrator creates keys with ", h("code", {}, "aureole admin key new"),
+      ". At its start, ", h("code", {}, "aureole dev"), " prints where it stores the first one."));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     const me = await doing(go, told, async () => {

@@ -21,10 +21,10 @@ const tiles = (recent, workers) => {
   const oldest = recent.queued[0];
   const joined = workers?.filter((worker) => worker.joined);
   return h("div", { class: "tiles" },
-    tile("Queued", `${number(recent.queued.length)}${recent.moreQueued ? "+" : ""}`, oldest ? ["oldest ", when(oldest.submitted_at)] : "nothing waits"),
+    tile("Queued", `${number(recent.queued.length)}${recent.moreQueued ? "+" : ""}`, oldest ? ["oldest ", when(oldest.submitted_at)] : "the queue is empty"),
     tile("Running", number(recent.running.length), joined && `slots: ${joined.reduce((sum, worker) => sum + (worker.slots ?? 0), 0)}`),
-    tile("Proofs, last hour", number(done.length), recent.whole ? undefined : "in part: there were more"),
-    tile("Latency, half under", span(quantile(totals, 0.5)), `95% under ${span(quantile(totals, 0.95))}`),
+    tile("Proofs, last hour", number(done.length), recent.whole ? undefined : "incomplete: there were more"),
+    tile("Median latency", span(quantile(totals, 0.5)), `95th percentile ${span(quantile(totals, 0.95))}`),
     tile("Failed, last hour", number(failed.length), proofs.length > 0 ? `${((100 * failed.length) / proofs.length).toFixed(1)}% of all` : undefined, failed.length > 0 ? "bad" : undefined),
     workers && tile("Workers", number(joined.length), workers.some((worker) => worker.quarantined_at) ? "some in quarantine" : "none in quarantine", joined.length === 0 ? "bad" : undefined));
 };
@@ -43,7 +43,7 @@ const throughput = (recent) => {
     bars(`Proofs and failures in each of the last 60 minutes: ${done} done, ${failed} failed`,
       minutes.map((minute) => [["good", minute.done], ["bad", minute.failed]]),
       minutes.map((minute) => `${new Date(minute.at * MINUTE).toTimeString().slice(0, 5)}: ${minute.done} done, ${minute.failed} failed`)),
-    h("figcaption", {}, `By minute, the last hour: ${number(done)} done, ${number(failed)} failed; at most ${number(most)} in a minute.`));
+    h("figcaption", {}, `Per minute in the last hour. In total: ${number(done)} done, ${number(failed)} failed; peak: ${number(most)} in a minute.`));
 };
 
 const latency = (recent) => {
@@ -55,10 +55,10 @@ const latency = (recent) => {
   const top = Math.max(1, ...rows.map((row) => row.half));
   return table("Time by stage of the proofs of the last hour", [
     ["Stage", (row) => row.stage],
-    ["Half under", (row) => span(row.half), "right"],
-    ["95% under", (row) => span(row.most), "right"],
+    ["Median", (row) => span(row.half), "right"],
+    ["95th percentile", (row) => span(row.most), "right"],
     [unseen("Share"), (row) => h("span", { class: "bar", share: `${(100 * row.half) / top}%` }), "bars"],
-  ], rows, "No proof has ended in the last hour.");
+  ], rows, "No proofs in the last hour.");
 };
 
 const failures = (recent) => {
@@ -74,7 +74,7 @@ const failures = (recent) => {
     ["Code", (row) => link(h("code", {}, row.code), `tasks?code=${encodeURIComponent(row.code)}`)],
     ["Tasks", (row) => number(row.count), "right"],
     ["Newest", (row) => [link(short(row.last.id), `tasks/${row.last.id}`), " ", when(row.last.finished_at)]],
-  ], rows, "Nothing failed in the last hour.");
+  ], rows, "No failures in the last hour.");
 };
 
 export const newest = (tasks) => table("Tasks", [
@@ -86,13 +86,13 @@ export const newest = (tasks) => table("Tasks", [
   ["Priority", (task) => task.priority, "right"],
   ["Submitted", (task) => when(task.submitted_at)],
   ["Took", (task) => span(task.timings_ms?.total), "right"],
-  ["Why", (task) => (task.error ? h("code", {}, task.error.code) : "")],
+  ["Error", (task) => (task.error ? h("code", {}, task.error.code) : "")],
 ], tasks, "No tasks.");
 
 const checksOf = (state) => table("What the node depends on", [
   ["Check", (check) => check.name],
   ["State", (check) => badge(check.ok ? "ok" : "missing")],
-  ["In words", (check) => check.detail ?? ""],
+  ["Details", (check) => check.detail ?? ""],
 ], state.checks);
 
 export const show = async (context) => {

@@ -1,4 +1,4 @@
-// A plugin: what it says of itself, its other versions, its circuits, who may use it.
+// The page of one plugin: description, versions, circuits and sharing.
 
 import { call, get, remove, replace, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
@@ -26,14 +26,14 @@ const circuitsOf = async (plugin, signal) => {
 const circuitList = (plugin, circuits) => table("Circuits of this plugin", [
   ["Circuit", (circuit) => link(h("code", {}, circuit.id), `circuits/${circuit.id}`)],
   [unseen("Which"), (circuit) => (circuit.id === plugin.default_circuit ? "default parameters" : "")],
-  ["Tasks for it lately", (circuit) => circuit.proofs, "right"],
+  ["Recent tasks", (circuit) => circuit.proofs, "right"],
   ["Newest task", (circuit) => (circuit.last ? when(circuit.last) : "–")],
-], circuits, "None that a recent task was for.");
+], circuits, "No circuits with recent tasks.");
 
 const register = (plugin, context) => {
   const form = schemaForm(plugin.params_schema ?? {}, plugin.default_params);
   const told = h("div", {});
-  const go = h("button", { type: "submit", class: "main" }, "Make this circuit");
+  const go = h("button", { type: "submit", class: "main" }, "Create this circuit");
   const whole = h("form", {}, form.element, told, h("div", { class: "buttons" }, go));
   whole.addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -53,8 +53,8 @@ const register = (plugin, context) => {
   return whole;
 };
 
-const share = (plugin, context, again) => dialog("Who may use it", (close) => {
-  const kind = choice([["private", "only its tenant"], ["shared", "tenants by name"], ["public", "everybody"]], plugin.sharing?.visibility);
+const share = (plugin, context, again) => dialog("Sharing", (close) => {
+  const kind = choice([["private", "only this tenant"], ["shared", "selected tenants"], ["public", "all tenants"]], plugin.sharing?.visibility);
   const names = h("input", { type: "text", value: plugin.sharing?.with?.join(" ") ?? "", autocomplete: "off" });
   const told = h("div", {});
   const go = submit("Save", async () => {
@@ -65,16 +65,16 @@ const share = (plugin, context, again) => dialog("Who may use it", (close) => {
       again();
     }
   }, "main");
-  return [field("For", kind), field("Tenants", names, "With “tenants by name”: their names, with spaces between."), told,
-    h("div", { class: "buttons" }, go, button("Leave it", close))];
+  return [field("Share with", kind), field("Tenants", names, "For “selected tenants”: their names, separated by spaces."), told,
+    h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
 const acts = (plugin, context, again) => {
   if (!context.may("admin", "author") || !plugin.sharing) return undefined;
   return h("div", { class: "buttons" },
-    plugin.state !== "retired" && button("Who may use it", () => share(plugin, context, again)),
+    plugin.state !== "retired" && button("Share", () => share(plugin, context, again)),
     plugin.state === "ready" && button("Retire", () => ask("Retire this version?",
-      `${pluginName(plugin)} takes no new circuits and tasks then. What it has proved stays.`, "Retire it",
+      `${pluginName(plugin)} will get no new circuits or tasks. Its proofs stay available.`, "Retire this version",
       async () => { await remove(`plugins/${plugin.digest}`, context.signal); again(); }), "danger"));
 };
 
@@ -98,17 +98,17 @@ export const show = async (context) => {
     shown.problem && problemBox({ body: shown.problem }),
     facts(["Digest", h("code", {}, shown.digest)], ["Size", bytes(shown.bytes)], ["Proof system", shown.backend], ["Field", shown.field],
       ["Uploaded", when(shown.registered_at)], ["Signed by", shown.signer && short(shown.signer, 24)],
-      ["For", shown.sharing ? [shown.sharing.visibility, shown.sharing.with && `: ${shown.sharing.with.join(", ")}`] : "shared with you by another tenant"]),
+      ["Visibility", shown.sharing ? [shown.sharing.visibility, shown.sharing.with && `: ${shown.sharing.with.join(", ")}`] : "shared with you by another tenant"]),
     acts(shown, context, again),
-    shown.lints?.length > 0 && section("What looks odd", lints(shown.lints)),
+    shown.lints?.length > 0 && section("Warnings", lints(shown.lints)),
     section("Circuits", circuitList(shown, circuits)),
-    shown.state === "ready" && context.may("admin", "author", "submitter") && section("Make another circuit", register(shown, context)),
+    shown.state === "ready" && context.may("admin", "author", "submitter") && section("Create another circuit", register(shown, context)),
     section("Other versions", table("The other versions", [
       ["Version", (each) => link(each.version, `plugins/${each.digest}`)],
       ["State", (each) => badge(each.state)],
       ["Uploaded", (each) => when(each.registered_at)],
-    ], others, "This is the only one.")),
-    section("In its own words",
+    ], others, "There are no other versions.")),
+    section("Description",
       table("Public inputs", [["Public input", (each) => h("code", {}, each.name)], ["Meaning", (each) => each.summary, "wide"]], shown.public_inputs ?? [], "No public inputs."),
       shown.input_schema && folded("Schema of the input", shown.input_schema),
       shown.params_schema && folded("Schema of the parameters", shown.params_schema)),

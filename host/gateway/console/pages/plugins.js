@@ -11,10 +11,10 @@ const LOOK_WAIT = "20s";
 const TICK = 200;
 // What the worker does at each stage of an inspection.
 const STAGES_NOW = {
-  compile: "compiled to machine code", inspect: "asked what it is, and its circuit recorded", keygen: "keys are made",
+  compile: "compiling", inspect: "reading its description and circuit", keygen: "making keys",
 };
 
-const visibility = (plugin) => plugin.sharing?.visibility ?? "another tenant's";
+const visibility = (plugin) => plugin.sharing?.visibility ?? "shared with you";
 
 export const pluginName = (plugin) => (plugin.name ? `${plugin.name}@${plugin.version}` : `${plugin.digest.slice(0, 12)}…`);
 
@@ -25,11 +25,11 @@ const versions = (plugins) => {
     ["Name", (plugin) => link(plugin.name ?? pluginName(plugin), `plugins/${plugin.digest}`)],
     ["Version", (plugin) => plugin.version ?? "–"],
     ["State", (plugin) => badge(plugin.state)],
-    ["What it does", (plugin) => plugin.summary ?? plugin.problem?.title ?? "", "wide"],
+    ["Summary", (plugin) => plugin.summary ?? plugin.problem?.title ?? "", "wide"],
     ["Size", (plugin) => bytes(plugin.bytes), "right"],
-    ["For", visibility],
+    ["Visibility", visibility],
     ["Uploaded", (plugin) => when(plugin.registered_at)],
-  ], sorted, "No plugin yet: upload one above.");
+  ], sorted, "No plugins yet: upload one above.");
 };
 
 // Tells at which stage the inspection is, for as long as its task tells.
@@ -40,7 +40,7 @@ const stages = async (plugin, told, signal) => {
 // Waits for the verdict, and tells meanwhile how far the inspection is and for how long it has gone on.
 const inspected = async (plugin, told, signal) => {
   const began = Date.now();
-  let now = "waits for a worker";
+  let now = "waiting for a worker";
   const tell = () => told(`inspection: ${now}, ${span(Date.now() - began)}`);
   const ticking = setInterval(tell, TICK);
   const over = new AbortController();
@@ -62,7 +62,7 @@ const inspected = async (plugin, told, signal) => {
 
 const verdict = (plugin) => {
   if (plugin.state === "rejected") return problemBox({ body: plugin.problem ?? { title: "rejected without a reason" } });
-  if (plugin.state === "inspecting") return h("p", {}, "The inspection still goes on; the list below will show how it ends.");
+  if (plugin.state === "inspecting") return h("p", {}, "The inspection is still running; the list below will show the result.");
   return [h("p", {}, badge(plugin.state), " ", link(pluginName(plugin), `plugins/${plugin.digest}`), " ", plugin.summary ?? ""), lints(plugin.lints)];
 };
 
@@ -101,7 +101,7 @@ const dropZone = (context, refresh) => {
   });
   const zone = h("div", { class: "drop", id: "drop" },
     h("p", {}, "Drop components here (", h("code", {}, ".wasm"), "), or ", button("choose files", () => input.click(), "main"), input),
-    h("p", { class: "quiet" }, "A component is inspected in the sandbox before anybody can use it."));
+    h("p", { class: "quiet" }, "Each component is inspected in a sandbox before it can be used."));
   zone.addEventListener("dragover", (event) => {
     event.preventDefault();
     zone.classList.add("over");

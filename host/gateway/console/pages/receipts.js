@@ -1,5 +1,5 @@
-// The log of accepted proofs: its newest checkpoint, whether it only grew since this tab looked last,
-// and whether a task's proof is in it. Names of verifying keys, and revocations, stand beside.
+// The log of proofs: its newest checkpoint, compared with the previous one that this tab saw, and a search
+// for a task's proof. Also lists the published and the revoked verifying keys.
 
 import { get, text, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
@@ -10,16 +10,16 @@ import { badge, checklist, doing, facts, field, folded, heading, link, problemBo
 
 const SEEN = "aureole.checkpoint";
 
-// What this tab saw of the log before, held against what it is now.
+// Compares the log with the checkpoint that this tab saw before.
 const growth = async (note, opened, signal) => {
   const kept = sessionStorage.getItem(SEEN);
   sessionStorage.setItem(SEEN, note);
-  if (!kept) return { name: "This tab sees the log for the first time; the next look is compared with it.", ok: undefined };
+  if (!kept) return { name: "This is the first check in this tab; the next one is compared with it.", ok: undefined };
   const older = checkpoint(kept);
   const plain = compared(older, opened);
   if (plain) return plain;
   const proof = await get(withQuery("log/consistency", { from: older.size, to: opened.size }), signal);
-  return { name: `Since this tab looked last the log only grew, from ${older.size} to ${opened.size} leaves.`, ok: grew(older, opened, proof.hashes.map(unhex)) };
+  return { name: `Since the last check in this tab, the log has only grown, from ${older.size} to ${opened.size} leaves.`, ok: grew(older, opened, proof.hashes.map(unhex)) };
 };
 
 const logSection = async (signal) => {
@@ -27,18 +27,18 @@ const logSection = async (signal) => {
   const opened = checkpoint(note);
   const signed = await isSigned(opened, key);
   const checks = [
-    { name: "The checkpoint is signed by this log's key.", ok: signed, note: signed === undefined ? "This browser has no Ed25519 here; use aureole receipts verify." : undefined },
+    { name: "The checkpoint is signed by this log's key.", ok: signed, note: signed === undefined ? "This browser cannot check the signature here; use aureole receipts verify." : undefined },
     await growth(note, opened, signal),
   ];
   return section("Newest checkpoint",
     facts(["Log", h("code", {}, opened.origin)], ["Leaves", number(opened.size)], ["Root", h("code", {}, hex(opened.root))], ["Key", h("code", {}, key.trim())]),
-    checklist(checks), folded("The note as it was signed", note));
+    checklist(checks), folded("Signed checkpoint", note));
 };
 
 const inclusion = (context) => {
   const id = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: "false", placeholder: "tsk_…", value: context.query.get("task") ?? "" });
   const [told, list] = [h("div", {}), h("div", {})];
-  const go = h("button", { type: "submit", class: "main" }, "Look");
+  const go = h("button", { type: "submit", class: "main" }, "Check");
   const form = h("form", {}, field("Task", id), told, h("div", { class: "buttons" }, go), list);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -58,7 +58,7 @@ const receiptList = (tasks) => table("Newest proofs in the log", [
   ["Plugin", (task) => task.plugin ?? "–"],
   ["Proof", (task) => short(task.proof?.digest)],
   ["Accepted", (task) => when(task.finished_at)],
-], tasks, "No proof of yours yet.");
+], tasks, "Your tenant has no proofs yet.");
 
 const keys = (list) => [
   table("Names of verifying keys", [
@@ -67,12 +67,12 @@ const keys = (list) => [
     ["State", (key) => (key.versions[0] ? badge(key.versions[0].state) : "–")],
     ["Circuit", (key) => (key.versions[0] ? link(short(key.versions[0].circuit, 16), `circuits/${key.versions[0].circuit}`) : "–")],
     ["Published", (key) => when(key.versions[0]?.published_at)],
-  ], list.keys, "No key is published under a name."),
+  ], list.keys, "No keys are published."),
   list.revocations.length > 0 && h("h3", {}, "Revoked"),
   list.revocations.length > 0 && table("Revoked keys", [
     ["Key", (each) => short(each.key_digest, 24)],
-    ["When", (each) => when(each.at)],
-    ["Why", (each) => each.reason, "wide"],
+    ["Revoked", (each) => when(each.at)],
+    ["Reason", (each) => each.reason, "wide"],
   ], list.revocations),
 ];
 

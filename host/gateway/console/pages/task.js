@@ -1,4 +1,4 @@
-// A task: its stages live, why it waits or failed, its proof and receipt, verified in the page.
+// The page of one task: its stages live, why it waits or failed, and its proof and receipt.
 
 import { blob, events, get, remove } from "../api.js";
 import { h, put } from "../dom.js";
@@ -12,7 +12,7 @@ const isFinal = (task) => ["done", "failed", "cancelled"].includes(task.state);
 const TICK = 250;
 const AGAIN = 1_500;
 
-// Where the stages of a live task began, as this page saw them.
+// When each stage of a running task began, as seen by this page.
 class Clock {
   constructor() { this.began = new Map(); }
 
@@ -42,31 +42,31 @@ const timeline = (task, clock) => {
     ["Stage", (row) => (live && row.stage === clock.current ? [badge("running"), " ", row.stage] : row.stage)],
     ["Took", (row) => span(row.took), "right"],
     [unseen("When"), (row) => h("span", { class: "track" }, h("span", { class: `bar stage-${row.stage}`, from: `${(100 * row.from) / whole}%`, share: `${(100 * row.took) / whole}%` })), "bars"],
-  ], rows, live ? "It has not begun." : "No stage was timed."),
-  task.timings_ms?.total !== undefined && task.timings_ms?.total !== null && h("p", {}, "From submission to the end: ", h("strong", {}, span(task.timings_ms.total)))];
+  ], rows, live ? "Not started yet." : "No times were recorded."),
+  task.timings_ms?.total !== undefined && task.timings_ms?.total !== null && h("p", {}, "Total time from submission: ", h("strong", {}, span(task.timings_ms.total)))];
 };
 
 const explanation = (told) => [
   h("p", { class: "summary" }, told.summary),
-  told.wait !== "ended" && facts(["Waits for", words(told.wait)], ["Ahead of it", told.ahead !== undefined && told.ahead !== null ? `${number(told.ahead)}${told.ahead_is_more ? " or more" : ""}` : undefined],
-    ["Queued in all", number(told.queued)], ["Starts in", told.starts_in_ms !== undefined && told.starts_in_ms !== null ? span(told.starts_in_ms) : undefined],
+  told.wait !== "ended" && facts(["Waits for", words(told.wait)], ["Tasks ahead", told.ahead !== undefined && told.ahead !== null ? `${number(told.ahead)}${told.ahead_is_more ? " or more" : ""}` : undefined],
+    ["Queued in total", number(told.queued)], ["Starts in", told.starts_in_ms !== undefined && told.starts_in_ms !== null ? span(told.starts_in_ms) : undefined],
     ["Done in", told.ends_in_ms !== undefined && told.ends_in_ms !== null ? span(told.ends_in_ms) : undefined],
     ["Tenant's share", `${told.tenant}: weight ${told.weight}, ${number(told.tenant_running)} running`],
-    ["An attempt takes", told.estimate && `${span(told.estimate.duration_ms)}, ${bytes(told.estimate.memory_bytes)}, ${told.estimate.threads} threads (${told.estimate.basis})`]),
+    ["Expected per attempt", told.estimate && `${span(told.estimate.duration_ms)}, ${bytes(told.estimate.memory_bytes)}, ${told.estimate.threads} threads (${told.estimate.basis})`]),
 ];
 
 const attempts = (task) => table("Attempts at the task", [
   ["Attempt", (each) => number(each.attempt), "right"],
   ["Worker", (each) => short(each.worker, 24)],
-  ["Leased", (each) => when(each.leased_at)],
-  ["Ended", (each) => (each.ended_at ? when(each.ended_at) : "runs")],
-  ["Why without a proof", (each) => (each.problem ? [h("code", {}, each.problem.code), " ", each.problem.detail ?? ""] : ""), "wide"],
+  ["Started", (each) => when(each.leased_at)],
+  ["Ended", (each) => (each.ended_at ? when(each.ended_at) : "running")],
+  ["Error", (each) => (each.problem ? [h("code", {}, each.problem.code), " ", each.problem.detail ?? ""] : ""), "wide"],
 ], task.attempts ?? [], "None yet.");
 
 const publicInputs = (task) => table("Public inputs", [
   ["Public input", ([name]) => h("code", {}, name)],
   ["Elements", ([, elements]) => [elements].flat().slice(0, 64).map((each) => h("div", {}, h("code", { class: "formula" }, each))), "wide"],
-], Object.entries(task.public_inputs ?? {}), "It has none.");
+], Object.entries(task.public_inputs ?? {}), "No public inputs.");
 
 const downloads = (task, context) => {
   const told = h("div", {});
@@ -74,7 +74,9 @@ const downloads = (task, context) => {
     save(`${task.id}.proof`, await blob(`tasks/${task.id}/proof`, context.signal))), "main", { id: "download-proof" });
   const receipt = task.receipt && button("Download the receipt", () => doing(receipt, told, async () =>
     save(`${task.id}.receipt.json`, `${JSON.stringify(await get(`tasks/${task.id}/receipt`, context.signal), null, 2)}\n`, "application/json")), undefined, { id: "download-receipt" });
-  return [h("div", { class: "buttons" }, proof, receipt), told];
+  const calldata = task.proof.calldata && button("Download the calldata", () =>
+    save(`${task.id}.calldata.hex`, `${task.proof.calldata}\n`, "text/plain"), undefined, { id: "download-calldata" });
+  return [h("div", { class: "buttons" }, proof, receipt, calldata), told];
 };
 
 const proofSection = (task, context) => section("Proof",
@@ -86,10 +88,10 @@ const failureSection = (task) => section("Why it failed", problemBox({ body: tas
   task.error.failures?.length > 0 && failures(task.error.failures));
 
 const acts = (task, context) => !isFinal(task) && context.may("admin", "author", "submitter")
-  && button("Cancel", () => ask("Cancel this task?", "Its proof is stopped, and its input is destroyed.", "Cancel it",
+  && button("Cancel", () => ask("Cancel this task?", "The proof is stopped, and the input is deleted. This cannot be undone.", "Cancel the task",
     () => remove(`tasks/${task.id}`, context.signal)), "danger");
 
-// Keeps a task up to date until it has ended: by its events, and by asking where those break off.
+// Keeps a task up to date until it ends: by its event stream, and by polling when the stream breaks.
 const follow = async (id, changed, context) => {
   while (!context.signal.aborted) {
     try {
@@ -121,7 +123,7 @@ export const show = async (context) => {
     put(stages, timeline(task, clock));
     if (isFinal(task)) put(rest,
       task.state === "failed" && task.error && failureSection(task),
-      task.proof && proofSection(task, context), section("Attempts", attempts(task)), folded("The task's document", task));
+      task.proof && proofSection(task, context), section("Attempts", attempts(task)), folded("Task as JSON", task));
     else put(rest, section("Attempts", attempts(task)));
   };
   const explain = async () => put(why, explanation(await get(`tasks/${id}/explain`, signal)));
@@ -144,5 +146,5 @@ export const show = async (context) => {
     follow(id, () => changed().catch(() => false), context);
     context.every(TICK, () => { if (!ended) put(stages, timeline(task, clock)); });
   }
-  return [heading("Task", title), head, section("Stages", stages), section("Explain", why), rest];
+  return [heading("Task", title), head, section("Stages", stages), section("Explanation", why), rest];
 };

@@ -1,4 +1,4 @@
-// The list of tasks, with a filter that is part of the place, so that it can be kept as a bookmark.
+// The list of tasks. Its filter is part of the URL, so that it can be bookmarked.
 
 import { get, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
@@ -36,8 +36,8 @@ const filter = (context) => {
     since: choice(SPANS, query.get("since") ?? ""),
     sort: choice([["", "newest first"], ["oldest", "oldest first"]], query.get("sort") ?? ""),
   };
-  const form = h("form", { class: "filter", role: "search", "aria-label": "Which tasks" },
-    field("State", controls.state), field("Plugin", controls.plugin), field("Circuit", controls.circuit), field("Failed with", controls.code),
+  const form = h("form", { class: "filter", role: "search", "aria-label": "Filter tasks" },
+    field("State", controls.state), field("Plugin", controls.plugin), field("Circuit", controls.circuit), field("Error code", controls.code),
     field("Submitted", controls.since), field("Order", controls.sort),
     h("div", { class: "buttons" }, h("button", { type: "submit", class: "main" }, "Show"), button("All", () => context.go("tasks"))));
   const apply = () => context.go(withQuery("tasks", Object.fromEntries(NAMES.map((name) => [name, controls[name].value.trim()]))));

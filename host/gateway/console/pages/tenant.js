@@ -1,4 +1,4 @@
-// One tenant: what it uses beside what it may, its quotas, its keys.
+// The page of one tenant: usage, quotas and keys.
 
 import { get, replace } from "../api.js";
 import { h, put } from "../dom.js";
@@ -8,11 +8,11 @@ import { keySection } from "./keys.js";
 
 const REFRESH = 5_000;
 const QUOTAS = [
-  ["live_tasks", "Unfinished tasks"], ["core_seconds", "Core-seconds an hour"],
-  ["queued_bytes", "Bytes of their inputs"], ["stored_bytes", "Bytes of components"],
+  ["live_tasks", "Unfinished tasks"], ["core_seconds", "Core-seconds per hour"],
+  ["queued_bytes", "Bytes of queued inputs"], ["stored_bytes", "Bytes of components"],
 ];
 
-// What a tenant uses beside what it may.
+// A tenant's usage and its quotas.
 export const usage = (used) => [
   h("div", { class: "meters" },
     meter("Unfinished tasks", used.live_tasks, used.quotas.live_tasks, number),
@@ -29,9 +29,9 @@ const settings = (tenant, context, changed) => {
   const limits = QUOTAS.map(([name, title]) => [name, title, h("input", { type: "number", min: 0, value: tenant.quotas[name] ?? "" })]);
   const told = h("div", {});
   const go = h("button", { type: "submit", class: "main" }, "Save");
-  const form = h("form", { class: "grid" }, field("Weight", weight, "Its part beside others who have work; 100 is ordinary."),
-    limits.map(([, title, control]) => field(title, control, "Empty: no limit but the cluster's.")),
-    h("div", { class: "field" }, h("label", { class: "flag", for: "suspended" }, suspended, " Suspended: may do nothing")), told, h("div", { class: "buttons" }, go));
+  const form = h("form", { class: "grid" }, field("Weight", weight, "Share of the workers when several tenants have queued tasks; the default is 100."),
+    limits.map(([, title, control]) => field(title, control, "Empty: only the cluster's limits apply.")),
+    h("div", { class: "field" }, h("label", { class: "flag", for: "suspended" }, suspended, " Suspended: its keys are refused")), told, h("div", { class: "buttons" }, go));
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     const quotas = Object.fromEntries(limits.filter(([, , control]) => control.value !== "").map(([name, , control]) => [name, Number(control.value)]));
@@ -57,6 +57,6 @@ export const show = async (context) => {
   mark(tenant);
   await again();
   setTimeout(() => context.every(REFRESH, again), REFRESH);
-  return [heading(tenant.id, state), section("Use", used),
+  return [heading(tenant.id, state), section("Usage", used),
     section("Settings", settings(tenant, context, (found) => { mark(found); again(); })), await keySection(context, tenant.id)];
 };

@@ -12,23 +12,23 @@ const list = (tenants) => table("Tenants", [
   ["Tenant", (tenant) => link(tenant.id, `tenants/${encodeURIComponent(tenant.id)}`)],
   ["State", (tenant) => badge(tenant.suspended ? "suspended" : "ok")],
   ["Weight", (tenant) => number(tenant.weight), "right"],
-  ["Live tasks", (tenant) => number(tenant.quotas.live_tasks), "right"],
-  ["Core-seconds an hour", (tenant) => number(tenant.quotas.core_seconds), "right"],
+  ["Unfinished tasks", (tenant) => number(tenant.quotas.live_tasks), "right"],
+  ["Core-seconds per hour", (tenant) => number(tenant.quotas.core_seconds), "right"],
   ["Inputs", (tenant) => bytes(tenant.quotas.queued_bytes), "right"],
   ["Components", (tenant) => bytes(tenant.quotas.stored_bytes), "right"],
-  ["Made", (tenant) => (tenant.created_at ? when(tenant.created_at) : "from the start")],
+  ["Created", (tenant) => (tenant.created_at ? when(tenant.created_at) : "with the cluster")],
 ], tenants);
 
 const make = (context) => dialog("New tenant", (close) => {
   const name = h("input", { type: "text", required: true, autocomplete: "off", spellcheck: "false" });
   const told = h("div", {});
-  const go = submit("Make it", async () => {
+  const go = submit("Create", async () => {
     const tenant = await doing(go, told, () => replace(`admin/tenants/${encodeURIComponent(name.value.trim())}`, {}, context.signal));
     if (!tenant) return;
     close();
     context.go(`tenants/${encodeURIComponent(tenant.id)}`);
   }, "main");
-  return [field("Name", name, NAME), told, h("div", { class: "buttons" }, go, button("Leave it", close))];
+  return [field("Name", name, NAME), told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
 export const show = async (context) => {
@@ -37,5 +37,5 @@ export const show = async (context) => {
   put(place, list(found.tenants));
   const keys = await keySection(context).catch((problem) => section("Keys", problemBox(problem)));
   return [heading("Tenants", button("New tenant", () => make(context), "main")), place,
-    h("p", { class: "quiet" }, "The columns after the weight are limits; – is none but the cluster's."), keys];
+    h("p", { class: "quiet" }, "The columns after the weight are limits. – means that only the cluster's limits apply."), keys];
 };

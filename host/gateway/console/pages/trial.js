@@ -1,4 +1,4 @@
-// Trying a circuit: a form made from the schema of its input, or the JSON itself; checked or proved.
+// The form for checking and proving an input, either built from the input's JSON Schema or as JSON text.
 
 import { call } from "../api.js";
 import { fresh, h, put } from "../dom.js";
@@ -8,7 +8,7 @@ import { failures } from "./failures.js";
 
 const PRIORITIES = ["9", "8", "7", "6", "5", "4", "3", "2", "1", "0"];
 
-// What a check came to.
+// Shows the result of a check.
 const report = (found) => found.satisfied
   ? h("p", { class: "verdict good", role: "status" }, "The input satisfies the circuit: a proof can be made.")
   : [h("p", { class: "verdict bad", role: "status" }, "The input does not satisfy the circuit."),
@@ -33,7 +33,7 @@ export const trial = (circuit, plugin, context) => {
   };
   const example = button("Fill with an example", () => { turn(false); form.example(); }, "small");
   const reveal = h("input", { type: "checkbox", id: fresh("reveal") });
-  const priority = choice(PRIORITIES.map((value) => [value, value === "5" ? "5, ordinary" : value]), "5");
+  const priority = choice(PRIORITIES.map((value) => [value, value === "5" ? "5, default" : value]), "5");
   const input = () => {
     const text = isText ? area.value : form.text();
     JSON.parse(text);
@@ -61,7 +61,7 @@ export const trial = (circuit, plugin, context) => {
   const prove = h("button", { type: "submit", class: "main" }, "Prove");
   const whole = h("form", { class: "trial", "aria-label": "Try the circuit" },
     h("div", { class: "buttons" }, schema && toggle, schema && example), asForm, asText,
-    field("Priority", priority), h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show what cells hold when a check fails")),
+    field("Priority", priority), h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input")),
     told, h("div", { class: "buttons" }, prove, check), answer);
   whole.addEventListener("submit", async (event) => {
     event.preventDefault();
@@ -70,7 +70,7 @@ export const trial = (circuit, plugin, context) => {
   });
   if (isText) turn(true);
   if (plugin && plugin.state !== "ready")
-    return problemBox({ body: { title: `its plugin is ${plugin.state}`, code: "", detail: "It takes no new tasks." } });
+    return problemBox({ body: { title: `the plugin is ${plugin.state}`, code: "", detail: "It accepts no new tasks." } });
   return whole;
 };
 

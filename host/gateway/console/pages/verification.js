@@ -1,5 +1,5 @@
-// Verifying a proof in the page: what can be checked here is checked here (digests, the place in the
-// log, the checkpoint's signature); the proof itself is verified by the node, against its circuit's key.
+// Verifies a proof. The browser checks the digests, the place in the log and the checkpoint's signature. The
+// node verifies the proof itself.
 
 import { blob, get, post, text } from "../api.js";
 import { h, put } from "../dom.js";
@@ -12,9 +12,9 @@ const ofProof = async (task, signal) => {
   const verdict = await post("proofs/verify", { circuit: task.circuit, public_inputs: task.public_inputs ?? {}, proof: base64(proof) }, signal);
   const digest = hex(sha256(proof));
   return [{
-    name: "The downloaded bytes have the digest that the task names.", ok: digest === task.proof.digest && proof.length === task.proof.bytes,
+    name: "The downloaded proof has the digest that the task shows.", ok: digest === task.proof.digest && proof.length === task.proof.bytes,
   }, {
-    name: "The proof verifies under the circuit's key for these public inputs, and the key is not revoked.",
+    name: "The proof is valid for the circuit's key and these public inputs, and the key is not revoked.",
     ok: verdict.valid, note: verdict.reason ?? (verdict.revoked ? `The key is revoked: ${verdict.revoked.reason}` : undefined),
   }];
 };
@@ -46,8 +46,8 @@ export const verification = (task, context) => {
     });
     if (!checks) return;
     const good = checks.every((check) => check.ok !== false);
-    put(list, h("p", { class: `verdict ${good ? "good" : "bad"}` }, good ? "Everything that was checked holds." : "Something does not hold."), checklist(checks));
-    say(good ? "The proof verifies" : "The proof does not verify");
+    put(list, h("p", { class: `verdict ${good ? "good" : "bad"}` }, good ? "All checks passed." : "A check failed."), checklist(checks));
+    say(good ? "All checks passed" : "A check failed");
   }, undefined, { id: "verify" });
   return h("div", {}, h("div", { class: "buttons" }, go), told, list);
 };

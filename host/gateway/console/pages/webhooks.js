@@ -1,4 +1,4 @@
-// Webhooks: where the ends of the tenant's proofs are sent to, and what came of each.
+// The tenant's webhooks and their deliveries.
 
 import { get, post, remove, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
@@ -7,29 +7,29 @@ import { ask, badge, button, dialog, doing, facts, field, heading, link, problem
 
 const REFRESH = 5_000;
 const EVENTS = [["task.done", "a proof was made"], ["task.failed", "a task failed"], ["task.cancelled", "a task was stopped"]];
-// In place of the code by which the API names why an attempt did not succeed.
+// Texts for the API's codes of failed deliveries.
 const FAULTS = {
-  unresolved: "the name has no address", denied: "the address is not allowed", connect: "nobody took the connection",
-  tls: "no safe connection", timeout: "no answer in time", answer: "no answer of HTTP", forgotten: "no longer known", unattempted: "not tried yet",
+  unresolved: "the host name has no address", denied: "the address is not allowed", connect: "could not connect",
+  tls: "the TLS connection failed", timeout: "no answer in time", answer: "invalid HTTP response", forgotten: "no longer known", unattempted: "not tried yet",
 };
 
-const fault = (code, status) => (code === "status" ? `answered with ${status}` : FAULTS[code] ?? code);
+const fault = (code, status) => (code === "status" ? `the receiver answered with status ${status}` : FAULTS[code] ?? code);
 
 const mayChange = (context) => context.may("admin", "author", "submitter");
 
-// The secret, which no answer shows again.
+// Shows the new secret. The API never returns it again.
 const shown = (made) => dialog("The webhook's new secret", (close) => [
-  h("p", {}, "The receiver checks signatures with it (Standard Webhooks). It is shown this once."),
-  made.previous_secret_until && h("p", {}, "Events are signed with the one before as well until ", when(made.previous_secret_until), "."),
+  h("p", {}, "The receiver needs this secret to check signatures (Standard Webhooks). It is shown only now."),
+  made.previous_secret_until && h("p", {}, "Until ", when(made.previous_secret_until), ", events are also signed with the previous secret."),
   h("p", {}, h("code", { class: "secret" }, made.secret)),
-  h("div", { class: "buttons" }, button("It is kept", close, "main"))]);
+  h("div", { class: "buttons" }, button("I have saved it", close, "main"))]);
 
 const make = (context, again) => dialog("New webhook", (close) => {
   const url = h("input", { type: "url", required: true, maxlength: 1024, placeholder: "address of your server", autocomplete: "off" });
   const events = EVENTS.map(([name, text]) => [name, h("input", { type: "checkbox", checked: true, id: `event-${name}` }), text]);
   const inputs = h("input", { type: "checkbox", id: "event-inputs" });
   const told = h("div", {});
-  const go = submit("Make it", async () => {
+  const go = submit("Create", async () => {
     const asked = { url: url.value.trim(), public_inputs: inputs.checked, events: events.filter(([, box]) => box.checked).map(([name]) => name) };
     const made = await doing(go, told, () => post("webhooks", asked, context.signal));
     if (!made) return;
@@ -38,19 +38,19 @@ const make = (context, again) => dialog("New webhook", (close) => {
     shown(made);
   }, "main");
   return [field("URL", url),
-    h("fieldset", { class: "field" }, h("legend", {}, "Told when"), events.map(([, box, text]) => h("label", { class: "flag", for: box.id }, box, ` ${text}`))),
-    h("div", { class: "field" }, h("label", { class: "flag", for: inputs.id }, inputs, " With the public inputs")),
-    told, h("div", { class: "buttons" }, go, button("Leave it", close))];
+    h("fieldset", { class: "field" }, h("legend", {}, "Events"), events.map(([, box, text]) => h("label", { class: "flag", for: box.id }, box, ` ${text}`))),
+    h("div", { class: "field" }, h("label", { class: "flag", for: inputs.id }, inputs, " Include public inputs")),
+    told, h("div", { class: "buttons" }, go, button("Cancel", close))];
 });
 
 const list = (webhooks) => table("Webhooks", [
   ["Webhook", (each) => link(h("code", {}, each.id), `webhooks/${each.id}`)],
   ["URL", (each) => [each.url, each.disabled_at && h("span", { class: "quiet" }, " disabled")], "wide"],
-  ["Told of", (each) => each.events.join(", ")],
-  ["On the way", (each) => number(each.pending), "right"],
+  ["Events", (each) => each.events.join(", ")],
+  ["Waiting", (each) => number(each.pending), "right"],
   ["Missed", (each) => number(each.missed), "right"],
-  ["Made", (each) => when(each.created_at)],
-], webhooks, "No webhook: nobody is told when a task of yours ends.");
+  ["Created", (each) => when(each.created_at)],
+], webhooks, "No webhooks. Create one to get an event when a task ends.");
 
 export const show = async (context) => {
   const [place, told] = [h("div", {}), h("div", {})];
@@ -74,15 +74,15 @@ const deliveryList = (id, deliveries, context, again, told) => table("Deliveries
   ["Last attempt", (each) => [each.last_attempt_at ? when(each.last_attempt_at) : "–",
     each.last_failure && h("span", { class: "quiet" }, ` ${fault(each.last_failure, each.last_status)}`)]],
   ["Next", (each) => (each.next_attempt_at ? when(each.next_attempt_at) : "–")],
-  [unseen("Acts"), (each) => each.state !== "pending" && mayChange(context) && button("Again", (event) => doing(event.currentTarget, told, async () => {
+  [unseen("Acts"), (each) => each.state !== "pending" && mayChange(context) && button("Send again", (event) => doing(event.currentTarget, told, async () => {
     await post(`webhooks/${id}/deliveries/${each.task}/replay`, undefined, context.signal);
     await again();
-  }), "small", { "aria-label": `Deliver the end of ${each.task} again` })],
-], deliveries, "Nothing was delivered lately, and nothing waits.");
+  }), "small", { "aria-label": `Send again the event of ${each.task}` })],
+], deliveries, "No recent deliveries, and no waiting events.");
 
 const answerOf = (found) => h("p", { role: "status", class: `verdict ${found.delivered ? "good" : "bad"}` },
-  found.delivered ? `The receiver took the test event in ${span(found.took_ms)}.`
-    : `The receiver did not take the test event: ${fault(found.failure, found.status)}.`);
+  found.delivered ? `The receiver accepted the test event in ${span(found.took_ms)}.`
+    : `The test event was not delivered: ${fault(found.failure, found.status)}.`);
 
 export const one = async (context) => {
   const { signal } = context;
@@ -90,11 +90,11 @@ export const one = async (context) => {
   const [head, log, told, answer] = Array.from({ length: 4 }, () => h("div", {}));
   const refresh = async () => {
     const [webhook, { deliveries, more }] = await Promise.all([get(`webhooks/${id}`, signal), get(withQuery(`webhooks/${id}/deliveries`, {}), signal)]);
-    put(head, facts(["URL", webhook.url], ["Told of", webhook.events.join(", ")], ["Public inputs", webhook.public_inputs ? "in each event" : "not sent"],
-      ["Made", when(webhook.created_at)], ["On the way", number(webhook.pending)],
-      ["Disabled", webhook.disabled_at && ["since ", when(webhook.disabled_at), ", when the receiver answered that it is gone. A test event that it takes enables the webhook."]],
-      ["Missed", webhook.missed > 0 ? `${number(webhook.missed)}, because too many waited` : "none"]));
-    put(log, deliveryList(id, deliveries, context, again, told), more && h("p", { class: "quiet" }, "And more that wait."));
+    put(head, facts(["URL", webhook.url], ["Events", webhook.events.join(", ")], ["Public inputs", webhook.public_inputs ? "in each event" : "not sent"],
+      ["Created", when(webhook.created_at)], ["Waiting", number(webhook.pending)],
+      ["Disabled", webhook.disabled_at && ["since ", when(webhook.disabled_at), ": the receiver answered 410 Gone. A delivered test event enables the webhook again."]],
+      ["Missed", webhook.missed > 0 ? `${number(webhook.missed)}, because too many events were waiting` : "none"]));
+    put(log, deliveryList(id, deliveries, context, again, told), more && h("p", { class: "quiet" }, "More events are waiting."));
   };
   const failed = (problem) => put(told, problemBox(problem));
   const again = () => refresh().catch(failed);
@@ -110,7 +110,7 @@ export const one = async (context) => {
     const made = await doing(rotate, told, () => post(`webhooks/${id}/secret`, undefined, signal));
     if (made) shown(made);
   });
-  const end = button("End it", () => ask("End this webhook?", "Nobody is told there any more; what is on the way is dropped.", "End it",
+  const end = button("Delete", () => ask("Delete this webhook?", "It sends no more events, and waiting ones are dropped.", "Delete",
     async () => { await remove(`webhooks/${id}`, signal); context.go("webhooks"); }), "danger");
   return [heading("Webhook"), told, head, mayChange(context) && h("div", { class: "buttons" }, test, rotate, end), answer, section("Deliveries", log)];
 };

@@ -1,4 +1,4 @@
-// The cluster: what this node depends on, and, for administrators, the coordinators and the workers.
+// The cluster: this node's health checks and, for administrators, the coordinators and workers.
 
 import { get, health, remove } from "../api.js";
 import { h, put } from "../dom.js";
@@ -19,13 +19,13 @@ const place = (member) => {
 };
 
 const coordinators = (cluster) => [
-  facts(["Cluster", cluster.name], ["Term", number(cluster.term)], ["Applied up to entry", number(cluster.applied)]),
-  cluster.members.length > 0 && cluster.leader === undefined && h("p", { class: "verdict bad", role: "alert" }, "No leader: nothing is accepted until one is elected."),
+  facts(["Cluster", cluster.name], ["Term", number(cluster.term)], ["Log entries applied", number(cluster.applied)]),
+  cluster.members.length > 0 && cluster.leader === undefined && h("p", { class: "verdict bad", role: "alert" }, "No leader: the cluster accepts no changes until one is elected."),
   table("Coordinators", [
     ["Member", (member) => h("code", {}, member.id)],
-    ["Place", (member) => badge(place(member))],
-    ["Entries behind", (member) => (member.leader ? "–" : member.lag === undefined || member.lag === null ? "not heard of" : number(member.lag)), "right"],
-  ], cluster.members, "One coordinator, on its own."),
+    ["Role", (member) => badge(place(member))],
+    ["Entries behind", (member) => (member.leader ? "–" : member.lag === undefined || member.lag === null ? "unknown" : number(member.lag)), "right"],
+  ], cluster.members, "This cluster has one coordinator."),
 ];
 
 const workerList = (workers, context, again) => table("All workers", [
@@ -35,22 +35,22 @@ const workerList = (workers, context, again) => table("All workers", [
   ["Cores", (worker) => number(worker.cores), "right"],
   ["Tasks", (worker) => number(worker.leases), "right"],
   ["Warm circuits", (worker) => number(worker.warm), "right"],
-  ["Proofs that did not verify", (worker) => number(worker.invalid_proofs), "right"],
+  ["Invalid proofs", (worker) => number(worker.invalid_proofs), "right"],
   ["In quarantine", (worker) => (worker.quarantined_at ? [when(worker.quarantined_at), " ",
-    button("Trust it again", () => ask("Trust this worker again?", `${worker.name} gets tasks again. Find out first why its proofs did not verify.`,
-      "Trust it", async () => { await remove(`workers/${encodeURIComponent(worker.name)}/quarantine`, context.signal); again(); }), "small")] : "–")],
-], workers, "No worker is joined: tasks wait until one is.");
+    button("Lift quarantine", () => ask("Lift this worker's quarantine?", `${worker.name} will get tasks again. First find out why its proofs were invalid.`,
+      "Lift quarantine", async () => { await remove(`workers/${encodeURIComponent(worker.name)}/quarantine`, context.signal); again(); }), "small")] : "–")],
+], workers, "No workers are connected: tasks wait until one connects.");
 
 export const show = async (context) => {
   const { signal } = context;
   const [node, checks, group, workers, told] = Array.from({ length: 5 }, () => h("div", {}));
   const refresh = async () => {
     const found = await health(signal);
-    put(node, facts(["State", badge(found.ready ? "ready" : "missing")], ["Node", found.node ? h("code", {}, found.node) : "a gateway on its own"], ["Version", found.version]));
+    put(node, facts(["State", badge(found.ready ? "ready" : "missing")], ["Node", found.node ? h("code", {}, found.node) : "a gateway"], ["Version", found.version]));
     put(checks, table("What it depends on", [
       ["Check", (check) => check.name],
       ["State", (check) => badge(check.ok ? "ok" : "missing")],
-      ["In words", (check) => check.detail ?? "", "wide"],
+      ["Details", (check) => check.detail ?? "", "wide"],
     ], found.checks));
     if (context.may("admin")) {
       const overview = await get("admin/overview", signal);
@@ -64,6 +64,6 @@ export const show = async (context) => {
   await refresh();
   setTimeout(() => context.every(REFRESH, refresh, failed), REFRESH);
   return [heading("Cluster", h("span", { class: "live" }, "live")), told, section("This node", node, checks),
-    context.may("admin") ? [section("Coordinators", group), section("Workers", workers)] : h("p", { class: "quiet" }, "Coordinators and workers are shown to administrators."),
-    h("p", { class: "quiet" }, "Coordinators are added, removed and followed with ", h("code", {}, "aureole cluster status"), ".")];
+    context.may("admin") ? [section("Coordinators", group), section("Workers", workers)] : h("p", { class: "quiet" }, "Only administrators see coordinators and workers."),
+    h("p", { class: "quiet" }, "To manage coordinators, use ", h("code", {}, "aureole cluster"), ".")];
 };

@@ -1,4 +1,4 @@
-//! `grpc.health.v1`: the same health as `/health/ready`, for balancers that ask in gRPC.
+//! `grpc.health.v1`: the health of `/health/ready`, for load balancers that use gRPC.
 
 use std::pin::Pin;
 
@@ -12,23 +12,8 @@ use tonic_health::pb::{
     health_server::Health,
 };
 
-use super::{Wire, status};
+use super::{Wire, convert, status};
 use crate::{limits, serve::Streaming};
-
-/// The services that can be asked for by name; the empty name is the node.
-const SERVICES: [&str; 11] = [
-    "",
-    "aureole.v1.Circuits",
-    "aureole.v1.Cluster",
-    "aureole.v1.Errors",
-    "aureole.v1.Keys",
-    "aureole.v1.Plugins",
-    "aureole.v1.Proofs",
-    "aureole.v1.Receipts",
-    "aureole.v1.Tasks",
-    "aureole.v1.Tenants",
-    "aureole.v1.Webhooks",
-];
 
 type Answers = Pin<Box<dyn Stream<Item = Result<HealthCheckResponse, Status>> + Send>>;
 
@@ -48,7 +33,7 @@ impl Health for Wire {
         &self,
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<Answers>, Status> {
-        // A service that is not here may come: the protocol has a status for it, and the stream goes on.
+        // The protocol has a status for an unknown service, and the stream continues: a later release may have it.
         let known = known(request.get_ref()).is_ok();
         let place = self.0.hub.places.take_of_health();
         let place = place.map_err(|problem| status::of(&problem))?;
@@ -96,7 +81,7 @@ impl Wire {
 }
 
 fn known(asked: &HealthCheckRequest) -> Result<(), Problem> {
-    if SERVICES.contains(&asked.service.as_str()) {
+    if asked.service.is_empty() || convert::has_service(&asked.service) {
         return Ok(());
     }
     let detail = "no such service; the empty name asks for the node";

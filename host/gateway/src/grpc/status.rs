@@ -1,4 +1,4 @@
-//! Problems as gRPC statuses: the one file where a problem meets gRPC.
+//! Problems as gRPC statuses, and tonic's own statuses as problems.
 
 use aureole_api::{Problem, codes};
 use axum::{
@@ -9,20 +9,20 @@ use tonic::{Code, Status, metadata::MetadataValue};
 
 use crate::{answer::Refusal, limits};
 
-/// The stable code of a refusal.
+/// Metadata: the stable code of a refusal.
 const CODE: &str = "aureole-code";
-/// The place in the request.
+/// Metadata: a JSON pointer to the wrong field.
 const PATH: &str = "aureole-path";
-/// The task that met the problem.
+/// Metadata: the affected task.
 const TASK: &str = "aureole-task";
-/// When to come again, in seconds.
+/// Metadata: the seconds to wait before the next try.
 const RETRY_AFTER: &str = "retry-after";
-/// Tonic's own word on how a call ended.
+/// The header or trailer with the number of the status.
 const GRPC_STATUS: &str = "grpc-status";
 
 /// A problem as a status.
 pub(super) fn of(problem: &Problem) -> Status {
-    // A head has room for so much, percent-encoded.
+    // Clients limit the size of a head, and the message is percent-encoded there.
     let message: String = problem
         .detail()
         .chars()
@@ -37,7 +37,7 @@ pub(super) fn of(problem: &Problem) -> Status {
         (RETRY_AFTER, retry_after.as_deref()),
     ];
     for (key, value) in named {
-        // A path may hold what a header may not.
+        // A path may have characters that a header may not have. Then the status has no path.
         if let Some(Ok(value)) = value.map(MetadataValue::try_from) {
             status.metadata_mut().insert(key, value);
         }
@@ -70,9 +70,9 @@ fn code(problem: &Problem) -> Code {
 /// Writes the refusal of a gRPC request into its response.
 pub(crate) fn render(mut response: Response) -> (Response, Option<Problem>) {
     let Some(Refusal(problem)) = response.extensions_mut().remove::<Refusal>() else {
-        // What a verb refused is a status already; the log wants to know of it.
-        let told = refused(response.headers());
-        return (response, told);
+        // The refusal is a status already. The log line needs its problem.
+        let refused = refused(response.headers());
+        return (response, refused);
     };
     (of(&problem).into_http(), Some(problem))
 }
@@ -83,8 +83,7 @@ fn refused(headers: &HeaderMap) -> Option<Problem> {
     Some(Problem::named(code, message(headers)))
 }
 
-/// Gives a status that is tonic's own a stable code: it speaks of the message or the route, for
-/// whatever is ours has one.
+/// Adds a stable code to a status of tonic's own. The gateway's statuses have one already.
 pub(crate) fn settle(mut response: Response) -> Response {
     let headers = response.headers();
     let Some(status) = headers.get(GRPC_STATUS) else {
@@ -100,7 +99,7 @@ pub(crate) fn settle(mut response: Response) -> Response {
     response
 }
 
-/// The problem that a status was made of, or what tonic means by its own.
+/// The problem that a status was made of, or the meaning of tonic's own status.
 pub(super) fn read(status: &Status) -> Problem {
     match status.metadata().get(CODE).map(MetadataValue::to_str) {
         Some(Ok(code)) => Problem::named(code, status.message()),
@@ -108,7 +107,7 @@ pub(super) fn read(status: &Status) -> Problem {
     }
 }
 
-/// What tonic says of a call that did not reach a verb.
+/// The problem of a call that tonic refused.
 fn of_tonic(own: Code, message: &str) -> Problem {
     let code = match own {
         Code::OutOfRange | Code::ResourceExhausted => codes::request::TOO_LARGE,
@@ -125,7 +124,7 @@ fn message(headers: &HeaderMap) -> String {
     let text = headers.get("grpc-message").map(HeaderValue::as_bytes);
     let text = String::from_utf8_lossy(text.unwrap_or_default()).replace("%20", " ");
     if text.is_empty() {
-        "the call does not read".to_owned()
+        "the call is malformed".to_owned()
     } else {
         text
     }

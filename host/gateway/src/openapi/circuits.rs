@@ -2,7 +2,7 @@
 
 use aureole_api::{
     codes::{circuit, node, plugin, request},
-    rest::{CheckReport, CheckRequest, Circuit, CircuitRequest},
+    rest::{CheckReport, CheckRequest, Circuit, CircuitRequest, Contract},
 };
 use axum::http::Method;
 use serde_json::json;
@@ -17,7 +17,7 @@ use super::{
 const TAG: &str = "circuits";
 
 pub(super) fn operations() -> Vec<Operation> {
-    vec![put(), show(), ir(), check()]
+    vec![put(), show(), ir(), contract(), check()]
 }
 
 fn put() -> Operation {
@@ -99,6 +99,30 @@ fn ir() -> Operation {
         "The caller has them.",
     )
     .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
+    .refuses(families(OF_COMPONENTS))
+    .refuses(facts())
+}
+
+fn contract() -> Operation {
+    Operation::new(
+        TAG,
+        "getContract",
+        Method::GET,
+        "/api/v1/circuits/{circuit}/contract",
+    )
+    .says(
+        "Writes a circuit's contract",
+        "A contract that verifies the circuit's proofs on Ethereum and chains like it. Only circuits over BN254 have \
+         one.",
+    )
+    .with(parameters::circuit())
+    .answers::<Contract>(200, &[], "The contract, and what it takes on the chain.")
+    .refuses([
+        circuit::UNKNOWN,
+        circuit::NOT_READY,
+        circuit::REJECTED,
+        circuit::NO_CONTRACT,
+    ])
     .refuses(families(OF_COMPONENTS))
     .refuses(facts())
 }

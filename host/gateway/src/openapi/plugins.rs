@@ -26,6 +26,17 @@ pub(super) fn operations() -> Vec<Operation> {
             )
             .answers::<PluginList>(200, &[], "All plugins.")
             .refuses(facts()),
+        Operation::new(
+            TAG,
+            "listVersions",
+            Method::GET,
+            "/api/v1/plugins/{plugin}/versions",
+        )
+        .says("Lists a plugin's versions", "The newest stands first.")
+        .with(parameters::plugin())
+        .answers::<PluginList>(200, &[], "All versions, without their schemas.")
+        .refuses([plugin::UNKNOWN])
+        .refuses(facts()),
         show("showPlugin", "/api/v1/plugins/{plugin}").with(parameters::plugin()),
         show("showPluginVersion", "/api/v1/plugins/{plugin}/{version}")
             .with(name)

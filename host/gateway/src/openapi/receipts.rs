@@ -130,7 +130,7 @@ fn names() -> [Operation; 3] {
             "The caller's tenant's; an administrator sees all. With the revocations of keys that the \
              caller can use, so that whoever verifies offline can keep the list.",
         )
-        .answers::<VerifyingKeyList>(200, &[], "Names and revocations.")
+        .answers::<VerifyingKeyList>(200, &[], "Published names and revoked keys.")
         .refuses(facts()),
         Operation::new(TAG, "showVerifyingKey", Method::GET, one)
             .says("Shows the keys under a name", "Newest first.")
@@ -193,7 +193,7 @@ fn of_circuits() -> [Operation; 2] {
             "For good: proofs under it are valid nowhere, and tasks that wait for one fail. \
              Revoking twice is no error, and the first reason stays.",
         )
-        .takes::<RevocationRequest>("Why.")
+        .takes::<RevocationRequest>("The reason.")
         .answers::<CircuitKey>(200, &[], "The key as it stands now.")
         .refuses([verifying_key::REASON]),
     ]

@@ -187,7 +187,7 @@ fn explain() -> Operation {
         "What it waits for, who is before it, and when it should start and end.",
     )
     .with(parameters::task())
-    .answers::<Explanation>(200, &[], "Where it stands.")
+    .answers::<Explanation>(200, &[], "Its state.")
     .refuses([task::UNKNOWN, task::FINISHED])
     .refuses(facts())
 }

@@ -1,23 +1,25 @@
 //! `/me`, `/admin`: who asks, and tenants, keys, usage and the trail.
 
-use std::time::Duration;
-
 use aureole_api::{
     Problem,
     codes::{node, request},
-    rest::{KeyRequest, NewKey, Sharing, Tenant, TenantRequest, Timestamp},
+    rest::{KeyRequest, NewKey, Sharing, TenantRequest, Timestamp},
 };
 use aureole_ledger::TenantId;
+use aureole_verbs::{
+    ApiKey, CreateApiKey, CreatedKey, GetPlugin, GetTenant, ListActs, ListApiKeys, PutTenant,
+    SharePlugin,
+};
 use axum::{
     Json,
     extract::{Request, State},
     http::{HeaderMap, StatusCode, header},
-    response::{IntoResponse as _, Response},
+    response::IntoResponse as _,
 };
 use serde::Deserialize;
 
 use crate::{
-    Administered, Administration, ApiKey, Caller,
+    Caller,
     answer::{self, Answer},
     body::read_json,
     extract::{Acts, Asked, Nothing, Segment, idempotency_key},
@@ -32,10 +34,6 @@ pub(super) struct OfTenant {
     tenant: Option<String>,
 }
 
-pub(super) async fn me(State(shared): State<Shared>, caller: Caller, _: Asked<Nothing>) -> Answer {
-    Ok(Json(shared.platform.me(&caller).await?).into_response())
-}
-
 /// Says who may use a plugin beside its uploader.
 pub(super) async fn share(
     State(shared): State<Shared>,
@@ -47,22 +45,15 @@ pub(super) async fn share(
     let plugin = segment.plugin()?;
     let headers = request.headers().clone();
     let body = read_json(&shared, request).await?;
-    let asked: Sharing = json::typed(body.value)?;
-    let current = shared.platform.plugin(&caller, &plugin, Duration::ZERO);
-    answer::check_preconditions(&headers, current).await?;
-    let plugin = shared
-        .platform
-        .share_plugin(&caller, &plugin, asked)
-        .await?;
-    Ok(Json(plugin).into_response())
-}
-
-pub(super) async fn tenants(
-    State(shared): State<Shared>,
-    caller: Caller,
-    _: Asked<Nothing>,
-) -> Answer {
-    administer(&shared, &caller, Administration::Tenants).await
+    let sharing: Sharing = json::typed(body.value)?;
+    let current = GetPlugin::now(plugin.clone());
+    let current = shared.perform(&caller, current);
+    let share = SharePlugin {
+        plugin,
+        sharing,
+        only_if: answer::condition(&headers, current).await?,
+    };
+    Ok(Json(shared.perform(&caller, share).await?).into_response())
 }
 
 pub(super) async fn tenant(
@@ -72,16 +63,9 @@ pub(super) async fn tenant(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    let tenant = tenant_id(segment.text())?;
-    answer::document(&find_tenant(&shared, &caller, tenant).await?, &headers)
-}
-
-async fn find_tenant(shared: &Shared, caller: &Caller, id: TenantId) -> Result<Tenant, Problem> {
-    let asked = Administration::Tenant(id);
-    match shared.platform.administer(caller, asked).await? {
-        Administered::Tenant(tenant) => Ok(tenant),
-        _ => Err(misplaced()),
-    }
+    let tenant = segment.tenant()?;
+    let tenant = shared.perform(&caller, GetTenant { tenant });
+    answer::document(&tenant.await?, &headers)
 }
 
 pub(super) async fn put_tenant(
@@ -91,24 +75,20 @@ pub(super) async fn put_tenant(
     _: Asked<Nothing>,
     request: Request,
 ) -> Answer {
-    let tenant = tenant_id(segment.text())?;
+    let tenant = segment.tenant()?;
     let headers = request.headers().clone();
     let body = read_json(&shared, request).await?;
     let change: TenantRequest = json::typed(body.value)?;
-    let current = find_tenant(&shared, &caller, tenant.clone());
-    answer::check_preconditions(&headers, current).await?;
-    let asked = Administration::PutTenant { tenant, change };
-    administer(&shared, &caller, asked).await
-}
-
-pub(super) async fn usage(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    let asked = Administration::Usage(tenant_id(segment.text())?);
-    administer(&shared, &caller, asked).await
+    let current = GetTenant {
+        tenant: tenant.clone(),
+    };
+    let current = shared.perform(&caller, current);
+    let put = PutTenant {
+        tenant,
+        change,
+        only_if: answer::condition(&headers, current).await?,
+    };
+    Ok(Json(shared.perform(&caller, put).await?).into_response())
 }
 
 pub(super) async fn keys(
@@ -116,8 +96,8 @@ pub(super) async fn keys(
     caller: Caller,
     Asked(query): Asked<OfTenant>,
 ) -> Answer {
-    let tenant = query.tenant.as_deref().map(tenant_id).transpose()?;
-    administer(&shared, &caller, Administration::Keys { tenant }).await
+    let tenant = query.tenant.map(|tenant| tenant_id(&tenant)).transpose()?;
+    Ok(Json(shared.perform(&caller, ListApiKeys { tenant }).await?).into_response())
 }
 
 /// Makes a key: 201 with the key itself, which is kept nowhere. It is shown this once, and again only to
@@ -137,18 +117,18 @@ pub(super) async fn create_key(
 }
 
 /// A fresh key, of which the platform is told the hash.
-pub(crate) async fn make_key(
+async fn make_key(
     shared: &Shared,
     caller: &Caller,
     asked: KeyRequest,
     idempotency_key: Option<String>,
 ) -> Result<NewKey, Problem> {
-    let tenant = tenant_id(&asked.tenant).map_err(|problem| problem.at("/tenant"))?;
+    let tenant = tenant_id(&asked.tenant)?;
     let fresh = ApiKey::fresh().map_err(|error| {
         tracing::error!(%error, "no randomness for a key");
         Problem::new(node::INTERNAL, "no randomness for a key")
     })?;
-    let asked = Administration::CreateKey {
+    let create = CreateApiKey {
         key: fresh.hash(),
         tenant,
         role: asked.role,
@@ -156,24 +136,13 @@ pub(crate) async fn make_key(
         expires_at: asked.expires_at.map(Timestamp::millis),
         idempotency_key,
     };
-    match shared.platform.administer(caller, asked).await? {
-        Administered::Key(key) => Ok(NewKey {
+    Ok(match shared.perform(caller, create).await? {
+        CreatedKey::Key(key) => NewKey {
             key,
             secret: fresh.text().to_string(),
-        }),
-        Administered::NewKey(made) => Ok(made),
-        _ => Err(misplaced()),
-    }
-}
-
-pub(super) async fn revoke_key(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    let asked = Administration::RevokeKey(segment.key()?);
-    administer(&shared, &caller, asked).await
+        },
+        CreatedKey::NewKey(made) => made,
+    })
 }
 
 pub(super) async fn audit(
@@ -182,40 +151,11 @@ pub(super) async fn audit(
     Asked(acts): Asked<Acts>,
 ) -> Answer {
     let (before, limit) = acts.page()?;
-    administer(&shared, &caller, Administration::Audit { before, limit }).await
+    let acts = shared.perform(&caller, ListActs { before, limit });
+    Ok(Json(acts.await?).into_response())
 }
 
-/// What waits, who works, who leads.
-pub(super) async fn overview(
-    State(shared): State<Shared>,
-    caller: Caller,
-    _: Asked<Nothing>,
-) -> Answer {
-    administer(&shared, &caller, Administration::Overview).await
-}
-
-async fn administer(shared: &Shared, caller: &Caller, asked: Administration) -> Answer {
-    Ok(document(shared.platform.administer(caller, asked).await?))
-}
-
-fn document(done: Administered) -> Response {
-    match done {
-        Administered::Tenants(tenants) => Json(tenants).into_response(),
-        Administered::Tenant(tenant) => Json(tenant).into_response(),
-        Administered::Usage(usage) => Json(usage).into_response(),
-        Administered::Keys(keys) => Json(keys).into_response(),
-        Administered::Key(key) => Json(key).into_response(),
-        Administered::NewKey(made) => Json(made).into_response(),
-        Administered::Audit(trail) => Json(trail).into_response(),
-        Administered::Overview(overview) => Json(overview).into_response(),
-    }
-}
-
-pub(crate) fn tenant_id(text: &str) -> Result<TenantId, Problem> {
-    text.parse()
-        .map_err(|error| Problem::new(request::ID, format!("{error}")))
-}
-
-pub(crate) fn misplaced() -> Problem {
-    Problem::new(node::INTERNAL, "the platform answered another act")
+fn tenant_id(text: &str) -> Result<TenantId, Problem> {
+    let malformed = |error| Problem::new(request::ID, format!("{error}")).at("/tenant");
+    text.parse().map_err(malformed)
 }

@@ -4,6 +4,7 @@ use aureole_api::{
     Problem,
     rest::{BATCH_TASKS_MAX, BatchItem, BatchReport, BatchRequest, TaskRequest, TaskState},
 };
+use aureole_verbs::SubmitTask;
 use axum::{
     Json,
     extract::{Request, State},
@@ -13,7 +14,7 @@ use futures::{StreamExt as _, stream};
 
 use super::proofs::check_size;
 use crate::{
-    Caller, Submission,
+    Caller,
     answer::Answer,
     body::read_json,
     extract::{Asked, Nothing, batch_key},
@@ -41,7 +42,7 @@ pub(super) async fn submit(
 /// # Errors
 /// `request.batch` when there are none, or too many; and what [`submission`] says of an item, with
 /// its place: then none was submitted.
-pub(crate) async fn submit_all(
+async fn submit_all(
     shared: &Shared,
     caller: &Caller,
     tasks: Vec<TaskRequest>,
@@ -62,10 +63,10 @@ pub(crate) async fn submit_all(
 async fn submit_one(
     shared: &Shared,
     caller: &Caller,
-    submission: Submission,
+    submission: SubmitTask,
     index: usize,
 ) -> BatchItem {
-    match shared.platform.submit(caller, submission).await {
+    match shared.perform(caller, submission).await {
         Ok(task) => BatchItem {
             status: match task.state {
                 TaskState::Done | TaskState::Cancelled => 200,

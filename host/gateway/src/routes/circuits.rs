@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use aureole_api::rest::{CheckRequest, CircuitRequest, CircuitState};
+use aureole_verbs::{CheckInput, DownloadCircuit, GetCircuit, PutCircuit};
 use axum::{
-    Json,
+    Extension, Json,
     extract::{Request, State},
     http::{HeaderMap, StatusCode, header},
     response::IntoResponse as _,
@@ -12,8 +13,8 @@ use axum::{
 
 use super::plugins::rejected;
 use crate::{
-    Caller, InputCheck,
-    answer::{self, Answer},
+    Caller,
+    answer::{self, Answer, Created},
     body::read_json,
     extract::{Asked, Nothing, Segment, Wait, idempotency_key},
     json,
@@ -32,19 +33,15 @@ pub(super) async fn put(
     // The circuit's id is computed from what is asked for: the key can only be well formed.
     idempotency_key(request.headers())?;
     let body = read_json(&shared, request).await?;
-    let asked: CircuitRequest = json::typed(body.value)?;
-    let (mut circuit, new) = shared
-        .platform
-        .put_circuit(&caller, &asked.plugin, asked.params)
-        .await?;
+    let CircuitRequest { plugin, params } = json::typed(body.value)?;
+    let put = shared.perform(&caller, PutCircuit { plugin, params });
+    let (mut circuit, new) = put.await?;
     if !circuit.is_settled()
         && !wait.is_zero()
         && let Ok(id) = circuit.id.parse()
     {
-        let platform = &shared.platform;
-        circuit = shared
-            .waiting(wait, |wait| platform.circuit(&caller, id, wait))
-            .await?;
+        let verb = GetCircuit { circuit: id, wait };
+        circuit = shared.perform(&caller, verb).await?;
     }
     let status = match circuit.state {
         CircuitState::Preparing => StatusCode::ACCEPTED,
@@ -53,7 +50,7 @@ pub(super) async fn put(
         CircuitState::Ready => StatusCode::OK,
     };
     let location = [(header::LOCATION, format!("/api/v1/circuits/{}", circuit.id))];
-    Ok((status, location, Json(circuit)).into_response())
+    Ok((status, location, Extension(Created(new)), Json(circuit)).into_response())
 }
 
 pub(super) async fn show(
@@ -63,11 +60,9 @@ pub(super) async fn show(
     Asked(wait): Asked<Wait>,
     headers: HeaderMap,
 ) -> Answer {
-    let (id, wait) = (segment.circuit()?, wait.or(Duration::ZERO)?);
-    let circuit = shared
-        .waiting(wait, |wait| shared.platform.circuit(&caller, id, wait))
-        .await?;
-    answer::document(&circuit, &headers)
+    let (circuit, wait) = (segment.circuit()?, wait.or(Duration::ZERO)?);
+    let circuit = shared.perform(&caller, GetCircuit { circuit, wait });
+    answer::document(&circuit.await?, &headers)
 }
 
 pub(super) async fn ir(
@@ -77,11 +72,9 @@ pub(super) async fn ir(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    let blob = shared
-        .platform
-        .circuit_ir(&caller, segment.circuit()?)
-        .await?;
-    Ok(answer::blob(blob, &headers))
+    let circuit = segment.circuit()?;
+    let blob = shared.perform(&caller, DownloadCircuit { circuit });
+    Ok(answer::blob(blob.await?, &headers))
 }
 
 /// Checks an input: 200 whether it satisfies the circuit or not, for the answer is the report.
@@ -95,12 +88,12 @@ pub(super) async fn check(
     let circuit = segment.circuit()?;
     let body = read_json(&shared, request).await?;
     let CheckRequest { input, reveal } = json::typed(body.value)?;
-    let check = InputCheck {
+    let check = CheckInput {
         circuit,
         input,
         reveal,
     };
-    let report = shared.platform.check_input(&caller, check).await?;
+    let report = shared.perform(&caller, check).await?;
     // The report may hold values: no cache on the way keeps it.
     let headers = [(header::CACHE_CONTROL, "no-store")];
     Ok((headers, Json(report)).into_response())

@@ -2,6 +2,7 @@
 //! `/api/v1/log`.
 
 use aureole_api::{Problem, codes::request};
+use aureole_verbs::{GetReceipt, ReadLog};
 use axum::{
     Json,
     extract::State,
@@ -11,7 +12,7 @@ use axum::{
 use serde::Deserialize;
 
 use crate::{
-    Caller, LogRead,
+    Caller,
     answer::{self, Answer},
     extract::{Asked, Nothing, Segment},
     shared::Shared,
@@ -42,7 +43,8 @@ pub(super) async fn receipt(
     segment: Segment,
     _: Asked<Nothing>,
 ) -> Answer {
-    let receipt = shared.platform.receipt(&caller, segment.task()?).await?;
+    let task = segment.task()?;
+    let receipt = shared.perform(&caller, GetReceipt { task }).await?;
     // It has the salt: no cache on the way keeps it.
     let headers = [(header::CACHE_CONTROL, "no-store")];
     Ok((headers, Json(receipt)).into_response())
@@ -55,7 +57,7 @@ pub(super) async fn checkpoint(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    text(&shared, &caller, LogRead::Checkpoint, &headers).await
+    text(&shared, &caller, ReadLog::Checkpoint, &headers).await
 }
 
 /// The key that verifies checkpoints, as signed notes write it.
@@ -65,11 +67,11 @@ pub(super) async fn key(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    text(&shared, &caller, LogRead::Key, &headers).await
+    text(&shared, &caller, ReadLog::Key, &headers).await
 }
 
-async fn text(shared: &Shared, caller: &Caller, read: LogRead, headers: &HeaderMap) -> Answer {
-    let blob = shared.platform.log(caller, read).await?;
+async fn text(shared: &Shared, caller: &Caller, read: ReadLog, headers: &HeaderMap) -> Answer {
+    let blob = shared.perform(caller, read).await?;
     let mut response = answer::blob(blob, headers);
     let kind = HeaderValue::from_static("text/plain; charset=utf-8");
     response.headers_mut().insert(header::CONTENT_TYPE, kind);
@@ -84,8 +86,8 @@ pub(super) async fn tile(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    let read = LogRead::Tile(format!("tile/{}", segment.text()));
-    let blob = shared.platform.log(&caller, read).await?;
+    let read = ReadLog::Tile(format!("tile/{}", segment.text()));
+    let blob = shared.perform(&caller, read).await?;
     let mut response = answer::blob(blob, &headers);
     response
         .headers_mut()
@@ -99,7 +101,7 @@ pub(super) async fn inclusion(
     Asked(asked): Asked<Inclusion>,
     headers: HeaderMap,
 ) -> Answer {
-    let read = LogRead::Inclusion {
+    let read = ReadLog::Inclusion {
         index: number("index", &asked.index)?,
         size: asked.size.map(|size| number("size", &size)).transpose()?,
     };
@@ -112,15 +114,15 @@ pub(super) async fn consistency(
     Asked(asked): Asked<Consistency>,
     headers: HeaderMap,
 ) -> Answer {
-    let read = LogRead::Consistency {
+    let read = ReadLog::Consistency {
         from: number("from", &asked.from)?,
         to: asked.to.map(|to| number("to", &to)).transpose()?,
     };
     proof(&shared, &caller, read, &headers).await
 }
 
-async fn proof(shared: &Shared, caller: &Caller, read: LogRead, headers: &HeaderMap) -> Answer {
-    let blob = shared.platform.log(caller, read).await?;
+async fn proof(shared: &Shared, caller: &Caller, read: ReadLog, headers: &HeaderMap) -> Answer {
+    let blob = shared.perform(caller, read).await?;
     let mut response = answer::blob(blob, headers);
     let kind = HeaderValue::from_static("application/json");
     response.headers_mut().insert(header::CONTENT_TYPE, kind);

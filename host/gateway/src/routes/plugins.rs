@@ -5,10 +5,11 @@ use std::time::Duration;
 use aureole_api::{
     Problem,
     codes::{node, plugin},
-    rest::{Plugin, PluginRef, PluginState},
+    rest::{PluginRef, PluginState},
 };
+use aureole_verbs::{GetPlugin, RetirePlugin};
 use axum::{
-    Json,
+    Extension, Json,
     extract::{Request, State},
     http::{HeaderMap, StatusCode, header},
     response::IntoResponse as _,
@@ -16,8 +17,8 @@ use axum::{
 
 use crate::{
     Caller,
-    answer::{self, Answer},
-    body::open_component,
+    answer::{self, Answer, Created},
+    body::read_component,
     extract::{Asked, Nothing, Segment, Versioned, Wait, idempotency_key},
     shared::Shared,
 };
@@ -33,19 +34,11 @@ pub(super) async fn put(
     let wait = wait.or(shared.config.wait_default)?;
     // A component's digest is its identity: the key can only be well formed.
     idempotency_key(request.headers())?;
-    let (component, fault, taken) = open_component(&shared, request)?;
-    let put = shared.platform.put_plugin(&caller, component).await;
-    drop(taken);
-    let (mut plugin, new) = put.map_err(|problem| fault.take().unwrap_or(problem))?;
-    if !plugin.is_settled()
-        && !wait.is_zero()
-        && let Some(exact) = plugin.exact()
-    {
-        let platform = &shared.platform;
-        plugin = shared
-            .waiting(wait, |wait| platform.plugin(&caller, &exact, wait))
-            .await?;
-    }
+    let (upload, taken) = read_component(&shared, request).await?;
+    let (plugin, new) = shared.perform(&caller, upload).await?;
+    // The platform has the component. The wait for its inspection keeps no memory from other requests.
+    taken.give_back();
+    let plugin = shared.inspected(&caller, plugin, wait).await?;
     let status = match plugin.state {
         PluginState::Inspecting => StatusCode::ACCEPTED,
         PluginState::Rejected => return Err(rejected(plugin.problem).into()),
@@ -56,20 +49,12 @@ pub(super) async fn put(
         header::LOCATION,
         format!("/api/v1/plugins/{}", plugin.digest),
     )];
-    Ok((status, location, Json(plugin)).into_response())
+    Ok((status, location, Extension(Created(new)), Json(plugin)).into_response())
 }
 
 /// A rejection that names no reason is a fault of ours.
-pub(crate) fn rejected(problem: Option<Problem>) -> Problem {
+pub(super) fn rejected(problem: Option<Problem>) -> Problem {
     problem.unwrap_or_else(|| Problem::new(node::INTERNAL, "rejected without a reason"))
-}
-
-pub(super) async fn list(
-    State(shared): State<Shared>,
-    caller: Caller,
-    _: Asked<Nothing>,
-) -> Answer {
-    Ok(Json(shared.platform.plugins(&caller).await?).into_response())
 }
 
 pub(super) async fn show(
@@ -79,8 +64,7 @@ pub(super) async fn show(
     Asked(wait): Asked<Wait>,
     headers: HeaderMap,
 ) -> Answer {
-    let plugin = segment.plugin()?;
-    find(&shared, &caller, &plugin, &wait, &headers).await
+    find(&shared, &caller, segment.plugin()?, &wait, &headers).await
 }
 
 pub(super) async fn show_version(
@@ -90,20 +74,19 @@ pub(super) async fn show_version(
     Asked(wait): Asked<Wait>,
     headers: HeaderMap,
 ) -> Answer {
-    find(&shared, &caller, &plugin, &wait, &headers).await
+    find(&shared, &caller, plugin, &wait, &headers).await
 }
 
 async fn find(
     shared: &Shared,
     caller: &Caller,
-    plugin: &PluginRef,
+    plugin: PluginRef,
     wait: &Wait,
     headers: &HeaderMap,
 ) -> Answer {
     let wait = wait.or(Duration::ZERO)?;
-    let call = |wait| shared.platform.plugin(caller, plugin, wait);
-    let plugin: Plugin = shared.waiting(wait, call).await?;
-    answer::document(&plugin, headers)
+    let plugin = shared.perform(caller, GetPlugin { plugin, wait });
+    answer::document(&plugin.await?, headers)
 }
 
 pub(super) async fn retire(
@@ -118,7 +101,7 @@ pub(super) async fn retire(
         let detail = format!("{plugin} may mean several versions: name one");
         return Err(Problem::new(plugin::VERSION_REQUIRED, detail).into());
     }
-    retire_exactly(&shared, &caller, &plugin, &headers).await
+    retire_exactly(&shared, &caller, plugin, &headers).await
 }
 
 pub(super) async fn retire_version(
@@ -128,16 +111,18 @@ pub(super) async fn retire_version(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    retire_exactly(&shared, &caller, &plugin, &headers).await
+    retire_exactly(&shared, &caller, plugin, &headers).await
 }
 
 async fn retire_exactly(
     shared: &Shared,
     caller: &Caller,
-    plugin: &PluginRef,
+    plugin: PluginRef,
     headers: &HeaderMap,
 ) -> Answer {
-    let current = shared.platform.plugin(caller, plugin, Duration::ZERO);
-    answer::check_preconditions(headers, current).await?;
-    Ok(Json(shared.platform.retire_plugin(caller, plugin).await?).into_response())
+    let current = GetPlugin::now(plugin.clone());
+    let current = shared.perform(caller, current);
+    let only_if = answer::condition(headers, current).await?;
+    let retired = shared.perform(caller, RetirePlugin { plugin, only_if });
+    Ok(Json(retired.await?).into_response())
 }

@@ -8,6 +8,7 @@ use aureole_api::{
     rest::{BATCH_PROOFS_MAX, PublicInputs, VerifyBatchReport, VerifyBatchRequest, VerifyRequest},
 };
 use aureole_ledger::CircuitId;
+use aureole_verbs::{Claim, VerifyProof, VerifyProofs};
 use axum::{
     Json,
     extract::{Request, State},
@@ -16,7 +17,7 @@ use axum::{
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
 use crate::{
-    BatchVerification, Caller, Claim, Verification,
+    Caller,
     answer::Answer,
     body::read_json,
     extract::{Asked, Nothing},
@@ -33,7 +34,7 @@ pub(super) async fn verify(
 ) -> Answer {
     let body = read_json(&shared, request).await?;
     let asked: VerifyRequest = json::typed(body.value)?;
-    Ok(Json(shared.platform.verify(&caller, parse(&asked)?).await?).into_response())
+    Ok(Json(shared.perform(&caller, parse(&asked)?).await?).into_response())
 }
 
 /// Verifies many proofs of one circuit; each has its verdict.
@@ -46,12 +47,12 @@ pub(super) async fn verify_batch(
     let body = read_json(&shared, request).await?;
     let asked: VerifyBatchRequest = json::typed(body.value)?;
     let batch = parse_batch(&asked)?;
-    let verdicts = shared.platform.verify_batch(&caller, batch).await?;
+    let verdicts = shared.perform(&caller, batch).await?;
     let valid = verdicts.iter().all(|verdict| verdict.valid);
     Ok(Json(VerifyBatchReport { valid, verdicts }).into_response())
 }
 
-pub(crate) fn parse_batch(asked: &VerifyBatchRequest) -> Result<BatchVerification, Problem> {
+fn parse_batch(asked: &VerifyBatchRequest) -> Result<VerifyProofs, Problem> {
     check_size(asked.proofs.len(), BATCH_PROOFS_MAX, "proofs")?;
     let claims = asked.proofs.iter().enumerate().map(|(index, claim)| {
         let place = format!("/proofs/{index}");
@@ -60,14 +61,14 @@ pub(crate) fn parse_batch(asked: &VerifyBatchRequest) -> Result<BatchVerificatio
             proof: decoded(&claim.proof, &place)?,
         })
     });
-    Ok(BatchVerification {
+    Ok(VerifyProofs {
         circuit: circuit(&asked.circuit)?,
         claims: claims.collect::<Result<_, Problem>>()?,
     })
 }
 
 /// Refuses an empty batch, and one of too many.
-pub(crate) fn check_size(count: usize, max: u32, what: &str) -> Result<(), Problem> {
+pub(super) fn check_size(count: usize, max: u32, what: &str) -> Result<(), Problem> {
     if (1..=max as usize).contains(&count) {
         return Ok(());
     }
@@ -75,11 +76,13 @@ pub(crate) fn check_size(count: usize, max: u32, what: &str) -> Result<(), Probl
     Err(Problem::new(request::BATCH, detail).at(format!("/{what}")))
 }
 
-pub(crate) fn parse(asked: &VerifyRequest) -> Result<Verification, Problem> {
-    Ok(Verification {
+fn parse(asked: &VerifyRequest) -> Result<VerifyProof, Problem> {
+    Ok(VerifyProof {
         circuit: circuit(&asked.circuit)?,
-        public_inputs: elements(&asked.public_inputs, "")?,
-        proof: decoded(&asked.proof, "")?,
+        claim: Claim {
+            public_inputs: elements(&asked.public_inputs, "")?,
+            proof: decoded(&asked.proof, "")?,
+        },
     })
 }
 

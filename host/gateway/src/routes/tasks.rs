@@ -7,7 +7,8 @@ use aureole_api::{
     codes::node,
     rest::{Task, TaskRequest, TaskState},
 };
-use aureole_ledger::Priority;
+use aureole_ledger::{Priority, TaskId};
+use aureole_verbs::{CancelTask, GetProof, GetTask, SubmitTask, Target};
 use axum::{
     Json,
     extract::{Request, State},
@@ -16,14 +17,14 @@ use axum::{
 };
 
 use crate::{
-    Caller, Submission, Target,
+    Caller,
     answer::{self, Answer},
     body::{JsonBody, read_json},
     budget::Taken,
     extract::{Asked, Nothing, Page, Segment, Wait, idempotency_key},
     json,
     shared::Shared,
-    submission::{submission, submit_and_wait},
+    submission::{fresh_id, submission, submit_and_wait},
 };
 
 /// Submits a task; without a wait it answers 202 as soon as the task is stored.
@@ -53,7 +54,8 @@ pub(super) async fn submit_to(
     let plugin = segment.plugin()?;
     let idempotency_key = idempotency_key(request.headers())?;
     let JsonBody { value, taken } = read_json(&shared, request).await?;
-    let submission = Submission {
+    let submission = SubmitTask {
+        task: fresh_id(TaskId::from_bytes)?,
         target: Target::Plugin {
             plugin,
             params: None,
@@ -72,11 +74,11 @@ pub(super) async fn submit_to(
 async fn finish(
     shared: &Shared,
     caller: &Caller,
-    submission: Submission,
+    submission: SubmitTask,
     wait: Duration,
     taken: &Taken,
 ) -> Answer {
-    let task = submit_and_wait(shared, caller, submission, wait, Some(taken)).await?;
+    let task = submit_and_wait(shared, caller, submission, wait, taken).await?;
     let status = match task.state {
         TaskState::Queued | TaskState::Running => StatusCode::ACCEPTED,
         TaskState::Failed if wait.is_zero() => StatusCode::ACCEPTED,
@@ -97,7 +99,7 @@ pub(super) async fn list(
     caller: Caller,
     Asked(page): Asked<Page>,
 ) -> Answer {
-    Ok(Json(shared.platform.tasks(&caller, page.filter()?).await?).into_response())
+    Ok(Json(shared.perform(&caller, page.filter()?).await?).into_response())
 }
 
 pub(super) async fn show(
@@ -107,20 +109,9 @@ pub(super) async fn show(
     Asked(wait): Asked<Wait>,
     headers: HeaderMap,
 ) -> Answer {
-    let (id, wait) = (segment.task()?, wait.or(Duration::ZERO)?);
-    let task = shared
-        .waiting(wait, |wait| shared.platform.task(&caller, id, wait))
-        .await?;
-    answer::document(&task, &headers)
-}
-
-pub(super) async fn explain(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    Ok(Json(shared.platform.explain(&caller, segment.task()?).await?).into_response())
+    let (task, wait) = (segment.task()?, wait.or(Duration::ZERO)?);
+    let task = shared.perform(&caller, GetTask { task, wait });
+    answer::document(&task.await?, &headers)
 }
 
 pub(super) async fn cancel(
@@ -130,10 +121,11 @@ pub(super) async fn cancel(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    let id = segment.task()?;
-    let current = shared.platform.task(&caller, id, Duration::ZERO);
-    answer::check_preconditions(&headers, current).await?;
-    Ok(Json(shared.platform.cancel(&caller, id).await?).into_response())
+    let task = segment.task()?;
+    let current = shared.perform(&caller, GetTask::now(task));
+    let only_if = answer::condition(&headers, current).await?;
+    let cancelled = shared.perform(&caller, CancelTask { task, only_if });
+    Ok(Json(cancelled.await?).into_response())
 }
 
 pub(super) async fn proof(
@@ -143,6 +135,7 @@ pub(super) async fn proof(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    let blob = shared.platform.proof(&caller, segment.task()?).await?;
+    let task = segment.task()?;
+    let blob = shared.perform(&caller, GetProof { task }).await?;
     Ok(answer::blob(blob, &headers))
 }

@@ -2,6 +2,7 @@
 
 use aureole_api::rest::{RevocationRequest, VerifyingKeyRequest};
 use aureole_api::{Problem, codes::request};
+use aureole_verbs::{GetVerifyingKey, PublishVerifyingKey, RevokeVerifyingKey};
 use axum::{
     Json,
     extract::{Request, State},
@@ -18,14 +19,6 @@ use crate::{
     shared::Shared,
 };
 
-pub(super) async fn list(
-    State(shared): State<Shared>,
-    caller: Caller,
-    _: Asked<Nothing>,
-) -> Answer {
-    Ok(Json(shared.platform.verifying_keys(&caller).await?).into_response())
-}
-
 pub(super) async fn show(
     State(shared): State<Shared>,
     caller: Caller,
@@ -33,11 +26,9 @@ pub(super) async fn show(
     _: Asked<Nothing>,
     headers: HeaderMap,
 ) -> Answer {
-    let key = shared
-        .platform
-        .verifying_key(&caller, segment.text())
-        .await?;
-    answer::document(&key, &headers)
+    let name = segment.text().to_owned();
+    let key = shared.perform(&caller, GetVerifyingKey { name });
+    answer::document(&key.await?, &headers)
 }
 
 /// Publishes a circuit's key under a name, or rotates to it; the same again changes nothing.
@@ -54,24 +45,15 @@ pub(super) async fn publish(
     let form = "a circuit is cir_ and 32 lower-case hex digits";
     let malformed = |_| Problem::new(request::ID, form).at("/circuit");
     let circuit = asked.circuit.parse().map_err(malformed)?;
-    let current = shared.platform.verifying_key(&caller, segment.text());
-    answer::check_preconditions(&headers, current).await?;
-    let published = shared
-        .platform
-        .publish_verifying_key(&caller, segment.text(), circuit)
-        .await?;
-    Ok(Json(published).into_response())
-}
-
-pub(super) async fn of_circuit(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    let circuit = segment.circuit()?;
-    let key = shared.platform.circuit_key(&caller, circuit).await?;
-    Ok(Json(key).into_response())
+    let name = segment.text().to_owned();
+    let current = GetVerifyingKey { name: name.clone() };
+    let current = shared.perform(&caller, current);
+    let publish = PublishVerifyingKey {
+        name,
+        circuit,
+        only_if: answer::condition(&headers, current).await?,
+    };
+    Ok(Json(shared.perform(&caller, publish).await?).into_response())
 }
 
 /// Revokes a circuit's key; revoking twice is no error, and the first reason stays.
@@ -84,10 +66,7 @@ pub(super) async fn revoke(
 ) -> Answer {
     let circuit = segment.circuit()?;
     let body = read_json(&shared, request).await?;
-    let asked: RevocationRequest = json::typed(body.value)?;
-    let key = shared
-        .platform
-        .revoke_verifying_key(&caller, circuit, asked.reason)
-        .await?;
-    Ok(Json(key).into_response())
+    let RevocationRequest { reason } = json::typed(body.value)?;
+    let key = shared.perform(&caller, RevokeVerifyingKey { circuit, reason });
+    Ok(Json(key.await?).into_response())
 }

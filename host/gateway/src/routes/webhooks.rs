@@ -4,6 +4,10 @@ use aureole_api::{
     Problem, codes,
     rest::{EventKind, WebhookRequest},
 };
+use aureole_ledger::WebhookId;
+use aureole_verbs::{
+    CreateWebhook, DeleteWebhook, NewWebhook, ReplayDelivery, RotateWebhookSecret,
+};
 use axum::{
     Json,
     extract::{Request, State},
@@ -12,12 +16,13 @@ use axum::{
 };
 
 use crate::{
-    Caller, NewWebhook,
+    Caller,
     answer::Answer,
     body::read_json,
     extract::{Asked, Event, Nothing, Segment, idempotency_key},
     json,
     shared::Shared,
+    submission::fresh_id,
 };
 
 /// Makes a webhook; the answer holds its secret and is not to be kept on the way.
@@ -30,7 +35,7 @@ pub(super) async fn create(
     let idempotency_key = idempotency_key(request.headers())?;
     let body = read_json(&shared, request).await?;
     let request = new_webhook(json::typed(body.value)?, idempotency_key)?;
-    let webhook = shared.platform.create_webhook(&caller, request).await?;
+    let webhook = shared.perform(&caller, request).await?;
     let headers = [
         (header::LOCATION, format!("/api/v1/webhooks/{}", webhook.id)),
         (header::CACHE_CONTROL, "no-store".to_owned()),
@@ -46,45 +51,29 @@ pub(super) async fn rotate_secret(
     _: Asked<Nothing>,
 ) -> Answer {
     let webhook = segment.webhook()?;
-    let webhook = shared.platform.rotate_secret(&caller, webhook).await?;
+    let webhook = shared.perform(&caller, RotateWebhookSecret { webhook });
     let headers = [(header::CACHE_CONTROL, "no-store")];
-    Ok((headers, Json(webhook)).into_response())
+    Ok((headers, Json(webhook.await?)).into_response())
 }
 
-/// What the platform takes: every event is meant unless some are named.
-pub(crate) fn new_webhook(
+/// Checks what a request asks for. Every event is meant unless some are named.
+fn new_webhook(
     asked: WebhookRequest,
     idempotency_key: Option<String>,
-) -> Result<NewWebhook, Problem> {
+) -> Result<CreateWebhook, Problem> {
     let events = asked.events.unwrap_or_else(|| EventKind::ALL.to_vec());
     if events.is_empty() {
         let problem = Problem::new(codes::webhook::EVENTS, "`events` is empty");
         return Err(problem.at("/events"));
     }
-    Ok(NewWebhook {
+    let request = NewWebhook {
         url: asked.url,
         events,
         public_inputs: asked.public_inputs,
         idempotency_key,
-    })
-}
-
-pub(super) async fn list(
-    State(shared): State<Shared>,
-    caller: Caller,
-    _: Asked<Nothing>,
-) -> Answer {
-    Ok(Json(shared.platform.webhooks(&caller).await?).into_response())
-}
-
-pub(super) async fn show(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    let webhook = segment.webhook()?;
-    Ok(Json(shared.platform.webhook(&caller, webhook).await?).into_response())
+    };
+    let fresh = fresh_id(WebhookId::from_bytes)?;
+    Ok(CreateWebhook { fresh, request })
 }
 
 pub(super) async fn delete(
@@ -94,29 +83,8 @@ pub(super) async fn delete(
     _: Asked<Nothing>,
 ) -> Answer {
     let webhook = segment.webhook()?;
-    shared.platform.delete_webhook(&caller, webhook).await?;
+    shared.perform(&caller, DeleteWebhook { webhook }).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
-}
-
-/// Sends a test event: 200 whether it arrived or not, for the answer is what came of it.
-pub(super) async fn test(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    let webhook = segment.webhook()?;
-    Ok(Json(shared.platform.test_webhook(&caller, webhook).await?).into_response())
-}
-
-pub(super) async fn deliveries(
-    State(shared): State<Shared>,
-    caller: Caller,
-    segment: Segment,
-    _: Asked<Nothing>,
-) -> Answer {
-    let webhook = segment.webhook()?;
-    Ok(Json(shared.platform.deliveries(&caller, webhook).await?).into_response())
 }
 
 /// Delivers the end of a task again: 202, it is on its way.
@@ -126,6 +94,6 @@ pub(super) async fn replay(
     Event { webhook, task }: Event,
     _: Asked<Nothing>,
 ) -> Answer {
-    let delivery = shared.platform.replay(&caller, webhook, task).await?;
-    Ok((StatusCode::ACCEPTED, Json(delivery)).into_response())
+    let delivery = shared.perform(&caller, ReplayDelivery { webhook, task });
+    Ok((StatusCode::ACCEPTED, Json(delivery.await?)).into_response())
 }

@@ -118,7 +118,7 @@ async fn a_compressed_body_is_refused_unread() {
         )
         .await;
     assert_eq!(plain.code(), "json.missing_field");
-    assert_eq!(server.house.0.borrow().uploads_begun, 0);
+    assert!(server.house.0.borrow().plugins.is_empty());
 }
 
 #[tokio::test]
@@ -239,7 +239,7 @@ async fn a_body_that_ends_early_leaves_nothing_behind() {
         "POST /api/v1/plugins HTTP/1.1\r\nhost: a\r\n{AUTH}{WASM}content-length: 9\r\n\r\ngoo"
     );
     stream.write_all(head.as_bytes()).await.unwrap();
-    server.house.until(|facts| facts.uploads_begun == 1).await;
+    server.house.until(|facts| facts.clients.len() == 1).await;
     drop(stream);
     server.assert_alive().await;
     assert!(server.house.0.borrow().plugins.is_empty());

@@ -282,7 +282,7 @@ async fn a_stop_ends_idle_connections_and_drops_those_that_never_end() {
          content-type: application/wasm\r\ncontent-length: 9\r\n\r\ng"
     );
     stuck.write_all(upload.as_bytes()).await.unwrap();
-    server.house.until(|facts| facts.uploads_begun == 1).await;
+    server.house.until(|facts| facts.clients.len() == 1).await;
     let silent = server.connect().await;
     server.stop.cancel();
     timeout(PATIENCE, server.running)

@@ -1,6 +1,6 @@
 //! What the descriptors of the public API say of its messages and methods.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_api::public::DESCRIPTORS;
 use prost::Message as _;
@@ -36,6 +36,22 @@ pub(crate) fn api() -> (Messages, Vec<Method>) {
         }
     }
     (messages, methods)
+}
+
+/// The enums of the public API by name, each with the names of its values as REST writes them.
+pub(crate) fn enums() -> BTreeMap<String, BTreeSet<String>> {
+    let files = FileDescriptorSet::decode(DESCRIPTORS).unwrap().file;
+    let enums = files.into_iter().flat_map(|file| file.enum_type);
+    enums
+        .map(|kind| {
+            let none = kind.value[0].name();
+            let prefix = none.strip_suffix("UNSPECIFIED").unwrap();
+            let values = kind.value[1..].iter();
+            let names =
+                values.map(|value| value.name().strip_prefix(prefix).unwrap().to_lowercase());
+            (kind.name().to_owned(), names.collect())
+        })
+        .collect()
 }
 
 /// A message's name as [`Messages`] has it, from the whole one.

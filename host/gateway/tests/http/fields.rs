@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use aureole_gateway::openapi;
 use serde_json::Value;
 
-use crate::{descriptors::api, verbs::METHODS};
+use crate::{
+    descriptors::{api, enums},
+    verbs::METHODS,
+};
 
 /// The documents of REST whose messages have another name.
 const MESSAGES: [(&str, &str); 43] = [
@@ -149,4 +152,109 @@ fn every_parameter_of_a_query_is_a_field_of_the_request() {
         }
     }
     assert!(seen > 20, "{seen}");
+}
+
+/// The messages without a document in REST, and why.
+const BARE: [(&str, &str); 11] = [
+    ("BytesPart", "a body of bytes"),
+    ("Checkpoint", "a body of text"),
+    (
+        "CreateWebhookReply",
+        "the webhook, with its secret beside it",
+    ),
+    ("DeleteWebhookReply", "no body"),
+    ("Elements", "a text or a list of texts"),
+    ("LogKey", "a body of text"),
+    (
+        "PutCircuitReply",
+        "the circuit; the status is 201 if it is new",
+    ),
+    (
+        "PutPluginReply",
+        "the plugin; the status is 201 if it is new",
+    ),
+    ("PutPluginRequest", "a body of bytes"),
+    ("PutPluginRequest.Head", "the query and a header"),
+    ("Receipt", "the body itself, as text"),
+];
+
+/// The fields that REST has under another name or not at all, and why.
+const OTHERWISE: [(&str, &str, &str); 4] = [
+    ("GetTileRequest", "path", "`tile`"),
+    ("SharePluginRequest", "sharing", "the whole body"),
+    ("Sharing", "tenants", "`with`"),
+    ("TaskEvent", "id", "the id of the server-sent event"),
+];
+
+#[test]
+fn every_field_of_grpc_is_in_its_document_of_rest_or_has_a_reason() {
+    let (messages, methods) = api();
+    let document = openapi();
+    let mut known: BTreeSet<(String, String)> = BTreeSet::new();
+    let schemas = document["components"]["schemas"].as_object().unwrap();
+    for (name, schema) in schemas {
+        let other = MESSAGES.iter().find(|(known, _)| known == name);
+        let message = other.map_or(name.as_str(), |(_, message)| *message);
+        let mut fields = BTreeSet::new();
+        properties(schema, &mut fields);
+        known.extend(
+            fields
+                .into_iter()
+                .map(|field| (message.to_owned(), field.to_owned())),
+        );
+    }
+    let paths = document["paths"].as_object().unwrap();
+    for operation in paths
+        .values()
+        .flat_map(|path| path.as_object().unwrap().values())
+    {
+        let id = operation["operationId"].as_str().unwrap();
+        let Some((_, path)) = METHODS.iter().find(|(known, _)| *known == id) else {
+            continue;
+        };
+        for method in methods.iter().filter(|method| method.path == *path) {
+            let parameters = operation["parameters"].as_array().into_iter().flatten();
+            let names = parameters.map(|parameter| parameter["name"].as_str().unwrap());
+            let names = names.map(|name| name.to_lowercase().replace('-', "_"));
+            known.extend(names.map(|name| (method.takes.clone(), name)));
+        }
+    }
+    let mut unknown = BTreeSet::new();
+    for (name, message) in &messages {
+        let is_entry = message
+            .options
+            .as_ref()
+            .is_some_and(|options| options.map_entry());
+        if is_entry || BARE.iter().any(|(bare, _)| bare == name) {
+            continue;
+        }
+        for field in &message.field {
+            if !known.contains(&(name.clone(), field.name().to_owned())) {
+                unknown.insert((name.as_str(), field.name()));
+            }
+        }
+    }
+    let otherwise: BTreeSet<(&str, &str)> = OTHERWISE.map(|(name, field, _)| (name, field)).into();
+    assert_eq!(unknown, otherwise);
+}
+
+#[test]
+fn every_value_of_an_enum_has_the_same_name_in_rest_and_grpc() {
+    let document = openapi();
+    for (name, values) in enums() {
+        let schema = match name.as_str() {
+            "WebhookEvent" => "EventKind",
+            // One is a parameter, the other tags the variants of `Sharing`.
+            "Sort" | "Visibility" => continue,
+            name => name,
+        };
+        let schema = &document["components"]["schemas"][schema]["enum"];
+        let names = schema
+            .as_array()
+            .unwrap_or_else(|| panic!("{name}: {schema}"));
+        let names = names
+            .iter()
+            .map(|name| name.as_str().unwrap().replace('.', "_"));
+        assert_eq!(values, names.collect::<BTreeSet<_>>(), "{name}");
+    }
 }

@@ -7,23 +7,30 @@ use aureole_client::{
     Problem, codes,
     rest::{
         AuditTrail, Cell, CheckReport, Circuit, CircuitKey, CircuitState, ClusterMember,
-        ClusterStanding, Delivery, DeliveryList, DeliveryState, Elements, Estimate, EventKind,
-        Explanation, Failure, Health, Key, KeyList, LogProof, Me, NamedRegions, NewKey, Overview,
-        Plugin, PluginList, PluginRef, PluginState, ProofRecord, Quotas, Revocation, Role, Sharing,
-        Task, TaskCounts, TaskKind, TaskPage, TaskState, Tenant, TenantList, TenantLoad, Timestamp,
-        Usage, Verdict, VerifyingKey, VerifyingKeyList, VerifyingKeyState, VerifyingKeyVersion,
-        Wait, Webhook, WebhookList, WebhookTest, WorkerInfo, WorkerList,
+        ClusterStanding, Contract, ContractCost, Delivery, DeliveryList, DeliveryState, Elements,
+        Estimate, EventKind, Explanation, Failure, Health, Key, KeyList, LogProof, Me,
+        NamedRegions, NewKey, Overview, Plugin, PluginList, PluginRef, PluginState, ProofRecord,
+        Quotas, Revocation, Role, Task, TaskCounts, TaskKind, TaskPage, TaskState, Tenant,
+        TenantList, TenantLoad, Timestamp, Usage, Verdict, VerifyingKey, VerifyingKeyList,
+        VerifyingKeyState, VerifyingKeyVersion, Wait, Webhook, WebhookList, WebhookTest,
+        WorkerInfo, WorkerList,
     },
 };
-use aureole_gateway::{
-    Administered, Administration, ApiKey, BatchVerification, Blob, Caller, Component, Credential,
-    InputCheck, KeyHash, LogRead, NewWebhook, Platform, Seen, Submission, TaskFilter, Verification,
-    Webhooks,
+use aureole_gateway::Platform;
+use aureole_ledger::{CircuitId, Digest, KeyId, TenantId};
+use aureole_verbs::{
+    ApiKey, Blob, Caller, CancelTask, CheckInput, Claim, CreateApiKey, CreateWebhook, CreatedKey,
+    Credential, DeleteWebhook, DownloadCircuit, ExplainTask, GetCircuit, GetCircuitKey,
+    GetContract, GetMe, GetOverview, GetPlugin, GetProof, GetReceipt, GetTask, GetTenant, GetUsage,
+    GetVerifyingKey, GetWebhook, KeyHash, ListActs, ListApiKeys, ListDeliveries, ListPlugins,
+    ListTasks, ListTenants, ListVerifyingKeys, ListVersions, ListWebhooks, ListWorkers, NewWebhook,
+    Perform, PublishVerifyingKey, PutCircuit, PutPlugin, PutTenant, ReadLog, ReplayDelivery,
+    RetirePlugin, RevokeApiKey, RevokeVerifyingKey, RotateWebhookSecret, Seen, SharePlugin,
+    SubmitTask, TestWebhook, TrustWorker, VerifyProof, VerifyProofs, WatchTask,
 };
-use aureole_ledger::{CircuitId, Digest, KeyId, TaskId, TenantId, WebhookId, WorkerId};
 use bytes::Bytes;
 use serde_json::{Value, json};
-use tokio::{io::AsyncReadExt as _, sync::watch, time::timeout};
+use tokio::{sync::watch, time::timeout};
 
 /// The one circuit.
 pub(crate) const CIRCUIT: &str = "cir_0000000000000000000000000000000c";
@@ -65,13 +72,14 @@ pub(crate) fn admit(key: &str, tenant: &str, role: aureole_ledger::Role) -> (Key
 pub(crate) struct Facts {
     pub(crate) plugins: BTreeMap<String, Plugin>,
     pub(crate) tasks: BTreeMap<String, Task>,
-    pub(crate) submissions: Vec<Submission>,
-    pub(crate) verifications: Vec<Verification>,
-    pub(crate) filters: Vec<TaskFilter>,
-    pub(crate) administered: Vec<Administration>,
+    pub(crate) submissions: Vec<SubmitTask>,
+    pub(crate) verifications: Vec<Claim>,
+    pub(crate) filters: Vec<ListTasks>,
+    pub(crate) tenant_changes: Vec<PutTenant>,
+    pub(crate) new_keys: Vec<CreateApiKey>,
+    pub(crate) lists_of_acts: Vec<ListActs>,
     pub(crate) webhooks: BTreeMap<String, Webhook>,
     pub(crate) new_webhooks: Vec<NewWebhook>,
-    pub(crate) uploads_begun: u32,
     pub(crate) waits: u32,
     /// Submissions that asked to be held, until all are let go.
     pub(crate) held: u32,
@@ -205,6 +213,7 @@ fn circuit() -> Circuit {
         }],
         lints: Vec::new(),
         estimate: None,
+        contract: None,
         problem: None,
     }
 }
@@ -273,6 +282,7 @@ pub(crate) fn done(task: Task) -> Task {
         bytes: PROOF.len() as u64,
         url: format!("/api/v1/tasks/{}/proof", task.id),
         base64: None,
+        calldata: None,
     };
     Task {
         state: TaskState::Done,
@@ -294,125 +304,43 @@ pub(crate) fn failed(task: Task) -> Task {
 }
 
 #[async_trait]
-impl Platform for House {
-    async fn authenticate(&self, key: &KeyHash, client: IpAddr) -> Result<Option<Caller>, Problem> {
-        // Nobody waits for that.
-        self.0.send_if_modified(|facts| {
-            facts.clients.push(client);
-            false
-        });
-        let facts = self.0.borrow();
-        let holder = facts.keys.iter().find(|(known, _)| known.matches(key));
-        Ok(holder.map(|(_, caller)| caller.clone()))
-    }
-
-    async fn authenticate_token(&self, token: &str) -> Result<Option<Caller>, Problem> {
-        if token == TOKEN_OF_ONE_AWAY {
-            let detail = "the issuer of tokens is away";
-            return Err(Problem::new(codes::access::ISSUER_AWAY, detail).retry_after(10));
-        }
-        Ok((token == TOKEN).then(|| Caller {
-            tenant: TenantId::default(),
-            role: aureole_ledger::Role::Submitter,
-            credential: Credential::Token("ada".to_owned()),
-        }))
-    }
-
-    async fn me(&self, caller: &Caller) -> Result<Me, Problem> {
-        Ok(Me {
-            tenant: caller.tenant.to_string(),
-            role: serde_json::from_value(json!(caller.role.name())).unwrap(),
-            credential: caller.credential.to_string(),
-            usage: usage(&caller.tenant),
-        })
-    }
-
-    async fn administer(&self, _: &Caller, asked: Administration) -> Result<Administered, Problem> {
-        let tenant = |id: &TenantId| Tenant {
-            id: id.to_string(),
-            weight: 100,
-            quotas: Quotas::default(),
-            suspended: false,
-            created_at: None,
-        };
-        let key = |id: KeyId| Key {
-            id: id.to_string(),
-            tenant: "default".to_owned(),
-            role: Role::Submitter,
-            label: String::new(),
-            created_at: Timestamp::from_millis(0),
-            expires_at: None,
-            revoked_at: None,
-        };
-        self.change(|facts| facts.administered.push(asked.clone()));
-        Ok(match asked {
-            Administration::Tenants => Administered::Tenants(TenantList::default()),
-            Administration::Tenant(id) | Administration::PutTenant { tenant: id, .. } => {
-                Administered::Tenant(tenant(&id))
-            }
-            Administration::Usage(id) => Administered::Usage(usage(&id)),
-            Administration::Keys { .. } => Administered::Keys(KeyList::default()),
-            Administration::CreateKey {
-                idempotency_key: Some(name),
-                ..
-            } => Administered::NewKey(NewKey {
-                key: key(KeyId::from_bytes([7; 8])),
-                secret: format!("of {name}"),
-            }),
-            Administration::CreateKey { key: hash, .. } => Administered::Key(key(hash.id)),
-            Administration::RevokeKey(id) => Administered::Key(key(id)),
-            Administration::Audit { .. } => Administered::Audit(AuditTrail::default()),
-            Administration::Overview => Administered::Overview(overview()),
-        })
-    }
-
-    async fn share_plugin(
-        &self,
-        caller: &Caller,
-        plugin: &PluginRef,
-        sharing: Sharing,
-    ) -> Result<Plugin, Problem> {
-        let found = self.plugin(caller, plugin, Duration::ZERO).await?;
-        Ok(Plugin {
-            sharing: Some(sharing),
-            ..found
-        })
-    }
-
-    async fn put_plugin(
-        &self,
-        _: &Caller,
-        component: Component,
-    ) -> Result<(Plugin, bool), Problem> {
-        self.change(|facts| facts.uploads_begun += 1);
-        let mut bytes = Vec::new();
-        let read = component.into_reader().read_to_end(&mut bytes).await;
-        read.map_err(|_| Problem::new(codes::node::STORAGE, "the depot could not read it"))?;
-        let digest = Digest::of(&bytes);
-        let plugin = plugin(&digest, &bytes);
+impl Perform<PutPlugin> for House {
+    async fn perform(&self, _: &Caller, upload: PutPlugin) -> Result<(Plugin, bool), Problem> {
+        let digest = Digest::of(&upload.component);
+        let plugin = plugin(&digest, &upload.component);
         let mut new = true;
         self.change(|facts| {
-            new = facts
-                .plugins
-                .insert(digest.to_string(), plugin.clone())
-                .is_none();
+            let known = facts.plugins.insert(digest.to_string(), plugin.clone());
+            new = known.is_none();
         });
         Ok((plugin, new))
     }
+}
 
-    async fn plugins(&self, _: &Caller) -> Result<PluginList, Problem> {
+#[async_trait]
+impl Perform<ListPlugins> for House {
+    async fn perform(&self, _: &Caller, _: ListPlugins) -> Result<PluginList, Problem> {
         Ok(PluginList {
             plugins: self.0.borrow().plugins.values().cloned().collect(),
         })
     }
+}
 
-    async fn plugin(
+#[async_trait]
+impl Perform<ListVersions> for House {
+    async fn perform(&self, caller: &Caller, _: ListVersions) -> Result<PluginList, Problem> {
+        self.perform(caller, ListPlugins).await
+    }
+}
+
+#[async_trait]
+impl Perform<GetPlugin> for House {
+    async fn perform(
         &self,
         _: &Caller,
-        plugin: &PluginRef,
-        wait: Duration,
+        GetPlugin { plugin, wait }: GetPlugin,
     ) -> Result<Plugin, Problem> {
-        let meant = |known: &&Plugin| match plugin {
+        let meant = |known: &&Plugin| match &plugin {
             PluginRef::Digest(_) => known.digest == plugin.to_string(),
             PluginRef::Name { name, version } => {
                 known.name.as_ref() == Some(name)
@@ -432,9 +360,118 @@ impl Platform for House {
         };
         self.settled(wait, look, Plugin::is_settled).await
     }
+}
 
-    async fn retire_plugin(&self, caller: &Caller, plugin: &PluginRef) -> Result<Plugin, Problem> {
-        let found = self.plugin(caller, plugin, Duration::ZERO).await?;
+#[async_trait]
+impl Perform<GetCircuit> for House {
+    async fn perform(&self, _: &Caller, verb: GetCircuit) -> Result<Circuit, Problem> {
+        let unknown = || Problem::new(codes::circuit::UNKNOWN, verb.circuit.to_string());
+        (verb.circuit.to_string() == CIRCUIT)
+            .then(circuit)
+            .ok_or_else(unknown)
+    }
+}
+
+#[async_trait]
+impl Perform<DownloadCircuit> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        DownloadCircuit { circuit }: DownloadCircuit,
+    ) -> Result<Blob, Problem> {
+        let wait = Duration::ZERO;
+        self.perform(caller, GetCircuit { circuit, wait }).await?;
+        let other = self.0.borrow().circuit_bytes.clone();
+        let bytes = other.unwrap_or(Bytes::from_static(CIRCUIT_BYTES));
+        Ok(Blob {
+            digest: Digest::of(&bytes),
+            bytes,
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<ListVerifyingKeys> for House {
+    async fn perform(&self, _: &Caller, _: ListVerifyingKeys) -> Result<VerifyingKeyList, Problem> {
+        Ok(VerifyingKeyList {
+            keys: vec![verifying_key("votes")],
+            revocations: Vec::new(),
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<GetVerifyingKey> for House {
+    async fn perform(
+        &self,
+        _: &Caller,
+        GetVerifyingKey { name }: GetVerifyingKey,
+    ) -> Result<VerifyingKey, Problem> {
+        match &*name {
+            "votes" => Ok(verifying_key(&name)),
+            _ => Err(Problem::new(codes::verifying_key::UNKNOWN, name)),
+        }
+    }
+}
+
+#[async_trait]
+impl Perform<GetCircuitKey> for House {
+    async fn perform(
+        &self,
+        _: &Caller,
+        GetCircuitKey { circuit }: GetCircuitKey,
+    ) -> Result<CircuitKey, Problem> {
+        Ok(circuit_key(circuit, None))
+    }
+}
+
+#[async_trait]
+impl Perform<GetContract> for House {
+    async fn perform(&self, _: &Caller, _: GetContract) -> Result<Contract, Problem> {
+        let digest = "ab".repeat(32);
+        Ok(Contract {
+            solidity: "contract Halo2Verifier {}".to_owned(),
+            abi: json!([{"type": "fallback"}]),
+            solc_version: "0.8.19".to_owned(),
+            solc_settings: json!({"optimizer": {"enabled": false}}),
+            key_digest: digest.clone(),
+            cost: ContractCost {
+                code_bytes: 8514,
+                code_bytes_max: 24576,
+                calldata_bytes: 1216,
+                gas: 270_859,
+                params_digest: digest,
+                forgeable: false,
+            },
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<SharePlugin> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        SharePlugin {
+            plugin, sharing, ..
+        }: SharePlugin,
+    ) -> Result<Plugin, Problem> {
+        let found = self.perform(caller, GetPlugin::now(plugin)).await?;
+        Ok(Plugin {
+            sharing: Some(sharing),
+            ..found
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<RetirePlugin> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        RetirePlugin { plugin, .. }: RetirePlugin,
+    ) -> Result<Plugin, Problem> {
+        let found = self.perform(caller, GetPlugin::now(plugin)).await?;
         let retired = Plugin {
             state: PluginState::Retired,
             ..found
@@ -446,12 +483,14 @@ impl Platform for House {
         });
         Ok(retired)
     }
+}
 
-    async fn put_circuit(
+#[async_trait]
+impl Perform<PutCircuit> for House {
+    async fn perform(
         &self,
         _: &Caller,
-        _: &PluginRef,
-        params: Option<Value>,
+        PutCircuit { params, .. }: PutCircuit,
     ) -> Result<(Circuit, bool), Problem> {
         match params {
             Some(Value::String(_)) => {
@@ -476,20 +515,13 @@ impl Platform for House {
             None => Ok((circuit(), false)),
         }
     }
+}
 
-    async fn circuit(&self, _: &Caller, id: CircuitId, _: Duration) -> Result<Circuit, Problem> {
-        let unknown = || Problem::new(codes::circuit::UNKNOWN, id.to_string());
-        (id.to_string() == CIRCUIT)
-            .then(circuit)
-            .ok_or_else(unknown)
-    }
-
-    async fn check_input(
-        &self,
-        caller: &Caller,
-        check: InputCheck,
-    ) -> Result<CheckReport, Problem> {
-        self.circuit(caller, check.circuit, Duration::ZERO).await?;
+#[async_trait]
+impl Perform<CheckInput> for House {
+    async fn perform(&self, caller: &Caller, check: CheckInput) -> Result<CheckReport, Problem> {
+        let (circuit, wait) = (check.circuit, Duration::ZERO);
+        self.perform(caller, GetCircuit { circuit, wait }).await?;
         let value = check.reveal.then(|| "0x7".to_owned());
         let satisfied = check.input.get("good").is_some();
         Ok(CheckReport {
@@ -499,18 +531,68 @@ impl Platform for House {
             more: 0,
         })
     }
+}
 
-    async fn circuit_ir(&self, caller: &Caller, id: CircuitId) -> Result<Blob, Problem> {
-        self.circuit(caller, id, Duration::ZERO).await?;
-        let other = self.0.borrow().circuit_bytes.clone();
-        let bytes = other.unwrap_or(Bytes::from_static(CIRCUIT_BYTES));
-        Ok(Blob {
-            digest: Digest::of(&bytes),
-            bytes,
+#[async_trait]
+impl Perform<PublishVerifyingKey> for House {
+    async fn perform(
+        &self,
+        _: &Caller,
+        PublishVerifyingKey { name, circuit, .. }: PublishVerifyingKey,
+    ) -> Result<VerifyingKey, Problem> {
+        assert_eq!(circuit.to_string(), CIRCUIT);
+        Ok(verifying_key(&name))
+    }
+}
+
+#[async_trait]
+impl Perform<RevokeVerifyingKey> for House {
+    async fn perform(
+        &self,
+        _: &Caller,
+        RevokeVerifyingKey { circuit, reason }: RevokeVerifyingKey,
+    ) -> Result<CircuitKey, Problem> {
+        Ok(circuit_key(circuit, Some(reason)))
+    }
+}
+
+#[async_trait]
+impl Perform<ListWorkers> for House {
+    async fn perform(&self, _: &Caller, _: ListWorkers) -> Result<WorkerList, Problem> {
+        Ok(WorkerList {
+            workers: vec![worker("w-1")],
         })
     }
+}
 
-    async fn submit(&self, _: &Caller, submission: Submission) -> Result<Task, Problem> {
+#[async_trait]
+impl Perform<TrustWorker> for House {
+    async fn perform(
+        &self,
+        _: &Caller,
+        TrustWorker { worker: id }: TrustWorker,
+    ) -> Result<WorkerList, Problem> {
+        Ok(WorkerList {
+            workers: vec![worker(id.as_str())],
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<GetMe> for House {
+    async fn perform(&self, caller: &Caller, _: GetMe) -> Result<Me, Problem> {
+        Ok(Me {
+            tenant: caller.tenant.to_string(),
+            role: serde_json::from_value(json!(caller.role.name())).unwrap(),
+            credential: caller.credential.to_string(),
+            usage: usage(&caller.tenant),
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<SubmitTask> for House {
+    async fn perform(&self, _: &Caller, submission: SubmitTask) -> Result<Task, Problem> {
         assert!(submission.input.get("panic").is_none(), "as the test asked");
         if submission.input.get("hold").is_some() {
             self.change(|facts| facts.held += 1);
@@ -530,8 +612,15 @@ impl Platform for House {
         });
         Ok(accepted)
     }
+}
 
-    async fn task(&self, _: &Caller, id: TaskId, wait: Duration) -> Result<Task, Problem> {
+#[async_trait]
+impl Perform<GetTask> for House {
+    async fn perform(
+        &self,
+        _: &Caller,
+        GetTask { task: id, wait }: GetTask,
+    ) -> Result<Task, Problem> {
         let look = |facts: &Facts| {
             if facts.leaderless {
                 return Err(Problem::new(codes::node::NO_LEADER, "no leader answered"));
@@ -546,24 +635,32 @@ impl Platform for House {
         self.settled(wait, look, |task: &Task| task.state.is_final())
             .await
     }
+}
 
-    async fn task_change(
+#[async_trait]
+impl Perform<WatchTask> for House {
+    async fn perform(
         &self,
         _: &Caller,
-        id: TaskId,
-        seen: &Seen,
-        wait: Duration,
+        WatchTask {
+            task: id,
+            seen,
+            wait,
+        }: WatchTask,
     ) -> Result<Task, Problem> {
         let look = |facts: &Facts| {
             let unknown = || Problem::new(codes::task::UNKNOWN, id.to_string());
             let found = facts.tasks.get(&id.to_string());
             found.cloned().ok_or_else(unknown)
         };
-        self.settled(wait, look, |task: &Task| Seen::of(task) != *seen)
+        self.settled(wait, look, |task: &Task| Seen::of(task) != seen)
             .await
     }
+}
 
-    async fn tasks(&self, _: &Caller, filter: TaskFilter) -> Result<TaskPage, Problem> {
+#[async_trait]
+impl Perform<ListTasks> for House {
+    async fn perform(&self, _: &Caller, filter: ListTasks) -> Result<TaskPage, Problem> {
         self.change(|facts| facts.filters.push(filter));
         let tasks = self.0.borrow().tasks.values().rev().cloned().collect();
         Ok(TaskPage {
@@ -571,9 +668,16 @@ impl Platform for House {
             next: Some("00ff.1".to_owned()),
         })
     }
+}
 
-    async fn explain(&self, caller: &Caller, id: TaskId) -> Result<Explanation, Problem> {
-        let task = self.task(caller, id, Duration::ZERO).await?;
+#[async_trait]
+impl Perform<ExplainTask> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        ExplainTask { task }: ExplainTask,
+    ) -> Result<Explanation, Problem> {
+        let task = self.perform(caller, GetTask::now(task)).await?;
         Ok(Explanation {
             task: task.id,
             state: task.state,
@@ -596,9 +700,16 @@ impl Platform for House {
             deadline: None,
         })
     }
+}
 
-    async fn cancel(&self, caller: &Caller, id: TaskId) -> Result<Task, Problem> {
-        let found = self.task(caller, id, Duration::ZERO).await?;
+#[async_trait]
+impl Perform<CancelTask> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        CancelTask { task, .. }: CancelTask,
+    ) -> Result<Task, Problem> {
+        let found = self.perform(caller, GetTask::now(task)).await?;
         if found.state == TaskState::Done {
             return Err(Problem::new(codes::task::FINISHED, "it is done"));
         }
@@ -611,9 +722,12 @@ impl Platform for House {
         });
         Ok(cancelled)
     }
+}
 
-    async fn proof(&self, caller: &Caller, id: TaskId) -> Result<Blob, Problem> {
-        let task = self.task(caller, id, Duration::ZERO).await?;
+#[async_trait]
+impl Perform<GetProof> for House {
+    async fn perform(&self, caller: &Caller, GetProof { task }: GetProof) -> Result<Blob, Problem> {
+        let task = self.perform(caller, GetTask::now(task)).await?;
         let not_done = || Problem::new(codes::task::NOT_DONE, task.state.name());
         task.proof.as_ref().ok_or_else(not_done)?;
         let bytes = Bytes::from_static(PROOF);
@@ -622,10 +736,13 @@ impl Platform for House {
             bytes,
         })
     }
+}
 
-    async fn verify(&self, _: &Caller, request: Verification) -> Result<Verdict, Problem> {
-        let valid = request.proof == PROOF;
-        self.change(|facts| facts.verifications.push(request));
+#[async_trait]
+impl Perform<VerifyProof> for House {
+    async fn perform(&self, _: &Caller, request: VerifyProof) -> Result<Verdict, Problem> {
+        let valid = request.claim.proof == PROOF;
+        self.change(|facts| facts.verifications.push(request.claim));
         Ok(Verdict {
             valid,
             verifies: Some(valid),
@@ -633,13 +750,39 @@ impl Platform for House {
             revoked: None,
         })
     }
+}
 
-    async fn receipt(&self, caller: &Caller, id: TaskId) -> Result<Value, Problem> {
-        let task = self.task(caller, id, Duration::ZERO).await?;
+#[async_trait]
+impl Perform<VerifyProofs> for House {
+    async fn perform(&self, _: &Caller, batch: VerifyProofs) -> Result<Vec<Verdict>, Problem> {
+        let verdicts = batch.claims.iter().map(|claim| {
+            let valid = claim.proof == PROOF;
+            Verdict {
+                valid,
+                verifies: Some(valid),
+                reason: (!valid).then(|| "it does not verify".to_owned()),
+                revoked: None,
+            }
+        });
+        Ok(verdicts.collect())
+    }
+}
+
+#[async_trait]
+impl Perform<GetReceipt> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        GetReceipt { task }: GetReceipt,
+    ) -> Result<Value, Problem> {
+        let task = self.perform(caller, GetTask::now(task)).await?;
         Ok(json!({"format": "aureole-receipt/1", "task": task.id}))
     }
+}
 
-    async fn log(&self, _: &Caller, read: LogRead) -> Result<Blob, Problem> {
+#[async_trait]
+impl Perform<ReadLog> for House {
+    async fn perform(&self, _: &Caller, read: ReadLog) -> Result<Blob, Problem> {
         let proof = |of, size: Option<u64>| {
             let proof = LogProof {
                 of,
@@ -651,11 +794,11 @@ impl Platform for House {
             Bytes::from(serde_json::to_vec(&proof).unwrap())
         };
         let bytes = match read {
-            LogRead::Tile(path) if path != "tile/0/x001/234.p/5" => {
+            ReadLog::Tile(path) if path != "tile/0/x001/234.p/5" => {
                 return Err(Problem::new(codes::log::TILE, path));
             }
-            LogRead::Inclusion { index, size } => proof(index, size),
-            LogRead::Consistency { from, to } => proof(from, to),
+            ReadLog::Inclusion { index, size } => proof(index, size),
+            ReadLog::Consistency { from, to } => proof(from, to),
             read => Bytes::from(format!("{read:?}")),
         };
         Ok(Blob {
@@ -663,71 +806,122 @@ impl Platform for House {
             bytes,
         })
     }
+}
 
-    async fn verifying_keys(&self, _: &Caller) -> Result<VerifyingKeyList, Problem> {
-        Ok(VerifyingKeyList {
-            keys: vec![verifying_key("votes")],
-            revocations: Vec::new(),
+fn tenant(id: &TenantId) -> Tenant {
+    Tenant {
+        id: id.to_string(),
+        weight: 100,
+        quotas: Quotas::default(),
+        suspended: false,
+        created_at: None,
+    }
+}
+
+fn key(id: KeyId) -> Key {
+    Key {
+        id: id.to_string(),
+        tenant: "default".to_owned(),
+        role: Role::Submitter,
+        label: String::new(),
+        created_at: Timestamp::from_millis(0),
+        expires_at: None,
+        revoked_at: None,
+    }
+}
+
+#[async_trait]
+impl Perform<ListTenants> for House {
+    async fn perform(&self, _: &Caller, _: ListTenants) -> Result<TenantList, Problem> {
+        Ok(TenantList::default())
+    }
+}
+
+#[async_trait]
+impl Perform<GetTenant> for House {
+    async fn perform(&self, _: &Caller, get: GetTenant) -> Result<Tenant, Problem> {
+        Ok(tenant(&get.tenant))
+    }
+}
+
+#[async_trait]
+impl Perform<PutTenant> for House {
+    async fn perform(&self, _: &Caller, put: PutTenant) -> Result<Tenant, Problem> {
+        let shown = tenant(&put.tenant);
+        self.change(|facts| facts.tenant_changes.push(put));
+        Ok(shown)
+    }
+}
+
+#[async_trait]
+impl Perform<GetUsage> for House {
+    async fn perform(&self, _: &Caller, get: GetUsage) -> Result<Usage, Problem> {
+        Ok(usage(&get.tenant))
+    }
+}
+
+#[async_trait]
+impl Perform<ListApiKeys> for House {
+    async fn perform(&self, _: &Caller, _: ListApiKeys) -> Result<KeyList, Problem> {
+        Ok(KeyList::default())
+    }
+}
+
+#[async_trait]
+impl Perform<CreateApiKey> for House {
+    async fn perform(&self, _: &Caller, create: CreateApiKey) -> Result<CreatedKey, Problem> {
+        self.change(|facts| facts.new_keys.push(create.clone()));
+        Ok(match create.idempotency_key {
+            Some(name) => CreatedKey::NewKey(NewKey {
+                key: key(KeyId::from_bytes([7; 8])),
+                secret: format!("of {name}"),
+            }),
+            None => CreatedKey::Key(key(create.key.id)),
         })
     }
+}
 
-    async fn verifying_key(&self, _: &Caller, name: &str) -> Result<VerifyingKey, Problem> {
-        match name {
-            "votes" => Ok(verifying_key(name)),
-            _ => Err(Problem::new(codes::verifying_key::UNKNOWN, name)),
+#[async_trait]
+impl Perform<RevokeApiKey> for House {
+    async fn perform(&self, _: &Caller, revoke: RevokeApiKey) -> Result<Key, Problem> {
+        Ok(key(revoke.key))
+    }
+}
+
+#[async_trait]
+impl Perform<ListActs> for House {
+    async fn perform(&self, _: &Caller, list: ListActs) -> Result<AuditTrail, Problem> {
+        self.change(|facts| facts.lists_of_acts.push(list));
+        Ok(AuditTrail::default())
+    }
+}
+
+#[async_trait]
+impl Perform<GetOverview> for House {
+    async fn perform(&self, _: &Caller, _: GetOverview) -> Result<Overview, Problem> {
+        Ok(overview())
+    }
+}
+
+#[async_trait]
+impl Platform for House {
+    async fn authenticate(&self, key: &KeyHash, client: IpAddr) -> Result<Option<Caller>, Problem> {
+        self.change(|facts| facts.clients.push(client));
+        let facts = self.0.borrow();
+        let holder = facts.keys.iter().find(|(known, _)| known.matches(key));
+        Ok(holder.map(|(_, caller)| caller.clone()))
+    }
+
+    async fn authenticate_token(&self, token: &str) -> Result<Option<Caller>, Problem> {
+        if token == TOKEN_OF_ONE_AWAY {
+            let detail = "the issuer of tokens is away";
+            return Err(Problem::new(codes::access::ISSUER_AWAY, detail).retry_after(10));
         }
-    }
-
-    async fn publish_verifying_key(
-        &self,
-        _: &Caller,
-        name: &str,
-        circuit: CircuitId,
-    ) -> Result<VerifyingKey, Problem> {
-        assert_eq!(circuit.to_string(), CIRCUIT);
-        Ok(verifying_key(name))
-    }
-
-    async fn circuit_key(&self, _: &Caller, circuit: CircuitId) -> Result<CircuitKey, Problem> {
-        Ok(circuit_key(circuit, None))
-    }
-
-    async fn revoke_verifying_key(
-        &self,
-        _: &Caller,
-        circuit: CircuitId,
-        reason: String,
-    ) -> Result<CircuitKey, Problem> {
-        Ok(circuit_key(circuit, Some(reason)))
-    }
-
-    async fn workers(&self, _: &Caller) -> Result<WorkerList, Problem> {
-        Ok(WorkerList {
-            workers: vec![worker("w-1")],
-        })
-    }
-
-    async fn trust_worker(&self, _: &Caller, id: WorkerId) -> Result<WorkerList, Problem> {
-        Ok(WorkerList {
-            workers: vec![worker(id.as_str())],
-        })
-    }
-
-    async fn verify_batch(
-        &self,
-        _: &Caller,
-        batch: BatchVerification,
-    ) -> Result<Vec<Verdict>, Problem> {
-        let verdicts = batch.claims.iter().map(|claim| {
-            let valid = claim.proof == PROOF;
-            Verdict {
-                valid,
-                verifies: Some(valid),
-                reason: (!valid).then(|| "it does not verify".to_owned()),
-                revoked: None,
-            }
-        });
-        Ok(verdicts.collect())
+        Ok((token == TOKEN).then(|| Caller {
+            tenant: TenantId::default(),
+            role: aureole_ledger::Role::Submitter,
+            credential: Credential::Token("ada".to_owned()),
+        }))
     }
 
     async fn health(&self) -> Health {
@@ -811,8 +1005,9 @@ fn failure(value: Option<String>) -> Failure {
 }
 
 #[async_trait]
-impl Webhooks for House {
-    async fn create_webhook(&self, _: &Caller, request: NewWebhook) -> Result<Webhook, Problem> {
+impl Perform<CreateWebhook> for House {
+    async fn perform(&self, _: &Caller, create: CreateWebhook) -> Result<Webhook, Problem> {
+        let request = create.request;
         let webhook = Webhook {
             id: WEBHOOK.to_owned(),
             url: request.url.clone(),
@@ -832,32 +1027,65 @@ impl Webhooks for House {
         let secret = Some("whsec_c2VjcmV0".to_owned());
         Ok(Webhook { secret, ..webhook })
     }
+}
 
-    async fn webhooks(&self, _: &Caller) -> Result<WebhookList, Problem> {
+#[async_trait]
+impl Perform<ListWebhooks> for House {
+    async fn perform(&self, _: &Caller, _: ListWebhooks) -> Result<WebhookList, Problem> {
         let webhooks = self.0.borrow().webhooks.values().cloned().collect();
         Ok(WebhookList { webhooks })
     }
+}
 
-    async fn webhook(&self, _: &Caller, id: WebhookId) -> Result<Webhook, Problem> {
-        let known = self.0.borrow().webhooks.get(&id.to_string()).cloned();
+#[async_trait]
+impl Perform<GetWebhook> for House {
+    async fn perform(&self, _: &Caller, get: GetWebhook) -> Result<Webhook, Problem> {
+        let known = self
+            .0
+            .borrow()
+            .webhooks
+            .get(&get.webhook.to_string())
+            .cloned();
         known.ok_or_else(|| Problem::new(codes::webhook::UNKNOWN, "no such webhook is here"))
     }
+}
 
-    async fn delete_webhook(&self, caller: &Caller, id: WebhookId) -> Result<(), Problem> {
-        self.webhook(caller, id).await?;
-        self.change(|facts| drop(facts.webhooks.remove(&id.to_string())));
+#[async_trait]
+impl Perform<DeleteWebhook> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        DeleteWebhook { webhook }: DeleteWebhook,
+    ) -> Result<(), Problem> {
+        self.perform(caller, GetWebhook { webhook }).await?;
+        self.change(|facts| drop(facts.webhooks.remove(&webhook.to_string())));
         Ok(())
     }
+}
 
-    async fn rotate_secret(&self, caller: &Caller, id: WebhookId) -> Result<Webhook, Problem> {
-        let mut webhook = self.webhook(caller, id).await?;
+#[async_trait]
+impl Perform<RotateWebhookSecret> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        rotate: RotateWebhookSecret,
+    ) -> Result<Webhook, Problem> {
+        let webhook = rotate.webhook;
+        let mut webhook = self.perform(caller, GetWebhook { webhook }).await?;
         webhook.previous_secret_until = Some(Timestamp::from_millis(1));
         webhook.secret = Some("whsec_bmV3".to_owned());
         Ok(webhook)
     }
+}
 
-    async fn test_webhook(&self, caller: &Caller, id: WebhookId) -> Result<WebhookTest, Problem> {
-        self.webhook(caller, id).await?;
+#[async_trait]
+impl Perform<TestWebhook> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        TestWebhook { webhook }: TestWebhook,
+    ) -> Result<WebhookTest, Problem> {
+        self.perform(caller, GetWebhook { webhook }).await?;
         Ok(WebhookTest {
             delivered: false,
             status: None,
@@ -865,22 +1093,31 @@ impl Webhooks for House {
             took_ms: 5000,
         })
     }
+}
 
-    async fn deliveries(&self, caller: &Caller, id: WebhookId) -> Result<DeliveryList, Problem> {
-        self.webhook(caller, id).await?;
+#[async_trait]
+impl Perform<ListDeliveries> for House {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        ListDeliveries { webhook }: ListDeliveries,
+    ) -> Result<DeliveryList, Problem> {
+        self.perform(caller, GetWebhook { webhook }).await?;
         Ok(DeliveryList {
             deliveries: Vec::new(),
             more: false,
         })
     }
+}
 
-    async fn replay(
+#[async_trait]
+impl Perform<ReplayDelivery> for House {
+    async fn perform(
         &self,
         caller: &Caller,
-        id: WebhookId,
-        task: TaskId,
+        ReplayDelivery { webhook, task }: ReplayDelivery,
     ) -> Result<Delivery, Problem> {
-        self.webhook(caller, id).await?;
+        self.perform(caller, GetWebhook { webhook }).await?;
         Ok(Delivery {
             id: "evt_1".to_owned(),
             task: task.to_string(),

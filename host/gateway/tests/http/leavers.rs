@@ -115,7 +115,7 @@ async fn callers_that_leave_mid_way_leave_no_permit_and_no_descriptor_behind() {
     let all_closed = timeout(PATIENCE, all_closed).await;
     all_closed.expect("descriptors are left open");
     let facts = server.house.0.borrow().clone();
-    assert!(facts.plugins.is_empty() && facts.uploads_begun >= LEAVERS / 2);
+    assert!(facts.plugins.is_empty() && facts.clients.len() >= LEAVERS as usize / 2);
     let alive: Begin = (get("/health/live".to_owned()), b"HTTP/1.1 200");
     begin(&server, &alive).await;
 }

@@ -1,7 +1,5 @@
 //! Changes that are meant for one state of a thing, or for none.
 
-use aureole_gateway::Administration;
-
 use crate::{
     house::{AUTH, CIRCUIT},
     wire::{Reply, Server, server},
@@ -51,9 +49,7 @@ async fn a_change_of_what_was_seen_is_made_while_it_is_so() {
         assert_eq!(stale.code(), "request.precondition", "{path}");
     }
     let facts = server.house.0.borrow();
-    let changes = facts.administered.iter();
-    let changes = changes.filter(|asked| matches!(asked, Administration::PutTenant { .. }));
-    assert_eq!(changes.count(), 1);
+    assert_eq!(facts.tenant_changes.len(), 1);
 }
 
 #[tokio::test]

@@ -6,8 +6,8 @@ use aureole_client::{
     Error, TaskQuery,
     rest::{Stage, TaskRequest, TaskState, Wait},
 };
-use aureole_gateway::{Sort, Target};
 use aureole_ledger::TenantId;
+use aureole_verbs::{Sort, SubmitTask, Target};
 use serde_json::{Value, json};
 
 use crate::{
@@ -513,7 +513,8 @@ async fn waiting_for_a_task_shows_each_stage_and_ends_with_it() {
 
 #[test]
 fn a_submission_does_not_show_its_input_when_it_is_logged() {
-    let submission = aureole_gateway::Submission {
+    let submission = SubmitTask {
+        task: FIRST.parse().unwrap(),
         target: Target::Circuit(CIRCUIT.parse().unwrap()),
         input: json!({"secret": "0x1234"}),
         priority: Default::default(),

@@ -1,27 +1,30 @@
 //! Every operation of REST has its method in gRPC, for the same roles; those of webhooks, tenants, keys
 //! and workers by a client of generated code.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::collections::BTreeSet;
 
 use aureole_api::public::v1::{
     self, cluster_client::ClusterClient, errors_client::ErrorsClient,
     plugins_client::PluginsClient, tenants_client::TenantsClient, webhooks_client::WebhooksClient,
 };
 use aureole_client::{codes, rest};
-use aureole_gateway::{Access, Administration, openapi, table};
+use aureole_gateway::{Access, openapi, table};
 use aureole_ledger::Role;
+use aureole_verbs::{CreateApiKey, ListActs, PutTenant};
 use axum::http::Method;
 use tonic::{Code, Response, Status};
 
 use crate::{
+    descriptors::api,
     grpc::{bare, code, with},
     house::{DONE, KEY, WEBHOOK, admit},
     wire::{PATIENCE, Server, server},
 };
 
 /// The operations of REST by their ids, and the method that does the same.
-pub(crate) const METHODS: [(&str, &str); 57] = [
+pub(crate) const METHODS: [(&str, &str); 59] = [
     ("listPlugins", "aureole.v1.Plugins/ListPlugins"),
+    ("listVersions", "aureole.v1.Plugins/ListVersions"),
     ("putPlugin", "aureole.v1.Plugins/PutPlugin"),
     ("showPlugin", "aureole.v1.Plugins/GetPlugin"),
     ("showPluginVersion", "aureole.v1.Plugins/GetPlugin"),
@@ -31,6 +34,7 @@ pub(crate) const METHODS: [(&str, &str); 57] = [
     ("putCircuit", "aureole.v1.Circuits/PutCircuit"),
     ("showCircuit", "aureole.v1.Circuits/GetCircuit"),
     ("downloadCircuit", "aureole.v1.Circuits/DownloadCircuit"),
+    ("getContract", "aureole.v1.Circuits/GetContract"),
     ("checkInput", "aureole.v1.Circuits/CheckInput"),
     ("submitTask", "aureole.v1.Tasks/SubmitTask"),
     ("prove", "aureole.v1.Tasks/SubmitTask"),
@@ -131,21 +135,9 @@ fn every_operation_of_rest_has_a_method_for_the_same_roles_or_a_reason_to_have_n
 
 #[test]
 fn every_method_of_the_protos_has_its_row() {
-    let sources = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../proto/aureole/v1");
-    let mut written = BTreeSet::new();
-    for source in fs::read_dir(sources).unwrap() {
-        let mut service = String::new();
-        for line in fs::read_to_string(source.unwrap().path()).unwrap().lines() {
-            let mut words = line.split([' ', '(']).filter(|word| !word.is_empty());
-            match (words.next(), words.next()) {
-                (Some("service"), Some(name)) => name.clone_into(&mut service),
-                (Some("rpc"), Some(name)) => {
-                    written.insert(format!("/aureole.v1.{service}/{name}"));
-                }
-                _ => {}
-            }
-        }
-    }
+    let (_, methods) = api();
+    let paths = methods.iter().map(|method| format!("/{}", method.path));
+    let written: BTreeSet<String> = paths.collect();
     let routed: BTreeSet<String> = table()
         .filter(|(_, path, _)| path.starts_with("/aureole.v1."))
         .map(|(_, path, _)| path.to_owned())
@@ -288,8 +280,8 @@ async fn tenants_are_made_shown_and_measured_by_administrators() {
     };
     assert_eq!(refused(others.put_tenant(put.clone()).await), forbidden());
     assert_eq!(told(tenants.put_tenant(put).await).id, "acme");
-    let asked = server.house.0.borrow().administered.clone();
-    let [Administration::PutTenant { tenant, change }] = &asked[..] else {
+    let asked = server.house.0.borrow().tenant_changes.clone();
+    let [PutTenant { tenant, change, .. }] = &asked[..] else {
         panic!("{asked:?}")
     };
     assert_eq!((tenant.as_str(), change.weight), ("acme", Some(200)));
@@ -333,9 +325,9 @@ async fn api_keys_are_made_listed_and_revoked_by_administrators_and_the_trail_is
     let made = told(tenants.create_api_key(make.clone()).await);
     let id = made.key.unwrap().id;
     assert!(made.secret.starts_with(&id) && made.secret.len() == 61);
-    let asked = server.house.0.borrow().administered.clone();
+    let asked = server.house.0.borrow().new_keys.clone();
     let [
-        Administration::CreateKey {
+        CreateApiKey {
             role,
             label,
             expires_at,
@@ -395,8 +387,8 @@ async fn api_keys_are_made_listed_and_revoked_by_administrators_and_the_trail_is
     };
     assert_eq!(refused(others.list_acts(page(None)).await), forbidden());
     told(auditor.list_acts(page(Some(7))).await);
-    let asked = server.house.0.borrow().administered.last().cloned();
-    let Some(Administration::Audit { before, limit }) = asked else {
+    let asked = server.house.0.borrow().lists_of_acts.last().cloned();
+    let Some(ListActs { before, limit }) = asked else {
         panic!("{asked:?}")
     };
     assert_eq!((before, limit), (Some(9), 7));

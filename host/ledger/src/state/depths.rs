@@ -1,4 +1,4 @@
-//! Queued tasks by tenant and priority, the oldest first: what an operator asks for, and no plan.
+//! Queued tasks by tenant and priority, oldest first, for metrics.
 
 use std::collections::{BTreeMap, BTreeSet};
 

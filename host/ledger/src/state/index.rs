@@ -1,9 +1,9 @@
-//! Sets over the tasks by what has to happen to them next. Never replicated, never hashed.
+//! Indexes of tasks by their next step. They are neither replicated nor hashed.
 //!
-//! Beside them stand counts over the circuits.
+//! It also counts circuits.
 //!
-//! Every task is in exactly one place: waiting for its circuit, queued, delayed by a back-off, leased
-//! or finished. Unfinished tasks with a deadline stand in the list of deadlines beside that.
+//! Every task is in exactly one set: waiting for its circuit, queued, delayed by a back-off, leased
+//! or finished. Unfinished tasks with a deadline are also in the list of deadlines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,8 +31,8 @@ pub(super) struct Index {
     queued_count: u64,
     /// Queued with a back-off or without.
     depths: Depths,
-    /// Queued with a back-off, by its end. The back-off may be over already: nobody moves a task
-    /// from here because time passed.
+    /// Queued tasks with a back-off, by its end. The back-off may already be over, because passing
+    /// time alone does not move tasks.
     delayed: BTreeSet<(Millis, QueueKey)>,
     /// Queued, but their circuit is not ready.
     waiting: BTreeMap<CircuitId, BTreeSet<TaskId>>,
@@ -48,7 +48,7 @@ pub(super) struct Index {
     live: BTreeMap<TenantId, (u64, u64)>,
     /// Unfinished with a deadline, by deadline.
     deadlines: BTreeSet<(Millis, TaskId)>,
-    /// Leased once with a deadline, by deadline: those who might get a second attempt.
+    /// Tasks with one lease and a deadline, by deadline. They may get a second attempt.
     lonely: BTreeSet<(Millis, TaskId)>,
     /// All, by tenant, phase and submission.
     listed: Listed,
@@ -56,7 +56,7 @@ pub(super) struct Index {
     finished: BTreeSet<(Millis, TaskId)>,
     /// Whose proof some bytes are, by their digest, as long as the task is known.
     proofs: BTreeMap<Digest, TaskId>,
-    /// Circuits by who registered them. None is ever removed.
+    /// The number of circuits of each tenant. Circuits are never removed.
     circuits: BTreeMap<TenantId, u64>,
     /// Plugins that have circuits.
     in_use: BTreeSet<Digest>,

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::State;
 use crate::{TenantId, VerifyingKeyName};
 
-/// Each tenant's names. They are written as earlier builds did, whose names were everybody's: one list,
-/// a name before each record, which says whose it is.
+/// Each tenant's names. In the state's layout they are one list of names and records; a record says whose
+/// it is.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "Vec<(String, VerifyingKeyName)>")]
 pub(crate) struct KeyNames(BTreeMap<TenantId, BTreeMap<String, VerifyingKeyName>>);

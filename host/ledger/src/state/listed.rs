@@ -1,5 +1,5 @@
-//! Every task by its tenant, its phase and the time of its submission: a page of a list costs what it shows, not
-//! what there is.
+//! Indexes all tasks by tenant, phase and time of submission, so that a page of a list reads only
+//! its own tasks.
 
 use std::collections::btree_set::Range;
 use std::collections::{BTreeMap, BTreeSet};
@@ -63,7 +63,7 @@ impl Listed {
         let tenants = self.0.iter();
         let tenants = tenants.filter(|(of, _)| tenant.is_none_or(|tenant| tenant == *of));
         let sets = tenants.flat_map(|(_, phases)| phases);
-        // A range that ends before it begins is none.
+        // A range that ends before its start is empty.
         let sets = sets.filter(|(of, _)| from < to && phase.is_none_or(|phase| phase == **of));
         sets.for_each(|(_, tasks)| merged.push(tasks.range(from..to)));
         merged

@@ -1,6 +1,6 @@
-//! Subscriptions and what is on its way to them, with the orders that delivering and forgetting need.
+//! Webhooks and their pending events, with the indexes for delivering and forgetting them.
 //!
-//! The facts are replicated; the orders are computed from them.
+//! The records are replicated; the indexes are computed from them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

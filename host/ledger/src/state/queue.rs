@@ -6,10 +6,10 @@ use std::ops::Bound::{Excluded, Unbounded};
 use crate::limits::PRIORITY_STEP_MS;
 use crate::{CircuitId, Millis, Priority, TaskId, TaskKind, TaskRecord};
 
-/// Order of leasing within a tenant. Inspections come first, then preparations, then proofs: the first two take
-/// seconds, are few, and somebody waits for each. A proof's urgency is time: each step of priority counts as if it
-/// had been submitted `PRIORITY_STEP_MS` earlier, so that the order never has to be sorted again
-/// and whoever waits grows more urgent than whoever comes.
+/// The order of leasing within a tenant: inspections first, then preparations, then proofs. The
+/// first two are few, take seconds, and users wait for them. A proof's urgency is expressed as
+/// time: each step of priority counts as a submission `PRIORITY_STEP_MS` earlier. So the order
+/// never has to be sorted again, and older tasks become more urgent than new ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct QueueKey {
     kind: u8,

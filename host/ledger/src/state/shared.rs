@@ -1,7 +1,8 @@
-//! A record that copies of the facts share until one of them changes it.
+//! A record that copies of the state share until one of them changes it.
 //!
-//! A snapshot begins with a copy of the facts, during which nothing is applied: it is a list of pointers.
-//! The map's nodes hold pointers too, so that finding a record walks through little memory.
+//! A snapshot begins with a copy of the state, and no command is applied meanwhile. So the copy is
+//! only a list of pointers. The map's nodes contain pointers too, so finding a record reads little
+//! memory.
 
 use std::ops::Deref;
 use std::sync::Arc;

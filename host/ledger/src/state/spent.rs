@@ -1,7 +1,7 @@
-//! Idempotency keys whose tasks are forgotten: a submission that is made again meets the first one's
-//! task all the same, for a day after its end.
+//! Idempotency keys of finished tasks. They are kept for a day, so that a repeated submission still
+//! finds the first task.
 //!
-//! A tenant's keys are shared between copies of the facts until one of them changes, as records are.
+//! Copies of the state share a tenant's keys until one of them changes, like other records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +11,11 @@ use super::shared::Shared;
 use crate::limits::{SPENT_KEYS_MAX, SPENT_KEYS_OF_TENANT_MAX};
 use crate::{Digest, Idempotency, Millis, TaskId, TenantId};
 
-/// The first half of a digest. Digests of keys and requests are made under a secret, so nobody can look
-/// for two whose halves are equal.
+/// The first half of a digest. These digests are made with a secret, so an attacker cannot search
+/// for two with equal halves.
 type Half = [u8; 16];
 
-/// Keys by tenant. Nobody stands here without any.
+/// Keys by tenant. Only tenants with keys have an entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SpentKeys(BTreeMap<TenantId, Shared<OfTenant>>);
 
@@ -80,7 +80,7 @@ impl SpentKeys {
         keys.to_mut().insert(half(&idempotency.key), spent);
     }
 
-    /// Forgets what is past its time, and the oldest of whoever has too many.
+    /// Removes expired keys, and the oldest keys of the tenant with the most if there are too many.
     pub(super) fn tidy(&mut self, now: Millis) {
         self.make_room(now, &ROOM);
     }

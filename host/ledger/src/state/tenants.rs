@@ -1,4 +1,4 @@
-//! What the facts say of tenants, keys, plugins' holders and the trail.
+//! Reads tenants, keys, the owners of plugins, and administrative acts from the state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ pub(crate) type Names = BTreeMap<String, BTreeMap<String, Digest>>;
 // === impl State ===
 
 impl State {
-    /// Returns a tenant; who was never written down has the default weight and no quotas.
+    /// Returns a tenant. A tenant without a record has the default weight and no quotas.
     pub fn tenant(&self, id: &TenantId) -> TenantRecord {
         self.facts().tenants.get(id).copied().unwrap_or_default()
     }
@@ -113,7 +113,7 @@ impl State {
         }
     }
 
-    /// Returns the bytes of a tenant's components; those of retired plugins are nobody's.
+    /// Returns the bytes of a tenant's components, without those of retired plugins.
     pub(crate) fn stored_bytes_of(&self, tenant: &TenantId) -> u64 {
         let stored = self.held(tenant).filter(|plugin| !plugin.is_retired());
         stored.map(|plugin| plugin.bytes).sum()
@@ -178,8 +178,9 @@ impl State {
         are_of_several(&self.called(tenant, name, version), tenant)
     }
 
-    /// Returns what one other shares with a tenant under a name, and nothing when several do: whoever
-    /// shares last, or a higher version, would else come in another's place.
+    /// Returns the plugin that another tenant shares under a name, or nothing if several tenants
+    /// share one. Otherwise the newest sharing, or a higher version, could replace another tenant's
+    /// plugin.
     fn offered(&self, tenant: &TenantId, name: &str, version: Option<&str>) -> Vec<&PluginRecord> {
         let called = self.called(tenant, name, version);
         match are_of_several(&called, tenant) {
@@ -201,8 +202,8 @@ impl State {
     }
 }
 
-/// Says whether plugins that are shared with a tenant are so by more than one. The same bytes are the same
-/// plugin, whoever shares them.
+/// Returns whether more than one tenant shares a plugin with this tenant. The same bytes count as
+/// the same plugin.
 fn are_of_several(plugins: &[&PluginRecord], tenant: &TenantId) -> bool {
     let sharers = plugins.iter().flat_map(|plugin| plugin.sharers(tenant));
     plugins.len() > 1 && sharers.collect::<BTreeSet<_>>().len() > 1

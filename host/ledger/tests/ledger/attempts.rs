@@ -1,5 +1,6 @@
 //! Attempts: fenced, renewed, lost, given back, counted.
 
+use aureole_ledger::commands::RenewLeases;
 use aureole_ledger::limits::{
     ATTEMPT_MS_MIN, ATTEMPT_RECORDS_MAX, ATTEMPTS_MAX, BACKOFF_FIRST_MS, BACKOFF_MAX_MS,
     RETURNS_AT_ONCE, RETURNS_MAX,
@@ -126,12 +127,12 @@ fn a_renewed_lease_does_not_expire() {
         task: task_id(9),
         attempt: 1,
     };
-    let renew = Command::RenewLeases {
+    let renew = Command::from(RenewLeases {
         worker: worker("w"),
         leases: vec![attempt, stranger],
         expires_at: ledger.now + LEASE_MS,
         now: ledger.now,
-    };
+    });
     assert_eq!(
         ledger.apply(&renew),
         Outcome::Renewed {
@@ -157,12 +158,12 @@ fn a_renewal_never_shortens_a_lease() {
     let attempt = ledger.lease(1, "w");
     let expires_at = ledger.now + LEASE_MS;
     let leases = vec![attempt];
-    let renew = Command::RenewLeases {
+    let renew = Command::from(RenewLeases {
         worker: worker("w"),
         leases,
         expires_at: 1,
         now: 0,
-    };
+    });
     assert_eq!(ledger.apply(&renew), Outcome::Renewed { lost: vec![] });
     assert_eq!(
         ledger.task(task_id(1)).lease().unwrap().expires_at,
@@ -332,12 +333,12 @@ fn a_lease_that_is_renewed_for_ever_ends_all_the_same() {
     let mut ledger = Ledger::with_proof();
     let attempt = ledger.lease(1, "w");
     let renew = |ledger: &mut Ledger| {
-        let command = Command::RenewLeases {
+        let command = Command::from(RenewLeases {
             worker: worker("w"),
             leases: vec![attempt],
             expires_at: ledger.now + LEASE_MS,
             now: ledger.now,
-        };
+        });
         let _ = ledger.apply(&command);
         ledger
             .task(task_id(1))

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use aureole_ledger::commands::SubmitTask;
 use aureole_ledger::{Command, Expiry, Priority, TenantId, WorkerView};
 
 use crate::kit::{LEASE_MS, Ledger, task_id, view};
@@ -33,7 +34,7 @@ fn queued_tasks_count_by_tenant_and_priority_with_the_oldest() {
         ledger.submit_as("acme", circuit, task_id(task));
         ledger.now += 500;
     }
-    let urgent = Command::SubmitTask {
+    let urgent = Command::from(SubmitTask {
         task: task_id(3),
         circuit,
         input: crate::kit::digest("input"),
@@ -43,7 +44,7 @@ fn queued_tasks_count_by_tenant_and_priority_with_the_oldest() {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
-    };
+    });
     let _ = ledger.apply(&urgent);
     let expected = [
         ("acme".to_owned(), 5, 2, first),

@@ -1,5 +1,6 @@
 //! What leases are charged: corrected at every end of an attempt, in the window that they began in.
 
+use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::{
     AttemptRef, CORE_WINDOW_MS, CircuitId, Command, Expiry, Millis, Outcome, Stage, TenantId,
     Timings, codes,
@@ -36,7 +37,7 @@ fn within(ledger: &Ledger) -> u64 {
 /// Completes an attempt that took so many milliseconds of its one thread.
 fn complete(ledger: &mut Ledger, attempt: AttemptRef, by: &str, used: Millis) {
     let mut command = ledger.complete_command(attempt, by, proved("proof"));
-    if let Command::CompleteTask { timings, .. } = &mut command {
+    if let Command::CompleteTask(CompleteTask { timings, .. }) = &mut command {
         *timings = Timings::from([(Stage::Prove, used * 1000)]);
     }
     let outcome = ledger.apply(&command);
@@ -49,7 +50,7 @@ fn double(ledger: &mut Ledger, held: AttemptRef, to: &str) -> AttemptRef {
         attempt: held.attempt + 1,
         ..held
     };
-    let command = Command::LeaseTask {
+    let command = Command::from(LeaseTask {
         task: second.task,
         attempt: second.attempt,
         worker: worker(to),
@@ -58,7 +59,7 @@ fn double(ledger: &mut Ledger, held: AttemptRef, to: &str) -> AttemptRef {
         threads: 1,
         memory_bytes: 0,
         speculative: true,
-    };
+    });
     assert_eq!(ledger.apply(&command), Outcome::Leased);
     second
 }

@@ -2,12 +2,15 @@
 
 use std::any::type_name;
 
+use aureole_ledger::commands::{
+    CancelTask, ChangeWebhook, CompleteTask, FailAttempt, RaiseLevel, RecordAct, RenewLeases,
+};
 use aureole_ledger::limits::{COMMAND_BYTES_MAX, RENEWALS_MAX};
 use aureole_ledger::{
-    Acceptance, Act, ArchiveId, ArchiveMark, AttemptRef, CircuitState, Command, CommandError,
-    Completion, DeliveryState, EventKind, Expiry, Failure, LEVEL, Outcome, PluginState, Priority,
-    Problem, Role, Settlement, Stage, State, StateError, TaskKind, TaskState, TenantId, Visibility,
-    WebhookChange, WebhookId, WorkerId,
+    Acceptance, Act, AttemptRef, CircuitState, Command, CommandError, Completion, DeliveryState,
+    EventKind, Expiry, Failure, LEVEL, Outcome, PluginState, Priority, Problem, Role, Settlement,
+    Stage, State, StateError, TaskKind, TaskState, TenantId, Visibility, WebhookChange, WebhookId,
+    WorkerId,
 };
 use serde::de::DeserializeOwned;
 
@@ -26,24 +29,24 @@ fn a_command_decodes_to_itself() {
 
 #[test]
 fn the_format_of_commands_does_not_change() {
-    let command = Command::CancelTask {
+    let command = Command::from(CancelTask {
         task: task_id(0xaa),
         now: 300,
-    };
+    });
     let expected = [&[4, 8][..], &[0xaa; 16], &[0xac, 0x02]].concat();
     assert_eq!(command.encode().unwrap(), expected);
 }
 
 #[test]
 fn the_format_of_acts_does_not_change() {
-    let command = Command::RecordAct {
+    let command = Command::from(RecordAct {
         act: Act::MemberAdded {
             member: 4,
             address: "d:1".to_owned(),
         },
         actor: "op".to_owned(),
         at: 300,
-    };
+    });
     let expected = [&[4, 33, 7, 4, 3][..], b"d:1", &[2], b"op", &[0xac, 0x02]].concat();
     assert_eq!(command.encode().unwrap(), expected);
 }
@@ -103,15 +106,15 @@ fn the_largest_real_commands_fit() {
         Stage::Witness,
     ];
     let timings = timings.into_iter().map(|stage| (stage, u64::MAX)).collect();
-    let fail = Command::FailAttempt {
+    let fail = Command::from(FailAttempt {
         task: task_id(1),
         attempt: u32::MAX,
         worker: longest_worker(),
         problem,
         retryable: true,
         now: u64::MAX,
-    };
-    let complete = Command::CompleteTask {
+    });
+    let complete = Command::from(CompleteTask {
         task: task_id(1),
         attempt: u32::MAX,
         worker: longest_worker(),
@@ -126,7 +129,7 @@ fn the_largest_real_commands_fit() {
         now: u64::MAX,
         peak_memory_bytes: Some(u64::MAX),
         acceptance: Acceptance::none(),
-    };
+    });
     let leases = vec![
         AttemptRef {
             task: task_id(1),
@@ -134,12 +137,12 @@ fn the_largest_real_commands_fit() {
         };
         RENEWALS_MAX
     ];
-    let renew = Command::RenewLeases {
+    let renew = Command::from(RenewLeases {
         worker: longest_worker(),
         leases,
         expires_at: u64::MAX,
         now: u64::MAX,
-    };
+    });
     for command in [fail, complete, renew] {
         let bytes = command.encode().unwrap();
         assert!(
@@ -187,42 +190,33 @@ fn a_state_decodes_to_itself_and_plans_alike() {
     assert_ne!(copy.state.digest(), ledger.state.digest());
 }
 
-/// Both files were written by the last build with states of version 5: what it was asked for, a command a
-/// line, and the state that it had then.
+/// Release 646502ce wrote both files: the commands of a node's log, each behind its length in two bytes, and the
+/// node's snapshot after them.
 #[test]
-fn what_an_earlier_build_wrote_reads_and_means_what_it_meant() {
-    let (log, state) = (
-        include_str!("../golden/log-4.txt"),
-        include_bytes!("../golden/state-5.bin"),
-    );
-    let mut replayed = State::new();
-    for line in log.lines() {
-        let command = Command::decode(&hex::decode(line).unwrap()).unwrap();
-        let _ = replayed.apply(&command);
+fn the_log_of_a_release_still_gives_its_snapshot() {
+    let mut log = &include_bytes!("../golden/646502ce/log.bin")[..];
+    let snapshot = &include_bytes!("../golden/646502ce/snapshot.bin")[..];
+    let mut state = State::new();
+    while let Some((length, rest)) = log.split_first_chunk::<2>() {
+        let (bytes, rest) = rest.split_at(u16::from_be_bytes(*length).into());
+        let command = Command::decode(bytes).unwrap();
+        assert_eq!(command.encode().unwrap(), bytes);
+        let _ = state.apply(&command);
+        log = rest;
     }
-    let read = State::decode(state).unwrap();
-    assert_eq!(read, replayed, "members start from either");
-    assert_eq!(read.verifying_keys().count(), 2, "votes was taken once");
-    assert_eq!(read.revocations().count(), 1);
-    assert_eq!(read.task_count(), 4);
-    assert_eq!(State::decode(&read.encode().unwrap()).unwrap(), read);
+    assert_eq!(State::decode(snapshot).unwrap(), state);
+    assert!(
+        state.encode().unwrap() == snapshot,
+        "it is written as it was"
+    );
 }
 
 #[test]
 fn a_state_is_written_as_the_oldest_build_reads_it_that_its_cluster_may_have() {
     let mut ledger = Ledger::with_proof();
-    let mark = ArchiveMark {
-        archive: ArchiveId::from_bytes([7; 16]),
-        through: 0,
-    };
-    let before = [(None, 6), (Some(Command::MarkArchive { mark }), 7)];
-    let levels = (1..=LEVEL).map(|level| (Some(Command::RaiseLevel { level }), 7 + level));
-    for (command, version) in before.into_iter().chain(levels) {
-        if let Some(command) = command {
-            let _ = ledger.apply(&command);
-        }
+    for (level, version) in (0..=LEVEL).zip([6_u16, 8, 9, 10, 11]) {
+        let _ = ledger.apply(&RaiseLevel { level }.into());
         let bytes = ledger.state.encode().unwrap();
-        let version = u16::try_from(version).unwrap();
         assert_eq!(bytes[8..10], version.to_be_bytes());
         let named = aureole_ledger::Digest::of(&bytes[42..]);
         assert_eq!(ledger.state.digest().unwrap(), named);
@@ -252,8 +246,8 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// command whose meaning is in a variant inside it has that one's level: see `Command::level`.
 #[test]
 fn each_level_has_its_commands_and_what_stands_in_them() {
-    has_variants::<Command>([34, 36, 36, 37]);
-    has_variants::<Act>([12, 13, 13, 13]);
+    has_variants::<Command>([34, 36, 36, 37, 38]);
+    has_variants::<Act>([12, 13, 13, 13, 13]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
     has_variants::<Failure>([9; LEVELS]);
@@ -261,7 +255,7 @@ fn each_level_has_its_commands_and_what_stands_in_them() {
     has_variants::<Settlement>([2; LEVELS]);
     has_variants::<Stage>([8; LEVELS]);
     has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3]);
+    has_variants::<WebhookChange>([0, 0, 0, 3, 3]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);
 }
@@ -281,34 +275,36 @@ fn what_came_with_a_level_says_so() {
     let ledger = Ledger::new();
     let command = ledger.circuit_command("component", "params", 1);
     assert_eq!(command.level(), 0);
-    assert_eq!(Command::RaiseLevel { level: 1 }.level(), 1);
-    let record = |act| Command::RecordAct {
-        act,
-        actor: "operator".to_owned(),
-        at: 1,
+    assert_eq!(Command::from(RaiseLevel { level: 1 }).level(), 1);
+    let record = |act| {
+        Command::from(RecordAct {
+            act,
+            actor: "operator".to_owned(),
+            at: 1,
+        })
     };
     assert_eq!(record(Act::MemberRemoved { member: 1 }).level(), 0);
     assert_eq!(record(Act::ArchiveAccepted { mark: None }).level(), 1);
-    let change = Command::ChangeWebhook {
+    let change = Command::from(ChangeWebhook {
         webhook: WebhookId::from_bytes([1; 16]),
         tenant: TenantId::default(),
         change: WebhookChange::Disable,
         now: 1,
-    };
+    });
     assert_eq!(change.level(), 3);
 }
 
 #[test]
 fn a_cluster_above_this_builds_level_is_refused() {
     let (found, known) = (LEVEL + 1, LEVEL);
-    let raise = Command::RaiseLevel { level: found };
+    let raise = Command::from(RaiseLevel { level: found });
     assert_eq!(
         Command::decode(&raise.encode().unwrap()),
         Err(CommandError::Level { found, known })
     );
     let mut ledger = Ledger::new();
     let _ = ledger.apply(&raise);
-    let lower = ledger.apply(&Command::RaiseLevel { level: known });
+    let lower = ledger.apply(&RaiseLevel { level: known }.into());
     assert_eq!(lower, Outcome::LevelRaised);
     assert_eq!(ledger.state.level(), found, "it never falls");
     // By its version: what came with the level may stand anywhere before it, and not be readable.
@@ -331,12 +327,12 @@ fn a_foreign_or_damaged_state_is_refused() {
     foreign[0] ^= 1;
     assert!(matches!(decode(&foreign), StateError::Header { .. }));
     let mut newer = bytes.clone();
-    newer[9] = 11;
+    newer[9] = 12;
     assert_eq!(
         decode(&newer),
         StateError::Version {
-            found: 11,
-            known: 10
+            found: 12,
+            known: 11
         }
     );
     assert!(decode(&newer).is_newer());
@@ -345,7 +341,7 @@ fn a_foreign_or_damaged_state_is_refused() {
         decode(&newer),
         StateError::Version {
             found: 1,
-            known: 10
+            known: 11
         }
     );
     assert!(!decode(&newer).is_newer());

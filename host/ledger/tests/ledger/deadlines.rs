@@ -1,5 +1,6 @@
 //! Deadlines, and second attempts at what would miss them.
 
+use aureole_ledger::commands::{ExpireTask, LeaseTask, RenewLeases};
 use aureole_ledger::limits::{ATTEMPT_RECORDS_MAX, STRAGGLER_FACTOR};
 use aureole_ledger::{
     AttemptRef, CircuitId, Command, Expiry, Outcome, Refusal, TaskPhase, WorkerView, codes,
@@ -25,10 +26,10 @@ fn both() -> [WorkerView; 2] {
 }
 
 fn expire_task(ledger: &Ledger, task: u8) -> Command {
-    Command::ExpireTask {
+    Command::from(ExpireTask {
         task: task_id(task),
         now: ledger.now,
-    }
+    })
 }
 
 /// A straggler on one worker and its second attempt on the other.
@@ -96,12 +97,12 @@ fn only_a_straggler_near_its_deadline_gets_a_second_attempt() {
         .estimate(&ledger.task(task_id(1)).kind, 1, false)
         .duration_ms;
     let renew = |ledger: &mut Ledger| {
-        let command = Command::RenewLeases {
+        let command = Command::from(RenewLeases {
             worker: worker(&first.worker),
             leases: vec![first.attempt],
             expires_at: deadline * 2,
             now: ledger.now,
-        };
+        });
         let _ = ledger.apply(&command);
     };
     renew(&mut ledger);
@@ -185,12 +186,12 @@ fn a_final_failure_of_one_attempt_stops_the_other() {
 #[test]
 fn both_leases_are_renewed_expire_and_are_cancelled() {
     let (mut ledger, first, second) = doubled();
-    let renew = Command::RenewLeases {
+    let renew = Command::from(RenewLeases {
         worker: worker(&second.worker),
         leases: vec![second.attempt, first.attempt],
         expires_at: ledger.now + 2 * LEASE_MS,
         now: ledger.now,
-    };
+    });
     let lost = vec![first.attempt];
     assert_eq!(ledger.apply(&renew), Outcome::Renewed { lost });
     let early = ledger.expire_command(second.attempt, Expiry::Deadline);
@@ -204,15 +205,17 @@ fn both_leases_are_renewed_expire_and_are_cancelled() {
 
 #[test]
 fn a_second_attempt_is_refused_where_it_makes_no_sense() {
-    let double = |ledger: &Ledger, attempt: AttemptRef, to: &str| Command::LeaseTask {
-        task: attempt.task,
-        attempt: attempt.attempt + 1,
-        worker: worker(to),
-        expires_at: ledger.now + LEASE_MS,
-        now: ledger.now,
-        threads: 1,
-        memory_bytes: 0,
-        speculative: true,
+    let double = |ledger: &Ledger, attempt: AttemptRef, to: &str| {
+        Command::from(LeaseTask {
+            task: attempt.task,
+            attempt: attempt.attempt + 1,
+            worker: worker(to),
+            expires_at: ledger.now + LEASE_MS,
+            now: ledger.now,
+            threads: 1,
+            memory_bytes: 0,
+            speculative: true,
+        })
     };
     let mut ledger = Ledger::with_proof();
     let held = ledger.lease(1, "w");
@@ -271,7 +274,7 @@ fn the_record_of_a_running_attempt_is_kept_when_others_are_dropped() {
     for _ in 0..ATTEMPT_RECORDS_MAX + 2 {
         assert!(ledger.fail(other, "b", codes::HANDED_BACK, true));
         other.attempt += 1;
-        let again = Command::LeaseTask {
+        let again = Command::from(LeaseTask {
             task: other.task,
             attempt: other.attempt,
             worker: worker("b"),
@@ -280,7 +283,7 @@ fn the_record_of_a_running_attempt_is_kept_when_others_are_dropped() {
             threads: 1,
             memory_bytes: 0,
             speculative: true,
-        };
+        });
         assert_eq!(ledger.apply(&again), Outcome::Leased);
     }
     let task = ledger.task(task_id(1));

@@ -1,5 +1,6 @@
 //! Explanations and estimates: why a task waits, for how long, and on what that rests.
 
+use aureole_ledger::commands::CompleteTask;
 use aureole_ledger::limits::{MEMORY_ASSUMED_BYTES, MEMORY_CORRECTION_MAX, WORK_UNIT_NANOS};
 use aureole_ledger::{
     Basis, CircuitId, Command, Explanation, Outcome, Position, Stage, TaskKind, Wait, WorkerView,
@@ -24,11 +25,11 @@ fn prove(ledger: &mut Ledger, circuit: CircuitId, task: u8, prove_us: u64, peak:
     ledger.submit_as("t", circuit, task_id(task));
     let attempt = ledger.lease(task, "w");
     let mut command = ledger.complete_command(attempt, "w", proved("proof"));
-    if let Command::CompleteTask {
+    if let Command::CompleteTask(CompleteTask {
         timings,
         peak_memory_bytes,
         ..
-    } = &mut command
+    }) = &mut command
     {
         timings.insert(Stage::Prove, prove_us);
         *peak_memory_bytes = peak;

@@ -5,6 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use aureole_ledger::commands::{
+    CompleteTask, FailAttempt, ForgetTasks, LeaseTask, OutgrowWorker, RegisterCircuit,
+    RegisterPlugin, RenewLeases, RetirePlugin, SubmitTask,
+};
 use aureole_ledger::limits::{ATTEMPT_RECORDS_MAX, ATTEMPTS_MAX, RETURNS_MAX};
 use aureole_ledger::{
     AttemptRef, CircuitId, Command, Completion, Digest, Expiry, Outcome, Priority, Problem, State,
@@ -185,30 +189,30 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
     vec![match *step {
         Step::Wait(_) => return Vec::new(),
         Step::Plan => return ledger.plan(&SLOTS),
-        Step::Register { plugin, task } => Command::RegisterPlugin {
+        Step::Register { plugin, task } => Command::from(RegisterPlugin {
             component: component(plugin),
             bytes: 1,
             task: task_id(task),
             now,
             tenant: TenantId::default(),
-        },
+        }),
         Step::Circuit {
             plugin,
             params: p,
             task,
-        } => Command::RegisterCircuit {
+        } => Command::from(RegisterCircuit {
             plugin: component(plugin),
             params: params(p),
             task: task_id(task),
             now,
             tenant: TenantId::default(),
-        },
+        }),
         Step::Submit {
             plugin,
             params: p,
             task,
             key,
-        } => Command::SubmitTask {
+        } => Command::from(SubmitTask {
             task: task_id(task),
             circuit: CircuitId::of(&component(plugin), &params(p)),
             input: digest("input"),
@@ -218,7 +222,7 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
-        },
+        }),
         Step::Lease { task, skew, worker } => {
             let attempt = attempt(ledger, task, 1 + skew).attempt;
             ledger.lease_command(task, attempt, WORKERS[usize::from(worker)])
@@ -226,12 +230,12 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
         Step::Renew { worker: number } => {
             let worker = worker(WORKERS[usize::from(number)]);
             let leases = ledger.state.leases_of(&worker).collect();
-            Command::RenewLeases {
+            Command::from(RenewLeases {
                 worker,
                 leases,
                 expires_at: now + LEASE_MS,
                 now,
-            }
+            })
         }
         Step::Complete {
             task,
@@ -254,23 +258,23 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
             let problem = Problem::new(codes[usize::from(code)], "detail");
             let worker = worker(holder(ledger, task, other));
             if code == 3 {
-                Command::OutgrowWorker {
+                Command::from(OutgrowWorker {
                     task: id,
                     attempt,
                     worker,
                     problem,
                     needed_bytes: u64::from(task) << 30,
                     now,
-                }
+                })
             } else {
-                Command::FailAttempt {
+                Command::from(FailAttempt {
                     task: id,
                     attempt,
                     worker,
                     problem,
                     retryable: code < 2,
                     now,
-                }
+                })
             }
         }
         Step::Expire { task, skew, reason } => {
@@ -282,16 +286,16 @@ fn commands(ledger: &Ledger, step: &Step) -> Vec<Command> {
             ledger.expire_command(attempt(ledger, task, skew), reasons[usize::from(reason)])
         }
         Step::Cancel { task } => ledger.cancel_command(task),
-        Step::Retire { plugin } => Command::RetirePlugin {
+        Step::Retire { plugin } => Command::from(RetirePlugin {
             component: component(plugin),
             now,
             tenant: None,
             actor: "somebody".to_owned(),
-        },
-        Step::Forget { task } => Command::ForgetTasks {
+        }),
+        Step::Forget { task } => Command::from(ForgetTasks {
             tasks: vec![task_id(task)],
             now: ledger.now,
-        },
+        }),
     }]
 }
 
@@ -332,7 +336,7 @@ proptest! {
     fn a_finished_task_never_changes(steps in steps()) {
         play(&steps, |before, command, _, after| {
             for task in before.tasks().filter(|task| task.is_finished()) {
-                let forgotten = matches!(command, Command::ForgetTasks { tasks, .. } if tasks.contains(&task.id));
+                let forgotten = matches!(command, Command::ForgetTasks(ForgetTasks { tasks, .. }) if tasks.contains(&task.id));
                 match after.task(&task.id) {
                     Some(now) => prop_assert_eq!(now, task),
                     None => prop_assert!(forgotten),
@@ -363,13 +367,13 @@ proptest! {
     fn at_most_one_result_is_accepted_for_a_task(steps in steps()) {
         let mut accepted: BTreeMap<TaskId, Completion> = BTreeMap::new();
         play(&steps, |_, command, outcome, after| {
-            if let (Command::CompleteTask { task, completion, .. }, Outcome::Completed { .. }) = (command, outcome)
+            if let (Command::CompleteTask(CompleteTask { task, completion, .. }), Outcome::Completed { .. }) = (command, outcome)
                 && after.task(task).unwrap().completion().is_some()
             {
                 let first = accepted.entry(*task).or_insert_with(|| completion.clone());
                 prop_assert_eq!(&*first, completion);
             }
-            if let Command::ForgetTasks { tasks, .. } = command {
+            if let Command::ForgetTasks(ForgetTasks { tasks, .. }) = command {
                 for task in tasks.iter().filter(|task| after.task(task).is_none()) {
                     accepted.remove(task);
                 }
@@ -384,7 +388,7 @@ proptest! {
             for task in after.tasks().filter(|task| task.completion().is_some()) {
                 let was = before.task(&task.id).unwrap();
                 if was.completion().is_none() {
-                    let Command::CompleteTask { attempt, worker, .. } = command else {
+                    let Command::CompleteTask(CompleteTask { attempt, worker, .. }) = command else {
                         return Err(TestCaseError::fail("ended by another command"));
                     };
                     prop_assert_eq!(&was.lease_of(*attempt).unwrap().worker, worker);
@@ -476,7 +480,7 @@ proptest! {
             prop_assert!(!matches!(outcome, Outcome::Refused(_)), "{:?}", outcome);
             for (name, slots) in SLOTS {
                 let held = ledger.state.leases_of(&worker(name)).count();
-                let planned = matches!(&command, Command::LeaseTask { worker: to, .. } if to.as_str() == name);
+                let planned = matches!(&command, Command::LeaseTask(LeaseTask { worker: to, .. }) if to.as_str() == name);
                 prop_assert!(!fresh || !planned || held <= slots as usize);
             }
         }

@@ -1,5 +1,9 @@
 //! Short words for the stories: a ledger with a clock that stands still until told.
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, ExpireLease, FailAttempt, LeaseTask, RegisterCircuit, RegisterPlugin,
+    SharePlugin, SubmitTask,
+};
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, CircuitId, Command, Completion, Digest, Expiry,
     Idempotency, Millis, Outcome, PlanOptions, Priority, Problem, Refusal, State, TaskId,
@@ -100,28 +104,28 @@ impl Ledger {
     }
 
     pub(crate) fn register_plugin(&mut self, component: &str, task: u8) -> Outcome {
-        let command = Command::RegisterPlugin {
+        let command = Command::from(RegisterPlugin {
             component: digest(component),
             bytes: 1000,
             task: task_id(task),
             now: self.now,
             tenant: TenantId::default(),
-        };
+        });
         self.apply(&command)
     }
 
     pub(crate) fn circuit_command(&self, component: &str, params: &str, task: u8) -> Command {
-        Command::RegisterCircuit {
+        Command::from(RegisterCircuit {
             plugin: digest(component),
             params: digest(params),
             task: task_id(task),
             now: self.now,
             tenant: TenantId::default(),
-        }
+        })
     }
 
     pub(crate) fn submit_command(&self, circuit: CircuitId, task: u8) -> Command {
-        Command::SubmitTask {
+        Command::from(SubmitTask {
             task: task_id(task),
             circuit,
             input: digest("input"),
@@ -131,11 +135,11 @@ impl Ledger {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
-        }
+        })
     }
 
     pub(crate) fn lease_command(&self, task: u8, attempt: u32, to: &str) -> Command {
-        Command::LeaseTask {
+        Command::from(LeaseTask {
             task: task_id(task),
             attempt,
             worker: worker(to),
@@ -144,7 +148,7 @@ impl Ledger {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        }
+        })
     }
 
     pub(crate) fn lease(&mut self, task: u8, to: &str) -> AttemptRef {
@@ -165,7 +169,7 @@ impl Ledger {
     ) -> Command {
         let AttemptRef { task, attempt } = attempt;
         let (worker, timings, now) = (worker(by), Timings::new(), self.now);
-        Command::CompleteTask {
+        Command::from(CompleteTask {
             task,
             attempt,
             worker,
@@ -174,7 +178,7 @@ impl Ledger {
             now,
             peak_memory_bytes: None,
             acceptance: Acceptance::none(),
-        }
+        })
     }
 
     pub(crate) fn complete(&mut self, attempt: AttemptRef, by: &str, completion: Completion) {
@@ -192,14 +196,14 @@ impl Ledger {
     ) -> Command {
         let AttemptRef { task, attempt } = attempt;
         let problem = Problem::new(code, "it went wrong");
-        Command::FailAttempt {
+        Command::from(FailAttempt {
             task,
             attempt,
             worker: worker(by),
             problem,
             retryable,
             now: self.now,
-        }
+        })
     }
 
     pub(crate) fn fail(
@@ -218,19 +222,19 @@ impl Ledger {
 
     pub(crate) fn expire_command(&self, attempt: AttemptRef, reason: Expiry) -> Command {
         let AttemptRef { task, attempt } = attempt;
-        Command::ExpireLease {
+        Command::from(ExpireLease {
             task,
             attempt,
             reason,
             now: self.now,
-        }
+        })
     }
 
     pub(crate) fn cancel_command(&self, task: u8) -> Command {
-        Command::CancelTask {
+        Command::from(CancelTask {
             task: task_id(task),
             now: self.now,
-        }
+        })
     }
 
     pub(crate) fn plan(&self, workers: &[(&str, u32)]) -> Vec<Command> {
@@ -244,7 +248,7 @@ impl Ledger {
     /// The tasks that a plan leases, in its order.
     pub(crate) fn planned(&self, workers: &[(&str, u32)]) -> Vec<TaskId> {
         let leased = |command: &Command| match command {
-            Command::LeaseTask { task, .. } => Some(*task),
+            Command::LeaseTask(LeaseTask { task, .. }) => Some(*task),
             _ => None,
         };
         self.plan(workers).iter().filter_map(leased).collect()
@@ -310,15 +314,15 @@ impl Ledger {
     pub(crate) fn add_circuit(&mut self, name: &str, memory_bytes: u64, work: u64) -> CircuitId {
         let task = wide_id(u16::try_from(60_000 + self.state.circuits().count()).unwrap());
         let now = self.now;
-        let _ = self.apply(&Command::RegisterCircuit {
+        let _ = self.apply(&Command::from(RegisterCircuit {
             plugin: digest("component"),
             params: digest(name),
             task,
             now,
             tenant: TenantId::default(),
-        });
+        }));
         let attempt = AttemptRef { task, attempt: 1 };
-        let _ = self.apply(&Command::LeaseTask {
+        let _ = self.apply(&Command::from(LeaseTask {
             task,
             attempt: 1,
             worker: worker("preparer"),
@@ -327,7 +331,7 @@ impl Ledger {
             threads: 1,
             memory_bytes: 0,
             speculative: false,
-        });
+        }));
         let facts = CircuitFacts {
             memory_bytes,
             work,
@@ -349,15 +353,15 @@ impl Ledger {
         task: TaskId,
         deadline: Option<Millis>,
     ) {
-        let publish = Command::SharePlugin {
+        let publish = Command::from(SharePlugin {
             component: digest("component"),
             tenant: TenantId::default(),
             visibility: Visibility::Public,
             actor: "operator".to_owned(),
             now: self.now,
-        };
+        });
         assert_eq!(self.state.apply(&publish), Outcome::PluginShared);
-        let outcome = self.state.apply(&Command::SubmitTask {
+        let outcome = self.state.apply(&Command::from(SubmitTask {
             task,
             circuit,
             input: digest("input"),
@@ -367,7 +371,7 @@ impl Ledger {
             tenant: TenantId::new(tenant).unwrap(),
             deadline,
             input_bytes: 0,
-        });
+        }));
         assert!(matches!(
             outcome,
             Outcome::TaskSubmitted { created: true, .. }
@@ -407,7 +411,7 @@ pub(crate) struct Leased {
 
 impl Leased {
     pub(crate) fn of(command: &Command) -> Option<Self> {
-        let Command::LeaseTask {
+        let Command::LeaseTask(LeaseTask {
             task,
             attempt,
             worker,
@@ -415,7 +419,7 @@ impl Leased {
             memory_bytes,
             speculative,
             ..
-        } = command
+        }) = command
         else {
             return None;
         };

@@ -1,6 +1,7 @@
 //! The log: every accepted proof has one leaf, the same on every member, and no leaf tells what was
 //! proved.
 
+use aureole_ledger::commands::{CompleteTask, ForgetTasks};
 use aureole_ledger::{Acceptance, Command, Completion, LogLeaf, Outcome, Salt, State};
 use aureole_receipts::{Tree, commit};
 
@@ -20,7 +21,7 @@ fn accept(ledger: &mut Ledger, command: Command, salt: u8) -> Option<Box<LogLeaf
 }
 
 fn accepting(mut command: Command, byte: u8) -> Command {
-    if let Command::CompleteTask { acceptance, .. } = &mut command {
+    if let Command::CompleteTask(CompleteTask { acceptance, .. }) = &mut command {
         *acceptance = Acceptance {
             verifier: "aureole 0.1.0".to_owned(),
             salt: Salt::from_bytes([byte; 32]),
@@ -127,10 +128,10 @@ fn the_log_is_part_of_the_state_and_outlives_its_tasks() {
         other.state.digest().unwrap()
     );
     let log = ledger.state.log().clone();
-    let forget = Command::ForgetTasks {
+    let forget = Command::from(ForgetTasks {
         tasks: vec![task_id(1)],
         now: ledger.now,
-    };
+    });
     let _ = ledger.apply(&forget);
     assert_eq!(ledger.state.log(), &log);
     let decoded = State::decode(&ledger.state.encode().unwrap()).unwrap();

@@ -1,5 +1,6 @@
 //! Inspections and preparations that need more memory than their worker has.
 
+use aureole_ledger::commands::{OutgrowWorker, RefuseTask};
 use aureole_ledger::limits::{
     ATTEMPTS_MAX, LARGER_WORKER_WAIT_MS, MEMORY_ASSUMED_BYTES, MEMORY_CORRECTION_MAX, RETURNS_MAX,
     WORKER_RETURN_MS,
@@ -16,14 +17,14 @@ const GIB: u64 = 1 << 30;
 /// What a worker says that has too little.
 fn outgrow(ledger: &Ledger, attempt: AttemptRef, by: &str, needed_bytes: u64) -> Command {
     let AttemptRef { task, attempt } = attempt;
-    Command::OutgrowWorker {
+    Command::from(OutgrowWorker {
         task,
         attempt,
         worker: worker(by),
         problem: Problem::new("task.worker_too_small", "it takes more than there is"),
         needed_bytes,
         now: ledger.now,
-    }
+    })
 }
 
 fn requeued(outcome: &Outcome) -> bool {
@@ -192,10 +193,12 @@ fn others_of_its_kind_go_on_beside_one_that_waits_for_a_larger_worker() {
 #[test]
 fn a_refusal_needs_a_task_that_waits_for_more_than_there_is() {
     let mut ledger = outgrown();
-    let refuse = |largest_bytes| Command::RefuseTask {
-        task: task_id(1),
-        largest_bytes,
-        now: 2_000_000,
+    let refuse = |largest_bytes| {
+        Command::from(RefuseTask {
+            task: task_id(1),
+            largest_bytes,
+            now: 2_000_000,
+        })
     };
     assert_eq!(ledger.refusal(&refuse(4 * GIB)).code(), "task.not_waiting");
     ledger.lease(1, "large");

@@ -1,12 +1,13 @@
 //! Plans: what is due, in which order, to whom.
 
+use aureole_ledger::commands::{LeaseTask, SubmitTask};
 use aureole_ledger::limits::{MEMORY_ASSUMED_BYTES, PLAN_MAX};
 use aureole_ledger::{Command, Expiry, Outcome, Priority, TenantId};
 
 use crate::kit::{LEASE_MS, Ledger, digest, task_id, worker};
 
 fn submit(ledger: &mut Ledger, circuit: aureole_ledger::CircuitId, task: u8, priority: u8) {
-    let command = Command::SubmitTask {
+    let command = Command::from(SubmitTask {
         task: task_id(task),
         circuit,
         input: digest("input"),
@@ -16,7 +17,7 @@ fn submit(ledger: &mut Ledger, circuit: aureole_ledger::CircuitId, task: u8, pri
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
-    };
+    });
     assert!(matches!(
         ledger.apply(&command),
         Outcome::TaskSubmitted { .. }
@@ -69,7 +70,7 @@ fn tasks_go_to_the_worker_with_most_free_slots() {
         .plan(&[("big", 3), ("small", 1), ("full", 0)])
         .iter()
         .map(|command| match command {
-            Command::LeaseTask { worker, .. } => worker.to_string(),
+            Command::LeaseTask(LeaseTask { worker, .. }) => worker.to_string(),
             other => panic!("{other:?}"),
         })
         .collect();
@@ -79,7 +80,7 @@ fn tasks_go_to_the_worker_with_most_free_slots() {
 #[test]
 fn a_lease_lasts_as_long_as_the_options_say() {
     let ledger = Ledger::with_proof();
-    let expected = Command::LeaseTask {
+    let expected = Command::from(LeaseTask {
         task: task_id(1),
         attempt: 1,
         worker: worker("w"),
@@ -88,7 +89,7 @@ fn a_lease_lasts_as_long_as_the_options_say() {
         threads: 1,
         memory_bytes: MEMORY_ASSUMED_BYTES,
         speculative: false,
-    };
+    });
     assert_eq!(ledger.plan(&[("w", 1)]), [expected]);
 }
 

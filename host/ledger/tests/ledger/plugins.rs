@@ -1,5 +1,6 @@
 //! Plugins: inspected once, named once, retired and brought back.
 
+use aureole_ledger::commands::{RegisterPlugin, RetirePlugin, SignPlugin};
 use aureole_ledger::limits::{ATTEMPTS_MAX, COMPONENT_BYTES_MAX};
 use aureole_ledger::{
     CircuitId, CircuitState, Command, Completion, Outcome, PluginState, Refusal, Signer, TaskPhase,
@@ -9,12 +10,12 @@ use aureole_ledger::{
 use crate::kit::{Ledger, digest, facts, inspected, task_id};
 
 fn retire(ledger: &Ledger, component: &str) -> Command {
-    Command::RetirePlugin {
+    Command::from(RetirePlugin {
         component: digest(component),
         now: ledger.now,
         tenant: None,
         actor: "somebody".to_owned(),
-    }
+    })
 }
 
 #[test]
@@ -270,13 +271,13 @@ fn what_is_unknown_or_too_large_is_refused() {
         ledger.refusal(&command),
         Refusal::UnknownPlugin(digest("nothing"))
     );
-    let command = Command::RegisterPlugin {
+    let command = Command::from(RegisterPlugin {
         component: digest("a"),
         bytes: COMPONENT_BYTES_MAX + 1,
         task: task_id(1),
         now: 0,
         tenant: TenantId::default(),
-    };
+    });
     let refusal = ledger.refusal(&command);
     assert_eq!(refusal.code(), "limits.ledger");
     assert!(refusal.to_string().contains("8388609"), "{refusal}");
@@ -286,13 +287,13 @@ fn what_is_unknown_or_too_large_is_refused() {
 fn a_task_id_is_used_once() {
     let mut ledger = Ledger::new();
     let _ = ledger.register_plugin("a", 1);
-    let command = Command::RegisterPlugin {
+    let command = Command::from(RegisterPlugin {
         component: digest("b"),
         bytes: 1,
         task: task_id(1),
         now: 0,
         tenant: TenantId::default(),
-    };
+    });
     assert_eq!(ledger.refusal(&command), Refusal::TaskExists(task_id(1)));
 }
 
@@ -309,10 +310,10 @@ fn an_inspection_cannot_be_ended_by_a_proof() {
 }
 
 fn sign(component: &str, signer: u8) -> Command {
-    Command::SignPlugin {
+    Command::from(SignPlugin {
         component: digest(component),
         signer: Signer::from_bytes([signer; 32]),
-    }
+    })
 }
 
 #[test]

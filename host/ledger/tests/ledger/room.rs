@@ -1,5 +1,9 @@
 //! What of a tenant changes, and the room that its plugins and circuits take.
 
+use aureole_ledger::commands::{
+    FailAttempt, LeaseTask, PutTenant, RegisterCircuit, RegisterPlugin, RetirePlugin, SharePlugin,
+    SubmitTask,
+};
 use aureole_ledger::limits::{CIRCUITS_OF_TENANT_MAX, PLUGINS_OF_TENANT_MAX, QUOTAS_DEFAULT};
 use aureole_ledger::{
     CircuitId, Command, Digest, Outcome, PluginState, Problem, QuotaItem, Quotas, Refusal, State,
@@ -13,63 +17,63 @@ fn acme() -> TenantId {
 }
 
 fn change(ledger: &Ledger, weight: Option<u32>, suspended: Option<bool>) -> Command {
-    Command::PutTenant {
+    Command::from(PutTenant {
         tenant: acme(),
         weight,
         quotas: None,
         suspended,
         actor: "operator".to_owned(),
         now: ledger.now,
-    }
+    })
 }
 
 fn with_quotas(quotas: Quotas) -> Ledger {
     let mut ledger = Ledger::new();
-    let made = Command::PutTenant {
+    let made = Command::from(PutTenant {
         tenant: acme(),
         weight: None,
         quotas: Some(quotas),
         suspended: None,
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     assert_eq!(ledger.apply(&made), Outcome::TenantPut { created: true });
     ledger
 }
 
 fn register(ledger: &Ledger, component: Digest, task: u16) -> Command {
-    Command::RegisterPlugin {
+    Command::from(RegisterPlugin {
         component,
         bytes: 1000,
         task: wide_id(task),
         now: ledger.now,
         tenant: acme(),
-    }
+    })
 }
 
 fn retire(ledger: &Ledger, component: Digest) -> Command {
-    Command::RetirePlugin {
+    Command::from(RetirePlugin {
         component,
         now: ledger.now,
         tenant: Some(acme()),
         actor: "operator".to_owned(),
-    }
+    })
 }
 
 fn circuit(ledger: &Ledger, component: Digest, params: &str, task: u16) -> Command {
-    Command::RegisterCircuit {
+    Command::from(RegisterCircuit {
         plugin: component,
         params: digest(params),
         task: wide_id(task),
         now: ledger.now,
         tenant: acme(),
-    }
+    })
 }
 
 /// Leases a task and ends it: an inspection well, or as refused.
 fn inspect(ledger: &mut Ledger, task: u16, version: Option<&str>) {
     let (task, now) = (wide_id(task), ledger.now);
-    let lease = Command::LeaseTask {
+    let lease = Command::from(LeaseTask {
         task,
         attempt: 1,
         worker: worker("w"),
@@ -78,18 +82,18 @@ fn inspect(ledger: &mut Ledger, task: u16, version: Option<&str>) {
         threads: 1,
         memory_bytes: 0,
         speculative: false,
-    };
+    });
     assert_eq!(ledger.apply(&lease), Outcome::Leased);
     let attempt = aureole_ledger::AttemptRef { task, attempt: 1 };
     let Some(version) = version else {
-        let failed = Command::FailAttempt {
+        let failed = Command::from(FailAttempt {
             task,
             attempt: 1,
             worker: worker("w"),
             problem: Problem::new("plugin.trap", "it went wrong"),
             retryable: false,
             now,
-        };
+        });
         let _ = ledger.apply(&failed);
         return;
     };
@@ -126,14 +130,14 @@ fn of_two_changes_prepared_from_one_state_neither_undoes_the_other() {
 #[test]
 fn the_default_tenant_is_changed_from_what_it_is_and_not_from_what_a_new_one_gets() {
     let mut ledger = Ledger::new();
-    let heavier = Command::PutTenant {
+    let heavier = Command::from(PutTenant {
         tenant: TenantId::default(),
         weight: Some(300),
         quotas: None,
         suspended: None,
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     let _ = ledger.apply(&heavier);
     let record = ledger.state.tenant(&TenantId::default());
     assert_eq!((record.weight, record.quotas), (300, Quotas::default()));
@@ -218,22 +222,22 @@ fn a_tenant_has_its_share_of_the_plugins_and_those_of_no_use_make_room() {
 fn a_tenant_has_its_share_of_the_circuits_whoever_published_the_plugin() {
     let mut ledger = Ledger::with_plugin("component");
     let _ = ledger.apply(&change(&ledger, None, None));
-    let quotas = Command::PutTenant {
+    let quotas = Command::from(PutTenant {
         tenant: acme(),
         weight: None,
         quotas: Some(Quotas::default()),
         suspended: None,
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     let _ = ledger.apply(&quotas);
-    let publish = Command::SharePlugin {
+    let publish = Command::from(SharePlugin {
         component: digest("component"),
         tenant: TenantId::default(),
         visibility: Visibility::Public,
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     assert_eq!(ledger.apply(&publish), Outcome::PluginShared);
     let most = u16::try_from(CIRCUITS_OF_TENANT_MAX).unwrap();
     for number in 1..=most {
@@ -265,7 +269,7 @@ fn what_is_under_way_takes_room_before_it_is_here() {
     let (mut ledger, known) = Ledger::with_circuit();
     let tenant = TenantId::default();
     let held = ledger.state.holdings(&tenant);
-    let limited = Command::PutTenant {
+    let limited = Command::from(PutTenant {
         tenant: tenant.clone(),
         weight: None,
         quotas: Some(Quotas {
@@ -277,7 +281,7 @@ fn what_is_under_way_takes_room_before_it_is_here() {
         suspended: None,
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     let _ = ledger.apply(&limited);
     let (state, now) = (&ledger.state, ledger.now);
     let none = UnderWay::default();
@@ -335,9 +339,9 @@ fn what_is_under_way_takes_room_before_it_is_here() {
 fn a_key_leads_to_its_task_without_a_look_at_the_others() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     let mut command = ledger.submit_command(circuit, 1);
-    if let Command::SubmitTask {
+    if let Command::SubmitTask(SubmitTask {
         idempotency: key, ..
-    } = &mut command
+    }) = &mut command
     {
         *key = Some(idempotency("key", "request"));
     }

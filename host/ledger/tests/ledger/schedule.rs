@@ -1,5 +1,9 @@
 //! Scheduling: who is next, where it goes, with how many threads.
 
+use aureole_ledger::commands::{
+    CompleteTask, ForgetTasks, LeaseTask, RaiseLevel, RenewLeases, ReserveWorker, SetWeight,
+    SubmitTask,
+};
 use aureole_ledger::limits::{PRIORITY_STEP_MS, RESERVE_AFTER_MS, WEIGHT_MAX};
 use aureole_ledger::{
     Command, LEVEL, Outcome, Priority, Refusal, Stage, TenantId, Timings, WorkerView,
@@ -10,10 +14,10 @@ use crate::kit::{Ledger, digest, inspected, proved, task_id, view, wide_id, work
 const GIB: u64 = 1 << 30;
 
 fn weight(tenant: &str, weight: u32) -> Command {
-    Command::SetWeight {
+    Command::from(SetWeight {
         tenant: TenantId::new(tenant).unwrap(),
         weight,
-    }
+    })
 }
 
 #[test]
@@ -56,12 +60,12 @@ fn tenants_share_by_weight() {
 fn a_tenant_that_was_made_heavier_does_not_wait_as_a_light_one() {
     for (level, is_soon) in [(1, false), (LEVEL, true)] {
         let (mut ledger, circuit) = Ledger::with_circuit();
-        let _ = ledger.apply(&Command::RaiseLevel { level });
+        let _ = ledger.apply(&RaiseLevel { level }.into());
         let _ = ledger.apply(&weight("a", 1));
         ledger.submit_as("a", circuit, wide_id(0));
         let attempt = ledger.run(&[view("w", 1, 1, 0)])[0].attempt;
         let mut done = ledger.complete_command(attempt, "w", proved("proof"));
-        if let Command::CompleteTask { timings, .. } = &mut done {
+        if let Command::CompleteTask(CompleteTask { timings, .. }) = &mut done {
             *timings = Timings::from([(Stage::Prove, 1_000_000)]);
         }
         assert!(matches!(ledger.apply(&done), Outcome::Completed { .. }));
@@ -98,10 +102,10 @@ fn thousands_of_tenants_leave_no_trace_once_they_owe_nothing() {
     let bytes = ledger.state.encode().unwrap().len();
     let tasks: Vec<_> = (0..3000).map(wide_id).collect();
     for tasks in tasks.chunks(100) {
-        let _ = ledger.apply(&Command::ForgetTasks {
+        let _ = ledger.apply(&Command::from(ForgetTasks {
             tasks: tasks.to_vec(),
             now: ledger.now,
-        });
+        }));
     }
     let left = ledger.state.encode().unwrap().len();
     assert!(left < 32 * 1024, "{left} of {bytes} bytes are left");
@@ -111,7 +115,7 @@ fn thousands_of_tenants_leave_no_trace_once_they_owe_nothing() {
 fn a_low_priority_is_overtaken_for_a_bounded_time_only() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     let submit = |ledger: &mut Ledger, task: u16, priority| {
-        let _ = ledger.apply(&Command::SubmitTask {
+        let _ = ledger.apply(&Command::from(SubmitTask {
             task: wide_id(task),
             circuit,
             input: digest("input"),
@@ -121,7 +125,7 @@ fn a_low_priority_is_overtaken_for_a_bounded_time_only() {
             tenant: TenantId::default(),
             deadline: None,
             input_bytes: 0,
-        });
+        }));
     };
     submit(&mut ledger, 1, Priority::LOWEST);
     ledger.now += 9 * PRIORITY_STEP_MS - 1;
@@ -200,7 +204,7 @@ fn a_warm_worker_is_preferred_unless_cores_would_idle() {
     };
     ledger.submit_as("t", circuit, wide_id(1));
     let to = |ledger: &Ledger, workers: &[WorkerView]| match &ledger.plan_on(workers)[0] {
-        Command::LeaseTask { worker, .. } => worker.to_string(),
+        Command::LeaseTask(LeaseTask { worker, .. }) => worker.to_string(),
         other => panic!("{other:?}"),
     };
     assert_eq!(
@@ -255,12 +259,12 @@ fn a_large_task_gets_its_gap_though_small_ones_keep_coming() {
         ledger.complete(ended.attempt, "w", proved("proof"));
         running.extend(ledger.run(&workers));
         for leased in &running {
-            let renewed = Command::RenewLeases {
+            let renewed = Command::from(RenewLeases {
                 worker: worker("w"),
                 leases: vec![leased.attempt],
                 expires_at: ledger.now + 10 * RESERVE_AFTER_MS,
                 now: ledger.now,
-            };
+            });
             let _ = ledger.state.apply(&renewed);
         }
         if running.iter().any(|leased| leased.memory_bytes == 4 * GIB) {
@@ -287,12 +291,12 @@ fn a_reservation_ends_with_its_task_and_moves_when_its_worker_leaves() {
     ledger.now += RESERVE_AFTER_MS;
     for worker_name in ["a", "b"] {
         let leases: Vec<_> = ledger.state.leases_of(&worker(worker_name)).collect();
-        let _ = ledger.apply(&Command::RenewLeases {
+        let _ = ledger.apply(&Command::from(RenewLeases {
             worker: worker(worker_name),
             leases,
             expires_at: ledger.now * 2,
             now: ledger.now,
-        });
+        }));
     }
     ledger.run(&both);
     let first = ledger.state.reservation().unwrap().worker.clone();
@@ -301,15 +305,15 @@ fn a_reservation_ends_with_its_task_and_moves_when_its_worker_leaves() {
     assert_eq!(ledger.state.reservation().unwrap().worker, left[0].id);
     let _ = ledger.apply(&ledger.cancel_command(1));
     assert_eq!(ledger.state.reservation(), None);
-    let late = Command::ReserveWorker {
+    let late = Command::from(ReserveWorker {
         task: task_id(1),
         worker: first,
-    };
+    });
     assert_eq!(ledger.refusal(&late), Refusal::NotWaiting(task_id(1)));
-    let unknown = Command::ReserveWorker {
+    let unknown = Command::from(ReserveWorker {
         task: task_id(99),
         worker: worker("a"),
-    };
+    });
     assert_eq!(ledger.refusal(&unknown), Refusal::UnknownTask(task_id(99)));
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use aureole_ledger::commands::CancelTask;
 use aureole_ledger::{Command, Millis, Reading, SteadyClock};
 
 use crate::kit::{Ledger, task_id};
@@ -94,10 +95,10 @@ fn the_facts_keep_the_newest_time_of_what_changed_something() {
     let mut ledger = Ledger::with_proof();
     let submitted = ledger.state.time();
     assert_eq!(submitted, ledger.now);
-    let refused = Command::CancelTask {
+    let refused = Command::from(CancelTask {
         task: task_id(99),
         now: submitted + HOUR,
-    };
+    });
     let _ = ledger.state.apply(&refused);
     assert_eq!(ledger.state.time(), submitted, "a refusal changes nothing");
     ledger.now += 5;

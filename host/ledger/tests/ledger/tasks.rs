@@ -1,5 +1,6 @@
 //! Tasks: submitted once, cancelled in time, forgotten when finished.
 
+use aureole_ledger::commands::{ForgetTasks, SubmitTask};
 use aureole_ledger::limits::{FORGET_MAX, SPENT_KEY_KEPT_MS};
 use aureole_ledger::{
     CircuitId, Command, CommandError, Idempotency, Outcome, Priority, Refusal, Stage, State,
@@ -9,7 +10,7 @@ use aureole_ledger::{
 use crate::kit::{Ledger, digest, idempotency, proved, task_id};
 
 fn keyed(ledger: &Ledger, circuit: CircuitId, task: u8, key: Idempotency) -> Command {
-    Command::SubmitTask {
+    Command::from(SubmitTask {
         task: task_id(task),
         circuit,
         input: digest(&format!("sealed for {task}")),
@@ -19,7 +20,7 @@ fn keyed(ledger: &Ledger, circuit: CircuitId, task: u8, key: Idempotency) -> Com
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
-    }
+    })
 }
 
 #[test]
@@ -40,7 +41,7 @@ fn the_same_submission_is_one_task() {
             created: false
         }
     );
-    let other = Command::SubmitTask {
+    let other = Command::from(SubmitTask {
         task: task_id(1),
         circuit,
         input: digest("another input"),
@@ -50,7 +51,7 @@ fn the_same_submission_is_one_task() {
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
-    };
+    });
     assert_eq!(ledger.refusal(&other), Refusal::TaskExists(task_id(1)));
 }
 
@@ -131,10 +132,10 @@ fn a_key_stands_for_its_task_until_a_day_after_the_end_whoever_has_the_task() {
     let _ = ledger.apply(&cancel);
     let ended = ledger.now;
     ledger.now += 60 * 60 * 1000;
-    let forget = Command::ForgetTasks {
+    let forget = Command::from(ForgetTasks {
         tasks: vec![task_id(1)],
         now: ledger.now,
-    };
+    });
     assert_eq!(ledger.apply(&forget), Outcome::Forgotten { count: 1 });
     assert!(ledger.state.task(&task_id(1)).is_none());
     ledger.state = State::decode(&ledger.state.encode().unwrap()).unwrap();
@@ -160,10 +161,10 @@ fn a_key_stands_for_its_task_until_a_day_after_the_end_whoever_has_the_task() {
 #[test]
 fn only_finished_tasks_are_forgotten() {
     let mut ledger = Ledger::with_proof();
-    let forget = Command::ForgetTasks {
+    let forget = Command::from(ForgetTasks {
         tasks: vec![task_id(1), task_id(200), task_id(99)],
         now: ledger.now,
-    };
+    });
     assert_eq!(ledger.apply(&forget), Outcome::Forgotten { count: 1 });
     assert!(ledger.state.task(&task_id(1)).is_some());
     assert!(ledger.state.task(&task_id(200)).is_none());
@@ -252,10 +253,10 @@ fn finished_tasks_are_listed_in_the_order_they_ended() {
 
 #[test]
 fn a_command_that_names_too_many_tasks_is_not_proposed() {
-    let forget = Command::ForgetTasks {
+    let forget = Command::from(ForgetTasks {
         tasks: vec![task_id(1); FORGET_MAX + 1],
         now: 1,
-    };
+    });
     let max = FORGET_MAX as u64;
     assert_eq!(
         forget.encode(),

@@ -2,6 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, CreateKey, PutTenant, RaiseLevel, RegisterCircuit, RegisterPlugin,
+    RetirePlugin, RevokeKey, SetWeight, SharePlugin, SubmitTask,
+};
 use aureole_ledger::limits::{KEY_KEPT_MS, LABEL_BYTES_MAX, SHARED_WITH_MAX};
 use aureole_ledger::{
     CORE_WINDOW_MS, CircuitId, Command, Digest, KeyId, KeyRecord, LEVEL, Millis, Outcome,
@@ -15,14 +19,14 @@ fn tenant(name: &str) -> TenantId {
 }
 
 fn put(ledger: &Ledger, name: &str, quotas: Quotas, suspended: bool) -> Command {
-    Command::PutTenant {
+    Command::from(PutTenant {
         tenant: tenant(name),
         weight: Some(100),
         quotas: Some(quotas),
         suspended: Some(suspended),
         actor: "operator".to_owned(),
         now: ledger.now,
-    }
+    })
 }
 
 fn make(ledger: &mut Ledger, name: &str, quotas: Quotas) {
@@ -44,14 +48,14 @@ fn key(number: u8, of: &str, now: Millis) -> KeyRecord {
 }
 
 fn create(key: KeyRecord) -> Command {
-    Command::CreateKey {
+    Command::from(CreateKey {
         key,
         actor: "operator".to_owned(),
-    }
+    })
 }
 
 fn submit(ledger: &Ledger, of: &str, circuit: CircuitId, task: TaskId, bytes: u64) -> Command {
-    Command::SubmitTask {
+    Command::from(SubmitTask {
         task,
         circuit,
         input: digest("input"),
@@ -61,27 +65,27 @@ fn submit(ledger: &Ledger, of: &str, circuit: CircuitId, task: TaskId, bytes: u6
         tenant: tenant(of),
         deadline: None,
         input_bytes: bytes,
-    }
+    })
 }
 
 fn register(ledger: &Ledger, of: &str, component: &str, task: u8) -> Command {
-    Command::RegisterPlugin {
+    Command::from(RegisterPlugin {
         component: digest(component),
         bytes: 1000,
         task: task_id(task),
         now: ledger.now,
         tenant: tenant(of),
-    }
+    })
 }
 
 fn share(ledger: &Ledger, of: &str, component: &str, visibility: Visibility) -> Command {
-    Command::SharePlugin {
+    Command::from(SharePlugin {
         component: digest(component),
         tenant: tenant(of),
         visibility,
         actor: "operator".to_owned(),
         now: ledger.now,
-    }
+    })
 }
 
 fn with(names: &[&str]) -> Visibility {
@@ -89,12 +93,12 @@ fn with(names: &[&str]) -> Visibility {
 }
 
 fn retire(ledger: &Ledger, component: &str, of: Option<&str>) -> Command {
-    Command::RetirePlugin {
+    Command::from(RetirePlugin {
         component: digest(component),
         now: ledger.now,
         tenant: of.map(tenant),
         actor: "operator".to_owned(),
-    }
+    })
 }
 
 /// Uploads and inspects a component for a tenant.
@@ -142,10 +146,10 @@ fn a_tenant_is_made_changed_and_made_again_without_a_change() {
 fn a_weight_is_the_tenants_whoever_sets_it() {
     let mut ledger = Ledger::new();
     make(&mut ledger, "acme", Quotas::default());
-    let heavy = Command::SetWeight {
+    let heavy = Command::from(SetWeight {
         tenant: tenant("acme"),
         weight: 300,
-    };
+    });
     assert_eq!(ledger.apply(&heavy), Outcome::WeightSet);
     assert_eq!(ledger.state.share(&tenant("acme")).weight, 300);
     assert_eq!(ledger.state.tenant(&tenant("acme")).weight, 300);
@@ -163,11 +167,11 @@ fn a_key_opens_until_it_is_revoked_or_expires() {
     assert_eq!(ledger.apply(&create(made.clone())), Outcome::KeyCreated);
     let known = ledger.state.key(&made.id).unwrap();
     assert!(known.is_alive(now + 9) && !known.is_alive(now + 10));
-    let revoke = Command::RevokeKey {
+    let revoke = Command::from(RevokeKey {
         key: made.id,
         actor: "operator".to_owned(),
         now: now + 1,
-    };
+    });
     assert_eq!(ledger.apply(&revoke), Outcome::KeyRevoked);
     assert_eq!(ledger.apply(&revoke), Outcome::KeyRevoked);
     let known = ledger.state.key(&made.id).unwrap();
@@ -201,22 +205,22 @@ fn a_key_that_cannot_be_is_refused() {
     };
     let id = other.id;
     assert_eq!(ledger.refusal(&create(other)), Refusal::KeyExists(id));
-    let unknown = Command::RevokeKey {
+    let unknown = Command::from(RevokeKey {
         key: KeyId::from_bytes([9; 8]),
         actor: "operator".to_owned(),
         now,
-    };
+    });
     assert!(matches!(ledger.refusal(&unknown), Refusal::UnknownKey(_)));
 }
 
 #[test]
 fn an_actors_name_is_bounded() {
     let mut ledger = Ledger::new();
-    let revoke = Command::RevokeKey {
+    let revoke = Command::from(RevokeKey {
         key: KeyId::from_bytes([1; 8]),
         actor: "x".repeat(161),
         now: ledger.now,
-    };
+    });
     assert!(matches!(ledger.refusal(&revoke), Refusal::Limit { .. }));
 }
 
@@ -280,10 +284,10 @@ fn unfinished_tasks_are_limited_and_an_end_makes_room() {
         ledger.apply(&repeated),
         Outcome::TaskSubmitted { created: false, .. }
     ));
-    let cancel = Command::CancelTask {
+    let cancel = Command::from(CancelTask {
         task: wide_id(1),
         now: ledger.now,
-    };
+    });
     let _ = ledger.apply(&cancel);
     assert!(matches!(
         ledger.apply(&third),
@@ -324,7 +328,7 @@ fn core_seconds_are_limited_by_the_hour_and_say_when_it_ends() {
     ledger.submit_as("acme", circuit, wide_id(1));
     let one = [view("w", 1, 1, 0)];
     let attempt = ledger.run(&one)[0].attempt;
-    let complete = Command::CompleteTask {
+    let complete = Command::from(CompleteTask {
         task: attempt.task,
         attempt: 1,
         worker: crate::kit::worker("w"),
@@ -333,7 +337,7 @@ fn core_seconds_are_limited_by_the_hour_and_say_when_it_ends() {
         now: ledger.now,
         peak_memory_bytes: None,
         acceptance: aureole_ledger::Acceptance::none(),
-    };
+    });
     let _ = ledger.apply(&complete);
     let usage = ledger.state.usage(&tenant("acme"));
     assert_eq!((usage.core_ms, usage.within(ledger.now)), (3_500, 3_500));
@@ -385,13 +389,13 @@ fn a_plugin_is_its_uploaders_until_it_is_shared() {
     };
     let mine = Some(digest("mine"));
     assert_eq!((seen(&ledger, "acme"), seen(&ledger, "beta")), (mine, None));
-    let foreign = Command::RegisterCircuit {
+    let foreign = Command::from(RegisterCircuit {
         plugin: digest("mine"),
         params: digest("params"),
         task: task_id(9),
         now: ledger.now,
         tenant: tenant("beta"),
-    };
+    });
     assert_eq!(
         ledger.refusal(&foreign),
         Refusal::UnknownPlugin(digest("mine"))
@@ -571,7 +575,7 @@ fn the_same_bytes_are_one_plugin_that_each_holds_for_itself() {
 fn an_upload_retired_before_its_inspection_does_not_come_back_with_another_tenants() {
     for (level, acmes) in [(1, "same"), (LEVEL, "mended")] {
         let mut ledger = Ledger::new();
-        let _ = ledger.apply(&Command::RaiseLevel { level });
+        let _ = ledger.apply(&RaiseLevel { level }.into());
         make(&mut ledger, "acme", Quotas::default());
         make(&mut ledger, "beta", Quotas::default());
         let early = register(&ledger, "acme", "same", 1);
@@ -611,13 +615,13 @@ fn the_largest_commands_of_tenants_fit_half_a_page() {
     let names: Vec<TenantId> = (0..SHARED_WITH_MAX)
         .map(|number| tenant(&format!("{number:0>63}")))
         .collect();
-    let share = Command::SharePlugin {
+    let share = Command::from(SharePlugin {
         component: Digest::of(b""),
         tenant: tenant(&"t".repeat(63)),
         visibility: Visibility::Shared(names.into_iter().collect()),
         actor: "a".repeat(160),
         now: u64::MAX,
-    };
+    });
     let key = KeyRecord {
         label: "l".repeat(LABEL_BYTES_MAX),
         ..key(1, &"t".repeat(63), u64::MAX)

@@ -1,5 +1,8 @@
 //! The trail of administrative acts: what is kept, until when, and what the archive is to have.
 
+use aureole_ledger::commands::{
+    ArchiveActs, MarkArchive, PutTenant, RecordAct, RevokeVerifyingKey, TrustWorker,
+};
 use aureole_ledger::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX, SUBJECT_BYTES_MAX};
 use aureole_ledger::{
     Act, ArchiveId, ArchiveMark, Command, Outcome, Quotas, Refusal, State, TenantId, codes,
@@ -15,14 +18,14 @@ fn act(ledger: &mut Ledger, times: usize) {
             live_tasks: Some(ledger.now),
             ..Quotas::default()
         };
-        let command = Command::PutTenant {
+        let command = Command::from(PutTenant {
             tenant: TenantId::new("acme").unwrap(),
             weight: None,
             quotas: Some(quotas),
             suspended: None,
             actor: "operator".to_owned(),
             now: ledger.now,
-        };
+        });
         assert!(matches!(ledger.apply(&command), Outcome::TenantPut { .. }));
     }
 }
@@ -36,7 +39,7 @@ fn waiting(ledger: &Ledger) -> usize {
 }
 
 fn archive(ledger: &mut Ledger, through: u64) {
-    let outcome = ledger.apply(&Command::ArchiveActs { through });
+    let outcome = ledger.apply(&ArchiveActs { through }.into());
     assert_eq!(outcome, Outcome::ActsArchived);
 }
 
@@ -78,18 +81,18 @@ fn a_revoked_key_and_a_worker_trusted_again_are_acts_of_somebody_once() {
     let mut ledger = Ledger::with_proof();
     let attempt = ledger.lease(1, "liar");
     let _ = ledger.fail(attempt, "liar", codes::PROOF_INVALID, true);
-    let trust = Command::TrustWorker {
+    let trust = Command::from(TrustWorker {
         worker: worker("liar"),
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     let key = facts("a").key_digest;
-    let revoke = Command::RevokeVerifyingKey {
+    let revoke = Command::from(RevokeVerifyingKey {
         key,
         reason: "a fault".to_owned(),
         actor: "another".to_owned(),
         now: ledger.now + 1,
-    };
+    });
     for command in [&trust, &trust, &revoke, &revoke] {
         let outcome = ledger.apply(command);
         assert!(!matches!(outcome, Outcome::Refused(_)), "{outcome:?}");
@@ -109,10 +112,12 @@ fn a_revoked_key_and_a_worker_trusted_again_are_acts_of_somebody_once() {
 #[test]
 fn an_act_that_was_done_elsewhere_stands_once_however_often_it_is_told() {
     let mut ledger = Ledger::new();
-    let tell = |at, member| Command::RecordAct {
-        act: Act::MemberRemoved { member },
-        actor: "aureole://c1/admin/alice".to_owned(),
-        at,
+    let tell = |at, member| {
+        Command::from(RecordAct {
+            act: Act::MemberRemoved { member },
+            actor: "aureole://c1/admin/alice".to_owned(),
+            at,
+        })
     };
     let time = ledger.state.time();
     // The last two are others: what is done again is told again.
@@ -155,11 +160,11 @@ fn an_act_with_an_address_or_a_name_that_is_none_is_refused() {
         address: long.clone(),
     };
     for act in [added, Act::CertificateSigned { name: long }] {
-        let command = Command::RecordAct {
+        let command = Command::from(RecordAct {
             act,
             actor: "operator".to_owned(),
             at: 1,
-        };
+        });
         let refusal = ledger.refusal(&command);
         assert!(matches!(refusal, Refusal::Limit { .. }), "{refusal}");
     }
@@ -181,18 +186,20 @@ fn history_is_in_the_first_archive_until_an_operator_accepts_another() {
         (mark(1, 4), true, mark(1, 5)),
         (mark(2, 9), false, mark(1, 5)),
     ] {
-        let outcome = ledger.apply(&Command::MarkArchive { mark: told });
+        let outcome = ledger.apply(&MarkArchive { mark: told }.into());
         assert_eq!(outcome, Outcome::ArchiveMarked { noted });
         assert_eq!(ledger.state.archive(), Some(known));
     }
-    let accept = |mark, at| Command::RecordAct {
-        act: Act::ArchiveAccepted { mark },
-        actor: "operator".to_owned(),
-        at,
+    let accept = |mark, at| {
+        Command::from(RecordAct {
+            act: Act::ArchiveAccepted { mark },
+            actor: "operator".to_owned(),
+            at,
+        })
     };
     let accepted = accept(Some(mark(2, 0)), 1);
     assert_eq!(ledger.apply(&accepted), Outcome::ActRecorded);
-    let _ = ledger.apply(&Command::MarkArchive { mark: mark(2, 1) });
+    let _ = ledger.apply(&MarkArchive { mark: mark(2, 1) }.into());
     // Told again, it does not take the mark back.
     assert_eq!(ledger.apply(&accepted), Outcome::ActRecorded);
     let copy = State::decode(&ledger.state.encode().unwrap()).unwrap();

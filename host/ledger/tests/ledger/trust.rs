@@ -1,5 +1,6 @@
 //! Quarantine: three proofs that do not verify, and nothing more until an operator says so.
 
+use aureole_ledger::commands::{ForgetTasks, TrustWorker};
 use aureole_ledger::limits::{DISTRUSTED_MAX, INVALID_PROOFS_MAX};
 use aureole_ledger::{Command, Outcome, Refusal, State, codes};
 
@@ -18,10 +19,10 @@ fn lie(ledger: &mut Ledger, name: &str, times: u8) {
         let _ = ledger.fail(attempt, name, codes::PROOF_INVALID, true);
         let cancel = ledger.cancel_command(task + 10);
         let _ = ledger.apply(&cancel);
-        let forget = Command::ForgetTasks {
+        let forget = Command::from(ForgetTasks {
             tasks: vec![task_id(task + 10)],
             now: ledger.now,
-        };
+        });
         let _ = ledger.apply(&forget);
     }
 }
@@ -61,11 +62,11 @@ fn neither_a_restart_nor_another_failure_ends_a_quarantine_but_an_operator_does(
     );
     assert_eq!(ledger.planned(&[("liar", 1)]), []);
     assert_eq!(ledger.state.distrusted().count(), 1);
-    let trust = Command::TrustWorker {
+    let trust = Command::from(TrustWorker {
         worker: worker("liar"),
         actor: "operator".to_owned(),
         now: ledger.now,
-    };
+    });
     assert_eq!(ledger.apply(&trust), Outcome::WorkerTrusted);
     assert_eq!(ledger.planned(&[("liar", 1)]), [task_id(1)]);
     assert_eq!(ledger.state.distrust(&worker("liar")).invalid_proofs, 0);

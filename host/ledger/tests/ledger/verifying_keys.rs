@@ -1,5 +1,6 @@
 //! Keys: published under names, rotated with overlap, revoked for good.
 
+use aureole_ledger::commands::{PublishVerifyingKey, RevokeVerifyingKey};
 use aureole_ledger::limits::{REASON_BYTES_MAX, VERIFYING_KEY_NAMES_OF_TENANT_MAX};
 use aureole_ledger::{
     CircuitId, Command, Completion, Outcome, Refusal, State, TaskPhase, TenantId, codes,
@@ -8,21 +9,21 @@ use aureole_ledger::{
 use crate::kit::{Ledger, digest, facts, proved, task_id};
 
 fn publish(name: &str, circuit: CircuitId, tenant: &str) -> Command {
-    Command::PublishVerifyingKey {
+    Command::from(PublishVerifyingKey {
         name: name.to_owned(),
         circuit,
         tenant: TenantId::new(tenant).unwrap(),
         now: 1,
-    }
+    })
 }
 
 fn revoke(key: &str) -> Command {
-    Command::RevokeVerifyingKey {
+    Command::from(RevokeVerifyingKey {
         key: facts(key).key_digest,
         reason: "the circuit is under-constrained".to_owned(),
         actor: "operator".to_owned(),
         now: 77,
-    }
+    })
 }
 
 fn published(version: u32, created: bool) -> Outcome {
@@ -167,12 +168,12 @@ fn a_revoked_key_refuses_submissions_and_fails_what_waits_for_it() {
 fn a_revocation_stays_as_it_was_made() {
     let (mut ledger, ..) = with_two();
     let _ = ledger.apply(&revoke("a"));
-    let again = Command::RevokeVerifyingKey {
+    let again = Command::from(RevokeVerifyingKey {
         key: facts("a").key_digest,
         reason: "another reason".to_owned(),
         actor: "operator".to_owned(),
         now: 99,
-    };
+    });
     let nothing = Outcome::VerifyingKeyRevoked {
         stop: vec![],
         failed: 0,
@@ -185,12 +186,12 @@ fn a_revocation_stays_as_it_was_made() {
     );
     assert_eq!(ledger.state.revocations().count(), 1);
     assert_eq!(ledger.refusal(&revoke("z")).code(), "verifying_key.unknown");
-    let long = Command::RevokeVerifyingKey {
+    let long = Command::from(RevokeVerifyingKey {
         key: facts("b").key_digest,
         reason: "x".repeat(REASON_BYTES_MAX + 1),
         actor: "operator".to_owned(),
         now: 1,
-    };
+    });
     assert_eq!(ledger.refusal(&long).code(), "limits.ledger");
 }
 

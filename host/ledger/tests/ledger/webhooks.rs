@@ -1,5 +1,9 @@
 //! Subscriptions: who is told of what, until it is settled, and never of another's.
 
+use aureole_ledger::commands::{
+    CancelTask, ChangeWebhook, CreateWebhook, DeleteWebhook, ExpireTask, PutTenant, RaiseLevel,
+    ReplayDelivery, SettleDelivery,
+};
 use aureole_ledger::limits::{
     DELIVERIES_KEPT, PENDING_EVENTS_OF_WEBHOOK_MAX, SECRET_OVERLAP_MS, WEBHOOK_SECRETS_MAX,
     WEBHOOKS_OF_TENANT_MAX,
@@ -36,37 +40,37 @@ impl Ledger {
 
     fn subscribe(&mut self, number: u8, of: &str, events: &[EventKind]) {
         let webhook = self.hook_record(number, of, events);
-        let outcome = self.apply(&Command::CreateWebhook { webhook });
+        let outcome = self.apply(&CreateWebhook { webhook }.into());
         assert_eq!(outcome, Outcome::WebhookCreated);
     }
 
     fn settle(&mut self, number: u8, task: TaskId, settlement: Settlement) -> Outcome {
-        let command = Command::SettleDelivery {
+        let command = Command::from(SettleDelivery {
             webhook: hook(number),
             task,
             settlement,
             attempts: 3,
             now: self.now,
-        };
+        });
         self.apply(&command)
     }
 
     fn replay_command(&self, number: u8, of: &str, task: TaskId) -> Command {
-        Command::ReplayDelivery {
+        Command::from(ReplayDelivery {
             webhook: hook(number),
             tenant: tenant(of),
             task,
             now: self.now,
-        }
+        })
     }
 
     fn change_command(&self, number: u8, of: &str, change: WebhookChange) -> Command {
-        Command::ChangeWebhook {
+        Command::from(ChangeWebhook {
             webhook: hook(number),
             tenant: tenant(of),
             change,
             now: self.now,
-        }
+        })
     }
 
     fn change(&mut self, number: u8, change: WebhookChange) -> WebhookStatus {
@@ -89,7 +93,7 @@ impl Ledger {
     fn cancelled(&mut self, of: &str, circuit: CircuitId, task: TaskId) {
         self.submit_as(of, circuit, task);
         let now = self.now;
-        let _ = self.apply(&Command::CancelTask { task, now });
+        let _ = self.apply(&CancelTask { task, now }.into());
     }
 }
 
@@ -134,14 +138,14 @@ fn each_end_of_a_proof_is_told_to_those_of_its_tenant_who_want_to_hear_it() {
 fn what_a_suspended_tenant_would_be_told_is_held_until_it_may_act_again() {
     let (mut ledger, circuit) = Ledger::with_circuit();
     let put = |ledger: &mut Ledger, suspended| {
-        let command = Command::PutTenant {
+        let command = Command::from(PutTenant {
             tenant: tenant("acme"),
             weight: None,
             quotas: None,
             suspended: Some(suspended),
             actor: "operator".to_owned(),
             now: ledger.now,
-        };
+        });
         let _ = ledger.apply(&command);
     };
     put(&mut ledger, false);
@@ -158,7 +162,7 @@ fn what_a_suspended_tenant_would_be_told_is_held_until_it_may_act_again() {
     let queued = ledger.state.queued_events();
     let now = ledger.now;
     let task = wide_id(1);
-    let _ = ledger.apply(&Command::CancelTask { task, now });
+    let _ = ledger.apply(&CancelTask { task, now }.into());
     assert_ne!(ledger.state.queued_events(), queued);
     assert_eq!(ledger.pending(), std::slice::from_ref(&others));
     put(&mut ledger, false);
@@ -189,7 +193,7 @@ fn a_task_that_is_given_up_or_too_late_is_told_as_failed() {
     ledger.submit_until("default", circuit, task_id(2), Some(ledger.now + 1));
     ledger.now += 2;
     let (task, now) = (task_id(2), ledger.now);
-    let _ = ledger.apply(&Command::ExpireTask { task, now });
+    let _ = ledger.apply(&ExpireTask { task, now }.into());
     for task in [1, 2] {
         let delivery = ledger.state.delivery(&hook(1), &task_id(task));
         assert_eq!(delivery.unwrap().event, EventKind::Failed, "{task}");
@@ -309,16 +313,16 @@ fn no_more_secrets_sign_at_a_time_than_a_header_has_room_for() {
 #[test]
 fn what_was_changed_of_a_subscription_is_in_a_snapshot_and_ends_with_it() {
     let mut ledger = Ledger::new();
-    let _ = ledger.apply(&Command::RaiseLevel { level: LEVEL });
+    let _ = ledger.apply(&RaiseLevel { level: LEVEL }.into());
     ledger.subscribe(1, "default", &EventKind::ALL);
     ledger.change(1, WebhookChange::RotateSecret);
     let status = ledger.change(1, WebhookChange::Disable);
     let read = State::decode(&ledger.state.encode().unwrap()).unwrap();
     assert_eq!(read.webhook_status(&hook(1)), status);
-    let delete = Command::DeleteWebhook {
+    let delete = Command::from(DeleteWebhook {
         webhook: hook(1),
         tenant: tenant("default"),
-    };
+    });
     let _ = ledger.apply(&delete);
     let status = ledger.state.webhook_status(&hook(1));
     assert_eq!(status, WebhookStatus::default());
@@ -331,10 +335,10 @@ fn another_tenants_subscription_is_as_unknown_as_none() {
     ledger.cancelled("other", circuit, task_id(1));
     ledger.cancelled("default", circuit, task_id(2));
     for number in [1, 9] {
-        let delete = Command::DeleteWebhook {
+        let delete = Command::from(DeleteWebhook {
             webhook: hook(number),
             tenant: tenant("other"),
-        };
+        });
         let replay = ledger.replay_command(number, "other", task_id(1));
         let change = ledger.change_command(number, "other", WebhookChange::RotateSecret);
         for command in [delete, replay, change] {
@@ -359,28 +363,28 @@ fn a_subscription_is_made_once_and_gone_with_what_it_waited_for() {
     ledger.subscribe(1, "default", &EventKind::ALL);
     assert_eq!(ledger.state.webhook_count(), 1);
     let webhook = ledger.hook_record(1, "default", &[EventKind::Done]);
-    let refusal = ledger.refusal(&Command::CreateWebhook { webhook });
+    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
     assert_eq!(refusal, Refusal::WebhookExists(hook(1)));
     assert_eq!(refusal.code(), "webhook.exists");
     let webhook = ledger.hook_record(2, "default", &[]);
-    let refusal = ledger.refusal(&Command::CreateWebhook { webhook });
+    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
     assert_eq!(refusal.code(), "webhook.events");
     ledger.cancelled("default", circuit, task_id(1));
-    let delete = Command::DeleteWebhook {
+    let delete = Command::from(DeleteWebhook {
         webhook: hook(1),
         tenant: tenant("default"),
-    };
+    });
     assert_eq!(ledger.apply(&delete), Outcome::WebhookDeleted);
     assert_eq!(ledger.pending(), []);
     assert_eq!(ledger.state.pending_count(), 0);
     assert_eq!(ledger.state.webhooks_of(&tenant("default")).count(), 0);
-    let settle = Command::SettleDelivery {
+    let settle = Command::from(SettleDelivery {
         webhook: hook(1),
         task: task_id(1),
         settlement: DELIVERED,
         attempts: 1,
         now: ledger.now,
-    };
+    });
     assert!(matches!(
         ledger.refusal(&settle),
         Refusal::UnknownDelivery { .. }
@@ -394,7 +398,7 @@ fn subscriptions_and_urls_have_limits() {
         ledger.subscribe(number, "default", &EventKind::ALL);
     }
     let webhook = ledger.hook_record(99, "default", &EventKind::ALL);
-    let refusal = ledger.refusal(&Command::CreateWebhook { webhook });
+    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
     assert!(
         matches!(refusal, Refusal::Limit { max: 16, .. }),
         "{refusal}"
@@ -404,14 +408,17 @@ fn subscriptions_and_urls_have_limits() {
         url: "x".repeat(1025),
         ..ledger.hook_record(98, "other", &EventKind::ALL)
     };
-    let refusal = ledger.refusal(&Command::CreateWebhook { webhook });
+    let refusal = ledger.refusal(&CreateWebhook { webhook }.into());
     assert!(matches!(refusal, Refusal::Limit { max: 1024, .. }));
     let webhook = WebhookRecord {
         url: "x".repeat(1024),
         tenant: tenant(&"t".repeat(63)),
         ..ledger.hook_record(97, "other", &EventKind::ALL)
     };
-    let bytes = Command::CreateWebhook { webhook }.encode().unwrap().len();
+    let bytes = Command::from(CreateWebhook { webhook })
+        .encode()
+        .unwrap()
+        .len();
     assert!(bytes <= 2048, "{bytes}");
 }
 
@@ -472,12 +479,12 @@ fn play(ledger: &mut Ledger, circuit: CircuitId, step: &Step) {
             let kinds = kinds.filter(|(bit, _)| set & (1 << bit) != 0);
             let kinds: Vec<EventKind> = kinds.map(|(_, kind)| kind).collect();
             let webhook = ledger.hook_record(number, TENANTS[usize::from(of)], &kinds);
-            let _ = ledger.apply(&Command::CreateWebhook { webhook });
+            let _ = ledger.apply(&CreateWebhook { webhook }.into());
         }
         Step::Delete(number) => {
             for of in TENANTS {
                 let (webhook, tenant) = (hook(number), tenant(of));
-                let _ = ledger.apply(&Command::DeleteWebhook { webhook, tenant });
+                let _ = ledger.apply(&DeleteWebhook { webhook, tenant }.into());
             }
         }
         Step::End(task) => {

@@ -1,127 +1,45 @@
 //! Callers, tenants, keys and the trail: what the ledger knows of them, and what is changed there.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Administered, Administration, Caller, Credential, KeyHash, unauthenticated};
+use aureole_ledger::commands;
 use aureole_ledger::limits::{LABEL_BYTES_MAX, WEIGHT_MAX};
 use aureole_ledger::{
-    Act, AuditEntry, Command, KeyRecord, Millis, Quotas, Role, State, TenantId, TenantRecord,
-    Visibility,
+    Act, AuditEntry, KeyRecord, Millis, Quotas, Role, State, TenantId, TenantRecord, Visibility,
+};
+use aureole_verbs::{
+    Authenticate, Caller, CreateApiKey, CreatedKey, Credential, Gateway, GetMe, GetTenant,
+    GetUsage, KeyHash, ListActs, ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
+    unauthenticated,
 };
 
-use super::{Desk, storage};
+use super::{Desk, Handle, storage};
 
 // === impl Desk ===
 
-impl Desk {
-    /// Who a key's holder is; nobody when it opens nothing.
-    pub(crate) fn holder(&self, key: &KeyHash) -> Option<Caller> {
-        let now = self.coordinator.now();
-        self.coordinator.read(|state| holder(state, key, now))
+impl Handle<Authenticate, Gateway> for Desk {
+    async fn handle(
+        &self,
+        _: &Gateway,
+        Authenticate { key }: Authenticate,
+    ) -> Result<Option<Caller>, Problem> {
+        Ok(self.holder(&key))
     }
+}
 
-    /// Whether the ledger has a key of this public part. A member that lags behind may not yet.
-    pub(crate) fn knows(&self, key: &KeyHash) -> bool {
-        self.coordinator.read(|state| state.key(&key.id).is_some())
-    }
-
-    /// Looks at a caller again: what was revoked or suspended since it was let in does nothing more.
-    pub(crate) fn recognise(&self, caller: &Caller) -> Result<(), Problem> {
-        let now = self.coordinator.now();
-        let known = self.coordinator.read(|state| {
-            let key = match &caller.credential {
-                Credential::Key(id) => state.key(id).is_some_and(|key| {
-                    key.is_alive(now) && key.tenant == caller.tenant && key.role == caller.role
-                }),
-                Credential::Bootstrap(_) | Credential::Token(_) => true,
-            };
-            key && state.has_tenant(&caller.tenant) && !state.tenant(&caller.tenant).suspended
-        });
-        if known {
-            Ok(())
-        } else {
-            Err(unauthenticated())
-        }
-    }
-
-    /// Says who the caller is and what its tenant has.
-    pub(crate) fn introduce(&self, caller: &Caller) -> rest::Me {
-        rest::Me {
+impl Handle<GetMe> for Desk {
+    async fn handle(&self, caller: &Caller, _: GetMe) -> Result<rest::Me, Problem> {
+        Ok(rest::Me {
             tenant: caller.tenant.to_string(),
             role: role(caller.role),
             credential: caller.credential.to_string(),
             usage: self.usage_of(&caller.tenant),
-        }
-    }
-
-    /// Does an administrator's act. The gateway's table of routes lets nobody else ask, but for the
-    /// trail, of which an auditor sees its tenant's part.
-    pub(crate) async fn administer(
-        &self,
-        caller: &Caller,
-        asked: Administration,
-    ) -> Result<Administered, Problem> {
-        let is_trail = matches!(asked, Administration::Audit { .. });
-        if caller.role != Role::Admin && !(is_trail && caller.role == Role::Auditor) {
-            return Err(Problem::new(codes::access::FORBIDDEN, "an administrator's"));
-        }
-        Ok(match asked {
-            Administration::Tenants => Administered::Tenants(self.tenants()),
-            Administration::Tenant(tenant) => Administered::Tenant(self.tenant(&tenant)?),
-            Administration::PutTenant { tenant, change } => {
-                Administered::Tenant(self.put_tenant(caller, tenant, change).await?)
-            }
-            Administration::Usage(tenant) => {
-                self.tenant(&tenant)?;
-                Administered::Usage(self.usage_of(&tenant))
-            }
-            Administration::Keys { tenant } => Administered::Keys(self.keys(tenant.as_ref())),
-            Administration::CreateKey {
-                key,
-                tenant,
-                role,
-                label,
-                expires_at,
-                idempotency_key,
-            } => {
-                let record = KeyRecord {
-                    id: key.id,
-                    secret: key.secret,
-                    tenant,
-                    role: ledger_role(role),
-                    label,
-                    created_at: self.coordinator.now(),
-                    expires_at,
-                    revoked_at: None,
-                };
-                match idempotency_key {
-                    Some(name) => {
-                        Administered::NewKey(self.create_named_key(caller, &name, record).await?)
-                    }
-                    None => Administered::Key(self.create_key(caller, record).await?),
-                }
-            }
-            Administration::RevokeKey(key) => {
-                let command = Command::RevokeKey {
-                    key,
-                    actor: caller.actor(),
-                    now: self.coordinator.now(),
-                };
-                // The record shown below says what came of it.
-                let _ = self.propose(command).await?;
-                tracing::info!(target: "audit", actor = %caller.credential, %key, "key revoked");
-                let record = self.coordinator.read(|state| state.key(&key).map(key_view));
-                let gone = || Problem::new(codes::access::KEY_UNKNOWN, "the key was forgotten");
-                Administered::Key(record.ok_or_else(gone)?)
-            }
-            Administration::Audit { before, limit } => {
-                Administered::Audit(self.trail(caller, before, limit).await?)
-            }
-            Administration::Overview => Administered::Overview(self.overview(caller).await?),
         })
     }
+}
 
-    fn tenants(&self) -> rest::TenantList {
-        self.coordinator.read(|state| {
+impl Handle<ListTenants> for Desk {
+    async fn handle(&self, _: &Caller, _: ListTenants) -> Result<rest::TenantList, Problem> {
+        Ok(self.coordinator.read(|state| {
             let default = TenantId::default();
             let mut tenants: Vec<rest::Tenant> = state
                 .tenants()
@@ -131,28 +49,18 @@ impl Desk {
                 tenants.insert(0, tenant_view(&default, &state.tenant(&default)));
             }
             rest::TenantList { tenants }
-        })
+        }))
     }
+}
 
-    fn tenant(&self, id: &TenantId) -> Result<rest::Tenant, Problem> {
-        let found = self.coordinator.read(|state| {
-            let here = state.has_tenant(id);
-            here.then(|| tenant_view(id, &state.tenant(id)))
-        });
-        let unknown = || {
-            let detail =
-                format!("no tenant {id} is here; make it with PUT /api/v1/admin/tenants/{id}");
-            Problem::new(codes::access::TENANT_UNKNOWN, detail)
-        };
-        found.ok_or_else(unknown)
-    }
-
-    async fn put_tenant(
-        &self,
-        caller: &Caller,
-        tenant: TenantId,
-        change: rest::TenantRequest,
-    ) -> Result<rest::Tenant, Problem> {
+impl Handle<PutTenant> for Desk {
+    async fn handle(&self, caller: &Caller, put: PutTenant) -> Result<rest::Tenant, Problem> {
+        let PutTenant {
+            tenant,
+            change,
+            only_if,
+        } = put;
+        let _turn = self.turn(&only_if, async { self.tenant(&tenant) }).await?;
         if let Some(weight) = change.weight
             && !(1..=WEIGHT_MAX).contains(&weight)
         {
@@ -160,7 +68,7 @@ impl Desk {
             return Err(Problem::new(codes::access::TENANT_FIELD, detail).at("/weight"));
         }
         // What is absent the ledger fills in, when it applies the command.
-        let command = Command::PutTenant {
+        let command = commands::PutTenant {
             tenant: tenant.clone(),
             weight: change.weight,
             quotas: change.quotas.as_ref().map(ledger_quotas),
@@ -173,79 +81,27 @@ impl Desk {
         tracing::info!(target: "audit", actor = %caller.credential, %tenant, "tenant put");
         self.tenant(&tenant)
     }
+}
 
-    fn keys(&self, tenant: Option<&TenantId>) -> rest::KeyList {
+impl Handle<ListApiKeys> for Desk {
+    async fn handle(
+        &self,
+        _: &Caller,
+        ListApiKeys { tenant }: ListApiKeys,
+    ) -> Result<rest::KeyList, Problem> {
         let keys = self.coordinator.read(|state| {
-            let of = |key: &&KeyRecord| tenant.is_none_or(|tenant| key.tenant == *tenant);
+            let of = |key: &&KeyRecord| tenant.as_ref().is_none_or(|tenant| key.tenant == *tenant);
             state.keys().filter(of).map(key_view).collect()
         });
-        rest::KeyList { keys }
+        Ok(rest::KeyList { keys })
     }
+}
 
-    pub(super) async fn create_key(
+impl Handle<ListActs> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        key: KeyRecord,
-    ) -> Result<rest::Key, Problem> {
-        let wrong =
-            |detail: String, path| Err(Problem::new(codes::access::TENANT_FIELD, detail).at(path));
-        if key.label.len() > LABEL_BYTES_MAX || key.label.chars().any(char::is_control) {
-            let detail = format!("a label has at most {LABEL_BYTES_MAX} bytes of plain text");
-            return wrong(detail, "/label");
-        }
-        if key.expires_at.is_some_and(|end| end <= key.created_at) {
-            return wrong("the expiry has passed".to_owned(), "/expires_at");
-        }
-        // A try before this one may have got through, at an earlier moment.
-        let known = self.coordinator.read(|state| state.key(&key.id).cloned());
-        if known
-            .as_ref()
-            .is_some_and(|known| known.secret == key.secret)
-        {
-            return Ok(key_view(&known.unwrap_or(key)));
-        }
-        let view = key_view(&key);
-        let (id, tenant, role) = (key.id, key.tenant.clone(), key.role);
-        let command = Command::CreateKey {
-            key,
-            actor: caller.actor(),
-        };
-        // It answers one thing only where it is not refused.
-        let _ = self.propose(command).await?;
-        tracing::info!(
-            target: "audit", actor = %caller.credential, key = %id, %tenant, %role, "key created"
-        );
-        Ok(view)
-    }
-
-    fn usage_of(&self, tenant: &TenantId) -> rest::Usage {
-        let now = self.coordinator.now();
-        self.coordinator.read(|state| {
-            let (usage, holdings) = (state.usage(tenant), state.holdings(tenant));
-            rest::Usage {
-                tenant: tenant.to_string(),
-                tasks: usage.tasks,
-                proofs: usage.proofs,
-                failed: usage.failed,
-                core_seconds: usage.core_ms / 1000,
-                input_bytes: usage.input_bytes,
-                core_seconds_this_hour: usage.within(now) / 1000,
-                live_tasks: holdings.live_tasks,
-                queued_bytes: holdings.queued_bytes,
-                running: holdings.running,
-                plugins: holdings.plugins,
-                stored_bytes: holdings.stored_bytes,
-                quotas: quotas_view(&state.tenant(tenant).quotas),
-            }
-        })
-    }
-
-    /// A page of the trail: what the ledger has, and behind it what the archive has.
-    async fn trail(
-        &self,
-        caller: &Caller,
-        before: Option<u64>,
-        limit: u32,
+        ListActs { before, limit }: ListActs,
     ) -> Result<rest::AuditTrail, Problem> {
         // One more than is shown says that there is a next page.
         let wanted = limit as usize + 1;
@@ -281,7 +137,165 @@ impl Desk {
     }
 }
 
-/// Who a key's holder is at a moment.
+impl Handle<GetTenant> for Desk {
+    async fn handle(&self, _: &Caller, get: GetTenant) -> Result<rest::Tenant, Problem> {
+        self.tenant(&get.tenant)
+    }
+}
+
+impl Handle<GetUsage> for Desk {
+    async fn handle(&self, _: &Caller, get: GetUsage) -> Result<rest::Usage, Problem> {
+        self.tenant(&get.tenant)?;
+        Ok(self.usage_of(&get.tenant))
+    }
+}
+
+impl Handle<CreateApiKey> for Desk {
+    async fn handle(&self, caller: &Caller, create: CreateApiKey) -> Result<CreatedKey, Problem> {
+        let record = KeyRecord {
+            id: create.key.id,
+            secret: create.key.secret,
+            tenant: create.tenant,
+            role: ledger_role(create.role),
+            label: create.label,
+            created_at: self.coordinator.now(),
+            expires_at: create.expires_at,
+            revoked_at: None,
+        };
+        match create.idempotency_key {
+            Some(name) => {
+                let made = self.create_named_key(caller, &name, record).await;
+                made.map(CreatedKey::NewKey)
+            }
+            None => self.create_key(caller, record).await.map(CreatedKey::Key),
+        }
+    }
+}
+
+impl Handle<RevokeApiKey> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        RevokeApiKey { key }: RevokeApiKey,
+    ) -> Result<rest::Key, Problem> {
+        let command = commands::RevokeKey {
+            key,
+            actor: caller.actor(),
+            now: self.coordinator.now(),
+        };
+        // The record shown below says what came of it.
+        let _ = self.propose(command).await?;
+        tracing::info!(target: "audit", actor = %caller.credential, %key, "key revoked");
+        let record = self.coordinator.read(|state| state.key(&key).map(key_view));
+        let gone = || Problem::new(codes::access::KEY_UNKNOWN, "the key was forgotten");
+        record.ok_or_else(gone)
+    }
+}
+
+impl Desk {
+    /// The caller that an API key stands for; `None` if the key is unknown, revoked or expired.
+    pub(crate) fn holder(&self, key: &KeyHash) -> Option<Caller> {
+        let now = self.coordinator.now();
+        self.coordinator.read(|state| holder(state, key, now))
+    }
+
+    /// Whether the ledger has a key of this public part. A member that lags behind may not yet.
+    pub(crate) fn knows(&self, key: &KeyHash) -> bool {
+        self.coordinator.read(|state| state.key(&key.id).is_some())
+    }
+
+    /// Looks at a caller again: what was revoked or suspended since it was let in does nothing more.
+    pub(crate) fn recognise(&self, caller: &Caller) -> Result<(), Problem> {
+        let now = self.coordinator.now();
+        let known = self.coordinator.read(|state| {
+            let key = match &caller.credential {
+                Credential::Key(id) => state.key(id).is_some_and(|key| {
+                    key.is_alive(now) && key.tenant == caller.tenant && key.role == caller.role
+                }),
+                Credential::Bootstrap(_) | Credential::Token(_) => true,
+            };
+            key && state.has_tenant(&caller.tenant) && !state.tenant(&caller.tenant).suspended
+        });
+        if known {
+            Ok(())
+        } else {
+            Err(unauthenticated())
+        }
+    }
+
+    fn tenant(&self, id: &TenantId) -> Result<rest::Tenant, Problem> {
+        let found = self.coordinator.read(|state| {
+            let here = state.has_tenant(id);
+            here.then(|| tenant_view(id, &state.tenant(id)))
+        });
+        let unknown = || {
+            let detail =
+                format!("no tenant {id} is here; make it with PUT /api/v1/admin/tenants/{id}");
+            Problem::new(codes::access::TENANT_UNKNOWN, detail)
+        };
+        found.ok_or_else(unknown)
+    }
+
+    pub(super) async fn create_key(
+        &self,
+        caller: &Caller,
+        key: KeyRecord,
+    ) -> Result<rest::Key, Problem> {
+        let wrong =
+            |detail: String, path| Err(Problem::new(codes::access::TENANT_FIELD, detail).at(path));
+        if key.label.len() > LABEL_BYTES_MAX || key.label.chars().any(char::is_control) {
+            let detail = format!("a label has at most {LABEL_BYTES_MAX} bytes of plain text");
+            return wrong(detail, "/label");
+        }
+        if key.expires_at.is_some_and(|end| end <= key.created_at) {
+            return wrong("the expiry has passed".to_owned(), "/expires_at");
+        }
+        // A try before this one may have got through, at an earlier moment.
+        let known = self.coordinator.read(|state| state.key(&key.id).cloned());
+        if known
+            .as_ref()
+            .is_some_and(|known| known.secret == key.secret)
+        {
+            return Ok(key_view(&known.unwrap_or(key)));
+        }
+        let view = key_view(&key);
+        let (id, tenant, role) = (key.id, key.tenant.clone(), key.role);
+        let command = commands::CreateKey {
+            key,
+            actor: caller.actor(),
+        };
+        // It answers one thing only where it is not refused.
+        let _ = self.propose(command).await?;
+        tracing::info!(
+            target: "audit", actor = %caller.credential, key = %id, %tenant, %role, "key created"
+        );
+        Ok(view)
+    }
+
+    fn usage_of(&self, tenant: &TenantId) -> rest::Usage {
+        let now = self.coordinator.now();
+        self.coordinator.read(|state| {
+            let (usage, holdings) = (state.usage(tenant), state.holdings(tenant));
+            rest::Usage {
+                tenant: tenant.to_string(),
+                tasks: usage.tasks,
+                proofs: usage.proofs,
+                failed: usage.failed,
+                core_seconds: usage.core_ms / 1000,
+                input_bytes: usage.input_bytes,
+                core_seconds_this_hour: usage.within(now) / 1000,
+                live_tasks: holdings.live_tasks,
+                queued_bytes: holdings.queued_bytes,
+                running: holdings.running,
+                plugins: holdings.plugins,
+                stored_bytes: holdings.stored_bytes,
+                quotas: quotas_view(&state.tenant(tenant).quotas),
+            }
+        })
+    }
+}
+
+/// The caller that a key stands for at a moment.
 fn holder(state: &State, key: &KeyHash, now: Millis) -> Option<Caller> {
     let record = state.key(&key.id)?;
     let known = KeyHash {

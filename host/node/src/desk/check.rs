@@ -7,13 +7,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Caller, InputCheck};
 use aureole_ledger::Digest;
 use aureole_prover::{Failure, Fault, Values};
 use aureole_store::Secret;
+use aureole_verbs::{Caller, CheckInput};
 use aureole_worker::{Provers, Sandboxes, Unsatisfied};
 
-use super::{Desk, blocking, circuits::usable, places::Places, storage};
+use super::{Desk, Handle, blocking, circuits::usable, places::Places, storage};
 
 /// Checks at a time, those that wait for a free process included. A check takes a tenth of a
 /// second; four keep consoles lively, and more would make proofs wait. One tenant has two of them at the
@@ -82,14 +82,13 @@ impl Checker {
 
 // === impl Desk ===
 
-impl Desk {
-    /// Says whether an input satisfies a circuit, and what it breaks.
-    pub(crate) async fn check_against(
+impl Handle<CheckInput> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        check: InputCheck,
+        check: CheckInput,
     ) -> Result<rest::CheckReport, Problem> {
-        let InputCheck {
+        let CheckInput {
             circuit,
             input,
             reveal,
@@ -134,17 +133,12 @@ impl Desk {
                 more: 0,
             }),
             Ok(Err(unsatisfied)) => Ok(report(&unsatisfied)),
-            Err(error) => {
-                let problem = error.to_problem().0;
-                let shown = Problem::named(&problem.code, &problem.detail);
-                Err(match problem.path {
-                    Some(path) => shown.at(path),
-                    None => shown,
-                })
-            }
+            Err(error) => Err(super::domain(&error.to_problem().0)),
         }
     }
+}
 
+impl Desk {
     /// A problem with the failures of its report, which the worker left in the depot. The problem
     /// stands without them if they cannot be read: it names the first ones itself.
     pub(super) async fn domain_in_full(&self, problem: &aureole_ledger::Problem) -> Problem {

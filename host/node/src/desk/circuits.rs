@@ -1,16 +1,14 @@
 //! Circuits: a plugin with parameters, prepared once.
 
-use std::time::Duration;
-
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Blob, Caller};
+use aureole_ledger::commands::RegisterCircuit;
 use aureole_ledger::{
-    CircuitId, CircuitRecord, CircuitState, Command, Digest, Outcome, PluginFacts, PluginRecord,
-    PluginState,
+    CircuitId, CircuitRecord, CircuitState, Digest, Outcome, PluginFacts, PluginRecord, PluginState,
 };
+use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
 use serde_json::Value;
 
-use super::{Desk, domain, intake::Incoming, plugins::sees, storage};
+use super::{Desk, Handle, domain, intake::Incoming, plugins::sees, storage};
 use crate::ids;
 
 /// Parameters are a few numbers and choices.
@@ -21,47 +19,30 @@ const CIRCUIT_BYTES_MAX: u64 = 64 << 20;
 
 // === impl Desk ===
 
-impl Desk {
-    /// Registers a circuit. Says whether it is new.
-    pub(crate) async fn make_circuit(
+impl Handle<GetCircuit> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        plugin: &rest::PluginRef,
-        params: Option<&Value>,
-    ) -> Result<(rest::Circuit, bool), Problem> {
-        let record = self.plugin_record(caller, plugin)?;
-        let (id, created) = self.register(caller, &record, plugin, params).await?;
-        Ok((
-            self.circuit_view(&self.circuit_record(caller, &id)?)
-                .await?,
-            created,
-        ))
-    }
-
-    /// One circuit, after waiting for the end of its preparation.
-    pub(crate) async fn show_circuit(
-        &self,
-        caller: &Caller,
-        id: &CircuitId,
-        wait: Duration,
+        GetCircuit { circuit: id, wait }: GetCircuit,
     ) -> Result<rest::Circuit, Problem> {
-        let mut record = self.circuit_record(caller, id)?;
+        let mut record = self.circuit_record(caller, &id)?;
         if let (CircuitState::Preparing, Some(task)) = (&record.state, record.task) {
             self.coordinator
                 .wait_task(task, |view| view.task.is_finished(), wait)
                 .await;
-            record = self.circuit_record(caller, id)?;
+            record = self.circuit_record(caller, &id)?;
         }
         self.circuit_view(&record).await
     }
+}
 
-    /// The circuit's canonical bytes.
-    pub(crate) async fn circuit_bytes(
+impl Handle<DownloadCircuit> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        id: &CircuitId,
+        DownloadCircuit { circuit }: DownloadCircuit,
     ) -> Result<Blob, Problem> {
-        let digest = self.ready_facts(caller, id)?.circuit_digest;
+        let digest = self.ready_facts(caller, &circuit)?.circuit_digest;
         let bytes = self
             .depot
             .get(&digest, CIRCUIT_BYTES_MAX)
@@ -69,7 +50,27 @@ impl Desk {
             .map_err(|error| storage(&error, "the circuit cannot be read"))?;
         Ok(Blob { digest, bytes })
     }
+}
 
+impl Handle<PutCircuit> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        PutCircuit { plugin, params }: PutCircuit,
+    ) -> Result<(rest::Circuit, bool), Problem> {
+        let record = self.plugin_record(caller, &plugin)?;
+        let (id, created) = self
+            .register(caller, &record, &plugin, params.as_ref())
+            .await?;
+        Ok((
+            self.circuit_view(&self.circuit_record(caller, &id)?)
+                .await?,
+            created,
+        ))
+    }
+}
+
+impl Desk {
     /// Makes sure that a plugin's circuit is registered, without waiting for its preparation. `plugin` is
     /// what the caller calls it.
     pub(super) async fn register(
@@ -131,7 +132,7 @@ impl Desk {
             .await
             .map_err(|error| self.not_stored(&error, "the parameters cannot be stored"))?;
         let task = ids::task_id().map_err(|error| storage(&error, "no randomness for an id"))?;
-        let command = Command::RegisterCircuit {
+        let command = RegisterCircuit {
             plugin,
             params,
             task,

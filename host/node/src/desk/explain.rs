@@ -1,19 +1,18 @@
 //! Why a task waits, for people; and whether a proof has a worker to wait for.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::Caller;
-use aureole_ledger::{Basis, CircuitId, Explanation, TaskId, TaskPhase, Wait, admit, explain};
+use aureole_ledger::{Basis, CircuitId, Explanation, TaskPhase, Wait, admit, explain};
+use aureole_verbs::{Caller, ExplainTask};
 
-use super::{Desk, domain};
+use super::{Desk, Handle, domain};
 
 // === impl Desk ===
 
-impl Desk {
-    /// Says why a task waits. A task that the archive has has ended, and waits for nothing.
-    pub(crate) async fn explain_task(
+impl Handle<ExplainTask> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        id: TaskId,
+        ExplainTask { task: id }: ExplainTask,
     ) -> Result<rest::Explanation, Problem> {
         let workers = self.coordinator.worker_views();
         let now = self.coordinator.now();
@@ -27,7 +26,9 @@ impl Desk {
         let detail = format!("task {id} has ended already: {}", task.state);
         Err(Problem::new(codes::task::FINISHED, detail))
     }
+}
 
+impl Desk {
     /// Refuses a proof that no joined worker has the memory for.
     pub(super) fn admit_proof(&self, circuit: &CircuitId) -> Result<(), Problem> {
         let workers = self.coordinator.worker_views();

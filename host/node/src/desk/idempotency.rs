@@ -8,9 +8,9 @@
 use std::sync::Arc;
 
 use aureole_api::{Problem, codes};
-use aureole_gateway::Caller;
 use aureole_ledger::{CircuitId, Idempotency, Millis, Priority, TaskId, TenantId};
 use aureole_store::Secret as Private;
+use aureole_verbs::Caller;
 use serde_json::Value;
 
 use super::{Desk, blocking, refused, tasks::INPUT_BYTES_MAX};
@@ -30,13 +30,13 @@ impl Desk {
     /// Returns an input as it is sealed, and what the ledger keeps of the submission's key. On a thread for
     /// such work: to write and hash eight MiB takes tens of milliseconds.
     pub(super) async fn take_input(
-        self: &Arc<Self>,
+        &self,
         tenant: &TenantId,
         circuit: Option<CircuitId>,
         asked: Asked,
         input: &Arc<Value>,
     ) -> Result<(Private, Option<Idempotency>), Problem> {
-        let (desk, tenant, input) = (Arc::clone(self), tenant.clone(), Arc::clone(input));
+        let (desk, tenant, input) = (self.clone(), tenant.clone(), Arc::clone(input));
         let taken = blocking(move || {
             let plain = Private::new(input.to_string().into_bytes());
             let idempotency = circuit.and_then(|circuit| {

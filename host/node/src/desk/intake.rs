@@ -37,8 +37,8 @@ pub(super) enum Incoming {
 pub(super) enum Submitted {
     /// The id of its task.
     As(TaskId),
-    /// The digests of its Idempotency-Key and request: whoever sends it again gets the one task, whatever
-    /// id it would have had.
+    /// The digests of its Idempotency-Key and request: a repeated submission gets the first one's task,
+    /// whatever its own id is.
     Under { key: Digest, request: Digest },
 }
 
@@ -211,9 +211,10 @@ impl Desk {
 
 #[cfg(test)]
 mod tests {
-    //! Who is let in beside what it has under way.
+    //! Submissions are admitted together with those that the tenant has under way.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+    use aureole_ledger::commands::{PutTenant, RegisterPlugin};
     use aureole_ledger::{Command, Outcome, Quotas};
 
     use super::*;
@@ -225,14 +226,14 @@ mod tests {
     /// Facts in which acme may have so much.
     fn state(quotas: Quotas) -> State {
         let mut state = State::default();
-        let made = state.apply(&Command::PutTenant {
+        let made = state.apply(&Command::from(PutTenant {
             tenant: acme(),
             weight: None,
             quotas: Some(quotas),
             suspended: None,
             actor: "test".to_owned(),
             now: 1,
-        });
+        }));
         assert_eq!(made, Outcome::TenantPut { created: true });
         state
     }
@@ -320,13 +321,13 @@ mod tests {
             ..Quotas::default()
         });
         let held = intake.admit(&state, &acme(), component(1), 1).unwrap();
-        let registered = state.apply(&Command::RegisterPlugin {
+        let registered = state.apply(&Command::from(RegisterPlugin {
             component: Digest::of(&[1]),
             bytes: 600,
             task: TaskId::from_bytes([9; 16]),
             now: 1,
             tenant: acme(),
-        });
+        }));
         assert!(matches!(registered, Outcome::PluginRegistered { .. }));
         let second = intake.admit(&state, &acme(), component(2), 1).unwrap();
         let third = intake.admit(&state, &acme(), component(3), 1).unwrap_err();

@@ -6,9 +6,9 @@
 //! another one, so that what was revoked never comes back.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{ApiKey, Caller, KeyHash};
 use aureole_ledger::limits::SPENT_KEY_KEPT_MS;
 use aureole_ledger::{KeyId, KeyRecord};
+use aureole_verbs::{ApiKey, Caller, KeyHash};
 
 use super::Desk;
 use super::admin::key_view;

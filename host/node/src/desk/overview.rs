@@ -1,21 +1,17 @@
 //! The cluster at one moment, for administrators: a look, at nobody's cost.
 
-use aureole_api::rest;
+use aureole_api::{Problem, rest};
 use aureole_coordinator::ClusterStatus;
-use aureole_gateway::Caller;
 use aureole_ledger::{State, TenantId};
+use aureole_verbs::{Caller, GetOverview, ListWorkers, Perform};
 
-use super::Desk;
+use super::{Desk, Handle};
 
 // === impl Desk ===
 
-impl Desk {
-    /// What waits, who works, who leads.
-    pub(super) async fn overview(
-        &self,
-        caller: &Caller,
-    ) -> Result<rest::Overview, aureole_api::Problem> {
-        let workers = self.list_workers(caller).await?.workers;
+impl Handle<GetOverview> for Desk {
+    async fn handle(&self, caller: &Caller, _: GetOverview) -> Result<rest::Overview, Problem> {
+        let workers = self.perform(caller, ListWorkers).await?.workers;
         let at = rest::Timestamp::from_millis(self.coordinator.now());
         let cluster = cluster(self.coordinator.standing());
         Ok(self.coordinator.read(|state| {

@@ -1,16 +1,17 @@
 //! Plugins: upload, list, show, share, retire.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Caller, Component};
+use aureole_ledger::commands;
 use aureole_ledger::limits::SHARED_WITH_MAX;
-use aureole_ledger::{Command, Digest, PluginRecord, PluginState, Role, TenantId, Visibility};
+use aureole_ledger::{Digest, PluginRecord, PluginState, Role, TenantId, Visibility};
+use aureole_verbs::{
+    Caller, GetPlugin, ListPlugins, ListVersions, Perform, PutPlugin, RetirePlugin, SharePlugin,
+};
 use bytes::Bytes;
-use tokio::io::AsyncReadExt as _;
 
-use super::{Desk, blocking, intake::Incoming, storage};
+use super::{Desk, Handle, blocking, intake::Incoming, storage};
 use crate::ids;
 
 /// Largest component: the limit of the runtime's pre-scan, which names it too.
@@ -18,18 +19,154 @@ pub(crate) const COMPONENT_BYTES_MAX: u64 = 8 << 20;
 
 // === impl Desk ===
 
-impl Desk {
-    /// Registers a component for inspection and says whether it is new. Only what is admitted, and
-    /// what its tenant has room for, is stored; what the ledger refuses after that is left to the
-    /// collector: the depot is shared by content, so the same bytes may be somebody's circuit or proof.
-    pub(crate) async fn upload(
+impl Handle<ListPlugins> for Desk {
+    async fn handle(&self, caller: &Caller, _: ListPlugins) -> Result<rest::PluginList, Problem> {
+        let records: Vec<PluginRecord> = self.coordinator.read(|state| {
+            state
+                .plugins()
+                .filter(|plugin| sees(caller, plugin))
+                .cloned()
+                .collect()
+        });
+        let mut list = self.plugin_list(caller, &records).await?;
+        list.plugins
+            .sort_by(|a, b| (&a.name, &a.version).cmp(&(&b.name, &b.version)));
+        Ok(list)
+    }
+}
+
+impl Handle<ListVersions> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        component: Component,
+        ListVersions { plugin }: ListVersions,
+    ) -> Result<rest::PluginList, Problem> {
+        let one = self.plugin_record(caller, &plugin)?;
+        let records: Vec<PluginRecord> = self.coordinator.read(|state| {
+            // A plugin that is still being inspected has no name yet.
+            let named = one.facts.iter();
+            let versions =
+                named.flat_map(|facts| state.plugin_versions(&caller.tenant, &facts.name));
+            versions.cloned().collect()
+        });
+        self.plugin_list(caller, &records).await
+    }
+}
+
+impl Handle<GetPlugin> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        GetPlugin { plugin, wait }: GetPlugin,
+    ) -> Result<rest::Plugin, Problem> {
+        let mut record = self.plugin_record(caller, &plugin)?;
+        if record.state == PluginState::Inspecting && !wait.is_zero() {
+            self.coordinator
+                .wait_task(record.task, |view| view.task.is_finished(), wait)
+                .await;
+            record = self.plugin_record(
+                caller,
+                &rest::PluginRef::Digest(*record.component.as_bytes()),
+            )?;
+        }
+        self.plugin_view(caller, &record, true).await
+    }
+}
+
+impl Handle<RetirePlugin> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        RetirePlugin { plugin, only_if }: RetirePlugin,
+    ) -> Result<rest::Plugin, Problem> {
+        let current = self.perform(caller, GetPlugin::now(plugin.clone()));
+        let _turn = self.turn(&only_if, current).await?;
+        let mut record = self.plugin_record(caller, &plugin)?;
+        let held = record.holders.contains_key(&caller.tenant);
+        if !held && caller.role != Role::Admin {
+            return Err(not_yours(&plugin));
+        }
+        let component = record.component;
+        // The record shown below says what came of it.
+        let _ = self
+            .propose(commands::RetirePlugin {
+                component,
+                now: self.coordinator.now(),
+                tenant: held.then(|| caller.tenant.clone()),
+                actor: caller.actor(),
+            })
+            .await?;
+        tracing::info!(target: "audit", actor = %caller.credential, plugin = %component, "plugin retired");
+        let now = self.coordinator.now();
+        record = self
+            .plugin_record(caller, &rest::PluginRef::Digest(*component.as_bytes()))
+            .unwrap_or(record);
+        if !record.holders.contains_key(&caller.tenant) && held {
+            // Others go on with it.
+            record.state = PluginState::Retired { at: now };
+        }
+        self.plugin_view(caller, &record, true).await
+    }
+}
+
+impl Handle<SharePlugin> for Desk {
+    async fn handle(&self, caller: &Caller, share: SharePlugin) -> Result<rest::Plugin, Problem> {
+        let SharePlugin {
+            plugin,
+            sharing,
+            only_if,
+        } = share;
+        let current = self.perform(caller, GetPlugin::now(plugin.clone()));
+        let _turn = self.turn(&only_if, current).await?;
+        let record = self.plugin_record(caller, &plugin)?;
+        if !record.holders.contains_key(&caller.tenant) {
+            return Err(not_yours(&plugin));
+        }
+        if sharing == rest::Sharing::Public && caller.role != Role::Admin {
+            let detail =
+                "only an administrator publishes: everybody means the same by a public name";
+            return Err(Problem::new(codes::access::FORBIDDEN, detail));
+        }
+        let visibility = match sharing {
+            rest::Sharing::Private => Visibility::Private,
+            rest::Sharing::Public => Visibility::Public,
+            rest::Sharing::Shared { with } => Visibility::Shared(tenants(&with)?),
+        };
+        let component = record.component;
+        // The record shown below says what came of it.
+        let _ = self
+            .propose(commands::SharePlugin {
+                component,
+                tenant: caller.tenant.clone(),
+                visibility,
+                actor: caller.actor(),
+                now: self.coordinator.now(),
+            })
+            .await?;
+        tracing::info!(target: "audit", actor = %caller.credential, plugin = %component, "plugin shared");
+        let record = self.plugin_record(caller, &rest::PluginRef::Digest(*component.as_bytes()))?;
+        self.plugin_view(caller, &record, true).await
+    }
+}
+
+/// Only a component that is admitted, and that its tenant has room for, is stored. If the ledger refuses it after
+/// that, the bytes are left to the collector: the depot is shared by content, so another tenant's circuit or proof
+/// may have the same bytes.
+impl Handle<PutPlugin> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        upload: PutPlugin,
     ) -> Result<(rest::Plugin, bool), Problem> {
-        let signature = component.signature().cloned();
-        let content = whole(component).await?;
+        let PutPlugin {
+            component: content,
+            signature,
+        } = upload;
         let bytes = content.len() as u64;
+        if bytes > COMPONENT_BYTES_MAX {
+            let detail = format!("the component has more than {COMPONENT_BYTES_MAX} bytes");
+            return Err(Problem::new(codes::plugin::TOO_LARGE, detail));
+        }
         let (digest, content) = blocking(move || (Digest::of(&content), content)).await?;
         let (known, new) = self.coordinator.read(|state| {
             let plugin = state.plugin(&digest);
@@ -48,7 +185,7 @@ impl Desk {
             .await
             .map_err(|error| self.not_stored(&error, "the component cannot be stored"))?;
         let task = ids::task_id().map_err(|error| storage(&error, "no randomness for an id"))?;
-        let command = Command::RegisterPlugin {
+        let command = commands::RegisterPlugin {
             component,
             bytes,
             task,
@@ -61,119 +198,26 @@ impl Desk {
         if let Some(signer) = signer {
             // The record shown below says what came of it.
             let _ = self
-                .propose(Command::SignPlugin { component, signer })
+                .propose(commands::SignPlugin { component, signer })
                 .await?;
         }
         let record = self.plugin_record(caller, &rest::PluginRef::Digest(*digest.as_bytes()))?;
         Ok((self.plugin_view(caller, &record, true).await?, new))
     }
+}
 
-    /// All plugins by name and version, without their schemas.
-    pub(crate) async fn list_plugins(&self, caller: &Caller) -> Result<rest::PluginList, Problem> {
-        let records: Vec<PluginRecord> = self.coordinator.read(|state| {
-            state
-                .plugins()
-                .filter(|plugin| sees(caller, plugin))
-                .cloned()
-                .collect()
-        });
+impl Desk {
+    /// Shows plugins without their schemas.
+    async fn plugin_list(
+        &self,
+        caller: &Caller,
+        records: &[PluginRecord],
+    ) -> Result<rest::PluginList, Problem> {
         let mut plugins = Vec::with_capacity(records.len());
-        for record in &records {
+        for record in records {
             plugins.push(self.plugin_view(caller, record, false).await?);
         }
-        plugins.sort_by(|a, b| (&a.name, &a.version).cmp(&(&b.name, &b.version)));
         Ok(rest::PluginList { plugins })
-    }
-
-    /// One plugin in full, after waiting for the end of its inspection.
-    pub(crate) async fn show_plugin(
-        &self,
-        caller: &Caller,
-        reference: &rest::PluginRef,
-        wait: Duration,
-    ) -> Result<rest::Plugin, Problem> {
-        let mut record = self.plugin_record(caller, reference)?;
-        if record.state == PluginState::Inspecting && !wait.is_zero() {
-            self.coordinator
-                .wait_task(record.task, |view| view.task.is_finished(), wait)
-                .await;
-            record = self.plugin_record(
-                caller,
-                &rest::PluginRef::Digest(*record.component.as_bytes()),
-            )?;
-        }
-        self.plugin_view(caller, &record, true).await
-    }
-
-    /// Takes a version out of use: for the caller's tenant, and for everybody when nobody else
-    /// uploaded the same bytes. An administrator whose tenant did not takes it out for everybody.
-    pub(crate) async fn retire(
-        &self,
-        caller: &Caller,
-        reference: &rest::PluginRef,
-    ) -> Result<rest::Plugin, Problem> {
-        let mut record = self.plugin_record(caller, reference)?;
-        let held = record.holders.contains_key(&caller.tenant);
-        if !held && caller.role != Role::Admin {
-            return Err(not_yours(reference));
-        }
-        let component = record.component;
-        // The record shown below says what came of it.
-        let _ = self
-            .propose(Command::RetirePlugin {
-                component,
-                now: self.coordinator.now(),
-                tenant: held.then(|| caller.tenant.clone()),
-                actor: caller.actor(),
-            })
-            .await?;
-        tracing::info!(target: "audit", actor = %caller.credential, plugin = %component, "plugin retired");
-        let now = self.coordinator.now();
-        record = self
-            .plugin_record(caller, &rest::PluginRef::Digest(*component.as_bytes()))
-            .unwrap_or(record);
-        if !record.holders.contains_key(&caller.tenant) && held {
-            // Others go on with it.
-            record.state = PluginState::Retired { at: now };
-        }
-        self.plugin_view(caller, &record, true).await
-    }
-
-    /// Says who may use the caller's plugin beside itself.
-    pub(crate) async fn share(
-        &self,
-        caller: &Caller,
-        reference: &rest::PluginRef,
-        sharing: rest::Sharing,
-    ) -> Result<rest::Plugin, Problem> {
-        let record = self.plugin_record(caller, reference)?;
-        if !record.holders.contains_key(&caller.tenant) {
-            return Err(not_yours(reference));
-        }
-        if sharing == rest::Sharing::Public && caller.role != Role::Admin {
-            let detail =
-                "only an administrator publishes: everybody means the same by a public name";
-            return Err(Problem::new(codes::access::FORBIDDEN, detail));
-        }
-        let visibility = match sharing {
-            rest::Sharing::Private => Visibility::Private,
-            rest::Sharing::Public => Visibility::Public,
-            rest::Sharing::Shared { with } => Visibility::Shared(tenants(&with)?),
-        };
-        let component = record.component;
-        // The record shown below says what came of it.
-        let _ = self
-            .propose(Command::SharePlugin {
-                component,
-                tenant: caller.tenant.clone(),
-                visibility,
-                actor: caller.actor(),
-                now: self.coordinator.now(),
-            })
-            .await?;
-        tracing::info!(target: "audit", actor = %caller.credential, plugin = %component, "plugin shared");
-        let record = self.plugin_record(caller, &rest::PluginRef::Digest(*component.as_bytes()))?;
-        self.plugin_view(caller, &record, true).await
     }
 
     /// The plugin that a caller means by a reference: by name alone, the newest that is ready, else
@@ -241,21 +285,6 @@ impl Desk {
         self.coordinator
             .read(|state| state.is_ambiguous(&caller.tenant, name, version.as_deref()))
     }
-}
-
-/// A component's bytes. The relay has them all before it asks the desk, so this takes no time.
-async fn whole(component: Component) -> Result<Bytes, Problem> {
-    let mut source = component.into_reader().take(COMPONENT_BYTES_MAX + 1);
-    let mut bytes = Vec::new();
-    source.read_to_end(&mut bytes).await.map_err(|_| {
-        let detail = format!("the upload broke off after {} bytes", bytes.len());
-        Problem::new(codes::request::BODY, detail)
-    })?;
-    if bytes.len() as u64 > COMPONENT_BYTES_MAX {
-        let detail = format!("the component has more than {COMPONENT_BYTES_MAX} bytes");
-        return Err(Problem::new(codes::plugin::TOO_LARGE, detail));
-    }
-    Ok(bytes.into())
 }
 
 /// Looks through a component without compiling it.

@@ -4,21 +4,24 @@ use std::collections::BTreeMap;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::Verdict;
-use aureole_gateway::{Blob, Caller, Verification};
-use aureole_ir::{Field, FieldElement};
-use aureole_ledger::{Digest, TaskId};
+use aureole_ir::FieldElement;
+use aureole_ledger::Digest;
+use aureole_verbs::{Blob, Caller, GetProof, VerifyProof};
 use bytes::Bytes;
 
-use super::{Desk, storage};
+use super::{Desk, Handle, contracts::field, storage};
 
 /// Proofs are a few kilobytes; a circuit with a thousand columns stays below this.
 const PROOF_BYTES_MAX: u64 = 1 << 20;
 
 // === impl Desk ===
 
-impl Desk {
-    /// The proof of a finished task.
-    pub(crate) async fn proof_of(&self, caller: &Caller, id: TaskId) -> Result<Blob, Problem> {
+impl Handle<GetProof> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        GetProof { task: id }: GetProof,
+    ) -> Result<Blob, Problem> {
         let task = self.task_anywhere(caller, id).await?;
         match (task.state, task.error, task.proof) {
             (rest::TaskState::Done, _, Some(proof)) => {
@@ -46,25 +49,19 @@ impl Desk {
             )),
         }
     }
+}
 
-    pub(super) async fn proof_blob(&self, digest: &Digest) -> Result<Bytes, Problem> {
-        self.depot
-            .get(digest, PROOF_BYTES_MAX)
-            .await
-            .map_err(|error| storage(&error, "the proof cannot be read"))
-    }
-
-    /// Whether a proof verifies under a circuit's key for exactly these public inputs.
-    pub(crate) async fn verdict(
+impl Handle<VerifyProof> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        request: Verification,
+        VerifyProof { circuit, claim }: VerifyProof,
     ) -> Result<rest::Verdict, Problem> {
-        let record = self.circuit_record(caller, &request.circuit)?;
-        let facts = self.ready_facts(caller, &request.circuit)?;
-        let inputs = self.circuit_view(&record).await?.public_inputs;
-        let flat = flat(&inputs, &request.public_inputs)?;
-        let proof = request.proof;
+        let record = self.circuit_record(caller, &circuit)?;
+        let facts = self.ready_facts(caller, &circuit)?;
+        let view = self.circuit_view(&record).await?;
+        let flat = flat(&view, &claim.public_inputs)?;
+        let proof = claim.proof;
         let revoked = self.revocation_of(&facts.key_digest);
         let expected = facts.proof_bytes as usize;
         if proof.len() != expected {
@@ -74,6 +71,15 @@ impl Desk {
             .one(&caller.tenant, facts.circuit_digest, flat, proof)
             .await
             .map(|found| verdict(found, revoked))
+    }
+}
+
+impl Desk {
+    pub(super) async fn proof_blob(&self, digest: &Digest) -> Result<Bytes, Problem> {
+        self.depot
+            .get(digest, PROOF_BYTES_MAX)
+            .await
+            .map_err(|error| storage(&error, "the proof cannot be read"))
     }
 }
 
@@ -114,9 +120,10 @@ pub(super) fn verdict(found: Verdict, revoked: Option<rest::Revocation>) -> rest
 /// Public inputs in the circuit's order, 32 little-endian bytes each; every name, length and
 /// element exactly right.
 pub(super) fn flat(
-    inputs: &[rest::PublicInput],
+    circuit: &rest::Circuit,
     given: &BTreeMap<String, Vec<[u8; 32]>>,
 ) -> Result<Vec<u8>, Problem> {
+    let (inputs, field) = (&circuit.public_inputs, field(circuit));
     if let Some(name) = given
         .keys()
         .find(|name| !inputs.iter().any(|input| input.name == **name))
@@ -141,7 +148,7 @@ pub(super) fn flat(
         for big_endian in values {
             let mut element = FieldElement(*big_endian);
             element.0.reverse();
-            if !element.is_canonical(Field::PallasBase) {
+            if !element.is_canonical(field) {
                 let detail = "the value is not below the field's modulus";
                 let code = codes::proof::PUBLIC_INPUTS_NON_CANONICAL;
                 return Err(Problem::new(code, detail).at(&path));

@@ -4,27 +4,30 @@ use std::error::Error;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::receipts::{Notary, NotaryError};
-use aureole_gateway::{Blob, Caller, LogRead};
-use aureole_ledger::{Digest, TaskId};
+use aureole_ledger::Digest;
 use aureole_receipts::{Checkpoint, Head, Log, LogError, Opening, Receipt, Tile, TileReader as _};
 use aureole_store::TileLogError;
+use aureole_verbs::{Blob, Caller, GetProof, GetReceipt, Perform, ReadLog};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{Desk, blocking, storage};
+use super::{Desk, Handle, blocking, storage};
 
 /// What reading the log in a thread of its own may meet.
 type Failure = Box<dyn Error + Send + Sync>;
 
 // === impl Desk ===
 
-impl Desk {
-    /// The receipt of a task's proof, with what only its owner is told.
-    pub(crate) async fn receipt_of(&self, caller: &Caller, id: TaskId) -> Result<Value, Problem> {
+impl Handle<GetReceipt> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        GetReceipt { task: id }: GetReceipt,
+    ) -> Result<Value, Problem> {
         let task = self.task_anywhere(caller, id).await?;
         let Some(accepted) = task.receipt else {
             // Not a proof, or none that was accepted: said as of the proof itself.
-            self.proof_of(caller, id).await?;
+            self.perform(caller, GetProof { task: id }).await?;
             let detail = format!("task {id} has no receipt");
             return Err(Problem::new(codes::task::NO_PROOF, detail));
         };
@@ -54,14 +57,15 @@ impl Desk {
         };
         serde_json::to_value(&receipt).map_err(|error| unavailable(&error))
     }
+}
 
-    /// What is read of the log itself.
-    pub(crate) async fn log_read(&self, _caller: &Caller, read: LogRead) -> Result<Blob, Problem> {
+impl Handle<ReadLog> for Desk {
+    async fn handle(&self, _: &Caller, read: ReadLog) -> Result<Blob, Problem> {
         match read {
-            LogRead::Key => Ok(blob(format!("{}\n", self.notary.verifier()).into_bytes())),
-            LogRead::Checkpoint => Ok(blob(self.newest().await?.1.into_bytes())),
-            LogRead::Tile(path) => self.tile(path).await,
-            LogRead::Inclusion { index, size } => {
+            ReadLog::Key => Ok(blob(format!("{}\n", self.notary.verifier()).into_bytes())),
+            ReadLog::Checkpoint => Ok(blob(self.newest().await?.1.into_bytes())),
+            ReadLog::Tile(path) => self.tile(path).await,
+            ReadLog::Inclusion { index, size } => {
                 let (head, note) = self.head_at(size).await?;
                 if index >= head.size {
                     return Err(beyond(index, head.size));
@@ -69,7 +73,7 @@ impl Desk {
                 self.proof_about(head, note, index, move |log| log.inclusion(index))
                     .await
             }
-            LogRead::Consistency { from, to } => {
+            ReadLog::Consistency { from, to } => {
                 let (head, note) = self.head_at(to).await?;
                 if from > head.size {
                     return Err(beyond(from, head.size));
@@ -79,7 +83,9 @@ impl Desk {
             }
         }
     }
+}
 
+impl Desk {
     async fn tile(&self, path: String) -> Result<Blob, Problem> {
         let unknown = || Problem::new(codes::log::TILE, "the log has no tile of this path");
         let tile: Tile = path.parse().map_err(|_| unknown())?;

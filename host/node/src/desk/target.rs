@@ -1,8 +1,8 @@
 //! What a submission is for: a circuit, or a plugin with parameters, whose circuit may be new.
 
 use aureole_api::{Problem, rest};
-use aureole_gateway::{Caller, Target};
 use aureole_ledger::{CircuitId, Digest, PluginRecord};
+use aureole_verbs::{Caller, Target};
 use serde_json::Value;
 
 use super::{Desk, circuits::usable};

@@ -2,22 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, MutexGuard, PoisonError};
-use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Caller, Sort, Submission, TaskFilter};
+use aureole_ledger::commands;
 use aureole_ledger::{
-    CircuitId, Command, Digest, Millis, Outcome, Role, TaskId, TaskKind, TaskPhase, TaskRecord,
-    TenantId,
+    CircuitId, Digest, Millis, Outcome, Role, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId,
 };
 use aureole_store::{ArchivedTask, Cursor, Order, Page, Secret};
 use aureole_telemetry::traceparent;
+use aureole_verbs::{Caller, CancelTask, GetTask, ListTasks, Sort, SubmitTask};
 use base64::Engine as _;
 use serde_json::Value;
 use tracing::{Instrument as _, Span};
 
 use super::{
-    Desk, blocking,
+    Desk, Handle, blocking,
     idempotency::Asked,
     intake::{Incoming, Submitted},
     no_history, storage,
@@ -28,19 +27,12 @@ pub(crate) const INPUT_BYTES_MAX: usize = 8 << 20;
 
 // === impl Desk ===
 
-impl Desk {
-    /// Commits a task under an id that the caller chose, and answers as soon as that is durable. The same
-    /// submission under the same id, also while the first is being made or at another leader, answers with the
-    /// one task.
-    ///
-    /// It is made on a task of its own: a caller who goes away leaves none half made.
-    pub(crate) async fn submit_as(
-        self: &Arc<Self>,
-        caller: &Caller,
-        id: TaskId,
-        submission: Submission,
-    ) -> Result<rest::Task, Problem> {
-        let (desk, caller) = (Arc::clone(self), caller.clone());
+/// A repeated submission with the same id answers with the first one's task, also while that is being made or at
+/// another leader. The submission runs on a task of its own, so it is completed even if the caller disconnects.
+impl Handle<SubmitTask> for Desk {
+    async fn handle(&self, caller: &Caller, submission: SubmitTask) -> Result<rest::Task, Problem> {
+        let (desk, caller) = (self.clone(), caller.clone());
+        let id = submission.task;
         let work = async move {
             let turn = {
                 let mut submitting = desk.submitting();
@@ -48,7 +40,7 @@ impl Desk {
                 Arc::clone(submitting.entry(id).or_default())
             };
             let held = turn.lock().await;
-            let made = desk.submit_task(&caller, id, submission).await;
+            let made = desk.submit_task(&caller, submission).await;
             drop(held);
             made
         };
@@ -61,7 +53,138 @@ impl Desk {
             )
         })?
     }
+}
 
+impl Handle<GetTask> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        GetTask { task: id, wait }: GetTask,
+    ) -> Result<rest::Task, Problem> {
+        if !wait.is_zero() && self.owns(caller, &id) {
+            self.coordinator
+                .wait_task(id, |view| view.task.is_finished(), wait)
+                .await;
+        }
+        self.task_anywhere(caller, id).await
+    }
+}
+
+impl Handle<ListTasks> for Desk {
+    async fn handle(&self, caller: &Caller, filter: ListTasks) -> Result<rest::TaskPage, Problem> {
+        let before = filter.before.as_deref().map(cursor).transpose()?;
+        if filter.tenant.as_ref().is_some_and(|of| !caller.sees(of)) {
+            // As if there were none.
+            let (tasks, next) = (Vec::new(), None);
+            return Ok(rest::TaskPage { tasks, next });
+        }
+        let plugin = match &filter.plugin {
+            Some(reference) => Some(self.plugin_record(caller, reference)?.component),
+            None => None,
+        };
+        let limit = filter.limit as usize;
+        // Before the archive: what moves there meanwhile is seen in one of them.
+        let live = self.live_tasks(caller, &filter, plugin.as_ref(), before.as_ref());
+        let archived = aureole_store::TaskFilter {
+            tenant: match &filter.tenant {
+                Some(of) => Some(of.to_string()),
+                None => (caller.role != Role::Admin).then(|| caller.tenant.to_string()),
+            },
+            kind: Some("prove".to_owned()),
+            state: filter.state.map(|state| state.name().to_owned()),
+            plugin: plugin.map(|component| component.to_string()),
+            circuit: filter.circuit.map(|circuit| circuit.to_string()),
+            code: filter.code.clone(),
+            since_ms: filter.since,
+            until_ms: filter.until,
+            order: match filter.sort {
+                Sort::Newest => Order::Newest,
+                Sort::Oldest => Order::Oldest,
+                Sort::Ended => Order::Ended,
+            },
+            after: before,
+            limit: filter.limit,
+        };
+        // Unfinished tasks are only in the ledger, so they are listed even when the archive is down. So are the
+        // tasks that ended last, because the ledger forgets the oldest first.
+        let asked = match filter.sort {
+            Sort::Newest | Sort::Oldest => filter.state.is_none_or(rest::TaskState::is_final),
+            Sort::Ended => live.len() < limit,
+        };
+        let page = match self.history.archive().filter(|_| asked) {
+            Some(archive) => archive
+                .list(&archived)
+                .await
+                .map_err(|error| storage(&error, "the archive cannot be read"))?,
+            None => Page {
+                tasks: Vec::new(),
+                next: None,
+            },
+        };
+        let mut tasks = Vec::with_capacity(live.len() + page.tasks.len());
+        for record in &live {
+            tasks.push(in_list(self.task_view(record).await?));
+        }
+        for archived in &page.tasks {
+            // Archived and not yet forgotten: the ledger's record is the same task.
+            if !live.iter().any(|record| record.id == archived.id) {
+                tasks.push(in_list(unarchived(archived)?));
+            }
+        }
+        let at = |task: &rest::Task| match filter.sort {
+            Sort::Newest | Sort::Oldest => task.submitted_at,
+            Sort::Ended => task.finished_at.unwrap_or(task.submitted_at),
+        };
+        tasks.sort_by(|a, b| (at(a), &a.id).cmp(&(at(b), &b.id)));
+        if filter.sort != Sort::Oldest {
+            tasks.reverse();
+        }
+        let more = page.next.is_some() || tasks.len() >= limit;
+        tasks.truncate(limit);
+        let next = tasks.last().filter(|_| more).and_then(|task| {
+            let id = task.id.parse().ok()?;
+            Some(
+                Cursor {
+                    at_ms: at(task).millis(),
+                    id,
+                }
+                .to_string(),
+            )
+        });
+        Ok(rest::TaskPage { tasks, next })
+    }
+}
+
+impl Handle<CancelTask> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        CancelTask { task: id, only_if }: CancelTask,
+    ) -> Result<rest::Task, Problem> {
+        let _turn = self.turn(&only_if, self.task_anywhere(caller, id)).await?;
+        if !self.owns(caller, &id) {
+            let task = self.task_anywhere(caller, id).await?;
+            if task.state == rest::TaskState::Cancelled {
+                // Asked again, also when the ledger has forgotten it.
+                return Ok(task);
+            }
+            return Err(Problem::new(
+                codes::task::FINISHED,
+                format!("task {id} has ended already: {}", task.state),
+            ));
+        }
+        // The record shown below says what came of it.
+        let _ = self
+            .propose(commands::CancelTask {
+                task: id,
+                now: self.coordinator.now(),
+            })
+            .await?;
+        self.task_anywhere(caller, id).await
+    }
+}
+
+impl Desk {
     fn submitting(&self) -> MutexGuard<'_, BTreeMap<TaskId, Arc<tokio::sync::Mutex<()>>>> {
         self.submitting
             .lock()
@@ -70,22 +193,22 @@ impl Desk {
 
     /// A repeated submission under the same idempotency key answers with the first one's task.
     async fn submit_task(
-        self: &Arc<Self>,
+        &self,
         caller: &Caller,
-        fresh: TaskId,
-        submission: Submission,
+        submission: SubmitTask,
     ) -> Result<rest::Task, Problem> {
-        if self.coordinator.read(|state| state.task(&fresh).is_some()) {
-            // An earlier try got through.
-            return self.task_anywhere(caller, fresh).await;
-        }
-        let Submission {
+        let SubmitTask {
+            task: fresh,
             target,
             input,
             priority,
             deadline,
             idempotency_key: key,
         } = submission;
+        if self.coordinator.read(|state| state.task(&fresh).is_some()) {
+            // An earlier try got through.
+            return self.task_anywhere(caller, fresh).await;
+        }
         let found = self.find(caller, &target)?;
         let asked = Asked {
             priority,
@@ -117,7 +240,7 @@ impl Desk {
         };
         let let_in = self.let_in(&caller.tenant, incoming)?;
         let input = self.seal(fresh, plain).await?;
-        let command = Command::SubmitTask {
+        let command = commands::SubmitTask {
             task: fresh,
             circuit,
             input,
@@ -245,21 +368,6 @@ impl Desk {
         }
     }
 
-    /// A task, after waiting for its end.
-    pub(crate) async fn show_task(
-        &self,
-        caller: &Caller,
-        id: TaskId,
-        wait: Duration,
-    ) -> Result<rest::Task, Problem> {
-        if !wait.is_zero() && self.owns(caller, &id) {
-            self.coordinator
-                .wait_task(id, |view| view.task.is_finished(), wait)
-                .await;
-        }
-        self.task_anywhere(caller, id).await
-    }
-
     /// Whether the ledger has a task that the caller may know of.
     pub(super) fn owns(&self, caller: &Caller, id: &TaskId) -> bool {
         let of = |task: &TaskRecord| caller.sees(&task.tenant);
@@ -301,107 +409,23 @@ impl Desk {
                 .parse()
                 .map_err(|error| storage(&error, "a proof's digest does not read"))?;
             let bytes = self.proof_blob(&digest).await?;
-            proof.base64 = Some(base64::engine::general_purpose::STANDARD.encode(bytes));
-        }
-        Ok(view)
-    }
-
-    /// A page of tasks in the order asked for: those of the ledger and those of the archive as one list.
-    pub(crate) async fn list_tasks(
-        &self,
-        caller: &Caller,
-        filter: TaskFilter,
-    ) -> Result<rest::TaskPage, Problem> {
-        let before = filter.before.as_deref().map(cursor).transpose()?;
-        if filter.tenant.as_ref().is_some_and(|of| !caller.sees(of)) {
-            // As if there were none.
-            let (tasks, next) = (Vec::new(), None);
-            return Ok(rest::TaskPage { tasks, next });
-        }
-        let plugin = match &filter.plugin {
-            Some(reference) => Some(self.plugin_record(caller, reference)?.component),
-            None => None,
-        };
-        let limit = filter.limit as usize;
-        // Before the archive: what moves there meanwhile is seen in one of them.
-        let live = self.live_tasks(caller, &filter, plugin.as_ref(), before.as_ref());
-        let archived = aureole_store::TaskFilter {
-            tenant: match &filter.tenant {
-                Some(of) => Some(of.to_string()),
-                None => (caller.role != Role::Admin).then(|| caller.tenant.to_string()),
-            },
-            kind: Some("prove".to_owned()),
-            state: filter.state.map(|state| state.name().to_owned()),
-            plugin: plugin.map(|component| component.to_string()),
-            circuit: filter.circuit.map(|circuit| circuit.to_string()),
-            code: filter.code.clone(),
-            since_ms: filter.since,
-            until_ms: filter.until,
-            order: match filter.sort {
-                Sort::Newest => Order::Newest,
-                Sort::Oldest => Order::Oldest,
-                Sort::Ended => Order::Ended,
-            },
-            after: before,
-            limit: filter.limit,
-        };
-        // What has not ended is not in history, and listed while that is away. What ended last is in the
-        // ledger: who ended first is forgotten first.
-        let asked = match filter.sort {
-            Sort::Newest | Sort::Oldest => filter.state.is_none_or(rest::TaskState::is_final),
-            Sort::Ended => live.len() < limit,
-        };
-        let page = match self.history.archive().filter(|_| asked) {
-            Some(archive) => archive
-                .list(&archived)
-                .await
-                .map_err(|error| storage(&error, "the archive cannot be read"))?,
-            None => Page {
-                tasks: Vec::new(),
-                next: None,
-            },
-        };
-        let mut tasks = Vec::with_capacity(live.len() + page.tasks.len());
-        for record in &live {
-            tasks.push(in_list(self.task_view(record).await?));
-        }
-        for archived in &page.tasks {
-            // Archived and not yet forgotten: the ledger's record is the same task.
-            if !live.iter().any(|record| record.id == archived.id) {
-                tasks.push(in_list(unarchived(archived)?));
+            proof.base64 = Some(base64::engine::general_purpose::STANDARD.encode(&bytes));
+            let calldata = self.calldata(&view, &bytes).await?;
+            if let Some(proof) = &mut view.proof {
+                proof.calldata = calldata;
             }
         }
-        let at = |task: &rest::Task| match filter.sort {
-            Sort::Newest | Sort::Oldest => task.submitted_at,
-            Sort::Ended => task.finished_at.unwrap_or(task.submitted_at),
-        };
-        tasks.sort_by(|a, b| (at(a), &a.id).cmp(&(at(b), &b.id)));
-        if filter.sort != Sort::Oldest {
-            tasks.reverse();
-        }
-        let more = page.next.is_some() || tasks.len() >= limit;
-        tasks.truncate(limit);
-        let next = tasks.last().filter(|_| more).and_then(|task| {
-            let id = task.id.parse().ok()?;
-            Some(
-                Cursor {
-                    at_ms: at(task).millis(),
-                    id,
-                }
-                .to_string(),
-            )
-        });
-        Ok(rest::TaskPage { tasks, next })
+        Ok(view)
     }
 
     fn live_tasks(
         &self,
         caller: &Caller,
-        filter: &TaskFilter,
+        filter: &ListTasks,
         plugin: Option<&Digest>,
         before: Option<&Cursor>,
     ) -> Vec<TaskRecord> {
-        let TaskFilter { state, sort, .. } = *filter;
+        let ListTasks { state, sort, .. } = *filter;
         let phase = state.map(|state| match state {
             rest::TaskState::Queued => TaskPhase::Queued,
             rest::TaskState::Running => TaskPhase::Running,
@@ -460,33 +484,6 @@ impl Desk {
             tasks.filter(is_asked).take(limit).cloned().collect()
         })
     }
-
-    /// Cancels a task; the answer shows it as it stands then.
-    pub(crate) async fn cancel_task(
-        &self,
-        caller: &Caller,
-        id: TaskId,
-    ) -> Result<rest::Task, Problem> {
-        if !self.owns(caller, &id) {
-            let task = self.task_anywhere(caller, id).await?;
-            if task.state == rest::TaskState::Cancelled {
-                // Asked again, also when the ledger has forgotten it.
-                return Ok(task);
-            }
-            return Err(Problem::new(
-                codes::task::FINISHED,
-                format!("task {id} has ended already: {}", task.state),
-            ));
-        }
-        // The record shown below says what came of it.
-        let _ = self
-            .propose(Command::CancelTask {
-                task: id,
-                now: self.coordinator.now(),
-            })
-            .await?;
-        self.task_anywhere(caller, id).await
-    }
 }
 
 /// Where a task stands in a list of this order.
@@ -507,8 +504,7 @@ fn is_past(task: &TaskRecord, cursor: &Cursor, sort: Sort) -> bool {
     }
 }
 
-/// Reads a cursor. One of a time that no history can hold is none of ours: asked for it, the archive would
-/// seem to fail.
+/// Reads a cursor. It refuses times beyond the archive's range, which the archive would answer with an error.
 fn cursor(text: &str) -> Result<Cursor, Problem> {
     let read: Option<Cursor> = text.parse().ok();
     let known = read.filter(|cursor| i64::try_from(cursor.at_ms).is_ok());

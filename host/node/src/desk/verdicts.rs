@@ -4,12 +4,13 @@
 use std::sync::Arc;
 
 use aureole_api::{Problem, rest};
-use aureole_coordinator::{Verdict, Verifier as _, VerifyError};
-use aureole_gateway::{BatchVerification, Caller};
+use aureole_coordinator::{Claim, Verdict, Verifier as _, VerifyError};
 use aureole_ledger::{Digest, TenantId};
+use aureole_verbs::{Caller, VerifyProofs};
+use aureole_worker::Contract;
 
 use super::{
-    Desk,
+    Desk, Handle,
     places::Places,
     proofs::{flat, verdict, wrong_length},
     storage,
@@ -48,9 +49,15 @@ impl Verifications {
         public_inputs: Vec<u8>,
         proof: Vec<u8>,
     ) -> Result<Verdict, Problem> {
-        let verifier = Arc::clone(&self.verifier);
-        let work = async move { verifier.verify(circuit, public_inputs, proof).await };
-        self.run(tenant, work).await
+        let claim = Claim {
+            public_inputs,
+            proof,
+        };
+        let mut verdicts = self.many(tenant, circuit, vec![claim]).await?;
+        verdicts.pop().ok_or_else(|| {
+            let reason = "it returned no verdict".to_owned();
+            storage(&VerifyError { reason }, "the verifier could not be asked")
+        })
     }
 
     /// Verifies many proofs of a circuit, each with its public inputs.
@@ -58,11 +65,22 @@ impl Verifications {
         &self,
         tenant: &TenantId,
         circuit: Digest,
-        claims: Vec<(Vec<u8>, Vec<u8>)>,
+        claims: Vec<Claim>,
     ) -> Result<Vec<Verdict>, Problem> {
         let verifier = Arc::clone(&self.verifier);
-        let work = async move { verifier.verify_batch(circuit, &claims).await };
+        let work = async move { verifier.verify(circuit, &claims).await };
         self.run(tenant, work).await
+    }
+
+    /// Writes the contract that verifies a circuit's proofs.
+    pub(super) async fn contract(
+        &self,
+        tenant: &TenantId,
+        circuit: Digest,
+    ) -> Result<Contract, Problem> {
+        let verifier = Arc::clone(&self.verifier);
+        self.run(tenant, async move { verifier.contract(circuit).await })
+            .await
     }
 
     /// Does the work if there is room.
@@ -78,16 +96,15 @@ impl Verifications {
 
 // === impl Desk ===
 
-impl Desk {
-    /// Whether each proof verifies under the circuit's key for exactly its public inputs.
-    pub(crate) async fn verdicts(
+impl Handle<VerifyProofs> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        batch: BatchVerification,
+        batch: VerifyProofs,
     ) -> Result<Vec<rest::Verdict>, Problem> {
         let record = self.circuit_record(caller, &batch.circuit)?;
         let facts = self.ready_facts(caller, &batch.circuit)?;
-        let inputs = self.circuit_view(&record).await?.public_inputs;
+        let view = self.circuit_view(&record).await?;
         let revoked = self.revocation_of(&facts.key_digest);
         let expected = facts.proof_bytes as usize;
         // A proof of another length is none of the circuit's: it never reaches the verifier.
@@ -98,12 +115,15 @@ impl Desk {
                 let path = problem.path().unwrap_or_default().to_owned();
                 problem.at(format!("/proofs/{index}{path}"))
             };
-            let flat = flat(&inputs, &claim.public_inputs).map_err(place)?;
+            let flat = flat(&view, &claim.public_inputs).map_err(place)?;
             let found = claim.proof.len();
             let is_known = found != expected;
             verdicts.push(is_known.then(|| wrong_length(found, expected, revoked.clone())));
             if found == expected {
-                claims.push((flat, claim.proof));
+                claims.push(Claim {
+                    public_inputs: flat,
+                    proof: claim.proof,
+                });
             }
         }
         let found = self

@@ -3,22 +3,23 @@
 use std::collections::BTreeSet;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::Caller;
-use aureole_ledger::{
-    CircuitId, CircuitRecord, CircuitState, Command, Digest, Outcome, State, VerifyingKeyName,
+use aureole_ledger::commands;
+use aureole_ledger::{CircuitRecord, CircuitState, Digest, Outcome, State, VerifyingKeyName};
+use aureole_verbs::{
+    Caller, GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, Perform, PublishVerifyingKey,
+    RevokeVerifyingKey,
 };
 
-use super::Desk;
 use super::plugins::sees;
+use super::{Desk, Handle};
 
 // === impl Desk ===
 
-impl Desk {
-    /// Every name of keys that a caller may see, and the revocations of keys that it can use. Those of
-    /// others are others' business, like their names.
-    pub(crate) async fn list_verifying_keys(
+impl Handle<ListVerifyingKeys> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
+        _: ListVerifyingKeys,
     ) -> Result<rest::VerifyingKeyList, Problem> {
         Ok(self.coordinator.read(|state| rest::VerifyingKeyList {
             keys: state
@@ -29,15 +30,16 @@ impl Desk {
             revocations: revocations(state, caller),
         }))
     }
+}
 
-    /// The keys under a name.
-    pub(crate) async fn show_verifying_key(
+impl Handle<GetVerifyingKey> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        name: &str,
+        GetVerifyingKey { name }: GetVerifyingKey,
     ) -> Result<rest::VerifyingKey, Problem> {
         let found = self.coordinator.read(|state| {
-            let name = named(state, caller, name)?;
+            let name = named(state, caller, &name)?;
             Some(key_view(state, name))
         });
         found.ok_or_else(|| {
@@ -45,33 +47,13 @@ impl Desk {
             Problem::new(codes::verifying_key::UNKNOWN, detail)
         })
     }
+}
 
-    /// Makes a circuit's key the current one under a name.
-    pub(crate) async fn publish_verifying_key(
+impl Handle<GetCircuitKey> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        name: &str,
-        circuit: CircuitId,
-    ) -> Result<rest::VerifyingKey, Problem> {
-        self.ready_facts(caller, &circuit)?;
-        // Under a name of its own, whoever else has the same.
-        let command = Command::PublishVerifyingKey {
-            name: name.to_owned(),
-            circuit,
-            tenant: caller.tenant.clone(),
-            now: self.coordinator.now(),
-        };
-        match self.propose(command).await? {
-            Outcome::VerifyingKeyPublished { .. } => self.show_verifying_key(caller, name).await,
-            _ => Err(other_answer()),
-        }
-    }
-
-    /// A circuit's key.
-    pub(crate) async fn show_circuit_key(
-        &self,
-        caller: &Caller,
-        circuit: CircuitId,
+        GetCircuitKey { circuit }: GetCircuitKey,
     ) -> Result<rest::CircuitKey, Problem> {
         let facts = self.ready_facts(caller, &circuit)?;
         let (names, revoked) = self.coordinator.read(|state| {
@@ -94,13 +76,43 @@ impl Desk {
             revoked,
         })
     }
+}
 
-    /// Revokes a circuit's key for good: every circuit that has it is refused from now on.
-    pub(crate) async fn revoke_verifying_key(
+impl Handle<PublishVerifyingKey> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        circuit: CircuitId,
-        reason: String,
+        publish: PublishVerifyingKey,
+    ) -> Result<rest::VerifyingKey, Problem> {
+        let PublishVerifyingKey {
+            name,
+            circuit,
+            only_if,
+        } = publish;
+        let current = self.perform(caller, GetVerifyingKey { name: name.clone() });
+        let _turn = self.turn(&only_if, current).await?;
+        self.ready_facts(caller, &circuit)?;
+        // Each tenant has its own names, so another tenant may use the same one.
+        let command = commands::PublishVerifyingKey {
+            name: name.clone(),
+            circuit,
+            tenant: caller.tenant.clone(),
+            now: self.coordinator.now(),
+        };
+        match self.propose(command).await? {
+            Outcome::VerifyingKeyPublished { .. } => {
+                self.perform(caller, GetVerifyingKey { name }).await
+            }
+            _ => Err(other_answer()),
+        }
+    }
+}
+
+impl Handle<RevokeVerifyingKey> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        RevokeVerifyingKey { circuit, reason }: RevokeVerifyingKey,
     ) -> Result<rest::CircuitKey, Problem> {
         let key = self.ready_facts(caller, &circuit)?.key_digest;
         let (bytes, max) = (reason.len(), aureole_ledger::limits::REASON_BYTES_MAX);
@@ -115,7 +127,7 @@ impl Desk {
         if reason.chars().any(char::is_control) {
             return refused("the reason has control characters; it is plain text".to_owned());
         }
-        let command = Command::RevokeVerifyingKey {
+        let command = commands::RevokeVerifyingKey {
             key,
             reason,
             actor: caller.actor(),
@@ -127,20 +139,22 @@ impl Desk {
                     target: "audit", actor = %caller.credential, %key, %circuit, failed,
                     "verifying key revoked"
                 );
-                self.show_circuit_key(caller, circuit).await
+                self.perform(caller, GetCircuitKey { circuit }).await
             }
             _ => Err(other_answer()),
         }
     }
+}
 
+impl Desk {
     /// That a circuit's key is revoked, if it is.
     pub(super) fn revocation_of(&self, key: &Digest) -> Option<rest::Revocation> {
         self.coordinator.read(|state| revoked(state, key))
     }
 }
 
-/// The keys that a caller means by a name: its tenant's. An administrator, who sees everybody's, also
-/// means those of the one tenant that has the name.
+/// The keys that a caller means by a name: its own tenant's. For an administrator, who sees all tenants, also
+/// those of the only tenant that has the name.
 fn named<'a>(state: &'a State, caller: &Caller, name: &str) -> Option<&'a VerifyingKeyName> {
     let own = state.verifying_key_named(&caller.tenant, name);
     own.or_else(|| {

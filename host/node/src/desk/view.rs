@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::Caller;
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Completion, Digest, PluginRecord, PluginState, Stage,
     TaskKind, TaskPhase, TaskRecord, TenantId, Visibility,
 };
+use aureole_verbs::Caller;
 use serde_json::Value;
 
 use super::{Desk, domain, storage};
@@ -121,6 +121,7 @@ impl Desk {
             regions: Vec::new(),
             lints: Vec::new(),
             estimate: None,
+            contract: None,
             problem: None,
         };
         match &record.state {
@@ -141,6 +142,7 @@ impl Desk {
                 view.regions = part(&report, "regions")?.unwrap_or_default();
                 view.lints = part(&report, "lints")?.unwrap_or_default();
                 view.estimate = part(&report, "estimate")?;
+                view.contract = part(&report, "contract")?;
             }
         }
         Ok(view)
@@ -194,6 +196,7 @@ impl Desk {
                 bytes: facts.proof_bytes.into(),
                 url: format!("/api/v1/tasks/{}/proof", record.id),
                 base64: None,
+                calldata: None,
             });
             view.public_inputs = Some(self.public_inputs(&facts.report, public_inputs).await?);
             view.receipt = record.accepted.map(|accepted| rest::TaskReceipt {

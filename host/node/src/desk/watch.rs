@@ -1,30 +1,29 @@
 //! A task as it changes, for those who watch it.
 
-use std::time::Duration;
-
 use aureole_api::{Problem, rest};
 use aureole_coordinator::TaskView;
-use aureole_gateway::{Caller, Seen};
-use aureole_ledger::{TaskId, TaskPhase};
+use aureole_ledger::TaskPhase;
+use aureole_verbs::{Caller, Seen, WatchTask};
 
 use super::{
-    Desk,
+    Desk, Handle,
     view::{stage_name, task_state},
 };
 
 // === impl Desk ===
 
-impl Desk {
-    /// A task, after waiting until it does not stand any more where it was seen.
-    pub(crate) async fn changed_task(
+impl Handle<WatchTask> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        id: TaskId,
-        seen: &Seen,
-        wait: Duration,
+        WatchTask {
+            task: id,
+            seen,
+            wait,
+        }: WatchTask,
     ) -> Result<rest::Task, Problem> {
         if !wait.is_zero() && self.owns(caller, &id) {
-            let has_changed = |view: &TaskView| view.task.is_finished() || standing(view) != *seen;
+            let has_changed = |view: &TaskView| view.task.is_finished() || standing(view) != seen;
             self.coordinator.wait_task(id, has_changed, wait).await;
         }
         self.task_anywhere(caller, id).await

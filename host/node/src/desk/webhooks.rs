@@ -1,74 +1,43 @@
 //! Webhooks: made, shown, tried, replayed.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::{Caller, NewWebhook};
+use aureole_ledger::commands;
 use aureole_ledger::limits::WEBHOOKS_OF_TENANT_MAX;
 use aureole_ledger::{
-    Command, Delivery, DeliveryState, EventKind, Failure, Settlement, State, TaskId, WebhookChange,
+    Delivery, DeliveryState, EventKind, Failure, Settlement, State, TaskId, WebhookChange,
     WebhookId, WebhookRecord,
 };
+use aureole_verbs::{
+    Caller, CreateWebhook, DeleteWebhook, GetWebhook, ListDeliveries, ListWebhooks, ReplayDelivery,
+    RotateWebhookSecret, TestWebhook, Verb,
+};
+use aureole_webhooks::limits::{ANSWER_END_MAX, ATTEMPT_MAX};
 use aureole_webhooks::{Courier, Denied, Letter, Progress, SendError, SigningKey};
 use tokio::time::Instant;
 
-use super::{Desk, no_history, storage, tasks::unarchived};
+use super::{Desk, Handle, no_history, storage, tasks::unarchived};
 use crate::post::{event_id, test_event};
 
 /// Deliveries that wait and are shown; those that ended are bounded by the ledger.
 const PENDING_SHOWN_MAX: usize = 100;
 
+const _: () = assert!(
+    <TestWebhook as Verb>::TAKES.as_millis()
+        >= ATTEMPT_MAX.as_millis() + ANSWER_END_MAX.as_millis(),
+    "a test lasts as long as its receiver may take"
+);
+
 // === impl Desk ===
 
-impl Desk {
-    /// Lets the desk send. Without it webhooks are off.
-    pub(crate) fn deliver_by(&self, courier: Courier) {
-        // Set once, when the desk opens.
-        drop(self.courier.set(courier));
-    }
-
-    /// The keys that a webhook's events are signed with, the newest first: more than one for a time after its
-    /// secret was rotated. They follow from the members' secret: a new leader has them, and no log or snapshot
-    /// does.
-    pub(crate) fn signing_keys(&self, webhook: &WebhookId) -> Vec<SigningKey> {
-        let status = self.coordinator.read(|state| state.webhook_status(webhook));
-        let numbers = status.secrets(self.coordinator.now()).rev();
-        numbers
-            .map(|number| self.signing_key(webhook, number))
-            .collect()
-    }
-
-    /// The key of a webhook's secret, by its number.
-    fn signing_key(&self, webhook: &WebhookId, number: u32) -> SigningKey {
-        let digits = number.to_be_bytes();
-        let parts: &[&[u8]] = match number {
-            // Of the time before there were numbers.
-            0 => &[webhook.as_bytes()],
-            _ => &[webhook.as_bytes(), &digits],
-        };
-        let key = self.secret.digest("webhook signing key", parts);
-        SigningKey::from_bytes(*key.as_bytes())
-    }
-
-    /// Shows a webhook with its newest secret.
-    fn reveal_webhook(&self, caller: &Caller, id: WebhookId) -> Result<rest::Webhook, Problem> {
-        let mut view = self.show_webhook(caller, id)?;
-        let newest = self
-            .coordinator
-            .read(|state| state.webhook_status(&id))
-            .secret;
-        view.secret = Some(self.signing_key(&id, newest).reveal());
-        Ok(view)
-    }
-
-    /// Makes a webhook under an id that the caller chose, or that its key stands for.
-    pub(crate) async fn create_webhook(
+impl Handle<CreateWebhook> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        fresh: WebhookId,
-        request: NewWebhook,
+        CreateWebhook { fresh, request }: CreateWebhook,
     ) -> Result<rest::Webhook, Problem> {
         let courier = self.courier()?;
         let id = self.webhook_id(caller, fresh, request.idempotency_key.as_deref());
-        // Before the look-up: whoever may have no more makes nobody ask for names.
+        // Before the look-up of the name: a tenant at its limit causes none.
         self.admit_webhook(caller, id)?;
         let checked = courier.check(&request.url).await;
         checked.map_err(|denied| denied_problem(&denied))?;
@@ -81,93 +50,49 @@ impl Desk {
             created_at: self.coordinator.now(),
             missed: 0,
         };
-        let _ = self.propose(Command::CreateWebhook { webhook }).await?;
+        let _ = self.propose(commands::CreateWebhook { webhook }).await?;
         self.reveal_webhook(caller, id)
     }
+}
 
-    /// Gives a webhook a new secret; the one before signs as well for a time.
-    pub(crate) async fn rotate_secret(
-        &self,
-        caller: &Caller,
-        id: WebhookId,
-    ) -> Result<rest::Webhook, Problem> {
-        self.change_webhook(caller, id, WebhookChange::RotateSecret)
-            .await?;
-        self.reveal_webhook(caller, id)
-    }
-
-    async fn change_webhook(
-        &self,
-        caller: &Caller,
-        webhook: WebhookId,
-        change: WebhookChange,
-    ) -> Result<(), Problem> {
-        let command = Command::ChangeWebhook {
-            webhook,
-            tenant: caller.tenant.clone(),
-            change,
-            now: self.coordinator.now(),
-        };
-        self.propose(command).await.map(drop)
-    }
-
-    /// Refuses one more than a tenant may have. One that is asked for again is there already.
-    fn admit_webhook(&self, caller: &Caller, id: WebhookId) -> Result<(), Problem> {
-        let (known, count) = self.coordinator.read(|state| {
-            let count = state.webhooks_of(&caller.tenant).count();
-            (state.webhook(&id).is_some(), count as u64)
-        });
-        if known || count < WEBHOOKS_OF_TENANT_MAX {
-            return Ok(());
-        }
-        let detail = format!("there are {count} webhooks already");
-        Err(Problem::new(codes::webhook::LIMIT, detail))
-    }
-
-    fn webhook_id(&self, caller: &Caller, fresh: WebhookId, key: Option<&str>) -> WebhookId {
-        let Some(key) = key else { return fresh };
-        let parts = [caller.tenant.as_str().as_bytes(), key.as_bytes()];
-        let digest = self.secret.digest("webhook idempotency key", &parts);
-        let half = digest.as_bytes().first_chunk::<16>();
-        half.map_or(fresh, |half| WebhookId::from_bytes(*half))
-    }
-
-    /// The tenant's webhooks.
-    pub(crate) fn list_webhooks(&self, caller: &Caller) -> rest::WebhookList {
+impl Handle<ListWebhooks> for Desk {
+    async fn handle(&self, caller: &Caller, _: ListWebhooks) -> Result<rest::WebhookList, Problem> {
         let webhooks = self.coordinator.read(|state| {
             let of_tenant = state.webhooks_of(&caller.tenant);
             of_tenant.map(|record| view(state, record)).collect()
         });
-        rest::WebhookList { webhooks }
+        Ok(rest::WebhookList { webhooks })
     }
+}
 
-    /// One webhook.
-    pub(crate) fn show_webhook(
+impl Handle<GetWebhook> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        id: WebhookId,
+        GetWebhook { webhook }: GetWebhook,
     ) -> Result<rest::Webhook, Problem> {
-        self.coordinator
-            .read(|state| Ok(view(state, owned(state, caller, id)?)))
+        self.show_webhook(caller, webhook)
     }
+}
 
-    /// Ends a webhook.
-    pub(crate) async fn delete_webhook(
+impl Handle<DeleteWebhook> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        webhook: WebhookId,
+        DeleteWebhook { webhook }: DeleteWebhook,
     ) -> Result<(), Problem> {
         let tenant = caller.tenant.clone();
-        let command = Command::DeleteWebhook { webhook, tenant };
+        let command = commands::DeleteWebhook { webhook, tenant };
         self.propose(command).await.map(drop)
     }
+}
 
-    /// Sends a test event, once. A receiver that takes it answers again: a disabled webhook is enabled, and
-    /// what waits is sent.
-    pub(crate) async fn test_webhook(
+/// A receiver that takes the event answers again: a disabled webhook is enabled, and pending events are sent.
+impl Handle<TestWebhook> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        id: WebhookId,
+        TestWebhook { webhook: id }: TestWebhook,
     ) -> Result<rest::WebhookTest, Problem> {
         let courier = self.courier()?;
         let (url, status) = self.coordinator.read(|state| {
@@ -213,12 +138,25 @@ impl Desk {
             took_ms,
         })
     }
+}
 
-    /// What is to be delivered, and what came of the rest.
-    pub(crate) fn list_deliveries(
+impl Handle<RotateWebhookSecret> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        id: WebhookId,
+        RotateWebhookSecret { webhook: id }: RotateWebhookSecret,
+    ) -> Result<rest::Webhook, Problem> {
+        self.change_webhook(caller, id, WebhookChange::RotateSecret)
+            .await?;
+        self.reveal_webhook(caller, id)
+    }
+}
+
+impl Handle<ListDeliveries> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        ListDeliveries { webhook: id }: ListDeliveries,
     ) -> Result<rest::DeliveryList, Problem> {
         self.coordinator.read(|state| {
             owned(state, caller, id)?;
@@ -238,16 +176,16 @@ impl Desk {
             })
         })
     }
+}
 
-    /// Delivers the end of a task again; one that waits is tried at once.
-    pub(crate) async fn replay_delivery(
+impl Handle<ReplayDelivery> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        webhook: WebhookId,
-        task: TaskId,
+        ReplayDelivery { webhook, task }: ReplayDelivery,
     ) -> Result<rest::Delivery, Problem> {
         let courier = self.courier()?;
-        let command = Command::ReplayDelivery {
+        let command = commands::ReplayDelivery {
             webhook,
             tenant: caller.tenant.clone(),
             task,
@@ -267,8 +205,92 @@ impl Desk {
             })
         })
     }
+}
 
-    /// A task that has ended, for whoever is told of it; without its proof's bytes.
+impl Desk {
+    /// Lets the desk send. Without it webhooks are off.
+    pub(crate) fn deliver_by(&self, courier: Courier) {
+        // Set once, when the desk opens.
+        drop(self.courier.set(courier));
+    }
+
+    /// The keys that a webhook's events are signed with, the newest first: more than one for a time after its
+    /// secret was rotated. They follow from the members' secret: a new leader has them, and no log or snapshot
+    /// does.
+    pub(crate) fn signing_keys(&self, webhook: &WebhookId) -> Vec<SigningKey> {
+        let status = self.coordinator.read(|state| state.webhook_status(webhook));
+        let numbers = status.secrets(self.coordinator.now()).rev();
+        numbers
+            .map(|number| self.signing_key(webhook, number))
+            .collect()
+    }
+
+    /// The key of a webhook's secret, by its number.
+    fn signing_key(&self, webhook: &WebhookId, number: u32) -> SigningKey {
+        let digits = number.to_be_bytes();
+        let parts: &[&[u8]] = match number {
+            // Of the time before there were numbers.
+            0 => &[webhook.as_bytes()],
+            _ => &[webhook.as_bytes(), &digits],
+        };
+        let key = self.secret.digest("webhook signing key", parts);
+        SigningKey::from_bytes(*key.as_bytes())
+    }
+
+    /// Shows a webhook with its newest secret.
+    fn reveal_webhook(&self, caller: &Caller, id: WebhookId) -> Result<rest::Webhook, Problem> {
+        let mut view = self.show_webhook(caller, id)?;
+        let newest = self
+            .coordinator
+            .read(|state| state.webhook_status(&id))
+            .secret;
+        view.secret = Some(self.signing_key(&id, newest).reveal());
+        Ok(view)
+    }
+
+    /// One webhook.
+    fn show_webhook(&self, caller: &Caller, id: WebhookId) -> Result<rest::Webhook, Problem> {
+        self.coordinator
+            .read(|state| Ok(view(state, owned(state, caller, id)?)))
+    }
+
+    async fn change_webhook(
+        &self,
+        caller: &Caller,
+        webhook: WebhookId,
+        change: WebhookChange,
+    ) -> Result<(), Problem> {
+        let command = commands::ChangeWebhook {
+            webhook,
+            tenant: caller.tenant.clone(),
+            change,
+            now: self.coordinator.now(),
+        };
+        self.propose(command).await.map(drop)
+    }
+
+    /// Refuses one more than a tenant may have. One that is asked for again is there already.
+    fn admit_webhook(&self, caller: &Caller, id: WebhookId) -> Result<(), Problem> {
+        let (known, count) = self.coordinator.read(|state| {
+            let count = state.webhooks_of(&caller.tenant).count();
+            (state.webhook(&id).is_some(), count as u64)
+        });
+        if known || count < WEBHOOKS_OF_TENANT_MAX {
+            return Ok(());
+        }
+        let detail = format!("there are {count} webhooks already");
+        Err(Problem::new(codes::webhook::LIMIT, detail))
+    }
+
+    fn webhook_id(&self, caller: &Caller, fresh: WebhookId, key: Option<&str>) -> WebhookId {
+        let Some(key) = key else { return fresh };
+        let parts = [caller.tenant.as_str().as_bytes(), key.as_bytes()];
+        let digest = self.secret.digest("webhook idempotency key", &parts);
+        let half = digest.as_bytes().first_chunk::<16>();
+        half.map_or(fresh, |half| WebhookId::from_bytes(*half))
+    }
+
+    /// A task that has ended, for a webhook's receiver; without its proof's bytes.
     pub(crate) async fn ended_task(&self, id: TaskId) -> Result<rest::Task, Problem> {
         if let Some(record) = self.coordinator.read(|state| state.task(&id).cloned()) {
             return self.task_view(&record).await;

@@ -1,18 +1,18 @@
-//! Workers: who is joined, who is in quarantine, and letting them out.
+//! Lists the joined and quarantined workers, and lifts quarantines.
 
 use std::collections::BTreeMap;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_gateway::Caller;
-use aureole_ledger::{Command, Distrust, WorkerId};
+use aureole_ledger::commands;
+use aureole_ledger::{Distrust, WorkerId};
+use aureole_verbs::{Caller, ListWorkers, Perform, TrustWorker};
 
-use super::Desk;
+use super::{Desk, Handle};
 
 // === impl Desk ===
 
-impl Desk {
-    /// The workers that are joined, and those that something is held against.
-    pub(crate) async fn list_workers(&self, _caller: &Caller) -> Result<rest::WorkerList, Problem> {
+impl Handle<ListWorkers> for Desk {
+    async fn handle(&self, _: &Caller, _: ListWorkers) -> Result<rest::WorkerList, Problem> {
         let held: Vec<(WorkerId, Distrust)> = self.coordinator.read(|state| {
             let held = state.distrusted();
             held.map(|(worker, distrust)| (worker.clone(), *distrust))
@@ -44,14 +44,15 @@ impl Desk {
             workers: workers.into_values().collect(),
         })
     }
+}
 
-    /// Trusts a worker again, and forgets the proofs of it that did not verify.
-    pub(crate) async fn trust_worker(
+impl Handle<TrustWorker> for Desk {
+    async fn handle(
         &self,
         caller: &Caller,
-        worker: WorkerId,
+        TrustWorker { worker }: TrustWorker,
     ) -> Result<rest::WorkerList, Problem> {
-        let listed = self.list_workers(caller).await?;
+        let listed = self.perform(caller, ListWorkers).await?;
         if !listed
             .workers
             .iter()
@@ -60,14 +61,14 @@ impl Desk {
             let detail = format!("no worker {worker} is joined, and nothing is held against it");
             return Err(Problem::new(codes::worker::UNKNOWN, detail));
         }
-        let command = Command::TrustWorker {
+        let command = commands::TrustWorker {
             worker: worker.clone(),
             actor: caller.actor(),
             now: self.coordinator.now(),
         };
         let _ = self.propose(command).await?;
         tracing::info!(target: "audit", actor = %caller.credential, %worker, "worker trusted again");
-        self.list_workers(caller).await
+        self.perform(caller, ListWorkers).await
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) enum Unknown {
          moved there"
     )]
     Lacking { known: u64, found: u64 },
-    /// There is none.
+    /// This coordinator has no archive.
     #[error("history is in the archive {known}, and this coordinator has none: see archive.url")]
     Missing { known: ArchiveId },
 }
@@ -107,7 +107,7 @@ fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), Unknown> {
 // === impl ArchiveRoots ===
 
 impl ArchiveRoots {
-    /// Takes who knows the archive, and the one at hand.
+    /// Takes the coordinator, whose ledger knows the archive, and the archive at hand.
     pub(crate) fn shared(coordinator: &Coordinator, archive: Option<&SharedArchive>) -> Arc<Self> {
         Arc::new(Self {
             archive: archive.cloned(),
@@ -149,7 +149,8 @@ mod tests {
     //! Which database is taken for the cluster's.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use aureole_ledger::{Act, Command, Outcome};
+    use aureole_ledger::commands::{ArchiveActs, MarkArchive};
+    use aureole_ledger::{Act, Outcome};
     use aureole_store::{ArchivePlace, ArchivedAct, open_archive};
 
     use super::*;
@@ -173,7 +174,7 @@ mod tests {
         }
         let new = own.mark().await.unwrap();
         let mark = own.raise_mark(new).await.unwrap().unwrap();
-        let noted = coordinator.propose(Command::MarkArchive { mark }).await;
+        let noted = coordinator.propose(MarkArchive { mark }).await;
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
         assert_eq!(refused(Some(&own)).await, "");
         // A leader was lost after it had raised the mark, and before the ledger noted it: the next one goes on.
@@ -200,7 +201,7 @@ mod tests {
             failed: 0,
         };
         coordinator.record(act, "operator").await;
-        let moved = coordinator.propose(Command::ArchiveActs { through: 1 });
+        let moved = coordinator.propose(ArchiveActs { through: 1 });
         assert_eq!(moved.await.unwrap(), Outcome::ActsArchived);
         let lacking = recognise(coordinator, &archive).await;
         assert!(

@@ -186,7 +186,7 @@ impl Member {
             keys: self.keys.clone(),
             history: self.history.clone(),
         };
-        let desk = Arc::new(Desk::new(
+        let desk = Desk::new(
             stores,
             self.coordinator.clone(),
             self.verifications.clone(),
@@ -194,7 +194,7 @@ impl Member {
             secret(config)?,
             Signers::new(&config.plugins)?,
             checker,
-        ));
+        );
         let mut background = vec![];
         background.extend(self.post(config, &desk, stop)?);
         let local = Local {
@@ -223,7 +223,7 @@ impl Member {
     fn post(
         &self,
         config: &Config,
-        desk: &Arc<Desk>,
+        desk: &Desk,
         stop: &CancellationToken,
     ) -> Result<Option<JoinHandle<()>>, StartError> {
         let webhooks = &config.webhooks;
@@ -294,7 +294,7 @@ impl Member {
                 BlobsService::server(self.replicated.clone()),
                 workers,
             ))
-            .add_service(apart(DeskService::server(local, stop.clone()), gateways));
+            .add_service(apart(DeskService::server(local), gateways));
         let runtime = coordinator.raft_runtime();
         let listener = lanes::moved(listener, &runtime)
             .map_err(|source| StartError::Listen { address, source })?;

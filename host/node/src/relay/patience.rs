@@ -1,39 +1,25 @@
 //! How long a verb may take, and when the search for a leader ends.
 //!
-//! Whoever asked is answered within [`ANSWER_WITHIN`] of what the verb itself may take, whatever is cut
-//! or stands still. A try lasts as long as there is time and its connection lives: the leader that
-//! holds a request is asked once, and asked again, or another, when the connection to it died.
+//! A caller is answered within [`ANSWER_WITHIN`] of the time that the verb itself may take, whatever is cut or
+//! stands still. A try lasts as long as there is time and its connection lives: a leader is asked once, and it or
+//! another one again only when the connection died.
 
 use std::time::{Duration, Instant};
 
+use aureole_verbs::LONG;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 
 /// How long a request waits for another leader once it has lost one, or found none, before it is refused: an
-/// election takes about a second, and whoever is refused tries again anyway.
+/// election takes about a second, and a client that is refused tries again anyway.
 pub(super) const LEADER_WAIT: Duration = Duration::from_secs(5);
 
 /// How long an answer takes at the most, beyond what the request asked to wait: the search for a
 /// leader, and a verb of the last one that was found. With a second to travel it is 8 s outside.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(7);
 
-/// The longest that a verb may take that runs a child or carries many bytes: a check of an input may
-/// take 55 s, and the gateway's callers stay for 60.
-const LONG_MAX: Duration = Duration::from_secs(90);
-
 /// The first and the longest pause between tries.
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(300);
-
-/// What a verb takes by its nature.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Pace {
-    /// Facts are looked up or committed.
-    Prompt,
-    /// It was asked to wait for so long.
-    Waiting(Duration),
-    /// A child runs, or many bytes travel.
-    Long,
-}
 
 /// Tries until there is an answer or patience ends.
 pub(super) struct Tries {
@@ -53,30 +39,19 @@ pub(super) struct Wait {
     until: Option<Instant>,
 }
 
-// === impl Pace ===
-
-impl Pace {
-    /// How long the whole takes at the most.
-    pub(super) fn longest(self) -> Duration {
-        match self {
-            Self::Prompt => ANSWER_WITHIN,
-            Self::Waiting(wait) => wait.saturating_add(ANSWER_WITHIN).min(LONG_MAX),
-            Self::Long => LONG_MAX,
-        }
-    }
-}
-
 // === impl Tries ===
 
 impl Tries {
-    pub(super) fn new(pace: Pace) -> Self {
+    /// Tries for a verb that itself takes so long.
+    pub(super) fn new(takes: Duration) -> Self {
         let now = Instant::now();
+        let longest = takes.saturating_add(ANSWER_WITHIN).min(LONG);
         Self {
             waits: waits(),
             asked: now,
             began: now,
             search: None,
-            until: now + pace.longest(),
+            until: now + longest,
         }
     }
 
@@ -158,9 +133,9 @@ mod tests {
     }
 
     #[test]
-    fn whoever_waits_looks_for_the_next_leader_as_long_whenever_the_last_was_lost() {
+    fn the_search_for_the_next_leader_lasts_as_long_whenever_the_last_was_lost() {
         for lost_after in [0, 1, 4, 6, 25].map(Duration::from_secs) {
-            let mut tries = Tries::new(Pace::Waiting(Duration::from_secs(30)));
+            let mut tries = Tries::new(Duration::from_secs(30));
             let begun = Instant::now();
             tries.begin_at(begun);
             let searched = search(&mut tries, begun + lost_after);
@@ -170,8 +145,8 @@ mod tests {
     }
 
     #[test]
-    fn who_is_promised_an_answer_gets_it_in_time_wherever_the_leader_was_lost() {
-        let mut tries = Tries::new(Pace::Prompt);
+    fn an_answer_comes_in_time_wherever_the_leader_was_lost() {
+        let mut tries = Tries::new(Duration::ZERO);
         let begun = Instant::now();
         tries.begin_at(begun);
         let lost = Duration::from_secs(4);

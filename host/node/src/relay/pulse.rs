@@ -1,18 +1,15 @@
-//! Whether a leader answers: it is asked when somebody asks for this process's health, and what it
-//! said is remembered for a moment.
+//! Whether a leader answers: this process asks it when a client asks for health, and remembers the answer for a
+//! moment.
 
 use std::time::{Duration, Instant};
 
 use aureole_api::rest::Check;
-use futures::FutureExt as _;
+use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::Mutex;
 
 use super::Relay;
-use super::call::Call;
-use super::patience::Pace;
-use crate::health;
 
-/// How long nobody is asked again: the probes of several load balancers are one question a second.
+/// How long an answer is reused: the probes of several load balancers cause one question a second.
 const ASK_EVERY: Duration = Duration::from_secs(1);
 
 /// How long a leader is looked for; probes wait 5 s as a rule.
@@ -56,17 +53,12 @@ impl Heard {
 // === impl Relay ===
 
 impl Relay {
-    /// What a leader says, asked now unless it was a moment ago. Whoever comes while another asks
-    /// waits for that answer.
+    /// What a leader says, asked now unless it was a moment ago. Requests that come meanwhile wait
+    /// for the same answer.
     pub(super) async fn heard(&self) -> Heard {
         let mut known = self.pulse.known.lock().await;
         if known.asked.is_none_or(|asked| asked.elapsed() > ASK_EVERY) {
-            let asked = self.ask(
-                None,
-                Pace::Prompt,
-                || Call::Checks,
-                |desk| async move { Ok(health::of_leader(&desk).await) }.boxed(),
-            );
+            let asked = self.at_leader(&Gateway, GetChecks);
             let answer = tokio::time::timeout(PATIENCE, asked).await;
             known.asked = Some(Instant::now());
             if let Ok(Ok(checks)) = answer {

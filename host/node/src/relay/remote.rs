@@ -5,22 +5,17 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use aureole_api::Problem;
-use aureole_api::calls::Calls;
 use aureole_api::internal::v1::desk_client::DeskClient;
 use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
-use aureole_api::leader::{COORDINATORS_MAX, Redirect};
-use aureole_api::rest::ComponentSignature;
-use aureole_gateway::{Blob, Caller};
+use aureole_api::leader::{COORDINATORS_MAX, LeaderSearch, Redirect};
 use aureole_ledger::Digest;
 use aureole_telemetry::TRACEPARENT;
+use aureole_verbs::{Answer as _, Asker, Blob, Packed, PutPlugin, Verb};
 use bytes::Bytes;
-use serde::de::DeserializeOwned;
 use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use super::Lost;
-use super::call::Call;
-use super::route::Route;
 use crate::tls::{Transport, explain};
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
@@ -33,95 +28,110 @@ pub(super) const PART_BYTES: usize = 64 << 10;
 /// Largest blob that a verb answers with: a circuit of the largest k.
 const BLOB_BYTES_MAX: usize = 512 << 20;
 
-/// How often a silent connection to a desk is tried, and how long the answer may take: whoever asked
-/// learns within the sum that nothing comes from the leader any more, and goes on to another while there
-/// is time. A member whose provers burn every core answers in a fraction of it.
+/// How often a silent connection to a desk is pinged, and how long the answer may take. Within the sum the relay
+/// learns that the leader is gone, and goes on to another while there is time. A member whose provers use every
+/// core answers in a fraction of it.
 const KEEPALIVE: Duration = Duration::from_secs(1);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Calls coordinators' desks.
 pub(super) struct Remote {
     transport: Transport,
-    route: Route,
-    desks: Mutex<BTreeMap<String, Calls<DeskClient<Channel>>>>,
+    search: LeaderSearch,
+    desks: Mutex<BTreeMap<String, DeskClient<Channel>>>,
 }
 
 // === impl Remote ===
 
 impl Remote {
-    pub(super) fn new(transport: Transport, route: Route) -> Self {
+    pub(super) fn new(transport: Transport, search: LeaderSearch) -> Self {
         Self {
             transport,
-            route,
+            search,
             desks: Mutex::default(),
         }
     }
 
-    pub(super) fn route(&self) -> &Route {
-        &self.route
+    pub(super) fn search(&self) -> &LeaderSearch {
+        &self.search
     }
 
-    /// One verb that answers with a document. All callers' short ones share a stream.
-    pub(super) async fn call<T: DeserializeOwned>(
+    /// Has the coordinator at an address perform a verb.
+    pub(super) async fn perform<V: Verb<By>, By: Asker>(
         &self,
         address: &str,
-        caller: Option<&Caller>,
-        call: &Call,
+        by: &By,
+        verb: &V,
         left: Duration,
-    ) -> Result<T, Lost> {
-        let request = timely(verb(caller, call)?, left);
-        let desk = self.desk(address)?;
-        let reply = async {
-            if call.is_short() {
-                desk.verb(request).await
-            } else {
-                desk.client().call(request).await.map(Response::into_inner)
+    ) -> Result<V::Answer, Lost> {
+        let caller = by.caller().map(serde_json::to_vec).transpose();
+        let caller = caller.map_err(|error| unreadable(&error))?;
+        let answer = if let Some(upload) = verb.upload() {
+            self.upload(address, caller, upload, left).await?
+        } else {
+            let call = v1::VerbCall {
+                // The group's name is enough: it is for the other side's logs.
+                verb: V::NAME.split('.').next().unwrap_or_default().to_owned(),
+                arguments: aureole_verbs::write(verb).map_err(|error| unreadable(&error))?,
+                caller,
+            };
+            match V::Answer::IS_BLOB {
+                true => self.fetch(address, call, left).await?,
+                false => self.call(address, call, left).await?,
             }
         };
-        document(self.within(address, left, reply).await?)
+        V::Answer::unpack(answer, V::ANSWER).map_err(|error| unreadable(&error))
     }
 
-    /// An upload; the whole component is here, so that it can be sent again.
-    pub(super) async fn upload<T: DeserializeOwned>(
+    /// A call that is answered with a document.
+    async fn call(
         &self,
         address: &str,
-        caller: &Caller,
-        signature: Option<&ComponentSignature>,
-        component: &Bytes,
+        call: v1::VerbCall,
         left: Duration,
-    ) -> Result<T, Lost> {
+    ) -> Result<Packed, Lost> {
+        let mut client = self.desk(address)?;
+        let call = timely(call, left);
+        let reply = async { client.call(call).await.map(Response::into_inner) };
+        answer(self.within(address, left, reply).await?)
+    }
+
+    /// An upload. The component is whole here, so that it can be sent again.
+    async fn upload(
+        &self,
+        address: &str,
+        caller: Option<Vec<u8>>,
+        upload: &PutPlugin,
+        left: Duration,
+    ) -> Result<Packed, Lost> {
         let part = |part| v1::UploadPart { part: Some(part) };
-        let caller = serde_json::to_vec(caller).map_err(|error| unreadable(&error))?;
-        let signature = signature.map(|signature| {
-            part(upload_part::Part::Signature(
-                signature.to_string().into_bytes(),
-            ))
+        let caller = caller.map(upload_part::Part::Caller);
+        let signature = upload.signature.as_ref().map(ToString::to_string);
+        let signature = signature.map(|text| upload_part::Part::Signature(text.into_bytes()));
+        let component = upload.component.clone();
+        let chunks = (0..component.len().div_ceil(PART_BYTES)).map(move |index| {
+            let from = index * PART_BYTES;
+            let to = component.len().min(from + PART_BYTES);
+            upload_part::Part::Bytes(component.slice(from..to).to_vec())
         });
-        let head = [part(upload_part::Part::Caller(caller))]
-            .into_iter()
-            .chain(signature);
-        let chunks: Vec<_> = component
-            .chunks(PART_BYTES)
-            .map(|bytes| part(upload_part::Part::Bytes(bytes.to_vec())))
-            .collect();
-        let parts = timely(futures::stream::iter(head.chain(chunks)), left);
-        let mut client = self.desk(address)?.client();
+        let parts = caller.into_iter().chain(signature).chain(chunks).map(part);
+        let parts = timely(futures::stream::iter(parts), left);
+        let mut client = self.desk(address)?;
         let reply = async { client.upload(parts).await.map(Response::into_inner) };
-        document(self.within(address, left, reply).await?)
+        answer(self.within(address, left, reply).await?)
     }
 
-    /// One verb that answers with bytes.
-    pub(super) async fn fetch(
+    /// A call that is answered with bytes, which come in parts.
+    async fn fetch(
         &self,
         address: &str,
-        caller: &Caller,
-        call: &Call,
+        call: v1::VerbCall,
         left: Duration,
-    ) -> Result<Blob, Lost> {
-        let request = timely(verb(Some(caller), call)?, left);
-        let mut client = self.desk(address)?.client();
+    ) -> Result<Packed, Lost> {
+        let mut client = self.desk(address)?;
+        let call = timely(call, left);
         let fetched = async {
-            let mut parts = client.fetch(request).await?.into_inner();
+            let mut parts = client.fetch(call).await?.into_inner();
             let mut digest = None;
             let mut bytes = Vec::new();
             while let Some(part) = parts.message().await? {
@@ -148,12 +158,12 @@ impl Remote {
                     "the blob came with other bytes than its digest's",
                 ));
             }
-            Ok(Ok(Blob { digest, bytes }))
+            Ok(Ok(Packed::Blob(Blob { digest, bytes })))
         };
         self.within(address, left, fetched).await?
     }
 
-    /// Waits for an answer and notes what it says of who leads.
+    /// Waits for an answer and notes what it says about the leader.
     async fn within<T>(
         &self,
         address: &str,
@@ -164,7 +174,7 @@ impl Remote {
         let answer = tokio::time::timeout(left, answer).await.map_err(late);
         match answer.and_then(|answer| answer) {
             Ok(answer) => {
-                self.route.follow(address);
+                self.search.follow(address);
                 Ok(answer)
             }
             Err(status) => {
@@ -173,20 +183,20 @@ impl Remote {
                     // A connection that failed is made anew.
                     self.lock().remove(address);
                 }
-                self.route.doubt(address, redirect);
+                self.search.doubt(address, redirect);
                 let why = explain(&status).unwrap_or_else(|| status.message().to_owned());
                 Err(Lost::Leader(format!("{address}: {why}")))
             }
         }
     }
 
-    fn desk(&self, address: &str) -> Result<Calls<DeskClient<Channel>>, Lost> {
+    fn desk(&self, address: &str) -> Result<DeskClient<Channel>, Lost> {
         let mut desks = self.lock();
         if let Some(desk) = desks.get(address) {
             return Ok(desk.clone());
         }
         let endpoint = self.transport.endpoint(address).map_err(|error| {
-            self.route.doubt(address, None);
+            self.search.doubt(address, None);
             Lost::Leader(error.to_string())
         })?;
         // Members that left are not worth a connection; those that are there come back.
@@ -197,21 +207,19 @@ impl Remote {
             .http2_keep_alive_interval(KEEPALIVE)
             .keep_alive_timeout(KEEPALIVE_TIMEOUT)
             .connect_lazy();
-        let client = DeskClient::new(channel)
+        let desk = DeskClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        let desk = Calls::new(client);
         desks.insert(address.to_owned(), desk.clone());
         Ok(desk)
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Calls<DeskClient<Channel>>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, DeskClient<Channel>>> {
         self.desks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// A request whose deadline the other side knows: it drops what nobody waits for any more. It names
-/// the trace that it belongs to.
+/// A request with its deadline, after which the other side drops the work, and with the trace that it belongs to.
 fn timely<T>(message: T, left: Duration) -> tonic::Request<T> {
     let mut request = tonic::Request::new(message);
     request.set_timeout(left);
@@ -222,22 +230,9 @@ fn timely<T>(message: T, left: Duration) -> tonic::Request<T> {
     request
 }
 
-fn verb(caller: Option<&Caller>, call: &Call) -> Result<v1::VerbCall, Lost> {
-    let encoded = |error| unreadable(&error);
-    let arguments = serde_json::to_vec(call).map_err(encoded)?;
-    let caller = caller.map(serde_json::to_vec).transpose();
-    Ok(v1::VerbCall {
-        verb: call.verb().to_owned(),
-        arguments,
-        caller: caller.map_err(encoded)?,
-    })
-}
-
-fn document<T: DeserializeOwned>(reply: v1::VerbReply) -> Result<T, Lost> {
+fn answer(reply: v1::VerbReply) -> Result<Packed, Lost> {
     match reply.reply {
-        Some(verb_reply::Reply::Answer(answer)) => {
-            serde_json::from_slice(&answer).map_err(|error| unreadable(&error))
-        }
+        Some(verb_reply::Reply::Answer(answer)) => Ok(Packed::Document(answer)),
         Some(verb_reply::Reply::Problem(problem)) => Err(read_problem(&problem)),
         None => Err(Lost::Leader("an empty reply".to_owned())),
     }
@@ -250,7 +245,7 @@ fn read_problem(problem: &[u8]) -> Lost {
     }
 }
 
-/// The two ends disagree about a document, which trying again does not mend.
+/// The two ends disagree about a document. Another try would not help.
 fn unreadable(error: &serde_json::Error) -> Lost {
     tracing::error!(%error, "a relayed document does not read; are the versions the same?");
     Lost::Problem(Problem::new(

@@ -1,27 +1,22 @@
-//! The desk as the other processes' gateways reach it. A member that does not lead, as a majority
-//! confirms, refuses and names who does.
+//! The desk as the other processes' gateways reach it. A member that does not lead refuses and names the leader.
 
 use std::pin::Pin;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use aureole_api::calls::{self, Answered};
 use aureole_api::internal::v1::desk_server::{self, DeskServer};
 use aureole_api::internal::v1::{self, blob_part, upload_part, verb_reply};
-use aureole_api::leader::Redirect;
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
-use aureole_gateway::{Caller, Component};
 use aureole_telemetry::{TRACEPARENT, adopt, is_on};
-use bytes::Bytes;
+use aureole_verbs::{Caller, Packed, PutPlugin, name_of, perform_sent};
+use futures::stream::Empty;
 use futures::{Stream, StreamExt as _};
-use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::{Instrument as _, Span};
 
-use super::call::Call;
+use super::Local;
 use super::remote::{MESSAGE_BYTES_MAX, PART_BYTES};
-use super::{Local, perform};
 use crate::desk::COMPONENT_BYTES_MAX;
 
 /// Uploads that are held whole at a time; 8 MiB each. More wait.
@@ -32,8 +27,6 @@ const UPLOADS_MAX: usize = 8;
 pub(crate) struct DeskService {
     local: Local,
     uploads: Arc<tokio::sync::Semaphore>,
-    /// Ends the streams that gateways keep open.
-    stop: CancellationToken,
 }
 
 type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobPart, Status>> + Send>>;
@@ -41,24 +34,19 @@ type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobPart, Status>> + Send>>;
 // === impl DeskService ===
 
 impl DeskService {
-    /// The service until `stop`: it then answers what is under way.
-    pub(crate) fn server(local: Local, stop: CancellationToken) -> DeskServer<Self> {
+    /// The service with the limits of its messages.
+    pub(crate) fn server(local: Local) -> DeskServer<Self> {
         let uploads = Arc::new(tokio::sync::Semaphore::new(UPLOADS_MAX));
-        let desk = Self {
-            local,
-            uploads,
-            stop,
-        };
-        DeskServer::new(desk)
+        DeskServer::new(Self { local, uploads })
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Does something while this member leads; if it ceases to, whoever asked is sent on.
+    /// Does something while this member leads; if it ceases to, the gateway is sent to the new leader.
     async fn leading<T>(&self, work: impl Future<Output = T>) -> Result<T, Status> {
         let mut leader = self.local.coordinator.leader();
         if self.local.confirm().await.is_err() {
-            return Err(self.refusal().await);
+            return Err(self.refusal());
         }
         let member = self.local.member;
         let lost = async {
@@ -71,25 +59,39 @@ impl DeskService {
         tokio::select! {
             biased;
             done = work => Ok(done),
-            () = lost => Err(self.refusal().await),
+            () = lost => Err(self.refusal()),
         }
     }
 
-    async fn refusal(&self) -> Status {
-        let coordinator = &self.local.coordinator;
-        let leader = coordinator.leader().now();
-        let elsewhere = leader.filter(|leader| leader.id != self.local.member);
-        Redirect {
-            leader: elsewhere.map(|leader| leader.address),
-            coordinators: coordinator
-                .status()
-                .await
-                .members
-                .into_iter()
-                .map(|member| member.address)
-                .collect(),
-        }
-        .into_status()
+    /// Performs a verb that a gateway sent.
+    async fn perform(
+        &self,
+        request: Request<v1::VerbCall>,
+    ) -> Result<Result<Packed, Problem>, Status> {
+        let parent = parent_of(&request);
+        let v1::VerbCall {
+            verb,
+            arguments,
+            caller,
+        } = request.into_inner();
+        let name = name_of(&arguments).ok_or_else(|| unknown(&verb))?;
+        let span = desk_span(name, parent.as_deref());
+        let desk = &self.local.desk;
+        let work = async {
+            let caller = caller.as_deref().map(serde_json::from_slice::<Caller>);
+            let caller = caller.transpose()?;
+            if let Some(Err(problem)) = caller.as_ref().map(|caller| desk.recognise(caller)) {
+                return Ok(Err(problem));
+            }
+            perform_sent(desk, caller.as_ref(), &arguments).await
+        };
+        let done: serde_json::Result<_> = self.leading(work).instrument(span).await?;
+        // The parser's words may hold a piece of the input, which is private.
+        done.map_err(|_| unknown(&verb))
+    }
+
+    fn refusal(&self) -> Status {
+        self.local.coordinator.redirect().into_status()
     }
 }
 
@@ -99,26 +101,22 @@ impl desk_server::Desk for DeskService {
         &self,
         request: Request<v1::VerbCall>,
     ) -> Result<Response<v1::VerbReply>, Status> {
-        let parent = parent_of(&request);
-        let (caller, call) = read(&request.into_inner())?;
-        let span = desk_span(call.verb(), parent.as_deref());
-        let done = self
-            .leading(perform::document(&self.local.desk, caller, call))
-            .instrument(span)
-            .await?;
-        Ok(Response::new(reply(done)?))
+        let verb = request.get_ref().verb.clone();
+        match self.perform(request).await? {
+            Ok(Packed::Document(document)) => Ok(Response::new(reply(Ok(document))?)),
+            Ok(Packed::Blob(_)) => Err(unknown(&verb)),
+            Err(problem) => Ok(Response::new(reply(Err(problem))?)),
+        }
     }
 
-    type CallsStream = Answered;
+    type CallsStream = Empty<Result<v1::Answers, Status>>;
 
+    /// Gateways of release 646502ce try such a stream first. They make single calls after this answer.
     async fn calls(
         &self,
-        request: Request<Streaming<v1::Ask>>,
-    ) -> Result<Response<Answered>, Status> {
-        let stopped = self.stop.clone().cancelled_owned();
-        let asks = request.into_inner().take_until(stopped);
-        let answers = calls::at_desk(self.clone(), asks);
-        Ok(Response::new(answers))
+        _: Request<Streaming<v1::Ask>>,
+    ) -> Result<Response<Self::CallsStream>, Status> {
+        Err(Status::unimplemented("make a call of its own for each"))
     }
 
     async fn upload(
@@ -129,10 +127,10 @@ impl desk_server::Desk for DeskService {
         let closed = |_| Status::unavailable("the desk is closing");
         let _permit = self.uploads.acquire().await.map_err(closed)?;
         let work = async {
-            let (caller, component) = receive(request.into_inner()).await?;
+            let (caller, upload) = receive(request.into_inner()).await?;
             let desk = &self.local.desk;
             let done = match desk.recognise(&caller) {
-                Ok(()) => desk.upload(&caller, component).await,
+                Ok(()) => aureole_verbs::perform(desk, &caller, upload).await,
                 Err(problem) => Err(problem),
             };
             Ok::<_, Status>(done.and_then(|done| written(&done)))
@@ -144,13 +142,12 @@ impl desk_server::Desk for DeskService {
     type FetchStream = Parts;
 
     async fn fetch(&self, request: Request<v1::VerbCall>) -> Result<Response<Parts>, Status> {
-        let parent = parent_of(&request);
-        let (caller, call) = read(&request.into_inner())?;
-        let span = desk_span(call.verb(), parent.as_deref());
-        let done = self
-            .leading(perform::blob(&self.local.desk, caller, call))
-            .instrument(span)
-            .await?;
+        let verb = request.get_ref().verb.clone();
+        let done = match self.perform(request).await? {
+            Ok(Packed::Blob(blob)) => Ok(blob),
+            Ok(Packed::Document(_)) => return Err(unknown(&verb)),
+            Err(problem) => Err(problem),
+        };
         let part = |part| v1::BlobPart { part: Some(part) };
         let parts: Vec<_> = match done {
             Ok(blob) => {
@@ -193,22 +190,14 @@ fn desk_span(verb: &'static str, parent: Option<&str>) -> Span {
     span
 }
 
-fn read(call: &v1::VerbCall) -> Result<(Option<Caller>, Call), Status> {
-    // The parser's words may hold a piece of the input, which is private.
-    let unknown = |_| {
-        Status::invalid_argument(format!(
-            "the verb {:?} is not known here, or has other arguments; are the versions the same?",
-            call.verb
-        ))
-    };
-    let caller = call.caller.as_deref().map(serde_json::from_slice);
-    let caller = caller.transpose().map_err(unknown)?;
-    let call = serde_json::from_slice(&call.arguments).map_err(unknown)?;
-    Ok((caller, call))
+fn unknown(verb: &str) -> Status {
+    Status::invalid_argument(format!(
+        "the verb {verb:?} is not known here, or has other arguments; are the versions the same?"
+    ))
 }
 
 /// Takes an upload whole.
-async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, Component), Status> {
+async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, PutPlugin), Status> {
     let mut caller = None;
     let mut signature = None;
     let mut bytes = Vec::new();
@@ -218,7 +207,8 @@ async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, Compon
             Some(upload_part::Part::Signature(text)) => {
                 let text = std::str::from_utf8(&text).ok();
                 let read = text.and_then(|text| text.parse::<ComponentSignature>().ok());
-                let read = read.ok_or_else(|| Status::invalid_argument("the signature is none"))?;
+                let read =
+                    read.ok_or_else(|| Status::invalid_argument("the signature is malformed"))?;
                 signature = Some(read);
             }
             Some(upload_part::Part::Bytes(more)) => bytes.extend_from_slice(&more),
@@ -230,8 +220,12 @@ async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, Compon
         }
     }
     let caller = caller.ok_or_else(|| Status::invalid_argument("an upload names its caller"))?;
-    let component = Component::from_bytes(Bytes::from(bytes)).signed(signature);
-    Ok((caller, component))
+    let component = bytes.into();
+    let upload = PutPlugin {
+        component,
+        signature,
+    };
+    Ok((caller, upload))
 }
 
 fn reply(done: Result<Vec<u8>, Problem>) -> Result<v1::VerbReply, Status> {

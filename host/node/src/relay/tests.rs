@@ -1,4 +1,4 @@
-//! A gateway on its own and leaders that fall silent: who asked is answered in time, and nobody is
+//! A gateway on its own and leaders that fall silent: clients are answered in time, and no leader is
 //! asked twice without need. The leaders are services that count; a link carries bytes until it is cut.
 #![allow(
     clippy::unwrap_used,
@@ -13,18 +13,22 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use aureole_api::calls::{self, Answered};
 use aureole_api::internal::v1::desk_server::{self, DeskServer};
 use aureole_api::internal::v1::{self, verb_reply};
-use aureole_api::rest::{Health, TaskState};
+use aureole_api::rest::{Health, TaskState, TenantRequest};
 use aureole_api::{Problem, codes};
 use aureole_coordinator::blobs::{KeyRing, Links, Upkeep};
 use aureole_coordinator::receipts::Notary;
 use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
-use aureole_gateway::{Caller, Credential, KeyHash, Platform as _};
-use aureole_ledger::{Command, Digest, KeyId, KeyRecord, Outcome, Role, TaskId, TenantId};
+use aureole_gateway::Platform as _;
+use aureole_ledger::commands;
+use aureole_ledger::{Digest, KeyId, KeyRecord, Outcome, Role, TaskId, TenantId};
 use aureole_receipts::SignerKey;
 use aureole_store::{ArchivedTask, Depot, InputVault, SharedBlobs};
+use aureole_verbs::{
+    Caller, CancelTask, Condition, Credential, GetTask, KeyHash, Perform as _, PutTenant,
+    entity_tag,
+};
 use aureole_worker::{ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig};
 use futures::Stream;
 use tempfile::TempDir;
@@ -35,7 +39,7 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::patience::ANSWER_WITHIN;
-use super::{Doorman, Local, Relay};
+use super::{AuthCache, Local, Relay};
 use crate::config::Config;
 use crate::desk::check::Checker;
 use crate::desk::verdicts::Verifications;
@@ -55,8 +59,6 @@ const PROMISED: Duration = Duration::from_secs(8);
 #[derive(Clone)]
 struct Leader {
     asked: Arc<AtomicUsize>,
-    /// Streams on which callers share the way.
-    streams: Arc<AtomicUsize>,
     /// How many verbs it still works on.
     at_work: watch::Sender<usize>,
     takes: Duration,
@@ -79,7 +81,6 @@ impl Leader {
     async fn start(takes: Duration) -> (Self, SocketAddr) {
         let leader = Self {
             asked: Arc::default(),
-            streams: Arc::default(),
             at_work: watch::Sender::new(0),
             takes,
         };
@@ -134,15 +135,13 @@ impl desk_server::Desk for Leader {
         Ok(Response::new(v1::VerbReply { reply: Some(reply) }))
     }
 
-    type CallsStream = Answered;
+    type CallsStream = futures::stream::Empty<Result<v1::Answers, Status>>;
 
     async fn calls(
         &self,
-        request: Request<Streaming<v1::Ask>>,
-    ) -> Result<Response<Answered>, Status> {
-        self.streams.fetch_add(1, Ordering::SeqCst);
-        let answers = calls::at_desk(self.clone(), request.into_inner());
-        Ok(Response::new(answers))
+        _: Request<Streaming<v1::Ask>>,
+    ) -> Result<Response<Self::CallsStream>, Status> {
+        Err(Status::unimplemented("single calls are answered here"))
     }
 
     async fn upload(
@@ -231,7 +230,7 @@ fn relay(coordinators: &[SocketAddr]) -> Relay {
         coordinators,
         Transport::Plain,
         Hot::new(None),
-        Doorman::default(),
+        AuthCache::default(),
     )
 }
 
@@ -239,7 +238,7 @@ fn relay(coordinators: &[SocketAddr]) -> Relay {
 async fn ask(relay: &Relay) -> (Problem, Duration) {
     let began = Instant::now();
     let task = relay
-        .task(&caller(), TaskId::from_bytes([7; 16]), Duration::ZERO)
+        .perform(&caller(), GetTask::now(TaskId::from_bytes([7; 16])))
         .await;
     (task.unwrap_err(), began.elapsed())
 }
@@ -273,18 +272,6 @@ async fn another_leader_answers_in_time_when_the_first_falls_silent() {
 }
 
 #[tokio::test]
-async fn a_gateways_callers_share_a_stream_to_the_leader() {
-    let (leader, address) = Leader::start(Duration::ZERO).await;
-    let relay = relay(&[address]);
-    let asked = futures::future::join_all((0..9).map(|_| ask(&relay))).await;
-    for (problem, _) in asked {
-        assert!(problem.is(codes::task::UNKNOWN), "{problem}");
-    }
-    assert_eq!(leader.asked(), 9);
-    assert_eq!(leader.streams.load(Ordering::SeqCst), 1);
-}
-
-#[tokio::test]
 async fn a_leader_that_takes_its_time_is_asked_once() {
     let takes = ANSWER_WITHIN - Duration::from_secs(2);
     let (leader, address) = Leader::start(takes).await;
@@ -311,9 +298,8 @@ async fn a_wait_lasts_as_long_as_it_was_asked_for() {
     let takes = ANSWER_WITHIN + Duration::from_secs(1);
     let (leader, address) = Leader::start(takes).await;
     let relay = relay(&[address]);
-    let task = relay
-        .task(&caller(), TaskId::from_bytes([7; 16]), takes)
-        .await;
+    let (task, wait) = (TaskId::from_bytes([7; 16]), takes);
+    let task = relay.perform(&caller(), GetTask { task, wait }).await;
     assert!(task.unwrap_err().is(codes::task::UNKNOWN));
     assert_eq!(leader.asked(), 1);
 }
@@ -336,7 +322,7 @@ async fn unknown_keys_of_one_address_stop_reaching_the_leader_and_good_ones_go_o
                 refused += 1;
             }
         }
-        // One who is known here asks from the same address all the while.
+        // A caller with a known key uses the same address all the while.
         if round == 0 || refused > 0 {
             assert_eq!(relay.authenticate(&good(), loud).await, Ok(Some(caller())));
         }
@@ -361,7 +347,7 @@ async fn a_bad_key_without_end_leaves_good_ones_of_its_address_their_questions()
     );
 }
 
-/// A member whose ledger stands still, and who knows that another leads, at an address.
+/// A member whose ledger stands still, and that knows the address of the leader.
 async fn behind(leader: SocketAddr) -> (Local, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let place = |name: &str| folder.path().join(name);
@@ -409,9 +395,9 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         Checker::new(sandboxes, provers),
     );
     let local = Local {
-        desk: Arc::new(desk),
+        desk,
         coordinator,
-        // The first leads, and is somebody else.
+        // The leader is the first member, which is another one.
         member: 2,
     };
     (local, folder)
@@ -422,7 +408,7 @@ async fn a_member_that_is_behind_asks_the_leader_before_it_refuses_a_key() {
     let (leader, address) = Leader::start(Duration::ZERO).await;
     let (local, _folder) = behind(address).await;
     let tenant = TenantId::new("acme").unwrap();
-    let suspend = Command::PutTenant {
+    let suspend = commands::PutTenant {
         tenant: tenant.clone(),
         weight: None,
         quotas: None,
@@ -444,7 +430,7 @@ async fn a_member_that_is_behind_asks_the_leader_before_it_refuses_a_key() {
             expires_at: None,
             revoked_at: None,
         };
-        let create = Command::CreateKey {
+        let create = commands::CreateKey {
             key: record,
             actor: "operator".to_owned(),
         };
@@ -452,7 +438,12 @@ async fn a_member_that_is_behind_asks_the_leader_before_it_refuses_a_key() {
         assert!(!matches!(created, Outcome::Refused(_)), "{created:?}");
     }
     let coordinator = local.coordinator.clone();
-    let relay = Relay::beside(local, Transport::Plain, Hot::new(None), Doorman::default());
+    let relay = Relay::beside(
+        local,
+        Transport::Plain,
+        Hot::new(None),
+        AuthCache::default(),
+    );
     let client = IpAddr::from([203, 0, 113, 9]);
     let let_in = relay.authenticate(&good(), client).await;
     assert_eq!(let_in, Ok(Some(caller())));
@@ -489,10 +480,52 @@ async fn a_cancel_is_answered_as_before_when_only_history_has_the_task() {
     let archive = desk.history.archive().unwrap();
     let both = [cancelled.clone(), done.clone()];
     archive.put_tasks(&both).await.unwrap();
-    let again = desk.cancel_task(&caller(), cancelled.id).await.unwrap();
+    let caller = caller();
+    let cancel = |task| {
+        let only_if = Condition::default();
+        desk.perform(&caller, CancelTask { task, only_if })
+    };
+    let again = cancel(cancelled.id).await.unwrap();
     assert_eq!(again.state, TaskState::Cancelled);
-    let late = desk.cancel_task(&caller(), done.id).await.unwrap_err();
+    let late = cancel(done.id).await.unwrap_err();
     assert!(late.is(codes::task::FINISHED), "{late}");
+    desk.coordinator.shutdown().await;
+    desk.history.close().await;
+}
+
+#[tokio::test]
+async fn of_changes_that_are_meant_for_the_same_state_one_is_made() {
+    let (Local { desk, .. }, _folder) = behind("127.0.0.1:1".parse().unwrap()).await;
+    let caller = caller();
+    let put = |weight: u32, only_if: Condition| {
+        let change = TenantRequest {
+            weight: Some(weight),
+            quotas: None,
+            suspended: None,
+        };
+        let tenant = TenantId::new("acme").unwrap();
+        let put = PutTenant {
+            tenant,
+            change,
+            only_if,
+        };
+        desk.perform(&caller, put)
+    };
+    let seen = put(1, Condition::default()).await.unwrap();
+    let seen = entity_tag(&Digest::of(&serde_json::to_vec(&seen).unwrap()));
+    let only_if = Condition {
+        is: Some(vec![seen]),
+        is_not: None,
+    };
+    let changes = (2..12).map(|weight| put(weight, only_if.clone()));
+    let mut made = 0;
+    for change in futures::future::join_all(changes).await {
+        match change {
+            Ok(_) => made += 1,
+            Err(problem) => assert!(problem.is(codes::request::PRECONDITION), "{problem}"),
+        }
+    }
+    assert_eq!(made, 1);
     desk.coordinator.shutdown().await;
     desk.history.close().await;
 }

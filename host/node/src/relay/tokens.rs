@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use aureole_api::{Problem, codes};
-use aureole_gateway::{Caller, Credential};
 use aureole_ledger::{Role, TenantId};
 use aureole_oidc::{Bearer, CheckError, Issuer};
+use aureole_verbs::{Caller, Credential};
 
 /// Seconds after which a caller may ask again whose token could not be checked.
 const ASK_AGAIN: u32 = 10;
@@ -68,12 +68,12 @@ fn only<T: Ord>(found: BTreeSet<T>) -> Option<T> {
 
 #[cfg(test)]
 mod tests {
-    //! A token makes a caller where it says one tenant and one role, and nobody otherwise.
+    //! A token makes a caller only if it names one tenant and one role.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use aureole_gateway::Credential;
     use aureole_ledger::Role;
     use aureole_oidc::Bearer;
+    use aureole_verbs::Credential;
 
     use super::caller_of;
 

@@ -1,32 +1,34 @@
-//! All cells of a circuit with a witness in it.
+//! The values of all cells of a circuit for one witness.
 
 use aureole_ir::{CheckedCircuit, Column, ColumnKind, Witness};
-use pasta_curves::Fp;
 
 use super::probe::Spot;
 use super::program::Outcome;
-use crate::{Error, values};
+use crate::{
+    Error,
+    values::{self, Field},
+};
 
 /// Columns of values. Advice is kept as long as the witness gives it, instance as long as the
 /// public inputs are; what lies beyond is zero, and random in the advice's last rows.
 #[derive(Clone)]
-pub(super) struct Cells {
+pub(super) struct Cells<F> {
     rows: u32,
     usable: u32,
-    fixed: Vec<Vec<Fp>>,
-    advice: Vec<Vec<Fp>>,
-    instance: Vec<Vec<Fp>>,
+    fixed: Vec<Vec<F>>,
+    advice: Vec<Vec<F>>,
+    instance: Vec<Vec<F>>,
     selectors: Vec<Vec<bool>>,
     selector_rows: Vec<Vec<u32>>,
     /// An advice cell that counts as random.
     poisoned: Option<(u32, u32)>,
-    /// Rows on which gates and lookups are looked at; all where there are none.
+    /// The rows on which gates and lookups are checked; all if empty.
     looked_at: Option<Vec<bool>>,
 }
 
 // === impl Cells ===
 
-impl Cells {
+impl<F: Field> Cells<F> {
     /// Lays out a circuit and a witness that were checked for shape.
     pub(super) fn new<V: AsRef<[u8]>>(
         checked: &CheckedCircuit,
@@ -37,7 +39,7 @@ impl Cells {
         let shape = checked.shape();
         let rows = shape.rows;
         let length = rows as usize;
-        let mut fixed = vec![vec![Fp::zero(); length]; system.fixed_columns as usize];
+        let mut fixed = vec![vec![F::ZERO; length]; system.fixed_columns as usize];
         for (index, fill) in circuit.layout.fixed_fills.iter().enumerate() {
             let value = values::element(&fill.value).ok_or(Error::NonCanonical {
                 what: "the fills",
@@ -133,30 +135,26 @@ impl Cells {
     }
 
     /// A selector as a factor.
-    pub(super) fn selector(&self, selector: u32, row: u32) -> Fp {
+    pub(super) fn selector(&self, selector: u32, row: u32) -> F {
         let on = self
             .selectors
             .get(selector as usize)
             .and_then(|rows| rows.get(row as usize));
-        if on == Some(&true) {
-            Fp::one()
-        } else {
-            Fp::zero()
-        }
+        if on == Some(&true) { F::ONE } else { F::ZERO }
     }
 
     /// A fixed cell.
-    pub(super) fn fixed(&self, column: u32, row: u32) -> Fp {
+    pub(super) fn fixed(&self, column: u32, row: u32) -> F {
         get(&self.fixed, column, row)
     }
 
     /// An instance cell.
-    pub(super) fn instance(&self, column: u32, row: u32) -> Fp {
+    pub(super) fn instance(&self, column: u32, row: u32) -> F {
         get(&self.instance, column, row)
     }
 
     /// An advice cell: random in a proof's last rows.
-    pub(super) fn advice(&self, column: u32, row: u32) -> Outcome {
+    pub(super) fn advice(&self, column: u32, row: u32) -> Outcome<F> {
         if row >= self.usable || self.poisoned == Some((column, row)) {
             Outcome::Poison
         } else {
@@ -165,7 +163,7 @@ impl Cells {
     }
 
     /// A usable cell of any kind.
-    pub(super) fn at(&self, column: Column, row: u32) -> Fp {
+    pub(super) fn at(&self, column: Column, row: u32) -> F {
         let columns = match column.kind {
             ColumnKind::Advice => &self.advice,
             ColumnKind::Fixed => &self.fixed,
@@ -175,21 +173,21 @@ impl Cells {
     }
 }
 
-fn get(columns: &[Vec<Fp>], column: u32, row: u32) -> Fp {
+fn get<F: Field>(columns: &[Vec<F>], column: u32, row: u32) -> F {
     let cell = columns
         .get(column as usize)
         .and_then(|column| column.get(row as usize));
-    cell.copied().unwrap_or_else(Fp::zero)
+    cell.copied().unwrap_or(F::ZERO)
 }
 
 // What a probe needs: cells that can be changed.
 
-impl Cells {
+impl<F: Field> Cells<F> {
     /// The same, with all usable rows of the advice written out.
     pub(super) fn widened(mut self) -> Self {
         let usable = self.usable as usize;
         for column in &mut self.advice {
-            column.resize(usable.max(column.len()), Fp::zero());
+            column.resize(usable.max(column.len()), F::ZERO);
         }
         self
     }
@@ -197,10 +195,10 @@ impl Cells {
     /// The same circuit with a witness of no meaning: no constraint holds there by chance.
     pub(super) fn with_noise(&self) -> Self {
         let mut noise = self.clone();
-        let mut state = Fp::from(0x9e37_79b9_7f4a_7c15);
+        let mut state = F::from(0x9e37_79b9_7f4a_7c15);
         let columns = noise.advice.iter_mut().chain(&mut noise.instance);
         for cell in columns.flatten() {
-            state = state.square() + Fp::from(7);
+            state = state.square() + F::from(7);
             *cell = state;
         }
         noise
@@ -212,12 +210,12 @@ impl Cells {
     }
 
     /// A usable advice cell.
-    pub(super) fn spot(&self, spot: Spot) -> Fp {
+    pub(super) fn spot(&self, spot: Spot) -> F {
         get(&self.advice, spot.column, spot.row)
     }
 
     /// Writes one value into advice cells.
-    pub(super) fn put(&mut self, spots: &[Spot], value: Fp) {
+    pub(super) fn put(&mut self, spots: &[Spot], value: F) {
         for spot in spots {
             let cell = self
                 .advice

@@ -1,12 +1,13 @@
-//! What fails whatever the input: gates and lookups on rows that no region uses.
+//! Finds constraints that fail for every input: gates and lookups that are enabled on rows without
+//! a region.
 //!
-//! Such rows hold what the circuit fixes, and zeros. A lookup that is on there wants a zero in its table,
-//! and a gate has to vanish.
+//! Such rows contain only fixed values and zeros. So a lookup needs a zero in its table, and a gate
+//! must be zero.
 
 use aureole_ir::{Annotations, CheckedCircuit, Witness};
 
-use super::{Cells, check_gate, check_lookup, described, malformed};
-use crate::{Error, Unsatisfied, Values};
+use super::{Cells, check_gate, check_lookup, described, malformed, over_field};
+use crate::{Error, Unsatisfied, Values, values::Field};
 
 /// Looks for gates and lookups that no witness satisfies, on the rows that no region uses.
 ///
@@ -20,7 +21,14 @@ pub fn check_unused_rows(
     if annotations.regions.is_empty() {
         return Ok(());
     }
-    let found = nothing(circuit)
+    over_field!(circuit, check_unused_rows_over(circuit, annotations))
+}
+
+fn check_unused_rows_over<F: Field>(
+    circuit: &CheckedCircuit,
+    annotations: &Annotations,
+) -> Result<(), Unsatisfied> {
+    let found = nothing::<F>(circuit)
         .map(|cells| cells.on_rows(unused(circuit, annotations)))
         .and_then(|cells| {
             let system = &circuit.circuit().constraint_system;
@@ -47,7 +55,7 @@ pub fn check_unused_rows(
 }
 
 /// The circuit with zeros for a witness.
-fn nothing(circuit: &CheckedCircuit) -> Result<Cells, Error> {
+fn nothing<F: Field>(circuit: &CheckedCircuit) -> Result<Cells<F>, Error> {
     let shape = circuit.shape();
     let public: u32 = shape.instance_lengths.iter().sum();
     let witness = Witness {

@@ -1,10 +1,9 @@
-//! Where a failure stands: the cells that it reads, their names, and the region around its row.
+//! Locates a failure: the cells that it reads, their names, and the region of its row.
 
 use aureole_ir::{Circuit, Column, ColumnKind, ConstraintSystem, NodeIndex, Region};
-use ff::PrimeField;
 
 use super::{cells::Cells, program, program::Outcome};
-use crate::{Cell, CellValue, Place, RegionRow, Values, limits::FAILURE_CELLS_MAX};
+use crate::{Cell, CellValue, Place, RegionRow, Values, limits::FAILURE_CELLS_MAX, values::Field};
 
 /// A cell that was read.
 #[derive(Clone, Copy)]
@@ -27,10 +26,10 @@ impl Reading {
 }
 
 /// The cells that expressions read on a row.
-pub(super) fn readings(
+pub(super) fn readings<F: Field>(
     system: &ConstraintSystem,
     roots: impl IntoIterator<Item = NodeIndex>,
-    cells: &Cells,
+    cells: &Cells<F>,
     row: u32,
 ) -> Vec<Reading> {
     let queries = program::readings(system, roots).into_iter();
@@ -46,9 +45,9 @@ pub(super) fn readings(
 }
 
 /// The cells as a report names them.
-pub(super) fn describe(
+pub(super) fn describe<F: Field>(
     circuit: &Circuit,
-    cells: &Cells,
+    cells: &Cells<F>,
     readings: &[Reading],
     values: Values,
 ) -> Vec<Cell> {

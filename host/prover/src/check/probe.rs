@@ -1,5 +1,5 @@
-//! Changes a good witness cell by cell and reports what nobody noticed: likely missing
-//! constraints.
+//! Changes a valid witness cell by cell and reports changes that no constraint detects. They are a
+//! sign of missing constraints.
 //!
 //! ```text
 //!  copies ──▶ classes of equal cells ──▶ change one ──▶ only what reads it is evaluated
@@ -20,8 +20,6 @@ mod effort;
 mod units;
 
 use aureole_ir::{Annotations, CheckedCircuit, Column, ColumnKind, Witness};
-use ff::Field;
-use pasta_curves::Fp;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -31,10 +29,11 @@ use self::{
     classes::{Class, Classes},
     units::{Sight, Units},
 };
-use super::{cells::Cells, explain, places};
+use super::{cells::Cells, explain, over_field, places};
 use crate::{
     Cell, Error, Place, RegionRow, Unsatisfied, Values,
     limits::{FINDINGS_MAX, PROBE_PARTNERS_MAX},
+    values::Field,
 };
 
 /// What a probe of a circuit came to.
@@ -50,8 +49,7 @@ pub struct Probed {
     pub padding: u64,
     /// Values that were not reached because the time was over.
     pub unseen: u64,
-    /// What nobody noticed, from the first row down, at most
-    /// [`FINDINGS_MAX`](crate::FINDINGS_MAX).
+    /// Undetected changes, from the first row down, at most [`FINDINGS_MAX`](crate::FINDINGS_MAX).
     pub findings: Vec<Finding>,
     /// How many more there are.
     pub more: u64,
@@ -94,19 +92,21 @@ pub struct FoundCell {
 }
 
 /// What is done to a value.
-type Change = fn(Fp) -> Fp;
+type Change<F> = fn(F) -> F;
 
 /// Changes, in words and as they are done.
-const CHANGES: [(&str, Change); 6] = [
-    ("plus 1", |value| value + Fp::ONE),
-    ("minus 1", |value| value - Fp::ONE),
-    ("1 minus it", |value| Fp::ONE - value),
-    ("zero", |_| Fp::ZERO),
-    ("twice it", |value| value.double()),
-    ("a large number", |value| {
-        value + Fp::from(0x9e37_79b9_7f4a_7c15).square()
-    }),
-];
+const fn changes<F: Field>() -> [(&'static str, Change<F>); 6] {
+    [
+        ("plus 1", |value| value + F::ONE),
+        ("minus 1", |value| value - F::ONE),
+        ("1 minus it", |value| F::ONE - value),
+        ("zero", |_| F::ZERO),
+        ("twice it", |value| value.double()),
+        ("a large number", |value| {
+            value + F::from(0x9e37_79b9_7f4a_7c15).square()
+        }),
+    ]
+}
 
 /// How many of the changes are tried together with a repair.
 const REPAIRED_CHANGES: usize = 3;
@@ -122,17 +122,26 @@ pub fn probe(
     effort: &Effort,
 ) -> Result<Probed, Unsatisfied> {
     explain(circuit, annotations, witness, Values::Hidden)?;
-    run(circuit, annotations, witness, effort)
+    over_field!(circuit, probe_over(circuit, annotations, witness, effort))
+}
+
+fn probe_over<F: Field>(
+    circuit: &CheckedCircuit,
+    annotations: &Annotations,
+    witness: &Witness,
+    effort: &Effort,
+) -> Result<Probed, Unsatisfied> {
+    run::<F>(circuit, annotations, witness, effort)
         .map_err(|error| super::malformed(error.code(), error.to_string()))
 }
 
-fn run(
+fn run<F: Field>(
     circuit: &CheckedCircuit,
     annotations: &Annotations,
     witness: &Witness,
     effort: &Effort,
 ) -> Result<Probed, Error> {
-    let cells = Cells::new(circuit, witness)?.widened();
+    let cells = Cells::<F>::new(circuit, witness)?.widened();
     let noise = cells.with_noise();
     let units = Units::new(circuit.circuit(), &cells)?;
     let classes = Classes::new(circuit, &cells);
@@ -190,17 +199,23 @@ fn spread<T>(list: &[T]) -> Vec<&T> {
 }
 
 /// What does not change from one class to the next.
-struct Scene<'a> {
+struct Scene<'a, F> {
     circuit: &'a CheckedCircuit,
     annotations: &'a Annotations,
-    units: &'a Units,
+    units: &'a Units<F>,
     classes: &'a Classes,
 }
 
 // === impl Scene ===
 
-impl Scene<'_> {
-    fn probe(&self, class: &Class, cells: &mut Cells, noise: &mut Cells, probed: &mut Probed) {
+impl<F: Field> Scene<'_, F> {
+    fn probe(
+        &self,
+        class: &Class,
+        cells: &mut Cells<F>,
+        noise: &mut Cells<F>,
+        probed: &mut Probed,
+    ) {
         if class.pinned {
             probed.pinned += 1;
             return;
@@ -210,7 +225,7 @@ impl Scene<'_> {
             return;
         };
         if sights.is_empty() {
-            if value == Fp::ZERO {
+            if value == F::ZERO {
                 probed.padding += class
                     .spots
                     .iter()
@@ -224,7 +239,7 @@ impl Scene<'_> {
             return;
         }
         probed.values += 1;
-        for (index, (words, change)) in CHANGES.iter().enumerate() {
+        for (index, (words, change)) in changes::<F>().iter().enumerate() {
             let changed = change(value);
             if changed == value {
                 continue;
@@ -255,8 +270,8 @@ impl Scene<'_> {
         class: &Class,
         sights: &[Sight],
         broken: Sight,
-        cells: &mut Cells,
-        noise: &mut Cells,
+        cells: &mut Cells<F>,
+        noise: &mut Cells<F>,
     ) -> Option<&Class> {
         let partners = self.units.reads(broken, cells).into_iter();
         let partners = partners

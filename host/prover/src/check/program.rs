@@ -1,30 +1,32 @@
-//! Expressions as straight-line code: each node once, operands before their users.
+//! Compiles expressions to straight-line code: each node once, after its operands.
 
 use std::collections::BTreeMap;
 
 use aureole_ir::{Column, ColumnKind, ConstraintSystem, Expression as Node, NodeIndex, Query};
-use pasta_curves::Fp;
 
 use super::cells::Cells;
-use crate::{Error, rebuild, values};
+use crate::{
+    Error, rebuild,
+    values::{self, Field},
+};
 
 /// The value of a node on a row.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Outcome {
+pub(super) enum Outcome<F> {
     /// A field element.
-    Value(Fp),
+    Value(F),
     /// Something random: only a factor of zero makes it a value again.
     Poison,
 }
 
 /// Code for some expressions of one constraint system.
-pub(super) struct Program {
-    steps: Vec<Step>,
+pub(super) struct Program<F> {
+    steps: Vec<Step<F>>,
     roots: Vec<usize>,
 }
 
-enum Step {
-    Constant(Fp),
+enum Step<F> {
+    Constant(F),
     Selector(u32),
     Fixed(Query),
     Advice(Query),
@@ -32,7 +34,7 @@ enum Step {
     Negated(usize),
     Sum(usize, usize),
     Product(usize, usize),
-    Scaled(usize, Fp),
+    Scaled(usize, F),
 }
 
 /// The columns that expressions read, each with its rotation.
@@ -62,7 +64,7 @@ pub(super) fn readings(
 
 // === impl Program ===
 
-impl Program {
+impl<F: Field> Program<F> {
     /// Compiles the expressions under the given nodes.
     pub(super) fn compile(
         system: &ConstraintSystem,
@@ -115,12 +117,12 @@ impl Program {
     }
 
     /// Room for one row's values.
-    pub(super) fn scratch(&self) -> Vec<Outcome> {
+    pub(super) fn scratch(&self) -> Vec<Outcome<F>> {
         Vec::with_capacity(self.steps.len())
     }
 
     /// Evaluates all nodes on a row.
-    pub(super) fn run(&self, cells: &Cells, row: u32, scratch: &mut Vec<Outcome>) {
+    pub(super) fn run(&self, cells: &Cells<F>, row: u32, scratch: &mut Vec<Outcome<F>>) {
         scratch.clear();
         for step in &self.steps {
             let at = |index: &usize| scratch.get(*index).copied().unwrap_or(Outcome::Poison);
@@ -146,8 +148,8 @@ impl Program {
     /// The expressions' values after a run, in order.
     pub(super) fn outcomes<'a>(
         &'a self,
-        scratch: &'a [Outcome],
-    ) -> impl Iterator<Item = Outcome> + 'a {
+        scratch: &'a [Outcome<F>],
+    ) -> impl Iterator<Item = Outcome<F>> + 'a {
         self.roots
             .iter()
             .map(|slot| scratch.get(*slot).copied().unwrap_or(Outcome::Poison))
@@ -156,8 +158,8 @@ impl Program {
 
 // === impl Outcome ===
 
-impl Outcome {
-    fn map(self, function: impl FnOnce(Fp) -> Fp) -> Self {
+impl<F: Field> Outcome<F> {
+    fn map(self, function: impl FnOnce(F) -> F) -> Self {
         match self {
             Self::Value(value) => Self::Value(function(value)),
             Self::Poison => Self::Poison,
@@ -174,8 +176,8 @@ impl Outcome {
     fn product(self, other: Self) -> Self {
         match (self, other) {
             (Self::Value(a), Self::Value(b)) => Self::Value(a * b),
-            (Self::Value(a), Self::Poison) | (Self::Poison, Self::Value(a)) if a == Fp::zero() => {
-                Self::Value(Fp::zero())
+            (Self::Value(a), Self::Poison) | (Self::Poison, Self::Value(a)) if a == F::ZERO => {
+                Self::Value(F::ZERO)
             }
             _ => Self::Poison,
         }

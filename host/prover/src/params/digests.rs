@@ -1,8 +1,8 @@
-//! SHA-256 of the parameter files for small k, so that a damaged or foreign file is noticed.
+//! SHA-256 of the parameter files for small k, to detect damaged files.
 //!
-//! The parameters are a hash of their index and nothing else: any correct machine computes these
-//! bytes. `generated_parameters_have_the_known_digests` recomputes the small ones on every test
-//! run; the example `params_digests` prints the whole table.
+//! The parameters are hashes of their index, so every correct machine computes the same bytes.
+//! `generated_parameters_have_the_known_digests` recomputes the small ones in every test run; the
+//! example `params_digests` prints the whole table.
 
 /// Least k of the table and of [`ParamsDir`](crate::ParamsDir): halo2's smallest circuit needs
 /// eight rows.

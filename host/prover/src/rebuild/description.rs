@@ -39,17 +39,23 @@ struct Leaves {
     fixed: Vec<Expression<Fp>>,
 }
 
+/// Refuses a circuit for another proof system or field. Its numbers would have other values here.
+pub(crate) fn supports(circuit: &Circuit) -> Result<(), Error> {
+    match (circuit.backend, circuit.field) {
+        (Backend::Halo2Ipa, Field::PallasBase) => Ok(()),
+        (backend, field) => Err(Error::Backend {
+            found: format!("{} over {}", backend.name(), field.name()),
+            expected: "halo2-ipa over pallas-base",
+        }),
+    }
+}
+
 // === impl Description ===
 
 impl Description {
     /// Copies the shape out of a circuit that was checked.
     pub(crate) fn new(circuit: &Circuit) -> Result<Self, Error> {
-        if (circuit.backend, circuit.field) != (Backend::Halo2Ipa, Field::PallasBase) {
-            return Err(Error::Backend {
-                found: format!("{:?} over {:?}", circuit.backend, circuit.field),
-                expected: "Halo2Ipa over PallasBase",
-            });
-        }
+        supports(circuit)?;
         let system = circuit.constraint_system.clone();
         let mut constants = BTreeMap::new();
         for (index, node) in (0..).zip(&system.expressions) {

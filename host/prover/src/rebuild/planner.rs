@@ -1,4 +1,4 @@
-//! A floor planner that plans nothing: every cell's place was recorded.
+//! A floor planner that places every cell where it was recorded.
 
 use std::any::Any;
 

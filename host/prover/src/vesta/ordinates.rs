@@ -1,9 +1,8 @@
-//! The second coordinates of points that are read in a known order.
+//! The y coordinates of points that are read in a known order.
 //!
-//! halo2 reads parameters one compressed point after the other, and each costs a square root: some
-//! 250 multiplications. Who has kept the second coordinates is spared them, since to see that a
-//! coordinate is the right one takes five. So they need not be trusted, and where one is missing or
-//! wrong the root is taken after all.
+//! halo2 reads the parameters as compressed points, and each needs a square root: some 250
+//! multiplications. Checking a stored y coordinate takes only five. So stored coordinates save that
+//! work and need not be trusted: if one is missing or wrong, the root is calculated after all.
 //!
 //! `Params::read` takes bytes and a type, nothing else, which is why the coordinates reach
 //! [`Vesta`]'s decoding through a thread-local that [`beside`] sets around the call. It reads on the

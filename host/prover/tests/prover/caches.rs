@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use aureole_prover::{Backend, Halo2Ipa};
+use aureole_prover::{Backend, Halo2Ipa, WarmKeys as _};
 
 use crate::{
     case::{params_dir, recorded, witness},

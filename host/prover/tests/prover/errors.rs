@@ -1,6 +1,6 @@
 //! What the prover refuses before and while it proves.
 
-use aureole_ir::{CheckedCircuit, Limits, Witness};
+use aureole_ir::{Backend, CheckedCircuit, Field, Limits, Witness};
 use aureole_prover::{Error, Fault};
 
 use crate::{
@@ -46,6 +46,20 @@ fn missing_and_trailing_public_inputs_are_refused() {
     let mut witness = good;
     witness.public_inputs.extend([0; 32]);
     refused(&circuit, &witness, "public_inputs.length");
+}
+
+#[test]
+fn a_circuit_for_another_proof_system_is_not_proved_with_this_one() {
+    let circuit = recorded::<Series<5>>();
+    let witness = witness::<Series<5>>(&circuit);
+    let mut other = circuit.circuit().clone();
+    other.field = Field::Bn254Scalar;
+    other.backend = Backend::Halo2Kzg {
+        compress_selectors: true,
+    };
+    let other = other.check(&Limits::default()).unwrap();
+    let error = backend().prove(&other, &witness).unwrap_err();
+    assert_eq!(error.code(), "circuit.backend", "{error}");
 }
 
 #[test]

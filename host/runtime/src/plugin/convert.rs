@@ -6,27 +6,26 @@
 
 use aureole_ir as ir;
 
-use super::bindings as wit;
+use super::{
+    bindings as wit,
+    contract::{ProofSystem, Recorded},
+};
 use crate::{error::Error, text};
 
-pub(super) fn circuit(circuit: wit::Circuit) -> Result<ir::Circuit, Error> {
-    Ok(ir::Circuit {
-        // The contract has no other yet, and a plugin is described before it is asked.
-        backend: ir::Backend::Halo2Ipa,
-        field: ir::Field::PallasBase,
-        k: circuit.k,
-        constraint_system: constraint_system(circuit.constraint_system),
-        layout: layout(circuit.layout)?,
-        public_inputs: circuit
-            .public_inputs
-            .into_iter()
-            .map(|input| ir::PublicInput {
-                name: input.name,
-                column: input.column,
-                rows: input.rows,
-            })
-            .collect(),
-    })
+mod v0_2;
+
+pub(super) fn circuit(recorded: Recorded, proof_system: ProofSystem) -> Result<ir::Circuit, Error> {
+    match recorded {
+        Recorded::V0_1(circuit) => Ok(ir::Circuit {
+            backend: proof_system.backend,
+            field: proof_system.field,
+            k: circuit.k,
+            constraint_system: constraint_system(circuit.constraint_system),
+            layout: layout(circuit.layout)?,
+            public_inputs: public_inputs(circuit.public_inputs),
+        }),
+        Recorded::V0_2(circuit) => v0_2::circuit(circuit, proof_system),
+    }
 }
 
 pub(super) fn annotations(annotations: wit::Annotations) -> ir::Annotations {
@@ -60,44 +59,16 @@ pub(super) fn witness(witness: wit::Witness) -> Result<ir::Witness, Error> {
 }
 
 fn constraint_system(cs: wit::ConstraintSystem) -> ir::ConstraintSystem {
-    let selector = |simple| {
-        if simple {
-            ir::Selector::Simple
-        } else {
-            ir::Selector::Complex
-        }
-    };
-    let queries = |queries: Vec<wit::Query>| {
-        let query = |query: wit::Query| ir::Query {
-            column: query.column,
-            rotation: query.rotation,
-        };
-        queries.into_iter().map(query).collect()
-    };
     ir::ConstraintSystem {
         fixed_columns: cs.fixed_columns,
         advice_columns: cs.advice_columns,
         instance_columns: cs.instance_columns,
-        selectors: cs.simple_selectors.into_iter().map(selector).collect(),
+        selectors: selectors(cs.simple_selectors),
         advice_queries: queries(cs.advice_queries),
         instance_queries: queries(cs.instance_queries),
         fixed_queries: queries(cs.fixed_queries),
         expressions: cs.expressions.into_iter().map(expression).collect(),
-        gates: cs
-            .gates
-            .into_iter()
-            .map(|gate| ir::Gate {
-                name: gate.name,
-                constraints: gate
-                    .constraints
-                    .into_iter()
-                    .map(|constraint| ir::Constraint {
-                        name: constraint.name,
-                        expression: constraint.expression,
-                    })
-                    .collect(),
-            })
-            .collect(),
+        gates: cs.gates.into_iter().map(gate).collect(),
         lookups: cs
             .lookups
             .into_iter()
@@ -109,6 +80,43 @@ fn constraint_system(cs: wit::ConstraintSystem) -> ir::ConstraintSystem {
         permutation: cs.permutation.into_iter().map(column).collect(),
         constants: cs.constants,
         minimum_degree: cs.minimum_degree,
+    }
+}
+
+fn public_inputs(inputs: Vec<wit::PublicInput>) -> Vec<ir::PublicInput> {
+    let input = |input: wit::PublicInput| ir::PublicInput {
+        name: input.name,
+        column: input.column,
+        rows: input.rows,
+    };
+    inputs.into_iter().map(input).collect()
+}
+
+fn selectors(simple: Vec<bool>) -> Vec<ir::Selector> {
+    let selector = |simple| match simple {
+        true => ir::Selector::Simple,
+        false => ir::Selector::Complex,
+    };
+    simple.into_iter().map(selector).collect()
+}
+
+fn queries(queries: Vec<wit::Query>) -> Vec<ir::Query> {
+    let query = |query: wit::Query| ir::Query {
+        column: query.column,
+        rotation: query.rotation,
+    };
+    queries.into_iter().map(query).collect()
+}
+
+fn gate(gate: wit::Gate) -> ir::Gate {
+    let constraints = gate.constraints.into_iter();
+    let constraints = constraints.map(|constraint| ir::Constraint {
+        name: constraint.name,
+        expression: constraint.expression,
+    });
+    ir::Gate {
+        name: gate.name,
+        constraints: constraints.collect(),
     }
 }
 

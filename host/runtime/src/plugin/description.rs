@@ -3,7 +3,10 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::bindings as wit;
+use super::{
+    bindings::{self as wit, v0_2},
+    contract::ProofSystem,
+};
 use crate::{
     error::Error,
     limits::{Limits, NAME_BYTES, SUMMARY_BYTES, VERSION_BYTES},
@@ -20,9 +23,9 @@ pub struct Description {
     pub version: String,
     /// One sentence, fit to be shown.
     pub summary: String,
-    /// The proof system: `halo2-ipa`.
+    /// The proof system: `halo2-ipa` or `halo2-kzg`.
     pub backend: String,
-    /// The field: `pallas-base`.
+    /// The field: `pallas-base` or `bn254-scalar`.
     pub field: String,
     /// JSON Schema of the parameters: an object or a boolean.
     pub params_schema: Value,
@@ -47,17 +50,14 @@ pub struct PublicInputDescription {
 // === impl Description ===
 
 impl Description {
-    pub(super) fn check(said: wit::Description, limits: &Limits) -> Result<Self, Error> {
+    pub(super) fn check(said: v0_2::Description, limits: &Limits) -> Result<Self, Error> {
+        let proof_system = ProofSystem::named(&said.backend, &said.field)?;
         Ok(Self {
             name: name(said.name)?,
             version: version(said.version)?,
             summary: text::sanitise_to(&said.summary, SUMMARY_BYTES),
-            backend: match said.backend {
-                wit::Backend::Halo2Ipa => "halo2-ipa".to_owned(),
-            },
-            field: match said.field {
-                wit::Field::PallasBase => "pallas-base".to_owned(),
-            },
+            backend: proof_system.backend.name().to_owned(),
+            field: proof_system.field.name().to_owned(),
             params_schema: schema("params-schema", &said.params_schema, limits)?,
             input_schema: schema("input-schema", &said.input_schema, limits)?,
             default_params: said

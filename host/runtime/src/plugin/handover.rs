@@ -27,19 +27,24 @@ use wasmtime::{
 
 use super::{
     Host,
-    bindings::{PluginError, Witness},
+    bindings::{PLUGIN_V0_1, PLUGIN_V0_2, PluginError, Witness},
+    contract::Functions,
 };
 
 /// Is shown a witness's values in the plugin's memory, and says whether it took them.
 pub type Taker = Box<dyn FnOnce(&[u8]) -> bool>;
-
-const PLUGIN: &str = "aureole:circuit/plugin@0.1.0";
 
 thread_local! {
     /// Who is to be shown the values of the call that this thread makes: wasmtime tells a type that reads
     /// itself nothing of its caller.
     static TAKER: Cell<Option<Taker>> = const { Cell::new(None) };
 }
+
+/// A list of challenges for each phase before the one that is asked for.
+type Challenges = [Vec<(u64, u64, u64, u64)>];
+
+/// What `witness` answers.
+type Answered = Result<Answer, PluginError>;
 
 /// The contract's `witness`, field by field.
 #[derive(ComponentType, Lift)]
@@ -62,19 +67,30 @@ pub(super) enum Values {
 
 /// Calls the plugin's `witness`.
 pub(super) fn call(
+    functions: &Functions,
     instance: &Instance,
     store: &mut Store<Host>,
     (params, input): (&str, &str),
     taker: Taker,
-) -> Result<Result<Answer, PluginError>> {
-    let plugin = instance.get_export_index(&mut *store, None, PLUGIN);
+) -> Result<Answered> {
+    let plugin = match functions {
+        Functions::V0_1(_) => PLUGIN_V0_1,
+        Functions::V0_2(_) => PLUGIN_V0_2,
+    };
+    let plugin = instance.get_export_index(&mut *store, None, plugin);
     let witness = plugin
         .and_then(|plugin| instance.get_export_index(&mut *store, Some(&plugin), "witness"))
         .ok_or_else(|| Error::msg("the plugin has no function for its witness"))?;
-    let witness = instance
-        .get_typed_func::<(&str, &str), (Result<Answer, PluginError>,)>(&mut *store, &witness)?;
     TAKER.set(Some(taker));
-    let answer = witness.call(&mut *store, (params, input));
+    let answer = match functions {
+        Functions::V0_1(_) => instance
+            .get_typed_func::<(&str, &str), (Answered,)>(&mut *store, &witness)
+            .and_then(|witness| witness.call(&mut *store, (params, input))),
+        // The first phase has no challenges before it.
+        Functions::V0_2(_) => instance
+            .get_typed_func::<(&str, &str, &Challenges), (Answered,)>(&mut *store, &witness)
+            .and_then(|witness| witness.call(&mut *store, (params, input, &[]))),
+    };
     // Still there if the plugin gave no witness.
     drop(TAKER.take());
     Ok(answer?.0)

@@ -47,7 +47,7 @@ pub enum ScanError {
         names: Vec<String>,
     },
     /// It does not export the contract.
-    #[error("the component does not export aureole:circuit/plugin@0.1: {detail}")]
+    #[error("the component does not export aureole:circuit/plugin: {detail}")]
     WorldMismatch {
         /// What it exports instead.
         detail: String,

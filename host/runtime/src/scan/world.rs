@@ -8,13 +8,15 @@ use wasmparser::{ComponentExternalKind, ComponentTypeRef};
 use super::ScanError;
 use crate::text;
 
-/// The released contract this host speaks. A plugin of any release that is compatible by
-/// semantic versioning is accepted.
-const CONTRACT: Version = Version::new(0, 1, 0);
-const PLUGIN: &str = "aureole:circuit/plugin";
-/// `types` holds no functions: it appears because the others use its types. One that did have
-/// functions would find nothing to link to.
-const IMPORTS: [&str; 2] = ["aureole:circuit/log", "aureole:circuit/types"];
+/// The interface that a plugin exports, and the minor versions of it that this host speaks. All patches
+/// of a minor version fit each other.
+const PLUGIN: (&str, &[u64]) = ("aureole:circuit/plugin", &[1, 2]);
+/// What a plugin may import. `types` holds no functions: it appears because the others use its types. One that
+/// did have functions would find nothing to link to.
+const IMPORTS: [(&str, &[u64]); 2] = [
+    ("aureole:circuit/log", &[1]),
+    ("aureole:circuit/types", &[1, 2]),
+];
 /// Names shown of those that are refused.
 const NAMES_SHOWN: usize = 8;
 
@@ -47,7 +49,7 @@ pub(super) fn check(imports: &[Import], exports: &[Export]) -> Result<String, Sc
     }
     let versions: Vec<&Export> = exports
         .iter()
-        .filter(|export| interface(&export.name) == PLUGIN)
+        .filter(|export| interface(&export.name) == PLUGIN.0)
         .collect();
     match versions.as_slice() {
         [] => Err(ScanError::WorldMismatch {
@@ -56,11 +58,11 @@ pub(super) fn check(imports: &[Import], exports: &[Export]) -> Result<String, Sc
         [one] if one.kind != ComponentExternalKind::Instance => Err(ScanError::WorldMismatch {
             detail: "it is not an interface".to_owned(),
         }),
-        [one] => version(&one.name)
+        [one] => version(&one.name, PLUGIN.1)
             .map(|version| version.to_string())
             .ok_or_else(|| ScanError::WorldMismatch {
                 detail: format!(
-                    "it exports {}, this node speaks {CONTRACT}",
+                    "it exports {}, this node speaks versions 0.1 and 0.2",
                     text::sanitise_to(&one.name, 128)
                 ),
             }),
@@ -71,8 +73,10 @@ pub(super) fn check(imports: &[Import], exports: &[Export]) -> Result<String, Sc
 }
 
 fn is_allowed(import: &Import) -> bool {
-    IMPORTS.contains(&interface(&import.name))
-        && version(&import.name).is_some()
+    let known = IMPORTS
+        .iter()
+        .find(|(name, _)| *name == interface(&import.name));
+    known.is_some_and(|(_, minors)| version(&import.name, minors).is_some())
         && matches!(import.kind, ComponentTypeRef::Instance(_))
 }
 
@@ -81,12 +85,11 @@ fn interface(name: &str) -> &str {
         .map_or(name, |(interface, _)| interface)
 }
 
-/// The version in a name, if this host speaks it.
-fn version(name: &str) -> Option<Version> {
+/// The version in a name, if it is one of major version 0 with one of these minor versions.
+fn version(name: &str, minors: &[u64]) -> Option<Version> {
     let version = Version::parse(name.split_once('@')?.1).ok()?;
-    let compatible = version.major == CONTRACT.major
-        && version.minor == CONTRACT.minor
-        && version.pre.is_empty();
+    let compatible =
+        version.major == 0 && minors.contains(&version.minor) && version.pre.is_empty();
     compatible.then_some(version)
 }
 

@@ -3,11 +3,13 @@
 
 use std::{fs, panic::catch_unwind, path::PathBuf, sync::LazyLock};
 
+use aureole_both::Both;
+use aureole_lean_imt::LeanImt;
 use aureole_merkle::Merkle;
 use aureole_preimage::Preimage;
 use aureole_range::Range;
 use aureole_runtime::{Limits, Plugin, Sandbox, ScanReport, scan};
-use aureole_sdk::{Plugin as Author, native};
+use aureole_sdk::{AnyPlugin, Over, Plugin as _, bn254::Fr, native};
 use aureole_workload::Workload;
 
 use crate::fixture;
@@ -38,13 +40,21 @@ const WORKLOAD: &str = r#"{"k":5}"#;
 const STALE: &str = "the component is not of this checkout: run `cargo xtask plugins`";
 
 /// `odd` is what a record of this circuit warns of.
-fn is_faithful<P: Author>(params: &str, input: &str, odd: &[&str]) {
-    let plugin = load(P::NAME);
+fn is_faithful<P: AnyPlugin>(params: &str, input: &str, odd: &[&str]) {
+    is_faithful_in::<P>("", params, input, odd);
+}
+
+/// The component stands in a folder.
+fn is_faithful_in<P: AnyPlugin>(folder: &str, params: &str, input: &str, odd: &[&str]) {
+    let plugin = load(&format!("{folder}{}", P::Plugin::NAME));
 
     let described = plugin.describe().unwrap().value;
-    assert_eq!(described.name, P::NAME);
-    assert_eq!(described.version, P::VERSION);
-    assert_eq!(described.public_inputs.len(), P::PUBLIC_INPUTS.len());
+    assert_eq!(described.name, P::Plugin::NAME);
+    assert_eq!(described.version, P::Plugin::VERSION);
+    assert_eq!(
+        described.public_inputs.len(),
+        P::Plugin::PUBLIC_INPUTS.len()
+    );
 
     let circuit = plugin.circuit(params).unwrap();
     assert_eq!(
@@ -95,6 +105,25 @@ fn merkle_records_in_the_sandbox_what_it_records_natively() {
         &input,
         &[],
     );
+}
+
+#[test]
+fn a_plugin_over_bn254_records_in_the_sandbox_what_it_records_natively() {
+    let leaves: Vec<String> = (1..=50).map(|leaf| format!("\"0x{leaf:064x}\"")).collect();
+    let input = format!(r#"{{"leaves":[{}],"leaf_index":17}}"#, leaves.join(","));
+    is_faithful::<Over<LeanImt, Fr>>(r#"{"depth":16}"#, &input, &[]);
+    let described = load("lean-imt").describe().unwrap().value;
+    assert_eq!(
+        (&*described.backend, &*described.field),
+        ("halo2-kzg", "bn254-scalar")
+    );
+}
+
+#[test]
+fn one_crate_gives_a_component_for_each_field() {
+    let input = r#"{"byte":200,"blinding":7}"#;
+    is_faithful_in::<Both>("fixtures/", "{}", input, &[]);
+    is_faithful_in::<Over<Both, Fr>>("fixtures/", "{}", input, &[]);
 }
 
 #[test]
@@ -163,7 +192,7 @@ fn refused_parameters_are_told_from_a_refused_input() {
 #[test]
 fn our_own_plugins_stay_well_below_every_cap() {
     let limits = Limits::default();
-    for name in ["merkle", "preimage", "range"] {
+    for name in ["merkle", "preimage", "range", "lean-imt"] {
         let report = scan(&component(name), &limits).unwrap();
         let ScanReport {
             bytes,

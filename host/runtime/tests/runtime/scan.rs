@@ -161,7 +161,7 @@ fn imports_that_only_look_like_ours_are_denied() {
 #[test]
 fn a_component_without_our_export_or_with_another_version_is_no_plugin() {
     assert_eq!(wat_code("(component)"), "plugin.world_mismatch");
-    for version in ["0.2.0", "1.0.0", "0.1.0-rc.1"] {
+    for version in ["0.3.0", "1.0.0", "0.1.0-rc.1"] {
         let text = format!(
             r#"(component (instance $i) (export "aureole:circuit/plugin@{version}" (instance $i)))"#
         );
@@ -171,10 +171,15 @@ fn a_component_without_our_export_or_with_another_version_is_no_plugin() {
 
 #[test]
 fn any_compatible_release_of_the_contract_is_accepted() {
-    let text = r#"(component (import "aureole:circuit/log@0.1.7" (instance))
-        (instance $i) (export "aureole:circuit/plugin@0.1.7" (instance $i)))"#;
-    let report = scan(&wat::parse_str(text).unwrap(), &Limits::default()).unwrap();
-    assert_eq!(report.contract, "0.1.7");
+    for version in ["0.1.7", "0.2.7"] {
+        let text = format!(
+            r#"(component (import "aureole:circuit/log@0.1.7" (instance))
+            (import "aureole:circuit/types@{version}" (instance))
+            (instance $i) (export "aureole:circuit/plugin@{version}" (instance $i)))"#
+        );
+        let report = scan(&wat::parse_str(text).unwrap(), &Limits::default()).unwrap();
+        assert_eq!(report.contract, version);
+    }
 }
 
 #[test]

@@ -1,12 +1,11 @@
-//! A cluster's archive: PostgreSQL, which may be away for a while.
+//! The archive of a cluster: PostgreSQL, which may be unreachable for a while.
 //!
-//! Nothing here waits for long: a statement has a few seconds, and a server that keeps failing is
-//! left alone by a circuit breaker until it has had time to come back. The schema is brought up to
-//! date at the first contact, whenever that is.
+//! Each statement has a timeout of a few seconds, and a circuit breaker skips a server that keeps
+//! failing. The schema is updated at the first successful connection.
 //!
-//! Each statement has a transaction of its own, which begins with its settings. Settings of a connection would
-//! not do: PgBouncer refuses those that a client names when it connects, and gives each transaction another
-//! connection to the server.
+//! Each statement runs in its own transaction, which begins with its settings. Connection settings
+//! would not work with PgBouncer: it refuses them at connect, and gives each transaction another
+//! server connection.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -83,7 +82,8 @@ impl PostgresArchive {
                 let error: &dyn std::error::Error = &error;
                 tracing::warn!(
                     error,
-                    "the archive is not reached yet; history waits in the ledger"
+                    "the archive is not reachable yet; finished tasks stay in the ledger until it \
+                     is"
                 );
                 Ok(archive)
             }
@@ -97,8 +97,8 @@ impl PostgresArchive {
             .acquire_timeout(POSTGRES_PATIENCE)
             // A connection may have died since; asking costs a round trip and saves an error.
             .test_before_acquire(true)
-            // The pool asks too when it gets one back, and waits for as long as TCP does: a quarter of an
-            // hour if the server has lost its power, and nobody else gets its place meanwhile.
+            // The pool also tests returned connections, and waits as long as TCP does: a quarter of
+            // an hour if the server has lost power. Meanwhile the connection's slot is blocked.
             .after_release(|connection, _| {
                 Box::pin(async move {
                     match timeout(POSTGRES_PATIENCE, connection.ping()).await {
@@ -174,8 +174,8 @@ impl PostgresArchive {
         self.ask(action, work).await
     }
 
-    /// Brings the schema up to date, once. Whoever goes away meanwhile does not stop it: a migration
-    /// may take longer than anybody's patience.
+    /// Updates the schema once. It completes even if the caller goes away, because a migration may
+    /// take longer than a caller's timeout.
     async fn prepare(&self) -> Result<(), ArchiveError> {
         if self.prepared.load(Ordering::Acquire) {
             return Ok(());
@@ -196,7 +196,7 @@ impl PostgresArchive {
             migrated
         });
         migrating.await.unwrap_or(Err(ArchiveError::Resting {
-            action: "bring its schema up to date",
+            action: "update its schema",
         }))
     }
 }
@@ -292,18 +292,20 @@ impl Archive for PostgresArchive {
                 .map(|act| act.document.to_string())
                 .collect::<Vec<_>>(),
         );
-        self.execute("store acts", insert).await.map(drop)
+        self.execute("store administrative acts", insert)
+            .await
+            .map(drop)
     }
 
     async fn acts(&self, filter: &ActFilter) -> Result<Vec<ArchivedAct>, ArchiveError> {
         let mut query = rows::acts_query::<Postgres>(filter);
-        let found = self.rows("list acts", query.build()).await?;
+        let found = self.rows("list administrative acts", query.build()).await?;
         found.iter().map(rows::read_act).collect()
     }
 
     async fn mark(&self) -> Result<ArchiveMark, ArchiveError> {
         let asked = sqlx::query("SELECT id, through FROM identity");
-        let found = self.rows("tell its mark", asked).await?;
+        let found = self.rows("read its identity", asked).await?;
         read_mark(found.first().ok_or(ArchiveError::Nameless)?)
     }
 
@@ -314,13 +316,13 @@ impl Archive for PostgresArchive {
         )
         .bind(known.archive.to_string())
         .bind(stored_time(known.through)?);
-        let raised = self.rows("raise its mark", raise).await?;
+        let raised = self.rows("update its identity", raise).await?;
         raised.first().map(read_mark).transpose()
     }
 
     async fn now_ms(&self) -> Result<u64, ArchiveError> {
         let now = "SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
-        let told = self.rows("tell the time", sqlx::query(now)).await?;
+        let told = self.rows("read the time", sqlx::query(now)).await?;
         let now = told.first().and_then(|row| row.try_get::<i64, _>(0).ok());
         // A clock before 1970 is not set: nothing is old by it.
         Ok(now.and_then(|now| u64::try_from(now).ok()).unwrap_or(0))
@@ -372,7 +374,7 @@ impl fmt::Display for PostgresConfig {
                 options.get_port(),
                 options.get_database().unwrap_or_default()
             ),
-            Err(_) => f.write_str("an address that does not read"),
+            Err(_) => f.write_str("an unreadable address"),
         }
     }
 }

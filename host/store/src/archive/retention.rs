@@ -1,4 +1,4 @@
-//! How long history is kept: a policy, and what it removes at a time.
+//! The retention policy: how long history is kept, and how much is removed at a time.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Rows and statements that both databases have in common.
+//! Rows and statements that both databases share.
 
 use std::str::FromStr;
 

@@ -1,4 +1,4 @@
-//! Migrations: which ones there are, which ones a database has, and running the rest.
+//! Database migrations: lists the known and the applied ones, and runs the missing ones.
 
 use std::sync::LazyLock;
 
@@ -54,7 +54,7 @@ pub struct SchemaStep {
 /// [`ArchiveError::Migrate`] for a database of a later program.
 pub async fn schema_steps(place: &ArchivePlace) -> Result<Vec<SchemaStep>, ArchiveError> {
     let failed = |source| ArchiveError::Query {
-        action: "tell its schema",
+        action: "read its schema version",
         source,
     };
     let listed = "SELECT version FROM _sqlx_migrations WHERE success ORDER BY version";

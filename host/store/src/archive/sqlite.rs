@@ -1,4 +1,4 @@
-//! The embedded archive: a SQLite file in WAL mode with full syncing.
+//! The archive of a single node: a SQLite file in WAL mode with full syncing.
 
 use std::path::Path;
 
@@ -114,7 +114,7 @@ impl Archive for SqliteArchive {
     }
 
     async fn put_acts(&self, acts: &[ArchivedAct]) -> Result<(), ArchiveError> {
-        let failed = |source| failed("store acts", source);
+        let failed = |source| failed("store administrative acts", source);
         let mut transaction = self.pool.begin().await.map_err(failed)?;
         for act in acts {
             sqlx::query(
@@ -136,7 +136,7 @@ impl Archive for SqliteArchive {
             .build()
             .fetch_all(&self.pool)
             .await
-            .map_err(|source| failed("list acts", source))?;
+            .map_err(|source| failed("list administrative acts", source))?;
         found.iter().map(rows::read_act).collect()
     }
 
@@ -144,7 +144,7 @@ impl Archive for SqliteArchive {
         let row = sqlx::query_as::<_, (String, i64)>("SELECT id, through FROM identity")
             .fetch_optional(&self.pool)
             .await
-            .map_err(|source| failed("tell its mark", source))?;
+            .map_err(|source| failed("read its identity", source))?;
         rows::read_mark(row.ok_or(ArchiveError::Nameless)?)
     }
 
@@ -158,7 +158,7 @@ impl Archive for SqliteArchive {
         .bind(stored_time(known.through)?)
         .fetch_all(&self.pool)
         .await
-        .map_err(|source| failed("raise its mark", source))?;
+        .map_err(|source| failed("update its identity", source))?;
         raised.into_iter().next().map(rows::read_mark).transpose()
     }
 
@@ -167,7 +167,7 @@ impl Archive for SqliteArchive {
             sqlx::query_scalar::<_, i64>("SELECT CAST(strftime('%s', 'now') AS INTEGER) * 1000")
                 .fetch_one(&self.pool)
                 .await
-                .map_err(|source| failed("tell the time", source))?;
+                .map_err(|source| failed("read the time", source))?;
         // A clock before 1970 is not set: nothing is old by it.
         Ok(u64::try_from(now).unwrap_or(0))
     }

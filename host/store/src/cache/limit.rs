@@ -1,7 +1,7 @@
-//! Rates that all processes count together: a bucket that fills evenly, in one script.
+//! Rate limits shared by all processes, in one script.
 //!
-//! The generic cell rate algorithm keeps one time for each name: when its bucket will be full again.
-//! The clock is the server's, so processes whose clocks differ count the same.
+//! The generic cell rate algorithm stores one time for each name: when its budget will be full
+//! again. It uses the server's clock, so different clocks of the processes do not matter.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -12,8 +12,9 @@ use super::{Cache, CacheError};
 
 /// One time a name, in microseconds of the server's clock. It goes when the bucket is full.
 ///
-/// Nobody owes more than a burst. A time that says so was written before the server's clock was set back, or
-/// under a larger limit: it is put right at once, or the name would be refused until that time comes.
+/// A name never owes more than one burst. A later time was written before the server's clock was
+/// set back, or with a larger limit. It is corrected at once; otherwise the name would be refused
+/// until that time.
 static TAKE: LazyLock<Script> = LazyLock::new(|| {
     Script::new(
         r"

@@ -1,7 +1,8 @@
-//! A lock with an owner and an end, for work that one process at a time should do.
+//! A lock with an owner and an expiry time, for work that only one process should do at a time.
 //!
-//! It saves work and guarantees nothing: whoever stood still past its end has lost it, and a server
-//! that forgets gives it twice. What it guards must do no harm when two do it.
+//! The lock only saves work; it guarantees nothing. A process that pauses past the expiry has lost
+//! it, and a server that loses its data grants it twice. So the guarded work must be harmless when
+//! two processes do it.
 
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -31,7 +32,7 @@ static EXTEND: LazyLock<Script> = LazyLock::new(|| {
 pub struct Lock {
     cache: Cache,
     key: String,
-    /// Random, so that nobody releases what is no longer theirs.
+    /// Random, so that a process cannot release another one's lock.
     token: String,
 }
 
@@ -74,7 +75,7 @@ impl Lock {
         let (key, token) = (self.key, self.token);
         let released: u64 = self
             .cache
-            .ask("give a lock back", async move |mut connection| {
+            .ask("release a lock", async move |mut connection| {
                 RELEASE
                     .key(key)
                     .arg(token)
@@ -93,7 +94,7 @@ impl Lock {
         let (key, token) = (self.key.clone(), self.token.clone());
         let extended: u64 = self
             .cache
-            .ask("hold a lock longer", async move |mut connection| {
+            .ask("extend a lock", async move |mut connection| {
                 let mut script = EXTEND.key(key);
                 script.arg(token).arg(millis(hold));
                 script.invoke_async(&mut connection).await

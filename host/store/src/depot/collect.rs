@@ -1,8 +1,8 @@
-//! What is in the depot, and removing what nothing refers to.
+//! Lists the depot and removes unused blobs.
 //!
-//! Who refers to what is the caller's business. A blob is removed only if it is older than a grace
-//! at the moment of its removal: whoever puts it again, to refer to it a moment later, makes it
-//! young, and a blob that was just put is.
+//! The caller knows which blobs are in use. A blob is removed only if it is older than the grace
+//! period. Storing it again renews its age, so a blob cannot disappear between storing it and
+//! referring to it.
 
 use std::fs;
 use std::io;
@@ -100,8 +100,8 @@ impl Collected {
 // === impl Inner ===
 
 impl Inner {
-    /// Removes what may go, and then has each folder synced once. Whoever puts a blob waits for the
-    /// names: were they held for a sync, it would stand behind the disk for every blob that goes.
+    /// Removes unused blobs, and then syncs each folder once. Writers wait for the lock on the
+    /// names. If it were held during a sync, they would wait for the disk after each removed blob.
     fn collect_with(
         &self,
         is_referenced: impl Fn(&Digest) -> bool,

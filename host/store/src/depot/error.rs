@@ -1,4 +1,4 @@
-//! Why a store of bytes does not do what it is asked, and the stable code that callers see.
+//! Errors of blob stores, with the stable codes that clients see.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ pub enum DepotError {
         bytes: u64,
     },
     /// The disk has lost the bytes of the blob: a bad sector as a rule.
-    #[error("the disk does not give the bytes of blob {digest} any more")]
+    #[error("the disk can no longer read blob {digest}")]
     Unreadable {
         /// The digest asked for.
         digest: Digest,
@@ -33,7 +33,7 @@ pub enum DepotError {
         source: io::Error,
     },
     /// The blob is larger than the caller takes.
-    #[error("the blob has more than {max} bytes, the most that is taken here")]
+    #[error("the blob is larger than the limit of {max} bytes")]
     TooLarge {
         /// The limit.
         max: u64,
@@ -45,7 +45,7 @@ pub enum DepotError {
         path: PathBuf,
     },
     /// The stream that brought the blob ended early.
-    #[error("the blob's source failed after {bytes} bytes")]
+    #[error("the sender of the blob failed after {bytes} bytes")]
     Source {
         /// Bytes received before.
         bytes: u64,
@@ -64,8 +64,8 @@ pub enum DepotError {
     },
     /// The disk has too little room left for what else must be written to it.
     #[error(
-        "the disk is full: {free} bytes are free, {bytes} are to be stored and {reserve} are kept \
-         back for the log; make room or lower the reserve"
+        "the disk is full: {free} bytes are free, {bytes} must be stored, and {reserve} are \
+         reserved for the log; free space or lower the reserve"
     )]
     DiskFull {
         /// Bytes free on the depot's file system.
@@ -77,8 +77,7 @@ pub enum DepotError {
     },
     /// Too few members of the group have the blob on disk.
     #[error(
-        "the blob is on disk at {stored} of {members} members, {needed} are needed before anything \
-         may rely on it"
+        "only {stored} of {members} coordinators have stored the blob, and {needed} must have it"
     )]
     NoMajority {
         /// Members that have it.
@@ -88,7 +87,7 @@ pub enum DepotError {
         /// Voting members.
         members: u32,
     },
-    /// Somebody who may have the blob, or should store it, could not be asked.
+    /// A node that may have the blob, or should store it, did not answer.
     #[error("blob {digest}: {detail}")]
     Unreachable {
         /// The blob.

@@ -1,8 +1,8 @@
-//! Parts of a blob, for whoever copies it in pieces.
+//! Reads parts of a blob, for copying it in pieces.
 //!
-//! The whole is checked before the first part is given, and believed for a short while after: a
-//! copy of 64 parts must not hash the blob 64 times. Whoever assembles the parts checks the digest
-//! once more.
+//! The whole blob is checked before its first part is returned, and then trusted for a short time:
+//! a copy in 64 parts must not hash the blob 64 times. The receiver checks the digest of the
+//! assembled blob.
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -1,7 +1,7 @@
-//! How much room is left, and how much of it is not for blobs.
+//! The free disk space, and the reserve that blobs must not use.
 //!
-//! The log, its snapshots and the archive stand on the same disk as a rule, and a coordinator that
-//! cannot write its log is no coordinator. So blobs stop early: the reserve stays free.
+//! The Raft log, its snapshots and the archive are usually on the same disk, and a coordinator
+//! cannot work without writing its log. So blobs are refused before the disk is full.
 
 use std::fmt;
 use std::io;
@@ -41,7 +41,7 @@ pub struct DepotConfig {
     /// Bytes that stay free. Default: a twentieth of the file system, at least
     /// `RESERVE_BYTES_MIN` (128 MiB) and at most `RESERVE_BYTES_MAX` (1 GiB).
     pub reserve_bytes: Option<u64>,
-    /// Who is asked for free space. Default: the operating system.
+    /// The source of the free space. Default: the operating system.
     pub probe: Arc<dyn Probe>,
 }
 
@@ -95,7 +95,7 @@ impl Room {
 
     pub(super) fn space(&self) -> Result<Space, DepotError> {
         let asked = self.config.probe.probe(&self.dir);
-        let (total, free) = asked.map_err(failed("ask for free space at", &self.dir))?;
+        let (total, free) = asked.map_err(failed("read the free space of", &self.dir))?;
         let share = (total / RESERVE_SHARE).clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX);
         Ok(Space {
             total,

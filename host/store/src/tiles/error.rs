@@ -1,4 +1,4 @@
-//! What may go wrong with the tiles of the log.
+//! Errors of the log of proofs on disk.
 
 use std::io;
 use std::path::PathBuf;
@@ -11,7 +11,7 @@ use thiserror::Error;
 #[non_exhaustive]
 pub enum TileLogError {
     /// The file system refused.
-    #[error("the log's file {}", path.display())]
+    #[error("cannot read or write the file {} of the log of proofs", path.display())]
     Io {
         /// The file.
         path: PathBuf,
@@ -20,7 +20,7 @@ pub enum TileLogError {
         source: io::Error,
     },
     /// What is on disk is not what was written.
-    #[error("the log's file {} is damaged: {reason}", path.display())]
+    #[error("the file {} of the log of proofs is damaged: {reason}", path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -28,7 +28,7 @@ pub enum TileLogError {
         reason: String,
     },
     /// Leaves before the ones at hand are not on this disk: others have them.
-    #[error("this disk has {have} leaves of the log, {needed} are needed")]
+    #[error("this disk has {have} leaves of the log of proofs, {needed} are needed")]
     Behind {
         /// How many there are.
         have: u64,
@@ -36,7 +36,7 @@ pub enum TileLogError {
         needed: u64,
     },
     /// What a peer sent is no entry bundle.
-    #[error("bundle {index} that was sent is none")]
+    #[error("a peer sent a malformed bundle {index}")]
     Bundle {
         /// Which.
         index: u64,
@@ -45,7 +45,7 @@ pub enum TileLogError {
         source: BundleError,
     },
     /// What a peer sent has an entry that is no leaf.
-    #[error("entry {index} that was sent is no leaf")]
+    #[error("a peer sent a malformed entry {index}")]
     Leaf {
         /// Which.
         index: u64,
@@ -54,7 +54,7 @@ pub enum TileLogError {
         source: LeafError,
     },
     /// What a peer sent has another number of leaves than was asked for.
-    #[error("bundle {index} that was sent has {found} leaves, expected {expected}")]
+    #[error("a peer sent bundle {index} with {found} leaves, expected {expected}")]
     Count {
         /// Which.
         index: u64,
@@ -64,7 +64,7 @@ pub enum TileLogError {
         expected: u64,
     },
     /// The leaves that were sent are not those of the log.
-    #[error("{size} leaves that were sent hash to {found}, the log's root is {expected}")]
+    #[error("a peer sent {size} leaves with the root {found}, expected {expected}")]
     Root {
         /// How many leaves.
         size: u64,
@@ -74,10 +74,10 @@ pub enum TileLogError {
         expected: Hash,
     },
     /// The log is as long as it can be.
-    #[error("the log takes no more leaves")]
+    #[error("the log of proofs is full")]
     Full(#[from] TreeError),
-    /// Tiles that must be there are not, or are none.
-    #[error("the tiles cannot be read")]
+    /// Required tiles are missing or malformed.
+    #[error("the tiles of the log of proofs cannot be read")]
     Tiles(#[source] Box<LogError<TileLogError>>),
 }
 

@@ -1,4 +1,4 @@
-//! A folder of tiles, laid out as C2SP tlog-tiles names them, and what is written into it.
+//! Reads and writes the folder of tiles, in the layout of C2SP tlog-tiles.
 //!
 //! ```text
 //! checkpoint            the newest that was signed
@@ -21,7 +21,7 @@ use crate::durable::{create_folder, sweep, sync_parent, write_temp};
 /// Bytes of the largest file of a log: a full entry bundle.
 const FILE_BYTES_MAX: u64 = (TILE_WIDTH as u64) * (2 + LEAF_BYTES as u64);
 
-/// A folder of tiles. Reading one that somebody copied needs nothing else.
+/// A folder of tiles. It can also read a copied folder.
 #[derive(Clone, Debug)]
 pub struct TileFolder {
     root: PathBuf,
@@ -52,7 +52,7 @@ impl TileFolder {
         self.root.join("tmp")
     }
 
-    /// Reads a small file; `None` if there is none.
+    /// Reads a small file; `None` if it does not exist.
     pub(super) fn file(&self, name: &str) -> Result<Option<Vec<u8>>, TileLogError> {
         let path = self.at(name);
         let file = match File::open(&path) {
@@ -170,12 +170,13 @@ impl TileFolder {
         };
         let text = String::from_utf8(bytes).map_err(|_| TileLogError::Damaged {
             path: self.at(name),
-            reason: "it is no text".to_owned(),
+            reason: "it is not text".to_owned(),
         })?;
         Ok(Some(text))
     }
 
-    /// A wider partial form of a place, cut: whoever asks for an old size gets it after the log grew.
+    /// A wider partial tile, cut to the requested size: an old size stays available after the log
+    /// has grown.
     fn wider(&self, tile: &Tile) -> Result<Option<Vec<u8>>, TileLogError> {
         let Ok(listing) = fs::read_dir(self.partials(tile)) else {
             return Ok(None);

@@ -1,9 +1,8 @@
-//! Tiles made anew from the leaves, by a member that has no others to ask.
+//! Rebuilds the tiles from the leaves, on a member that has no others to copy them from.
 //!
-//! The hashes of a log follow from its leaves, and the facts say what they must come to. So whatever of
-//! the hashes or of the frontier is lost or has rotted is made again from the entry bundles that are
-//! there, and from the leaves that wait behind them. A bundle that is lost itself must be put back: from
-//! a backup, or from anybody who keeps a copy of the log.
+//! The hashes of a log can be calculated from its leaves, and the ledger has the expected root. So
+//! lost or damaged hashes are rebuilt from the entry bundles on disk and the leaves that wait to be
+//! written. A lost bundle itself must be restored from a backup or from another copy of the log.
 
 use aureole_receipts::limits::TILE_WIDTH;
 use aureole_receipts::{Leaf, TileBytes, Tree, Writer, decode_bundle};

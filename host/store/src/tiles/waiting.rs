@@ -1,7 +1,7 @@
-//! Leaves on their way to the disk: those that were applied and are not written yet.
+//! Leaves that were applied but are not on disk yet.
 //!
-//! A leaf that continues what is on disk is never dropped here: the entries that it came with may be
-//! purged as soon as a settling says that all is well.
+//! A leaf that follows those on disk is never dropped here, because its Raft entry may be purged as
+//! soon as all leaves are reported as written.
 
 use std::collections::VecDeque;
 
@@ -44,7 +44,7 @@ impl Waiting {
             // Applied again after a restart.
             return false;
         }
-        // Behind a gap they cannot be written: whoever fills it sends them as well.
+        // Leaves after a gap cannot be written. The member that fills the gap sends them too.
         if self.leaves.len() >= LEAVES_WAITING_MAX && self.first() > Some(self.reached) {
             self.leaves.pop_front();
         }

@@ -1,4 +1,4 @@
-//! Requests, by what they asked for and what was answered.
+//! Metrics of HTTP requests, by route and status.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,7 +40,8 @@ impl HttpMeters {
             registry,
             (
                 "aureole_http_request_duration_seconds",
-                "Time from a request's head to its answer's, the wait that it asked for included.",
+                "Time from a request's headers to the response's headers. A wait that the request \
+                 asked for counts.",
             ),
             &["route"],
             &REQUEST_BUCKETS,

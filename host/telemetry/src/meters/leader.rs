@@ -1,4 +1,4 @@
-//! What a leader carries out. A follower's stand still.
+//! Metrics of the leader. Followers do not change them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -56,15 +56,16 @@ impl LeaderMeters {
         );
         let lost = (
             "aureole_attempts_lost_total",
-            "Attempts that ended without a result, by why and by whether the task got another one.",
+            "Attempts that ended without a result, by reason and by whether the task was tried \
+             again.",
         );
         let stages = (
             "aureole_stage_duration_seconds",
-            "Time that tasks which ended well spent in a stage.",
+            "Time that successful tasks spent in each stage.",
         );
         let seconds = (
             "aureole_task_duration_seconds",
-            "Time from a task's submission to its end, of tasks that ended well.",
+            "Time from the submission to the end of successful tasks.",
         );
         let families = Families {
             submitted: tasks(
@@ -92,7 +93,7 @@ impl LeaderMeters {
             ),
             seconds: histograms(registry, seconds, &[], &STAGE_BUCKETS)?.with_label_values(&none),
         };
-        // At zero from the start: a rise from nothing is none to an alert.
+        // Starts at zero, because alerts do not detect the first value of a new series.
         for retried in ["true", "false"] {
             let labels = [families.codes.name(PROOF_INVALID), retried];
             families.lost.with_label_values(&labels).inc_by(0);
@@ -145,7 +146,7 @@ impl LeaderMeters {
         }
     }
 
-    /// Whether nobody asks for what is counted.
+    /// Returns whether these metrics are disabled.
     #[must_use]
     pub const fn is_silent(&self) -> bool {
         self.0.is_none()

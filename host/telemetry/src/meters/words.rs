@@ -1,5 +1,5 @@
-//! A family with one label whose values are words of the code: each has its place before anybody
-//! counts, so that counting is an addition, and every series stands at zero from the start.
+//! A metric with one label that has a fixed set of values. All series exist from the start with the
+//! value zero, so counting is a single addition.
 
 use prometheus::core::{MetricVec, MetricVecBuilder};
 

@@ -1,4 +1,4 @@
-//! What a worker does with its leases.
+//! Metrics of a worker's attempts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -68,7 +68,7 @@ impl WorkerMeters {
                 registry,
                 (
                     "aureole_sandbox_refusals_total",
-                    "Attempts that a plugin's sandbox or a check of its circuit or input refused.",
+                    "Attempts that failed because of the plugin, its circuit or the input.",
                 ),
                 &["reason"],
             )?,
@@ -77,7 +77,7 @@ impl WorkerMeters {
                 registry,
                 (
                     "aureole_worker_stage_duration_seconds",
-                    "Time that attempts with a result spent in a stage on this worker.",
+                    "Time that successful attempts spent in each stage on this worker.",
                 ),
                 &["stage"],
                 &STAGE_BUCKETS,
@@ -86,7 +86,7 @@ impl WorkerMeters {
                 registry,
                 (
                     "aureole_worker_cache_requests_total",
-                    "Looks into this worker's caches: keys, code and blobs.",
+                    "Look-ups in this worker's caches of keys, code and blobs.",
                 ),
                 &["cache", "result"],
             )?,

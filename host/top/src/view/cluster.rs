@@ -1,4 +1,4 @@
-//! Who leads, and how far the others are behind.
+//! The pane of coordinators.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};

@@ -1,4 +1,4 @@
-//! What failed in the last minutes, by stable code.
+//! The pane of failures by error code.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};

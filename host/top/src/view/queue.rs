@@ -1,4 +1,4 @@
-//! What waits, by tenant.
+//! The pane of queued tasks by tenant.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Rect};

@@ -1,4 +1,4 @@
-//! How much ended in the last minutes, and how fast.
+//! The pane of throughput and latency.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -43,13 +43,13 @@ fn bars(app: &App, frame: &Frame, area: Rect, buffer: &mut Buffer) {
         .max(most.max(1))
         .style(style(app, Tone::Strong))
         .render(chart, buffer);
-    let most = format!("at most {most} a minute");
+    let most = format!("peak: {most} a minute");
     Line::from(span(app, Tone::Quiet, most)).render(words, buffer);
 }
 
 fn stages(app: &App, frame: &Frame, area: Rect, buffer: &mut Buffer) {
     if frame.recent.stages.is_empty() {
-        let none = span(app, Tone::Quiet, "no proof was made in that time");
+        let none = span(app, Tone::Quiet, "no proofs in this period");
         Line::from(none).render(area, buffer);
         return;
     }
@@ -65,7 +65,7 @@ fn stages(app: &App, frame: &Frame, area: Rect, buffer: &mut Buffer) {
         Constraint::Length(10),
         Constraint::Length(10),
     ];
-    let head = ["proofs", "half under", "95% under"];
+    let head = ["proofs", "median", "p95"];
     let into = (area, buffer);
     table(app, Pane::Throughput, &head, rows.collect(), &widths, into);
 }

@@ -1,4 +1,4 @@
-//! Who works: state, leases, warm keys.
+//! The pane of workers.
 
 use aureole_client::rest::WorkerInfo;
 use ratatui::buffer::Buffer;

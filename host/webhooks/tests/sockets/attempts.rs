@@ -231,7 +231,7 @@ async fn what_a_name_leads_to_is_not_told_to_whoever_makes_a_webhook() {
         nowhere.check("https://db.internal/").await.unwrap_err(),
     ];
     for denied in denied {
-        let text = "its host leads to no address that may be reached";
+        let text = "the URL's host has no address that webhooks may reach";
         assert_eq!(denied.to_string(), text);
     }
     let literal = inside.check("https://10.1.2.3/").await.unwrap_err();

@@ -1,7 +1,7 @@
-//! The compile child: scans and compiles one component.
+//! The compile process: scans and compiles one component.
 //!
-//! No limit inside covers Cranelift, so this runs in a process of its own with little processor
-//! time and memory, and ends after one component.
+//! The compiler has no limits of its own. So it runs in a process with limited processor time and
+//! memory, which exits after one component.
 
 use std::time::Instant;
 
@@ -14,7 +14,7 @@ use crate::capacity::cores;
 use crate::frame::Blobs;
 use crate::limits::COMPILE_THREADS;
 use crate::message::{Reply, Request};
-use crate::problem::Problem;
+use crate::problem::clean_problem;
 
 pub(super) struct Compiler {
     limits: Limits,
@@ -50,7 +50,7 @@ impl Service for Compiler {
             Err(error) if error.is_retryable() => plain(Reply::Failed {
                 detail: error.to_string(),
             }),
-            Err(error) => plain(Reply::Refused(Problem::new(error.code(), &error))),
+            Err(error) => plain(Reply::Refused(clean_problem(error.code(), &error))),
         }
     }
 }

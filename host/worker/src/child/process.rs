@@ -1,4 +1,4 @@
-//! A child's process: its pipes, its limits, its last words.
+//! Pipes, limits and panic messages of a child process.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read};
@@ -39,14 +39,15 @@ pub(super) struct Replies {
 impl Connection {
     /// Takes over standard input and output.
     pub(super) fn open() -> Result<Self, String> {
-        let pipe = take_stdout().map_err(|error| format!("no standard output: {error}"))?;
+        let pipe = take_stdout()
+            .map_err(|error| format!("standard output could not be opened: {error}"))?;
         widen(&pipe);
         // Room for one: the parent sends the next request after the answer to this one.
         let (sender, requests) = mpsc::sync_channel(1);
         thread::Builder::new()
             .name("requests".to_owned())
             .spawn(move || read_requests(&sender))
-            .map_err(|error| format!("no reader thread: {error}"))?;
+            .map_err(|error| format!("the reader thread could not be started: {error}"))?;
         Ok(Self {
             requests,
             replies: Replies {
@@ -61,8 +62,8 @@ impl Connection {
     }
 }
 
-/// Reads requests until standard input ends, then ends the process, even in the middle of a
-/// proof: nobody is left to take it.
+/// Reads requests until standard input ends, then ends the process, even during a proof: its parent
+/// is gone.
 fn read_requests(sender: &SyncSender<(Request, Blobs)>) {
     let stdin = io::stdin();
     widen(&stdin);
@@ -72,7 +73,7 @@ fn read_requests(sender: &SyncSender<(Request, Blobs)>) {
             Ok(message) => match sender.try_send(message) {
                 Ok(()) => {}
                 Err(TrySendError::Full(_)) => {
-                    eprintln!("a request came before the answer to the one before");
+                    eprintln!("a request came before the previous one was answered");
                     process::exit(EXIT_PROTOCOL);
                 }
                 // The main thread is done, and its exit code counts.

@@ -1,22 +1,20 @@
-//! The prover child: keys, checks, proofs and verdicts for circuits it keeps warm.
+//! The prover process: makes keys and proofs, checks witnesses and verifies proofs. It keeps its
+//! circuits in memory.
 //!
 //! A circuit arrives once as bytes, is decoded and checked, and is then asked for by digest. Its
 //! keys are made at its preparation and kept within the prover's byte budget. What a witness
 //! brings along is wiped after each request. A proof uses all of the child's threads, or as many
 //! as it is told: when tasks queue, several proofs with one thread each finish sooner.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, Witness};
-use aureole_prover::{
-    Error, Halo2Ipa, ParamsDir, Unsatisfied, assign, check, estimate, explain, proof_work,
-    verifying_bytes,
-};
+use aureole_prover::{Error, Unsatisfied, check, estimate, explain, proof_work, verifying_bytes};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
+use super::backends::Backends;
 use super::process::{Replies, forget_peak, peak_bytes, wipe, wipe_witness};
 use super::recent::Recent;
 use super::{Service, foreign, micros, plain, take};
@@ -24,10 +22,10 @@ use crate::frame::Blobs;
 use crate::lent::{Loan, Received};
 use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX};
 use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Stage, Usage};
-use crate::problem::Problem;
+use crate::problem::{Problem, clean_problem};
 
 pub(super) struct Prover {
-    halo2: Halo2Ipa,
+    backends: Backends,
     limits: CircuitLimits,
     circuits: Recent<Arc<CheckedCircuit>>,
     /// Threads of the global pool.
@@ -46,19 +44,17 @@ enum During {
 
 impl Prover {
     pub(super) fn new(
-        params_dir: PathBuf,
+        backends: Backends,
         threads: u32,
-        key_cache_bytes: u64,
         limits: CircuitLimits,
     ) -> Result<Self, String> {
         let threads = usize::try_from(threads).unwrap_or(1).max(1);
         ThreadPoolBuilder::new()
             .num_threads(threads)
             .build_global()
-            .map_err(|error| format!("no threads: {error}"))?;
-        let params = ParamsDir::open(params_dir).map_err(|error| error.to_string())?;
+            .map_err(|error| format!("the prover threads could not be started: {error}"))?;
         Ok(Self {
-            halo2: Halo2Ipa::new(params, key_cache_bytes),
+            backends,
             limits,
             circuits: Recent::new(LOADED_CIRCUITS_MAX, LOADED_CIRCUITS_BYTES),
             threads,
@@ -76,7 +72,7 @@ impl Prover {
         if self.fewer.as_ref().map(ThreadPool::current_num_threads) != Some(wanted) {
             let pool = ThreadPoolBuilder::new().num_threads(wanted).build();
             self.fewer = Some(pool.map_err(|error| Reply::Failed {
-                detail: format!("no {wanted} threads: {error}"),
+                detail: format!("{wanted} prover threads could not be started: {error}"),
             })?);
         }
         Ok(())
@@ -84,11 +80,11 @@ impl Prover {
 
     /// Tells what the work took, and which keys are warm now.
     fn tell_usage(&self, replies: &mut Replies) {
-        let warm = self.halo2.warm().into_iter().map(|digest| Key(digest.0));
+        let (warm, warm_bytes) = self.backends.warm();
         replies.notify(&Reply::Usage(Usage {
             peak_bytes: peak_bytes(),
-            warm: warm.collect(),
-            warm_bytes: self.halo2.warm_bytes(),
+            warm,
+            warm_bytes,
         }));
     }
 
@@ -158,9 +154,13 @@ impl Prover {
                 let circuit = self.circuit(circuit)?;
                 self.verify(&circuit, &blobs)
             }
+            Request::Contract { circuit } => {
+                let circuit = self.circuit(circuit)?;
+                self.contract(&circuit)
+            }
             Request::GenerateParams { k_min, k_max } => {
-                self.halo2
-                    .params()
+                self.backends
+                    .made_params()
                     .generate_missing(k_min..=k_max, |k| replies.notify(&Reply::Params { k }))
                     .map_err(|error| refusal(&error, During::Keygen))?;
                 Ok(plain(Reply::Done))
@@ -186,7 +186,7 @@ impl Prover {
         let circuit = Circuit::decode(bytes).map_err(|error| malformed(&error))?;
         let circuit = circuit
             .check(&limits)
-            .map_err(|refusal| Reply::Refused(Problem::new(refusal.code, &refusal)))?;
+            .map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))?;
         if circuit.digest().0 != key.0 {
             return Err(Reply::Failed {
                 detail: format!("the circuit's bytes have digest {}", circuit.digest()),
@@ -199,7 +199,7 @@ impl Prover {
         Ok(circuit)
     }
 
-    /// Refuses a circuit whose keys or proofs are allowed on no worker, before they are tried.
+    /// Refuses a circuit whose keys or proofs cost more than any worker allows, before they are made.
     fn check_cost(&self, circuit: &CheckedCircuit) -> Result<(), Reply> {
         let estimate = estimate(circuit.shape());
         for (item, bytes, limit) in [
@@ -208,7 +208,7 @@ impl Prover {
         ] {
             if bytes > limit {
                 let detail = format!(
-                    "{item} of this circuit would take about {bytes} bytes of memory, {limit} are \
+                    "{item} of this circuit would need about {bytes} bytes of memory, {limit} are \
                      allowed: use fewer columns, a lower degree or a smaller k"
                 );
                 return Err(Reply::Refused(Problem::new("limits.cost", detail)));
@@ -217,8 +217,8 @@ impl Prover {
         Ok(())
     }
 
-    /// Leaves a circuit to a larger worker, before anything is tried that would not fit here; warm keys
-    /// of other circuits make room for one that does. Who only verifies needs no proving key.
+    /// Refuses a circuit that needs more memory than this worker has, before any work. If needed,
+    /// keys of other circuits are removed from memory. Verifying needs no proving key.
     fn check_memory(&self, circuit: &CheckedCircuit, proving: bool) -> Result<(), Reply> {
         let (item, needed) = match proving {
             true => (
@@ -233,12 +233,13 @@ impl Prover {
         let there = self.limits.memory_bytes;
         if needed <= there {
             if proving {
-                self.halo2.make_room(circuit, there - needed);
+                self.backends.make_room(circuit, there - needed);
             }
             return Ok(());
         }
         let detail = format!(
-            "{item} of this circuit would take about {needed} bytes of memory, this worker has {there}"
+            "{item} of this circuit would need about {needed} bytes of memory, this worker has \
+             {there}"
         );
         Err(Reply::TooSmall { detail, needed })
     }
@@ -246,11 +247,7 @@ impl Prover {
     fn prepare(&self, circuit: &CheckedCircuit, proving: bool) -> Result<(Reply, Blobs), Reply> {
         let refused = |error| refusal(&error, During::Keygen);
         let start = Instant::now();
-        let facts = if proving {
-            self.halo2.proving(circuit).map_err(refused)?.facts()
-        } else {
-            self.halo2.verifying(circuit).map_err(refused)?.facts()
-        };
+        let facts = self.backends.keys(circuit, proving).map_err(refused)?;
         let constraint_system = &circuit.circuit().constraint_system;
         let gates: Vec<&str> = constraint_system
             .gates
@@ -264,7 +261,7 @@ impl Prover {
             .map(|input| json!({"name": input.name, "column": input.column, "rows": input.rows}))
             .collect();
         let estimate = estimate(circuit.shape());
-        let report = json!({
+        let mut report = json!({
             "circuit_digest": circuit.digest().to_string(),
             "key_digest": facts.key_digest.to_string(),
             "shape": circuit.shape(),
@@ -274,8 +271,11 @@ impl Prover {
             "proof_bytes": facts.proof_bytes,
             "estimate": estimate,
         });
+        if proving && let Some(contract) = self.backends.contract(circuit).map_err(refused)? {
+            report["contract"] = json!(contract.cost);
+        }
         let too_long = |_| Reply::Failed {
-            detail: format!("proofs have {} bytes", facts.proof_bytes),
+            detail: format!("proofs of {} bytes are too long", facts.proof_bytes),
         };
         Ok(plain(Reply::Prepared(Box::new(Prepared {
             circuit_digest: circuit.digest().to_string(),
@@ -302,47 +302,47 @@ impl Prover {
         check(circuit, witness).map_err(unsatisfied_reply)?;
         let checked = start.elapsed();
         replies.notify(&Reply::Stage(Stage::Prove));
+        let public_inputs = witness.public_inputs.clone();
         let pool = self.fewer.as_ref();
-        let assigned = assign(circuit, witness, pool);
-        let assigned = assigned.map_err(|error| refusal(&error, During::Proof))?;
-        // halo2 has the values: their bytes are not kept beside them through the proof.
-        wipe_witness(witness);
-        let proof = self
-            .halo2
-            .prove_assigned(circuit, assigned, pool)
-            .map_err(|error| refusal(&error, During::Proof))?;
+        let proof = self.backends.prove(circuit, witness, pool);
+        let proof = proof.map_err(|error| refusal(&error, During::Proof))?;
         let reply = Reply::Proved {
             check_micros: micros(checked),
             keygen_micros: micros(proof.timings.keys),
             prove_micros: micros(proof.timings.values.saturating_add(proof.timings.prove)),
         };
-        Ok((reply, vec![proof.bytes, witness.public_inputs.clone()]))
+        Ok((reply, vec![proof.bytes, public_inputs]))
+    }
+
+    fn contract(&self, circuit: &CheckedCircuit) -> Result<(Reply, Blobs), Reply> {
+        let start = Instant::now();
+        let contract = self.backends.contract(circuit);
+        let contract = contract.map_err(|error| refusal(&error, During::Keygen))?;
+        let contract = contract.ok_or_else(|| {
+            let detail =
+                "no contract can verify the proofs of this circuit: its plugin is not for Ethereum";
+            Reply::Refused(Problem::new("circuit.backend", detail))
+        })?;
+        let reply = Reply::Made {
+            log: Vec::new(),
+            micros: micros(start.elapsed()),
+        };
+        Ok((reply, vec![json!(contract).to_string().into_bytes()]))
     }
 
     fn verify(&self, circuit: &CheckedCircuit, blobs: &Blobs) -> Result<(Reply, Blobs), Reply> {
         let (pairs, rest) = blobs.as_chunks::<2>();
         if !rest.is_empty() {
-            let detail = "a proof came without its public inputs".to_owned();
+            let detail = "the public inputs of a proof are missing".to_owned();
             return Err(Reply::Failed { detail });
         }
         let start = Instant::now();
-        let refused = |error| refusal(&error, During::Verification);
-        let verdicts = match pairs {
-            [[public_inputs, proof]] => {
-                vec![
-                    self.halo2
-                        .verify(circuit, public_inputs, proof)
-                        .map_err(refused)?,
-                ]
-            }
-            pairs => {
-                let pairs: Vec<(&[u8], &[u8])> = pairs
-                    .iter()
-                    .map(|[public_inputs, proof]| (public_inputs.as_slice(), proof.as_slice()))
-                    .collect();
-                self.halo2.verify_batch(circuit, &pairs).map_err(refused)?
-            }
-        };
+        let pairs: Vec<(&[u8], &[u8])> = pairs
+            .iter()
+            .map(|[public_inputs, proof]| (public_inputs.as_slice(), proof.as_slice()))
+            .collect();
+        let verdicts = self.backends.verify(circuit, &pairs);
+        let verdicts = verdicts.map_err(|error| refusal(&error, During::Verification))?;
         let micros = micros(start.elapsed().max(Duration::from_micros(1)));
         Ok(plain(Reply::Verdicts { verdicts, micros }))
     }
@@ -364,7 +364,7 @@ fn witness(
     let decoded = match lent {
         Some(loan) => {
             let (values, around) = loan.read().map_err(|error| Reply::Failed {
-                detail: format!("the witness that was lent cannot be read: {error}"),
+                detail: format!("the witness in shared memory cannot be read: {error}"),
             })?;
             let [before, behind] = take(around)?;
             let decoded = Witness::decode_around([&before, &behind], values);
@@ -383,13 +383,13 @@ fn witness(
     })?;
     if let Err(refusal) = circuit.check_witness(&witness) {
         wipe_witness(&mut witness);
-        return Err(Reply::Refused(Problem::new(refusal.code, &refusal)));
+        return Err(Reply::Refused(clean_problem(refusal.code, &refusal)));
     }
     Ok(witness)
 }
 
 fn malformed(error: &aureole_ir::DecodeError) -> Reply {
-    Reply::Refused(Problem::new("ir.malformed", error))
+    Reply::Refused(clean_problem("ir.malformed", error))
 }
 
 /// Checks a witness in one way or another, and wipes it.
@@ -417,12 +417,16 @@ fn unsatisfied_reply(unsatisfied: Unsatisfied) -> Reply {
 /// may be made of witness values.
 fn refusal(error: &Error, during: During) -> Reply {
     match error {
-        Error::Refused(refusal) => Reply::Refused(Problem::new(refusal.code, refusal)),
-        Error::K { .. } => Reply::Refused(Problem::new("ir.k", error)),
-        Error::Rotation { .. } => Reply::Refused(Problem::new("ir.rotation", error)),
-        Error::Backend { .. } => Reply::Refused(Problem::new("circuit.keygen", error)),
+        Error::Refused(refusal) => Reply::Refused(clean_problem(refusal.code, refusal)),
+        Error::K { .. } => Reply::Refused(clean_problem("ir.k", error)),
+        Error::Rotation { .. } => Reply::Refused(clean_problem("ir.rotation", error)),
+        Error::Backend { .. }
+        | Error::Params {
+            code: "ceremony.missing",
+            ..
+        } => Reply::Refused(clean_problem(error.code(), error)),
         Error::Halo2 { .. } | Error::Panicked { .. } if during == During::Keygen => {
-            Reply::Refused(Problem::new("circuit.keygen", error))
+            Reply::Refused(clean_problem("circuit.keygen", error))
         }
         Error::Panicked { during, .. } => Reply::Failed {
             detail: format!("halo2 panicked during {during}"),

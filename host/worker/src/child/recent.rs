@@ -1,4 +1,4 @@
-//! What a child keeps of its last work, for as long as there is room.
+//! A cache of recently used values in a child process, with a size limit.
 
 use crate::message::Key;
 

@@ -1,6 +1,7 @@
-//! A circuit's regions by the names that its author gave them, for who looks at the circuit.
+//! The named regions of a circuit, for people who inspect it.
 //!
-//! They are put together here, in the child, because a plugin may name as many as it has memory for.
+//! They are summarised in the child process, because a plugin may create as many names as fit into
+//! its memory.
 
 use aureole_draw::{RegionUse, regions};
 use aureole_ir::Annotations;

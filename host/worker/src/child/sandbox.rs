@@ -1,7 +1,8 @@
-//! The sandbox child: runs plugins, one call at a time, each on a fresh instance.
+//! The sandbox process: runs plugins, one call at a time, each in a new instance.
 //!
-//! Loaded plugins stay mapped, the least used goes first. Compiled code comes from the node's
-//! cache, which trusts only what this node compiled; what is not there is asked for.
+//! Loaded plugins stay in memory; the least used is removed first. Compiled code comes from the
+//! node's cache, which contains only code that this node compiled. If it is missing there, the node
+//! is asked for it.
 
 use std::path::Path;
 use std::str;
@@ -15,10 +16,10 @@ use super::recent::Recent;
 use super::regions::largest;
 use super::{Service, foreign, micros, plain, take};
 use crate::frame::Blobs;
-use crate::lent::{LENT_BYTES_MIN, Loan, Place, Reserving};
+use crate::lent::{LENT_BYTES_MIN, Loan, Reserving, SharedFile};
 use crate::limits::{LOADED_PLUGINS_BYTES, LOADED_PLUGINS_MAX, PLUGIN_LOG_LINES};
 use crate::message::{Key, Reply, Request};
-use crate::problem::Problem;
+use crate::problem::{Problem, clean_problem_at};
 
 pub(super) struct Plugins {
     sandbox: Sandbox,
@@ -172,7 +173,7 @@ fn made<T>(call: &Call<T>, bytes: Vec<u8>, privacy: Privacy) -> (Reply, Blobs) {
 }
 
 /// Writes many values where their prover reads them; not if the place cannot be opened from here.
-fn taker(place: Option<Place>) -> Taker {
+fn taker(place: Option<SharedFile>) -> Taker {
     Box::new(move |values: &[u8]| {
         values.len() >= LENT_BYTES_MIN
             && place.is_some_and(|place| place.write(0, &[values]).is_ok())
@@ -180,13 +181,13 @@ fn taker(place: Option<Place>) -> Taker {
 }
 
 /// Writes the rest of a witness behind its values.
-fn lend(call: &Call<Handed>, place: &Place, values: usize) -> Result<(Reply, Blobs), Reply> {
+fn lend(call: &Call<Handed>, place: &SharedFile, values: usize) -> Result<(Reply, Blobs), Reply> {
     let [before, behind] = call.value.witness.encode_around(values);
     let written = place.write(values as u64, &[&before, &behind]);
     let pieces = [values, before.len(), behind.len()].map(|piece| piece as u64);
     wipe(vec![before, behind]);
     written.map_err(|error| Reply::Failed {
-        detail: format!("the witness does not fit the memory that was lent: {error}"),
+        detail: format!("the witness could not be written to shared memory: {error}"),
     })?;
     Ok(plain(Reply::Lent {
         loan: Loan {
@@ -239,5 +240,5 @@ fn refusal(error: &Error) -> Reply {
             detail: error.to_string(),
         };
     }
-    Reply::Refused(Problem::new(error.code(), error).at(error.path()))
+    Reply::Refused(clean_problem_at(error.code(), error, error.path()))
 }

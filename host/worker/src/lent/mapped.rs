@@ -1,9 +1,9 @@
-//! Pages of lent memory, looked at where they are.
+//! Maps shared memory for reading.
 //!
-//! A reference promises that nobody changes what it leads to, and no other process can be held to that but
-//! by the kernel. Linux *seals* a file in memory: for good, whoever has it open. A seal against writing is
-//! refused as long as anybody has the pages mapped to write them or holds them for a device, and who had
-//! them before cannot have them again.
+//! A Rust reference requires that the memory does not change, and only the kernel can guarantee
+//! that for memory shared with another process. Linux can *seal* a file in memory permanently, for
+//! every process that has it open. It refuses to seal a file against writing while any process has
+//! its pages mapped as writable.
 #![expect(
     unsafe_code,
     reason = "there is no safe way to look at another process's pages"
@@ -15,7 +15,7 @@ use std::{ptr, slice};
 use rustix::fs::{SealFlags, SeekFrom, fcntl_add_seals, fcntl_get_seals, seek};
 use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
 
-/// The first bytes of a file that nobody can change any more.
+/// The first bytes of a file that can no longer change.
 pub(crate) struct Mapped {
     /// As long as this lives, and no longer: never handed out as what it is.
     bytes: &'static [u8],
@@ -26,11 +26,11 @@ impl Mapped {
     /// sealed, or does not have so many.
     pub(super) fn new(file: &File, length: usize) -> Option<Self> {
         let seals = SealFlags::WRITE | SealFlags::SHRINK | SealFlags::GROW;
-        // What counts is whether it is sealed, not who did it.
+        // Another process may have sealed it already.
         let _ = fcntl_add_seals(file, seals);
         let is_sealed = fcntl_get_seals(file).is_ok_and(|found| found.contains(seals));
-        // To look at a page that was never written takes one, and where there is none, or no file any more,
-        // the kernel ends the process.
+        // Reading a page that was never written allocates one. If there is no memory, or the file
+        // was truncated, the kernel kills the process.
         let is_there = || seek(file, SeekFrom::Hole(0)).is_ok_and(|hole| hole >= length as u64);
         if length == 0 || !is_sealed || !is_there() {
             return None;
@@ -58,7 +58,7 @@ impl Drop for Mapped {
         // SAFETY: these are the pages that `new` mapped, and nobody has a reference to them any more.
         let unmapped = unsafe { munmap(start, length) };
         if let Err(error) = unmapped {
-            tracing::warn!(%error, "a witness's pages stay mapped");
+            tracing::warn!(%error, "the memory of a witness could not be released");
         }
     }
 }

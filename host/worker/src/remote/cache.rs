@@ -1,8 +1,8 @@
-//! A bounded cache of blobs on disk: what was used longest ago goes first.
+//! A cache of blobs on disk with a size limit. The least recently used blobs are removed first.
 //!
-//! Blobs are re-read and checked at every use; one that has rotted is forgotten. The order of use
-//! is kept in memory; after a restart it is the order in which they were put. A cache that cannot
-//! keep a blob, for want of room, is no reason to fail.
+//! The digest is checked at every use, and a damaged blob is removed. The order of use is kept in
+//! memory; after a restart it is the order of storing. If the cache cannot store a blob, the worker
+//! continues without it.
 
 use std::collections::BTreeMap;
 use std::path::Path;

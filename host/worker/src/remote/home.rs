@@ -1,4 +1,4 @@
-//! One coordinator's blobs, behind a circuit breaker.
+//! Reads and stores blobs at one coordinator, with a circuit breaker.
 
 use std::fmt;
 use std::time::Duration;
@@ -78,12 +78,12 @@ impl Home {
             Ok(answer) => Ok(answer),
             Err(recloser::Error::Inner(status)) => Err(status),
             Err(recloser::Error::Rejected) => Err(Status::unavailable(
-                "left alone for a while, it kept failing",
+                "skipped after repeated failures: its circuit breaker is open",
             )),
         }
     }
 
-    /// What a status means to whoever called.
+    /// Converts a gRPC status to an error for the caller.
     fn refused(&self, digest: &Digest, status: &Status) -> DepotError {
         let address = &self.address;
         let detail = format!("coordinator {address}: {}", status.message());

@@ -1,4 +1,4 @@
-//! How many sandboxes one component may have at a time.
+//! Limits the number of sandboxes that one component uses at the same time.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -42,8 +42,8 @@ impl Shares {
         if let Some(places) = table.get(&component).and_then(Weak::upgrade) {
             return places;
         }
-        // Components that nobody calls any more leave here, so the table stays as short as the
-        // list of callers.
+        // Components without callers are removed, so the table stays as short as the list of
+        // callers.
         table.retain(|_, places| places.strong_count() > 0);
         let each = usize::try_from(self.each).unwrap_or(1);
         let places = Arc::new(Semaphore::new(each));

@@ -1,4 +1,4 @@
-//! The work of one attempt. Dropping the future kills the children that work for it.
+//! Runs one attempt. Dropping the future kills the child processes that work for it.
 
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use tracing::{Instrument as _, Span};
 use zeroize::Zeroize;
 
 use super::Context;
+use super::join::BACKENDS;
 use super::report::Done;
 use super::running::AttemptKey;
 use super::waits::Waits;
@@ -32,7 +33,12 @@ pub(super) async fn run(
     key: &AttemptKey,
     work: lease::Work,
     threads: u32,
+    ceremony: &[u8],
 ) -> Result<Done, Error> {
+    if cfg!(feature = "evm") && !ceremony.is_empty() {
+        let ceremony = digest(ceremony)?;
+        context.provers.fetch_ceremony(&ceremony).await?;
+    }
     match work {
         lease::Work::InspectPlugin(work) => inspect(context, key, &work, threads).await,
         lease::Work::PrepareCircuit(work) => prepare(context, key, &work, threads).await,
@@ -62,6 +68,15 @@ async fn inspect(
     let described = described.instrument(inspecting.clone()).await?;
     let mut inspect_time = described.took;
     let description = described.value;
+    // A plugin without default parameters has no circuit yet that its prover could refuse.
+    if !BACKENDS.contains(&&*description.backend) {
+        let detail = format!(
+            "the plugin's circuits are for {}, and this node proves with {}",
+            description.backend,
+            BACKENDS.join(" and ")
+        );
+        return Err(Error::Refused(Problem::new("circuit.backend", detail)));
+    }
     let json = to_json(&description)?;
     let mut result = v1::PluginInspected {
         name: description.name.clone(),
@@ -155,7 +170,7 @@ async fn make_keys(
         keep(context, to_json(&report)?.into())
     )?;
     let key = hex::decode(&key_digest).map_err(|_| Error::Lease {
-        detail: format!("the key digest is {key_digest}"),
+        detail: format!("the key digest is malformed: {key_digest}"),
     })?;
     let prepared = v1::CircuitPrepared {
         circuit: circuit.as_bytes().to_vec(),
@@ -199,8 +214,8 @@ async fn prove(
     let (params, input, session) = (params?, input?, session?);
     let mut session = session.with_threads(threads);
 
-    // The keys are made while the witness is. Both run to their end: an input that is refused
-    // must not kill a prover in the middle of making keys for everybody.
+    // Keys and witness are made at the same time. Both complete: a refused input must not kill a
+    // prover that is making keys for all tasks of the circuit.
     let attempt = Span::current();
     let witness = context
         .sandboxes
@@ -219,7 +234,7 @@ async fn prove(
     let mut stage_span = Span::none();
     let on_stage = |stage| {
         if stage == Stage::Prove {
-            // It satisfies the circuit, so nobody will ask what it breaks.
+            // It satisfies the circuit, so the report is not needed.
             witness.value.forget();
         }
         context.reporter.stage(key, stage);
@@ -282,19 +297,19 @@ async fn open(context: &Context, key: &AttemptKey, mut work: v1::Prove) -> Resul
     let lost = |detail: &str| Error::Refused(Problem::new("task.input_lost", detail));
     let input_key = <[u8; 32]>::try_from(work.input_key.as_slice());
     work.input_key.zeroize();
-    let mut input_key = input_key.map_err(|_| lost("the input's key is gone"))?;
+    let mut input_key = input_key.map_err(|_| lost("the key of the encrypted input is lost"))?;
     let sealed = match context
         .depot
         .get(&digest(&work.input)?, SEALED_BYTES_MAX)
         .await
     {
         Ok(sealed) => Ok(sealed),
-        Err(DepotError::NotFound { .. }) => Err(lost("the sealed input is not in the depot")),
+        Err(DepotError::NotFound { .. }) => Err(lost("the encrypted input is no longer stored")),
         Err(error) => Err(error.into()),
     };
     let input = sealed.and_then(|sealed: Bytes| {
         open_input(&input_key, key.task, &sealed)
-            .map_err(|_| lost("the sealed input does not open with its key"))
+            .map_err(|_| lost("the encrypted input cannot be decrypted with its key"))
     });
     input_key.zeroize();
     input
@@ -339,7 +354,10 @@ async fn refused(context: &Context, unsatisfied: &Unsatisfied) -> Error {
     Error::Refused(match stored {
         Ok(report) => problem.with_report(report),
         Err(error) => {
-            tracing::warn!(error, "the report of an unsatisfied input is not kept");
+            tracing::warn!(
+                error,
+                "the report about an unsatisfied circuit could not be stored"
+            );
             problem
         }
     })

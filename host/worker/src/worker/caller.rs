@@ -1,9 +1,8 @@
-//! Clients of coordinators by address: one for each runtime that calls.
+//! gRPC clients of coordinators by address, separate for each runtime.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use aureole_api::calls::Calls;
 use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::leader::COORDINATORS_MAX;
 use tonic::transport::Channel;
@@ -14,7 +13,7 @@ use crate::connect::{Connect, ConnectError};
 /// it was made in.
 pub(super) struct Caller {
     connect: Arc<dyn Connect>,
-    leaders: Mutex<BTreeMap<String, Calls<WorkersClient<Channel>>>>,
+    leaders: Mutex<BTreeMap<String, WorkersClient<Channel>>>,
 }
 
 // === impl Caller ===
@@ -29,19 +28,11 @@ impl Caller {
 
     /// A client of the coordinator at an address.
     pub(super) fn client(&self, address: &str) -> Result<WorkersClient<Channel>, ConnectError> {
-        Ok(self.calls(address)?.client())
-    }
-
-    /// The same for reports, which share a stream.
-    pub(super) fn calls(
-        &self,
-        address: &str,
-    ) -> Result<Calls<WorkersClient<Channel>>, ConnectError> {
         let mut leaders = self.lock();
         if let Some(leader) = leaders.get(address) {
             return Ok(leader.clone());
         }
-        let leader = Calls::new(WorkersClient::new(self.connect.channel(address)?));
+        let leader = WorkersClient::new(self.connect.channel(address)?);
         // Members that left are not worth a connection; those that are there are dialled again.
         if leaders.len() >= 2 * COORDINATORS_MAX {
             leaders.clear();
@@ -55,7 +46,7 @@ impl Caller {
         self.lock().remove(address);
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Calls<WorkersClient<Channel>>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, WorkersClient<Channel>>> {
         self.leaders.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

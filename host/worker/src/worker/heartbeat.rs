@@ -1,8 +1,8 @@
-//! Heartbeats, on a thread of their own: whatever the node's runtime is busy with, leases are
-//! renewed, and a lease that is lost stops its attempt.
+//! Sends heartbeats from a thread of their own, so that a busy runtime does not delay them.
+//! Heartbeats renew the leases; a lost lease stops its attempt.
 //!
-//! They go to the coordinator that the join loop follows, the first at once after a Join. A leader
-//! that refuses one, or leaves two in a row unanswered, is doubted.
+//! They go to the coordinator that the join loop follows, starting right after a Join. If the
+//! leader refuses one, or does not answer two in a row, the join loop looks for a new leader.
 
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
@@ -70,7 +70,7 @@ impl Heartbeat {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
         {
-            tracing::warn!("the heartbeats' thread panicked");
+            tracing::warn!("the heartbeat thread panicked");
         }
     }
 }
@@ -110,7 +110,7 @@ impl Beats {
                     let redirect = Redirect::of(&status);
                     // Refused for good: it does not lead, or knows another process of this name.
                     if redirect.is_some() || status.code() == Code::FailedPrecondition {
-                        return self.route.doubt(leader, redirect.as_ref());
+                        return self.route.doubt(leader, redirect);
                     }
                     missed += 1;
                     if missed >= HEARTBEATS_MISSED_MAX {
@@ -145,7 +145,7 @@ impl Beats {
     }
 
     fn heed(&self, reply: &HeartbeatReply) {
-        self.route.learn(&reply.coordinators);
+        self.route.search.learn(&reply.coordinators);
         for lost in reply.lost.iter().filter_map(AttemptKey::parse) {
             self.running.end(&lost, Ended::Lost);
         }

@@ -1,8 +1,8 @@
-//! Finding the leader and staying with it: Join streams and what comes down them.
+//! Finds the leader, joins it, and handles the assignments from its Join stream.
 //!
-//! Each candidate is asked once in a round, whom a refusal names first of all; rounds are apart by
-//! growing waits. The end of a stream that had lasted begins a round at once: the others know soon,
-//! and whom the group is about to elect.
+//! In each round, the worker asks one coordinator after another until one is next that it has asked.
+//! Pauses between rounds grow. When a long-lived stream ends, a new round begins at once,
+//! because the others soon know the new leader.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,9 +24,13 @@ use crate::provers::Provers;
 use crate::spans;
 
 /// What this build proves with, by name.
-const BACKENDS: [&str; 1] = ["halo2-ipa"];
+pub(super) const BACKENDS: &[&str] = &[
+    "halo2-ipa",
+    #[cfg(feature = "evm")]
+    "halo2-kzg",
+];
 
-/// Joins, takes assignments until the stream ends, and joins again.
+/// Joins, handles assignments until the stream ends, and joins again.
 pub(super) async fn join_loop(
     context: Arc<Context>,
     attempts: TaskTracker,
@@ -46,7 +50,7 @@ pub(super) async fn join_loop(
             tracing::warn!(
                 rounds,
                 reason = last.message(),
-                "no coordinator takes this worker"
+                "this worker could not join any coordinator; trying again"
             );
         }
         tokio::select! {
@@ -57,20 +61,20 @@ pub(super) async fn join_loop(
     }
 }
 
-/// Asks every candidate once, and again from the start after a stream that lasted. Returns what the
-/// last one said.
+/// Asks each coordinator once, and starts again after a long-lived stream. Returns the last error.
 async fn round(
     context: &Arc<Context>,
     attempts: &TaskTracker,
     waits: &mut Waits,
     rounds: &mut u32,
 ) -> Status {
-    let mut candidates = context.route.candidates();
+    let search = &context.route.search;
     let mut asked = BTreeSet::new();
     let mut last = Status::unavailable("no coordinator is known");
-    while let Some(address) = candidates.pop_front() {
+    loop {
+        let address = search.next();
         if !asked.insert(address.clone()) {
-            continue;
+            return last;
         }
         let end = visit(context, attempts, &address).await;
         // The next visit begins with a new connection: this one may be to a host that is gone.
@@ -79,22 +83,18 @@ async fn round(
             Ok(lasted) if lasted >= STEADY => {
                 waits.reset();
                 *rounds = 0;
-                candidates = context.route.candidates();
                 asked.clear();
             }
-            Ok(_) => return Status::unavailable(format!("{address} ended the stream at once")),
+            Ok(_) => {
+                return Status::unavailable(format!("{address} closed the connection at once"));
+            }
             Err(status) => {
-                if let Some(redirect) = Redirect::of(&status) {
-                    context.route.learn(&redirect.coordinators);
-                    candidates.extend(redirect.coordinators);
-                    if let Some(leader) = redirect.leader {
-                        candidates.push_front(leader);
-                    }
-                } else if status.code() == Code::AlreadyExists {
+                search.doubt(&address, Redirect::of(&status));
+                if status.code() == Code::AlreadyExists {
                     tracing::error!(
                         worker = context.config.id,
                         reason = status.message(),
-                        "another process has joined under this worker's id"
+                        "another process uses this worker's id; give each worker its own id"
                     );
                 }
                 tracing::debug!(address, %status, "a coordinator does not take this worker");
@@ -102,11 +102,10 @@ async fn round(
             }
         }
     }
-    last
 }
 
-/// Joins one coordinator and stays until the stream ends or there is doubt. Returns how long that
-/// was; an error is a Join that was not accepted.
+/// Joins one coordinator and stays until the stream ends or the leader is in doubt. Returns the
+/// duration; an error means that the Join was refused.
 async fn visit(
     context: &Arc<Context>,
     attempts: &TaskTracker,
@@ -135,16 +134,22 @@ async fn visit(
         end = tell_late(context, told) => end,
     };
     let redirect = end.as_ref().err().and_then(Redirect::of);
-    context.route.doubt(&leader, redirect.as_ref());
+    context.route.doubt(&leader, redirect);
     match end {
-        Ok(()) => tracing::info!(leader = address, "the stream ended, looking for the leader"),
-        Err(status) => tracing::warn!(leader = address, %status, "the stream broke"),
+        Ok(()) => tracing::info!(
+            leader = address,
+            "the coordinator closed the connection; looking for the leader"
+        ),
+        Err(status) => {
+            tracing::warn!(leader = address, %status,
+                "lost the connection to the coordinator; looking for the leader")
+        }
     }
     Ok(since.elapsed())
 }
 
-/// Tells a new leader of draining that began while the Join was under way: it found no leader to tell, and
-/// the Join does not say it. Goes on until it is dropped.
+/// Tells the new leader that this worker is draining, if draining began during the Join: there was
+/// no leader to tell then, and the Join did not say it. Runs until it is dropped.
 async fn tell_late<T>(context: &Context, told: bool) -> T {
     if !told && context.running.is_refusing() {
         tell_draining(context).await;
@@ -152,8 +157,8 @@ async fn tell_late<T>(context: &Context, told: bool) -> T {
     std::future::pending().await
 }
 
-/// Joins once more, to say that nothing runs here. The leader may have sent a lease just before it heard that this
-/// worker stops, and nobody reads the stream any more; what a worker holds and does not run is taken from it.
+/// Joins once more to report that no attempts run here. The leader may have sent a lease just
+/// before it heard that this worker stops. With this report it takes such a lease back at once.
 pub(super) async fn tell_end(context: &Context) {
     let Some(leader) = context.route.leader() else {
         return;
@@ -165,7 +170,10 @@ pub(super) async fn tell_end(context: &Context) {
     let limit = CALL_TIMEOUT.min(context.config.drain);
     let joined = timeout(limit, client.join(join_request(context))).await;
     if !matches!(joined, Ok(Ok(_))) {
-        tracing::info!("the coordinators were not told of the end; a lease on its way will expire");
+        tracing::info!(
+            "could not tell the leader that this worker has stopped; a lease that it sends now \
+             will expire"
+        );
     }
 }
 
@@ -179,7 +187,7 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         slots: config.slots,
         running: running.into_iter().map(AttemptKey::to_proto).collect(),
         instance: context.instance.to_vec(),
-        backends: BACKENDS.map(str::to_owned).to_vec(),
+        backends: BACKENDS.iter().map(ToString::to_string).collect(),
         warm: Some(warm(&context.provers)),
         draining: context.running.is_refusing(),
         lost_leader: context.route.lost_leader().unwrap_or_default(),
@@ -204,9 +212,11 @@ async fn take_assignments(
             Some(assignment::Assignment::Lease(lease)) => accept(context, attempts, lease),
             Some(assignment::Assignment::Cancel(attempt)) => match AttemptKey::parse(&attempt) {
                 Some(key) => context.running.end(&key, Ended::Cancelled),
-                None => tracing::warn!("a cancel names no attempt"),
+                None => tracing::warn!("ignoring a cancellation without a valid attempt"),
             },
-            None => tracing::warn!("an assignment of a kind that this version does not know"),
+            None => {
+                tracing::warn!("ignoring an assignment of a kind that this version does not know")
+            }
         }
     }
     Ok(())
@@ -215,11 +225,12 @@ async fn take_assignments(
 /// Starts an attempt, or hands it back at once.
 fn accept(context: &Arc<Context>, attempts: &TaskTracker, lease: v1::Lease) {
     let Some(key) = lease.attempt.as_ref().and_then(AttemptKey::parse) else {
-        tracing::warn!("a lease names no attempt");
+        tracing::warn!("ignoring a lease without a valid attempt");
         return;
     };
     let Some(work) = lease.work else {
-        tracing::warn!(task = %key.task, "a lease names no work that this version knows");
+        tracing::warn!(task = %key.task,
+            "ignoring a lease for a kind of work that this version does not know");
         return;
     };
     let length = Duration::from_millis(lease.lease_ms);
@@ -228,7 +239,9 @@ fn accept(context: &Arc<Context>, attempts: &TaskTracker, lease: v1::Lease) {
     match guard {
         Some(guard) => {
             let span = spans::attempt(key.task, key.attempt, name(&work), &lease.traceparent);
-            let running = async move { run_attempt(&context, &guard, work, lease.threads).await };
+            let running = async move {
+                run_attempt(&context, &guard, work, lease.threads, &lease.ceremony).await
+            };
             attempts.spawn(running.instrument(span));
         }
         // It runs already: the coordinators repeated themselves after a lost stream.

@@ -1,13 +1,12 @@
-//! What a worker tells the coordinators: stages on the way, and how an attempt ended.
+//! Reports stages, results and failures to the coordinators.
 //!
-//! Results are offered to whoever leads until they are taken, refused, or too old to matter. Stages
-//! are offered once, in order; a lost one loses nothing but a progress line.
+//! A result is sent to the current leader until it is accepted, refused, or too old. A stage is
+//! sent only once, because a lost one only affects the progress display.
 
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::calls::Calls;
 use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_api::internal::v1::{self, complete_request};
 use aureole_api::leader::Redirect;
@@ -15,7 +14,7 @@ use aureole_telemetry::{TRACEPARENT, traceparent};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::transport::Channel;
-use tonic::{Code, Request, Status};
+use tonic::{Code, Request, Response, Status};
 use tracing::Span;
 
 use super::caller::Caller;
@@ -104,7 +103,7 @@ impl Reporter {
             threads: done.threads,
         };
         let answer = self
-            .offer(Some(guard), COMPLETE_TIMEOUT, |leader| {
+            .offer(Some(guard), COMPLETE_TIMEOUT, |mut leader| {
                 let request = traced(request.clone(), parent.as_deref());
                 async move { leader.complete(request).await }
             })
@@ -113,9 +112,12 @@ impl Reporter {
             Some(None) => tracing::info!(task = %key.task, attempt = key.attempt, "attempt done"),
             Some(Some(refused)) => tracing::warn!(
                 task = %key.task, attempt = key.attempt, code = refused.code,
-                detail = refused.detail, "the coordinators refused a completion"
+                detail = refused.detail, "the coordinators refused the result"
             ),
-            None => tracing::warn!(task = %key.task, attempt = key.attempt, "result not delivered"),
+            None => {
+                tracing::warn!(task = %key.task, attempt = key.attempt,
+                    "the result could not be delivered to the coordinators")
+            }
         }
     }
 
@@ -163,26 +165,27 @@ impl Reporter {
         request: v1::FailRequest,
     ) {
         let answer = self
-            .offer(guard, CALL_TIMEOUT, |leader| {
+            .offer(guard, CALL_TIMEOUT, |mut leader| {
                 let request = Request::new(request.clone());
                 async move { leader.fail(request).await }
             })
             .await;
         if answer.is_none() {
-            tracing::warn!(task = %key.task, attempt = key.attempt, "failure not delivered");
+            tracing::warn!(task = %key.task, attempt = key.attempt,
+                "the failure could not be reported to the coordinators");
         }
     }
 
-    /// Makes a call to whoever leads until it is answered. Gives up when the answer can no longer
-    /// matter: the lease is lost, the coordinators say so, or too much time has passed.
+    /// Repeats a call to the current leader until it is answered. Gives up when the answer no
+    /// longer matters: the lease is lost, the coordinators refuse it, or too much time has passed.
     async fn offer<T, F>(
         &self,
         guard: Option<&Guard>,
         limit: Duration,
-        call: impl Fn(Calls<WorkersClient<Channel>>) -> F,
+        call: impl Fn(WorkersClient<Channel>) -> F,
     ) -> Option<T>
     where
-        F: Future<Output = Result<T, Status>>,
+        F: Future<Output = Result<Response<T>, Status>>,
     {
         let deadline = Instant::now() + REPORT_TIMEOUT;
         let mut waits = Waits::new();
@@ -193,19 +196,19 @@ impl Reporter {
                 leader = timeout_at(deadline, self.route.wait()) => leader.ok()?,
                 () = ended(guard) => return None,
             };
-            let calls = self.caller.calls(&leader.address).ok()?;
+            let client = self.caller.client(&leader.address).ok()?;
             // Asked again elsewhere, the answer is the same: a completion is accepted once.
             let answer = tokio::select! {
-                answer = timeout(limit, call(calls)) => answer,
+                answer = timeout(limit, call(client)) => answer,
                 () = self.route.left(&leader) => continue,
             };
             match answer {
-                Ok(Ok(answer)) => return Some(answer),
+                Ok(Ok(answer)) => return Some(answer.into_inner()),
                 Ok(Err(status)) => {
                     if let Some(redirect) = Redirect::of(&status) {
-                        self.route.doubt(&leader, Some(&redirect));
+                        self.route.doubt(&leader, Some(redirect));
                     } else if is_final(status.code()) {
-                        tracing::warn!(%status, "the coordinators do not take a report");
+                        tracing::warn!(%status, "the leader refused a report of this worker");
                         return None;
                     }
                     tracing::debug!(%status, "a report failed, trying again");
@@ -261,15 +264,15 @@ async fn tell_stages(
     mut queue: mpsc::Receiver<v1::ProgressRequest>,
 ) {
     while let Some(request) = queue.recv().await {
-        // Nobody leads: nobody would show it either.
+        // Without a leader, the stage would not be shown either.
         let Some(leader) = route.leader() else {
             continue;
         };
-        let Ok(calls) = caller.calls(&leader.address) else {
+        let Ok(mut client) = caller.client(&leader.address) else {
             continue;
         };
         let told = tokio::select! {
-            told = timeout(CALL_TIMEOUT, calls.progress(Request::new(request))) => told,
+            told = timeout(CALL_TIMEOUT, client.progress(request)) => told,
             () = route.left(&leader) => continue,
         };
         match told {

@@ -1,4 +1,4 @@
-//! The way to the leader: which coordinators there are, and which of them this worker follows.
+//! The leader that this worker follows.
 //!
 //! ```text
 //!  join loop ── follow(address) ──▸ leader ──▸ reports and heartbeats call it
@@ -6,14 +6,13 @@
 //!      └───────── doubt(leader) ◂─────┘  a refusal, silence, the end of the stream
 //! ```
 //!
-//! The join loop alone decides who is followed: who accepted this worker's Join leads. Whoever sees
-//! reason to doubt says so, with the leader's name if a refusal gave one; the join loop looks again,
-//! and all others wait for it instead of asking around themselves.
+//! Only the join loop chooses the leader: the coordinator that accepted this worker's Join. Other
+//! tasks report a problem with the leader, with the new leader's name if a refusal contained one.
+//! Then the join loop searches for the leader, and all others wait for it.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
-use aureole_api::leader::{COORDINATORS_MAX, Redirect, is_address};
+use aureole_api::leader::{LeaderSearch, Redirect};
 use tokio::sync::watch;
 
 /// The coordinator that accepted this worker.
@@ -24,24 +23,13 @@ pub(super) struct Leader {
     pub(super) reign: u64,
 }
 
-/// What this worker knows of the coordinators.
+/// The leader that this worker follows, and the search for the next one.
 #[derive(Debug)]
 pub(super) struct Route {
-    /// Configured, and never forgotten: the last resort when the whole group has moved.
-    seeds: Vec<String>,
-    known: Mutex<Known>,
+    pub(super) search: LeaderSearch,
+    /// The newest leader, also after it was lost.
+    newest: Mutex<Option<Leader>>,
     leader: watch::Sender<Option<Leader>>,
-}
-
-#[derive(Debug, Default)]
-struct Known {
-    /// The members, as one of them said last.
-    members: Vec<String>,
-    /// Whom a refusal named.
-    hint: Option<String>,
-    /// Who was doubted last: asked last, for there is a reason.
-    doubted: Option<Arc<str>>,
-    reigns: u64,
 }
 
 // === impl Route ===
@@ -49,82 +37,48 @@ struct Known {
 impl Route {
     pub(super) fn new(seeds: Vec<String>) -> Self {
         Self {
-            seeds,
-            known: Mutex::default(),
+            search: LeaderSearch::new(seeds),
+            newest: Mutex::default(),
             leader: watch::Sender::new(None),
         }
     }
 
-    /// Addresses to ask for the leader, each once, the likeliest first.
-    pub(super) fn candidates(&self) -> VecDeque<String> {
-        let known = self.lock();
-        let mut found: VecDeque<String> = VecDeque::new();
-        let listed = known.hint.iter().chain(&known.members).chain(&self.seeds);
-        for address in listed {
-            if !found.contains(address) {
-                found.push_back(address.clone());
-            }
-        }
-        let last = known.doubted.as_deref();
-        if known.hint.as_deref() != last
-            && let Some(at) = found.iter().position(|address| Some(&**address) == last)
-            && let Some(address) = found.remove(at)
-        {
-            found.push_back(address);
-        }
-        found
-    }
-
-    /// Notes who the members are. What cannot be an address is left out, and an empty list says
-    /// nothing.
-    pub(super) fn learn(&self, members: &[String]) {
-        let members = members.iter().filter(|address| is_address(address));
-        let members: Vec<String> = members.take(COORDINATORS_MAX).cloned().collect();
-        if !members.is_empty() {
-            self.lock().members = members;
-        }
-    }
-
-    /// Who is followed, now and from now on.
+    /// The followed leader, as a value that can be watched.
     pub(super) fn watch(&self) -> watch::Receiver<Option<Leader>> {
         self.leader.subscribe()
     }
 
-    /// Notes who accepted this worker.
+    /// Stores the coordinator that accepted this worker.
     pub(super) fn follow(&self, address: &str) -> Leader {
-        let mut known = self.lock();
-        known.reigns += 1;
-        known.hint = None;
-        known.doubted = None;
+        self.search.follow(address);
+        let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
         let leader = Leader {
             address: address.into(),
-            reign: known.reigns,
+            reign: newest.as_ref().map_or(0, |newest| newest.reign) + 1,
         };
-        drop(known);
+        *newest = Some(leader.clone());
         self.leader.send_replace(Some(leader.clone()));
         leader
     }
 
-    /// Notes that a coordinator does not lead, or does not answer. Of one that is not followed any
-    /// more nothing is new.
-    pub(super) fn doubt(&self, leader: &Leader, redirect: Option<&Redirect>) {
-        let mut known = self.lock();
-        let followed = self.leader.borrow().as_ref() == Some(leader);
-        if !followed {
-            return;
-        }
-        known.doubted = Some(Arc::clone(&leader.address));
-        known.hint = redirect.and_then(|redirect| redirect.leader.clone());
-        drop(known);
-        if let Some(redirect) = redirect {
-            self.learn(&redirect.coordinators);
-        }
-        self.leader.send_replace(None);
+    /// Notes that a leader does not lead, or does not answer. Nothing changes if this worker has left it
+    /// already.
+    pub(super) fn doubt(&self, leader: &Leader, redirect: Option<Redirect>) {
+        self.leader.send_if_modified(|followed| {
+            let is_followed = followed.as_ref() == Some(leader);
+            if is_followed {
+                self.search.doubt(&leader.address, redirect);
+                *followed = None;
+            }
+            is_followed
+        });
     }
 
-    /// Who was followed last, while nobody is.
+    /// The address of the last known leader, while the worker looks for the next one.
     pub(super) fn lost_leader(&self) -> Option<String> {
-        self.lock().doubted.as_deref().map(str::to_owned)
+        let newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let lost = newest.as_ref().filter(|_| self.leader().is_none())?;
+        Some(lost.address.to_string())
     }
 
     /// The coordinator that is followed now.
@@ -132,7 +86,7 @@ impl Route {
         self.leader.borrow().clone()
     }
 
-    /// Waits until somebody is followed.
+    /// Waits until there is a leader.
     pub(super) async fn wait(&self) -> Leader {
         let mut leader = self.leader.subscribe();
         loop {
@@ -150,10 +104,6 @@ impl Route {
         // The sender is in `self`: this never fails.
         let _ = now.wait_for(|now| now.as_ref() != Some(leader)).await;
     }
-
-    fn lock(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 #[cfg(test)]
@@ -164,39 +114,6 @@ mod tests {
         Route::new(vec!["seed:1".to_owned()])
     }
 
-    fn redirect(leader: Option<&str>, coordinators: &[&str]) -> Redirect {
-        Redirect {
-            leader: leader.map(str::to_owned),
-            coordinators: coordinators.iter().map(|&one| one.to_owned()).collect(),
-        }
-    }
-
-    #[test]
-    fn one_address_is_enough_to_learn_the_others() {
-        let route = route();
-        assert_eq!(route.candidates(), ["seed:1"]);
-        route.learn(&["a:1".to_owned(), "no address".to_owned(), "b:1".to_owned()]);
-        assert_eq!(route.candidates(), ["a:1", "b:1", "seed:1"]);
-        route.learn(&["c:1".to_owned()]);
-        assert_eq!(
-            route.candidates(),
-            ["c:1", "seed:1"],
-            "a member that left is forgotten, a seed never"
-        );
-        route.learn(&[]);
-        assert_eq!(route.candidates(), ["c:1", "seed:1"]);
-    }
-
-    #[test]
-    fn whom_a_refusal_names_is_asked_first_and_who_was_doubted_last() {
-        let route = route();
-        let old = route.follow("a:1");
-        route.doubt(&old, Some(&redirect(Some("c:1"), &["a:1", "b:1", "c:1"])));
-        assert_eq!(route.candidates(), ["c:1", "b:1", "seed:1", "a:1"]);
-        let _new = route.follow("c:1");
-        assert_eq!(route.candidates(), ["a:1", "b:1", "c:1", "seed:1"]);
-    }
-
     #[test]
     fn a_late_doubt_about_an_earlier_leader_changes_nothing() {
         let route = route();
@@ -204,8 +121,10 @@ mod tests {
         let new = route.follow("a:1");
         route.doubt(&old, None);
         assert_eq!(route.leader(), Some(new.clone()));
+        assert_eq!(route.lost_leader(), None);
         route.doubt(&new, None);
         assert_eq!(route.leader(), None);
+        assert_eq!(route.lost_leader().as_deref(), Some("a:1"));
     }
 
     #[tokio::test]

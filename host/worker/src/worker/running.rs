@@ -1,4 +1,4 @@
-//! The attempts that run now: shared by the join loop, the attempts and the heartbeats.
+//! The running attempts, shared by the join loop, the attempts and the heartbeats.
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,5 +1,5 @@
-//! Waits between tries: each about twice as long as the one before, with jitter, so that a cluster of
-//! workers does not come back in step.
+//! Pauses between tries: each is about twice the previous one, with jitter, so that the workers of
+//! a cluster do not return at the same moment.
 
 use std::time::Duration;
 

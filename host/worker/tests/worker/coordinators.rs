@@ -7,7 +7,6 @@ use std::sync::{Arc, Mutex, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use aureole_api::calls::{self, Answered};
 use aureole_api::internal::v1::workers_server::{Workers, WorkersServer};
 use aureole_api::internal::v1::{self, assignment};
 use aureole_api::leader::Redirect;
@@ -131,6 +130,7 @@ impl Coordinators {
             threads: self.state.threads.load(Ordering::SeqCst),
             work: Some(work),
             traceparent: String::new(),
+            ceremony: Vec::new(),
         };
         self.assign(assignment::Assignment::Lease(lease)).await;
     }
@@ -447,14 +447,13 @@ impl Workers for Service {
         Ok(Response::new(v1::FailReply {}))
     }
 
-    type CallsStream = Answered;
+    type CallsStream = tokio_stream::Empty<Result<v1::Answers, Status>>;
 
     async fn calls(
         &self,
-        request: Request<Streaming<v1::Ask>>,
-    ) -> Result<Response<Answered>, Status> {
-        let answers = calls::at_workers(self.clone(), request.into_inner());
-        Ok(Response::new(answers))
+        _: Request<Streaming<v1::Ask>>,
+    ) -> Result<Response<Self::CallsStream>, Status> {
+        Err(Status::unimplemented("single calls are answered here"))
     }
 
     async fn drain(

@@ -129,12 +129,12 @@ async fn a_child_out_of_memory_is_told_apart_from_a_crash() {
     };
     let (large, digest) = (vec![0; 90 << 20], Digest::of(b""));
     let batch = [(large.as_slice(), large.as_slice())];
-    let error = with_memory(100 << 20)
+    let error = with_memory(140 << 20)
         .verify_batch(&digest, &batch)
         .await
         .unwrap_err();
     assert!(
-        matches!(error, Error::OutOfMemory { limit, .. } if limit == 100 << 20),
+        matches!(error, Error::OutOfMemory { limit, .. } if limit == 140 << 20),
         "{error}"
     );
     assert_eq!(error.to_problem().0.code, "task.prover_crashed");
@@ -193,7 +193,7 @@ fn a_child_without_a_parent_ends_soon_even_while_it_works() {
         &mut child,
         &format!(
             r#"{{"start":{{"memory_bytes":4294967296,"cpu_seconds":null,"nice":0,"role":
-            {{"prover":{{"params_dir":{:?},"threads":2,"key_cache_bytes":1000,"limits":
+            {{"prover":{{"params_dir":{0:?},"ceremony_dir":{0:?},"setup":"ceremony","threads":2,"key_cache_bytes":1000,"limits":
             {{"k_max":14,"key_bytes_max":0,"prove_bytes_max":0,"memory_bytes":0}}}}}}}}}}"#,
             dir.path()
         ),
@@ -248,7 +248,7 @@ async fn a_crash_tells_exit_code_and_last_words_fit_to_be_shown() {
     assert!(
         error
             .to_string()
-            .contains("exit code 3, its last words: last"),
+            .contains("exit code 3, last message: last"),
         "{error}"
     );
 }

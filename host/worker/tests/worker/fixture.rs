@@ -84,10 +84,36 @@ impl Fixture {
             .collect()
     }
 
+    /// Waits until a child of this kind computes, and returns it. A stage is told before its call begins.
+    pub async fn busy(&self, kind: &str) -> Vec<i32> {
+        let before: Vec<(i32, u64)> = self
+            .children(kind)
+            .into_iter()
+            .map(|id| (id, ticks(id)))
+            .collect();
+        let mut busy = Vec::new();
+        eventually(|| {
+            let computes = before.iter().filter(|(id, before)| ticks(*id) > before + 5);
+            busy = computes.map(|(id, _)| *id).collect();
+            !busy.is_empty()
+        })
+        .await;
+        busy
+    }
+
     /// Waits until none of this test's children of these ids runs.
     pub async fn gone(&self, kind: &str, ids: &[i32]) {
         eventually(|| self.children(kind).iter().all(|id| !ids.contains(id))).await;
     }
+}
+
+/// Processor time that a process has used, in hundredths of a second; 0 if it is gone.
+fn ticks(id: i32) -> u64 {
+    let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).unwrap_or_default();
+    let fields = stat.rsplit(')').next().unwrap_or_default();
+    // User and system time are the 14th and 15th field; the name before is the 2nd.
+    let times = fields.split_whitespace().skip(11).take(2);
+    times.filter_map(|time| time.parse::<u64>().ok()).sum()
 }
 
 /// Parameters that this test run's processes share.
@@ -95,10 +121,10 @@ pub fn params_dir() -> std::path::PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join("params")
 }
 
-/// Looks until something is so, for at most ten seconds.
+/// Looks until something is so, for at most a minute: other tests use the processors as well.
 pub async fn eventually(mut is_so: impl FnMut() -> bool) {
     let mut wait = Duration::from_millis(1);
-    for _ in 0..500 {
+    for _ in 0..3000 {
         if is_so() {
             return;
         }

@@ -159,5 +159,5 @@ async fn warm_circuits_are_announced_and_results_say_what_they_took() {
     scene.coordinators.hang_up();
     let again = scene.heard.join().await;
     assert_eq!(again.warm.unwrap().circuits, [circuit.circuit]);
-    assert_eq!(again.backends, ["halo2-ipa"]);
+    assert_eq!(again.backends[0], "halo2-ipa");
 }

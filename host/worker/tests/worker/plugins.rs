@@ -154,7 +154,7 @@ async fn the_heaviest_component_that_the_scan_lets_pass_compiles_in_its_child() 
     let component = fixture.depot.put(component).await.unwrap();
     let took = fixture.sandboxes().compile(&component).await.unwrap();
     assert!(took < Duration::from_secs(15), "{took:?}");
-    assert!(fixture.children("compile").is_empty());
+    eventually(|| fixture.children("compile").is_empty()).await;
 }
 
 #[tokio::test]

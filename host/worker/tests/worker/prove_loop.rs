@@ -160,7 +160,7 @@ async fn a_cancel_kills_the_child_and_the_next_lease_works() {
     let mut scene = Scene::new("cancel", 1).await;
     scene.prove(1, "spin").await;
     scene.heard.stage(v1::Stage::Witness).await;
-    let busy = scene.fixture.children("sandbox");
+    let busy = scene.fixture.busy("sandbox").await;
     scene.coordinators.cancel(attempt(1)).await;
     scene.fixture.gone("sandbox", &busy).await;
     eventually(|| scene.worker.running() == 0).await;
@@ -237,6 +237,15 @@ async fn draining_hands_back_what_does_not_end_in_time() {
     assert_eq!(failure.problem.unwrap().code, "task.handed_back");
     assert!(failure.retryable);
     scene.fixture.gone("sandbox", &busy).await;
+}
+
+#[tokio::test]
+async fn a_worker_that_stops_says_at_last_that_it_runs_nothing() {
+    let mut scene = Scene::new("end", 1).await;
+    eventually(|| scene.worker.leader().is_some()).await;
+    scene.worker.drain().await;
+    let last = scene.heard.join().await;
+    assert!(last.draining && last.running.is_empty(), "{last:?}");
 }
 
 #[tokio::test]

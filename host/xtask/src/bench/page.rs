@@ -1,4 +1,4 @@
-//! The page of figures: a section for each bench with a row for each promise, and a picture of them all.
+//! Writes the benchmark page: a section for each bench, a row for each figure, and a picture.
 
 mod promises;
 mod words;
@@ -14,14 +14,14 @@ use serde_json::Value;
 use promises::{PROMISES, Promise, Target};
 use words::{NOTES, REASONS};
 
-/// Where the page and its picture stand, from the workspace.
+/// The page and its picture, relative to the workspace.
 const PAGE: &str = "host/BENCHMARKS.md";
 const PICTURE: &str = "host/BENCHMARKS.svg";
 
-/// Where the benches' lines are kept, from the workspace.
+/// The folder of the benches' results, relative to the workspace.
 const LINES: &str = "target/bench";
 
-/// One promise with its figure.
+/// A target with its measured figure.
 struct Row {
     promise: &'static Promise,
     figure: Option<f64>,
@@ -30,14 +30,14 @@ struct Row {
 /// What one run of all benches measured.
 pub(super) struct Page {
     rows: Vec<Row>,
-    /// When and at which commit, for each bench that was measured.
+    /// Date and commit of each measured bench.
     measured: BTreeMap<&'static str, String>,
 }
 
 // === impl Page ===
 
 impl Page {
-    /// Finds each promise's figure in the benches' last lines.
+    /// Finds each figure in the benches' results.
     pub(super) fn of(lines: &[Value]) -> Self {
         let figure = |promise: &Promise| {
             let line = lines.iter().find(|line| line["bench"] == promise.bench)?;
@@ -60,8 +60,7 @@ impl Page {
     /// All figures as one table in Markdown.
     pub(super) fn table(&self) -> String {
         let mut table =
-            "| command | figure | measured | promised | holds |\n|---|---|---|---|---|\n"
-                .to_owned();
+            "| command | figure | measured | target | met |\n|---|---|---|---|---|\n".to_owned();
         for row in &self.rows {
             let _ = writeln!(
                 table,
@@ -89,9 +88,7 @@ impl Page {
             for (_, note) in NOTES.iter().filter(|(of, _)| *of == bench) {
                 let _ = writeln!(text, "{note}");
             }
-            text.push_str(
-                "\n| figure | measured | how | promised | holds |\n|---|---|---|---|---|\n",
-            );
+            text.push_str("\n| figure | measured | how | target | met |\n|---|---|---|---|---|\n");
             for row in self.rows.iter().filter(|row| row.promise.bench == bench) {
                 let _ = writeln!(
                     text,
@@ -108,7 +105,7 @@ impl Page {
         text
     }
 
-    /// Why promises do not hold, for those that do not.
+    /// The reasons of missed targets.
     fn reasons(&self) -> String {
         let mut text = String::new();
         for row in self.rows.iter().filter(|row| row.verdict() == "no") {
@@ -121,31 +118,33 @@ impl Page {
             let reason = REASONS
                 .iter()
                 .find(|(of, at, _)| (of, at) == (bench, pointer))
-                .map_or("No reason is known yet.", |(_, _, reason)| reason);
+                .map_or("The reason is not known yet.", |(_, _, reason)| reason);
             let _ = writeln!(text, "- {bench}, {what}: {reason}");
         }
         if text.is_empty() {
             return text;
         }
-        format!("## What does not hold\n\n{text}")
+        format!("## Missed targets\n\n{text}")
     }
 
-    /// Keeps a bench's line for the page, which is written of the newest line of each.
+    /// Stores a bench's result. The page uses the newest result of each bench.
     pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
-        let name = line["bench"].as_str().context("a line without a name")?;
+        let name = line["bench"]
+            .as_str()
+            .context("the bench's result has no name")?;
         let folder = workspace.join(LINES);
         fs::create_dir_all(&folder)
             .and_then(|()| fs::write(folder.join(format!("{name}.json")), line.to_string()))
-            .with_context(|| format!("could not write below {LINES}"))
+            .with_context(|| format!("could not write to {LINES}"))
     }
 
-    /// The page of the lines that are kept.
+    /// The page made from the stored results.
     pub(super) fn kept(workspace: &Path) -> anyhow::Result<Self> {
         let mut lines = Vec::new();
         for bench in benches() {
             let path = workspace.join(LINES).join(format!("{bench}.json"));
             let line = fs::read_to_string(&path).with_context(|| {
-                format!("there is no figure of it yet: run `cargo xtask bench {bench}`")
+                format!("{bench} has not been measured yet: run `cargo xtask bench {bench}`")
             })?;
             lines.push(serde_json::from_str(&line)?);
         }
@@ -156,18 +155,16 @@ impl Page {
     pub(super) fn write(&self, workspace: &Path) -> anyhow::Result<()> {
         let page = format!(
             "# Benchmarks\n\n\
-             Each figure comes of one run on one machine, and most are ratios: a time depends on the machine, a ratio of two things measured beside each other much less.\n\
-             How a figure comes about stands beside it.\n\
-             *By turns*: both sides again and again in turn, so that a noisy machine is noisy to both.\n\
-             *One after the other*: both sides in the same run, one of them later.\n\
-             *By itself*: one side, in its unit.\n\
-             *Worked out*: from other figures of the run, as the section says.\n\n\
-             This page is written by `cargo xtask bench`, which measures all of it; \
-             `cargo xtask bench NAME` measures one, `cargo xtask bench page` writes it of what was measured last, and `cargo xtask bench --quick` shows fewer rounds of all in minutes.\n\
-             [The benches' page](../tests/BENCHES.md) says what each measures.\n\n\
-             Measured on: {}.\n\n\
-             ![Each figure beside its promise](BENCHMARKS.svg)\n\n{}{}",
-            machine(),
+             Each figure comes from one run on one machine. Most are ratios of two things measured in the same run, because a ratio depends much less on the machine than a time does. `A / B` means A divided by B.\n\n\
+             | how | meaning |\n\
+             |---|---|\n\
+             | alternating | both sides in turns, so that noise on the machine affects both |\n\
+             | in sequence | first one side, then the other |\n\
+             | absolute | one value, in the unit given |\n\
+             | calculated | from other figures of the run |\n\n\
+             `cargo xtask bench` measures everything and writes this page. `cargo xtask bench NAME` measures one bench, `cargo xtask bench page` writes the page from the newest results, and `cargo xtask bench --quick` runs fewer rounds in a few minutes.\n\
+             [The benches' page](../tests/BENCHES.md) explains each bench.\n\n\
+             ![Each figure compared with its target](BENCHMARKS.svg)\n\n{}{}",
             self.sections(),
             self.reasons()
         );
@@ -179,8 +176,8 @@ impl Page {
         Ok(())
     }
 
-    /// A bar for each promise: how far its figure is from what is promised, as a factor on a scale
-    /// from a quarter to four times; right of the line is better.
+    /// Draws a bar for each target. Its length is the factor between figure and target, from a
+    /// quarter to four times. Bars to the right are better than the target.
     fn picture(&self) -> String {
         const ROW: usize = 26;
         const MIDDLE: f64 = 790.0;
@@ -194,9 +191,9 @@ impl Page {
         let mut svg = format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 1000 {height}\" \
              font-family=\"system-ui, sans-serif\" font-size=\"12\" role=\"img\" \
-             aria-label=\"each figure beside its promise\">\n\
+             aria-label=\"each figure compared with its target\">\n\
              <rect width=\"1000\" height=\"{height}\" fill=\"#ffffff\"/>\n\
-             <text x=\"{MIDDLE}\" y=\"18\" text-anchor=\"middle\" fill=\"#444444\">as promised</text>\n\
+             <text x=\"{MIDDLE}\" y=\"18\" text-anchor=\"middle\" fill=\"#444444\">on target</text>\n\
              <text x=\"{}\" y=\"18\" text-anchor=\"end\" fill=\"#444444\">twice as good</text>\n",
             MIDDLE + 2.2 * DOUBLING
         );
@@ -232,7 +229,7 @@ impl Page {
 
 impl Row {
     fn shown(&self) -> String {
-        self.figure.map_or_else(|| "none".to_owned(), shown)
+        self.figure.map_or_else(|| "–".to_owned(), shown)
     }
 
     fn verdict(&self) -> &'static str {
@@ -244,7 +241,7 @@ impl Row {
         }
     }
 
-    /// How many times as good as promised.
+    /// How many times better than the target the figure is.
     fn margin(&self) -> Option<f64> {
         let figure = self.figure?;
         match self.promise.target {
@@ -256,17 +253,21 @@ impl Row {
     }
 }
 
-/// The benches of the page, each once, in its order.
+/// The names of the benches, in the page's order.
 fn benches() -> impl Iterator<Item = &'static str> {
     let together = PROMISES.chunk_by(|one, next| one.bench == next.bench);
     together.filter_map(|promises| Some(promises.first()?.bench))
 }
 
-/// When and at which commit a bench's line was measured.
+/// When, at which commit and where a bench's line was measured.
 fn measured(line: &Value) -> String {
-    match (line["date"].as_str(), line["commit"].as_str()) {
-        (Some(date), Some(commit)) => format!("Measured on {date} at {commit}."),
-        _ => "Measured before days and commits were noted.".to_owned(),
+    let stamp = ["date", "commit", "machine"].map(|field| line[field].as_str());
+    match stamp {
+        [Some(date), Some(commit), Some(machine)] => {
+            format!("Measured on {date} at {commit}, on {machine}.")
+        }
+        [Some(date), Some(commit), None] => format!("Measured on {date} at {commit}."),
+        _ => "Measured before dates and commits were recorded.".to_owned(),
     }
 }
 
@@ -284,17 +285,6 @@ fn escaped(text: &str) -> String {
         .replace('`', "")
 }
 
-/// The machine in words: its processor, cores and system.
-fn machine() -> String {
-    let cores = std::thread::available_parallelism().map_or(0, usize::from);
-    let model = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = model
-        .lines()
-        .find_map(|line| line.strip_prefix("model name")?.split_once(": "))
-        .map_or("an unnamed processor", |(_, name)| name.trim());
-    format!("{model}, {cores} cores, {}", std::env::consts::OS)
-}
-
 #[cfg(test)]
 mod tests {
     //! What the page says of figures.
@@ -307,7 +297,7 @@ mod tests {
     fn a_figure_is_held_to_its_promise_and_a_missing_one_is_said_to_be_missing() {
         let page = Page::of(&[
             json!({"bench": "scale", "ratio": 1.95}),
-            json!({"bench": "control-plane", "ratio": 1.5}),
+            json!({"bench": "batch-verify", "ratio": 1.5}),
         ]);
         let table = page.table();
         let row = |bench: &str| {
@@ -321,8 +311,8 @@ mod tests {
             "{}",
             row("scale")
         );
-        assert!(row("control-plane").ends_with("| 1.500 | at least 2 | no |"));
-        assert!(row("throughput").ends_with("| none | at least 1.2 | not measured |"));
+        assert!(row("batch-verify").ends_with("| 1.500 | at least 8 | no |"));
+        assert!(row("throughput").ends_with("| – | at least 1.2 | not measured |"));
     }
 
     #[test]
@@ -332,7 +322,7 @@ mod tests {
             json!({"bench": "scale", "ratio": 1.95}),
         ]);
         let reasons = page.reasons();
-        assert!(reasons.contains("- cold-start, upload to first proof"));
+        assert!(reasons.contains("- cold-start, time from upload to first proof"));
         assert_eq!(reasons.matches("\n- ").count(), 1, "{reasons}");
         assert!(Page::of(&[]).reasons().is_empty());
         for (bench, pointer, _) in REASONS {
@@ -352,8 +342,8 @@ mod tests {
         assert!(sections.contains(
             "## scale\n\n`cargo xtask bench scale`. Measured on 2026-11-24 at 0123abcd.\n"
         ));
-        assert!(sections.contains("| 1.950 | by turns | at least 1.9 | yes |"));
-        assert!(sections.contains("`cargo xtask bench failover`. Measured before days"));
+        assert!(sections.contains("| 1.950 | alternating | at least 1.9 | yes |"));
+        assert!(sections.contains("`cargo xtask bench failover`. Measured before dates"));
         assert!(sections.contains("`cargo xtask bench prove`. Not measured."));
         let mut names: Vec<_> = benches().collect();
         let count = names.len();

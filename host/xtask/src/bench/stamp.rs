@@ -1,5 +1,6 @@
-//! Which code is measured, and on which day: written into each bench's line.
+//! Which code is measured, on which day and machine: written into each bench's line.
 
+use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -10,11 +11,12 @@ use serde_json::Value;
 /// The page itself does not count as a change of what is measured.
 const NO_CHANGE: [&str; 2] = [":!host/BENCHMARKS.md", ":!host/BENCHMARKS.svg"];
 
-/// The commit that is checked out, and today.
+/// The commit that is checked out, today, and this machine.
 #[derive(Debug)]
 pub(super) struct Stamp {
     commit: String,
     date: String,
+    machine: String,
 }
 
 // === impl Stamp ===
@@ -26,6 +28,7 @@ impl Stamp {
         Self {
             commit: commit(workspace).unwrap_or_else(|| "an unknown commit".to_owned()),
             date: date(days),
+            machine: machine(),
         }
     }
 
@@ -33,9 +36,10 @@ impl Stamp {
     pub(super) fn on(&self, mut line: Value) -> anyhow::Result<Value> {
         let fields = line
             .as_object_mut()
-            .context("a bench's line is no object")?;
+            .context("a bench's result is not a JSON object")?;
         fields.insert("commit".to_owned(), self.commit.clone().into());
         fields.insert("date".to_owned(), self.date.clone().into());
+        fields.insert("machine".to_owned(), self.machine.clone().into());
         Ok(line)
     }
 }
@@ -78,6 +82,17 @@ fn date(days: u64) -> String {
     format!("{:04}-{month:02}-{day:02}", era * 400 + year + later)
 }
 
+/// The machine in words: its processor, cores and system.
+fn machine() -> String {
+    let cores = std::thread::available_parallelism().map_or(0, usize::from);
+    let model = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
+    let model = model
+        .lines()
+        .find_map(|line| line.strip_prefix("model name")?.split_once(": "))
+        .map_or("an unnamed processor", |(_, name)| name.trim());
+    format!("{model}, {cores} cores, {}", std::env::consts::OS)
+}
+
 #[cfg(test)]
 mod tests {
     //! Days as dates.
@@ -106,11 +121,18 @@ mod tests {
         let stamp = Stamp {
             commit: "0123abcd".to_owned(),
             date: "2026-11-24".to_owned(),
+            machine: "a processor, 2 cores, linux".to_owned(),
         };
         let line = stamp.on(json!({"bench": "scale", "ratio": 1.9}))?;
         assert_eq!(
             line,
-            json!({"bench": "scale", "ratio": 1.9, "commit": "0123abcd", "date": "2026-11-24"})
+            json!({
+                "bench": "scale",
+                "ratio": 1.9,
+                "commit": "0123abcd",
+                "date": "2026-11-24",
+                "machine": "a processor, 2 cores, linux",
+            })
         );
         assert!(stamp.on(json!(1.9)).is_err());
         Ok(())

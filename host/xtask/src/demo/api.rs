@@ -24,7 +24,7 @@ impl Api {
             .with_context(|| format!("could not read {}", key_file.display()))?;
         Ok(Self {
             address: address
-                .context("the node's address is not http")?
+                .context("the node's address must begin with http://")?
                 .to_owned(),
             key: key.trim().to_owned(),
         })
@@ -50,7 +50,7 @@ impl Api {
     fn send(&self, method: &str, path: &str, body: &str) -> anyhow::Result<Vec<u8>> {
         let Self { address, key } = self;
         let mut stream =
-            TcpStream::connect(address).with_context(|| format!("no connection to {address}"))?;
+            TcpStream::connect(address).with_context(|| format!("cannot connect to {address}"))?;
         write!(
             stream,
             "{method} {path} HTTP/1.0\r\nhost: {address}\r\nauthorization: Bearer {key}\r\n\
@@ -60,7 +60,7 @@ impl Api {
         let mut answer = Vec::new();
         stream.read_to_end(&mut answer)?;
         let head = answer.windows(4).position(|four| four == b"\r\n\r\n");
-        let body = answer.split_off(head.context("the answer broke off")? + 4);
+        let body = answer.split_off(head.context("the answer is incomplete")? + 4);
         let head = String::from_utf8_lossy(&answer);
         let status = head.split(' ').nth(1).unwrap_or_default();
         ensure!(

@@ -79,7 +79,7 @@ pub(super) fn run(
         Ok(())
     });
     if let Err(why) = ready {
-        report.lacks(GROUP, "images to build on", &format!("{why:#}"));
+        report.lacks(GROUP, "base images", &format!("{why:#}"));
         return Ok(());
     }
     let context = context(workspace, binary)?;
@@ -100,7 +100,7 @@ pub(super) fn run(
     }
     report.whole(
         GROUP,
-        "it runs read-only, as nobody in particular",
+        "it runs read-only, as an arbitrary user",
         docker
             .docker()
             .args(["run", "--rm", "--read-only", "--cap-drop", "ALL"])
@@ -174,7 +174,7 @@ fn context(workspace: &Path, binary: &Path) -> anyhow::Result<TempDir> {
 
 impl Docker {
     fn find(path: &OsStr) -> anyhow::Result<Self> {
-        ensure!(on_path("docker"), "it is not installed");
+        ensure!(on_path("docker"), "docker is not installed");
         let folders = std::env::split_paths(path).map(|folder| folder.join("docker"));
         let mut clients = folders.filter(|client| client.is_file());
         let client = clients.find(|client| builds(client));
@@ -189,7 +189,7 @@ impl Docker {
         }
         ensure!(
             is_root() && on_path("dockerd"),
-            "no daemon answers, and none can be started: that takes root and dockerd"
+            "no docker daemon answers, and starting one needs root and dockerd"
         );
         // A socket's path has to be short.
         let folder = tempfile::Builder::new().prefix("docker-").tempdir()?;
@@ -223,8 +223,8 @@ impl Docker {
             .as_ref()
             .map(|(_, folder)| folder.path().join("log"));
         let log = fs::read_to_string(log.context("no log")?).unwrap_or_default();
-        let last = log.lines().last().unwrap_or("it said nothing").to_owned();
-        anyhow::bail!("a daemon was started and does not answer: {last}")
+        let last = log.lines().last().unwrap_or("it wrote nothing").to_owned();
+        anyhow::bail!("the started docker daemon does not answer: {last}")
     }
 
     /// A program that finds this docker.
@@ -270,9 +270,9 @@ impl Docker {
         }
         ensure!(
             is_root() && on_path("mmdebstrap"),
-            "no registry gives {BASE}, and to make it takes root and mmdebstrap"
+            "no registry has {BASE}, and building it needs root and mmdebstrap"
         );
-        shell::step(&format!("making {BASE} of Debian's packages"));
+        shell::step(&format!("building {BASE} from Debian packages"));
         let folder = tempfile::tempdir()?;
         let tar = folder.path().join("root.tar");
         shell::run(
@@ -289,7 +289,7 @@ impl Docker {
         if self.has(reference) {
             return Ok(reference.to_owned());
         }
-        shell::step(&format!("making what stands in for {reference}"));
+        shell::step(&format!("building a substitute for {reference}"));
         let folder: PathBuf = workspace.join("deployments/containers/stand-ins");
         let image = format!("{IMAGE}-{name}");
         shell::run(

@@ -39,8 +39,11 @@ impl Report {
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .spawn()
-            .with_context(|| format!("the script of {group} does not start"))?;
-        let said = child.stdout.take().context("the script says nothing")?;
+            .with_context(|| format!("the script of {group} could not be started"))?;
+        let said = child
+            .stdout
+            .take()
+            .context("the output of the script cannot be read")?;
         for line in BufReader::new(said).lines() {
             let line = line?;
             eprintln!("    {line}");
@@ -65,7 +68,7 @@ impl Report {
         match ended {
             Ok(status) if status.success() => group.passed += 1,
             Ok(status) if status.code() == Some(2) => {
-                group.lacks(check, "what it lacks stands above");
+                group.lacks(check, "see above for what is missing");
             }
             Ok(status) => group.failed.push(format!("{check}: {status}")),
             Err(error) => group.failed.push(format!("{check}: {error}")),

@@ -63,7 +63,7 @@ pub(super) fn make_ready(workspace: &Path, report: &mut Report) -> anyhow::Resul
     }
     for (program, package) in PACKAGES {
         if !on_path(program) && !apt(package) {
-            let from = format!("install it, as by `apt-get install {package}`");
+            let from = format!("install it, for example with `apt-get install {package}`");
             report.lacks("tools", program, &from);
         }
     }

@@ -115,7 +115,7 @@ fn documents(staging: &Staging<'_>, root: &Path, maintainer: &str) -> anyhow::Re
     let licence = staging.read("LICENSE-MIT")?;
     let (head, terms) = licence
         .split_once("\n\nPermission")
-        .context("LICENSE-MIT does not have the words of the MIT licence")?;
+        .context("LICENSE-MIT does not have the text of the MIT licence")?;
     let holder = head.rsplit("Copyright (c) ").next().unwrap_or_default();
     let terms = format!("Permission{terms}");
     // A line of its own begins with a space, an empty one is a dot.

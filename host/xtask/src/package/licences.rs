@@ -42,9 +42,7 @@ pub(super) fn gather(workspace: &Path, target: &str) -> anyhow::Result<String> {
         let name = format!("{} {}", text("name"), text("version"));
         writeln!(every, "{name}: {}", text("license"))?;
         let manifest = Path::new(text("manifest_path"));
-        let folder = manifest
-            .parent()
-            .context("a manifest stands in no folder")?;
+        let folder = manifest.parent().context("a manifest has no folder")?;
         for licence in licences(folder)? {
             texts.entry(licence).or_default().insert(name.clone());
         }
@@ -60,14 +58,14 @@ pub(super) fn gather(workspace: &Path, target: &str) -> anyhow::Result<String> {
 /// The packages of others that the program is linked with, by name.
 fn compiled_in(metadata: &Value) -> anyhow::Result<Vec<&Value>> {
     let nodes = metadata["resolve"]["nodes"].as_array();
-    let nodes = nodes.context("cargo told no dependencies")?.iter();
+    let nodes = nodes.context("cargo listed no dependencies")?.iter();
     let nodes: BTreeMap<_, _> = nodes.map(|node| (node["id"].as_str(), node)).collect();
     let packages = metadata["packages"]
         .as_array()
-        .context("cargo told no packages")?;
+        .context("cargo listed no packages")?;
     let program = packages.iter().find(|package| package["name"] == PROGRAM);
     let program = program.and_then(|package| package["id"].as_str());
-    let mut open = vec![program.context("the program is no package any more")?];
+    let mut open = vec![program.context("cargo does not list the program's package")?];
     let mut seen = BTreeSet::new();
     while let Some(id) = open.pop() {
         if !seen.insert(id) {

@@ -80,7 +80,7 @@ impl Program {
         let says = shell::output(Command::new(binary).arg("--version"))?;
         ensure!(
             says.trim() == format!("aureole {VERSION}"),
-            "{} is {}, but the sources are version {VERSION}: build it anew",
+            "{} is {}, but the sources are version {VERSION}: build it again",
             binary.display(),
             says.trim()
         );
@@ -129,7 +129,7 @@ fn needs(binary: &Path) -> anyhow::Result<(Processor, System)> {
     if !bytes.starts_with(b"\x7fELF") {
         let found = mach_o(&bytes);
         return found
-            .with_context(|| format!("{} runs on no system that has packages", binary.display()));
+            .with_context(|| format!("{} is for a system without packages", binary.display()));
     }
     let mut readelf = Command::new("readelf");
     readelf.args(["--wide", "--file-header", "--dynamic", "--version-info"]);
@@ -150,14 +150,14 @@ fn elf(said: &str) -> anyhow::Result<(Processor, System)> {
         let library = line.split(['[', ']']).nth(1).unwrap_or_default();
         ensure!(
             LIBRARIES.iter().any(|known| library.starts_with(known)),
-            "the program needs {library}, which not every Linux has"
+            "the program needs {library}, which is missing on some Linux systems"
         );
     }
     let named = said.split("Name: GLIBC_").skip(1);
     let versions = named.filter_map(|rest| release(rest.split_whitespace().next()?));
     let glibc = versions
         .max()
-        .context("the program needs no glibc: its packages would lie")?;
+        .context("the program does not need glibc, but its packages declare it")?;
     Ok((processor, System::Linux { glibc }))
 }
 
@@ -221,7 +221,7 @@ mod tests {
         let refused = refused.map_err(|error| error.to_string());
         assert_eq!(
             refused,
-            Err("the program needs libssl.so.3, which not every Linux has".to_owned())
+            Err("the program needs libssl.so.3, which is missing on some Linux systems".to_owned())
         );
         Ok(())
     }

@@ -45,7 +45,7 @@ pub(super) fn build(staging: &Staging<'_>) -> anyhow::Result<String> {
     let pure = format!("{name}-py3-none-any.whl");
     ensure!(
         staging.work.join(&pure).is_file(),
-        "{CLIENT}/pyproject.toml is not of version {}",
+        "the version in {CLIENT}/pyproject.toml is not {}",
         program.version
     );
     staging.run(python("wheel").arg("unpack").arg(&pure))?;

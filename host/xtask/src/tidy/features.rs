@@ -30,7 +30,8 @@ fn packages(workspace: &Path, kinds: &str) -> anyhow::Result<BTreeSet<String>> {
         "cargo tree: {}",
         String::from_utf8_lossy(&listing.stderr)
     );
-    let listing = String::from_utf8(listing.stdout).context("cargo tree speaks no UTF-8")?;
+    let listing =
+        String::from_utf8(listing.stdout).context("the output of cargo tree is not UTF-8")?;
     let packages = listing.lines().filter(|line| !line.is_empty());
     Ok(packages
         .map(|line| line.trim_end_matches(" (*)").to_owned())
@@ -41,8 +42,8 @@ fn breaches(node: &BTreeSet<String>, tests: &BTreeSet<String>) -> Vec<String> {
     node.difference(tests)
         .map(|package| {
             format!(
-                "{package}: tests have it with other features, so it and the node are built twice; ask for them \
-                 in no dev-dependency"
+                "{package}: tests use it with other features than the node, so both are built \
+                 twice; remove these features from the dev-dependencies"
             )
         })
         .collect()

@@ -5,10 +5,12 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the rooms that may have it outside tests.
-const OWNERS: [(&str, &[&str]); 22] = [
+const OWNERS: [(&str, &[&str]); 25] = [
     ("wasmtime", &["host/runtime"]),
     ("wasmparser", &["host/build", "host/runtime"]),
     ("wit-bindgen", &["plugins/sdk"]),
+    ("halo2-axiom", &["host/kzg", "plugins/axiom"]),
+    ("snark-verifier", &["host/kzg"]),
     ("openraft", &["host/coordinator"]),
     ("sqlx", &["host/store"]),
     ("redis", &["host/store"]),
@@ -18,6 +20,7 @@ const OWNERS: [(&str, &[&str]); 22] = [
     ("jsonwebtoken", &["host/oidc"]),
     ("ratatui", &["host/top"]),
     ("prost", &["host/api"]),
+    ("prost-reflect", &["host/gateway"]),
     ("jsonschema", &["host/node"]),
     ("chacha20poly1305", &["host/store"]),
     ("mimalloc", &["host/cli", "tests"]),
@@ -36,7 +39,7 @@ pub(super) fn check(workspace: &Path, rooms: &[String]) -> anyhow::Result<Vec<St
     let mut breaches = Vec::new();
     for room in rooms {
         let manifest = std::fs::read_to_string(workspace.join(room).join("Cargo.toml"))
-            .with_context(|| format!("{room} has no manifest"))?;
+            .with_context(|| format!("{room} has no Cargo.toml"))?;
         breaches.extend(in_manifest(room, &manifest));
     }
     Ok(breaches)
@@ -49,7 +52,7 @@ fn in_manifest(room: &str, manifest: &str) -> Vec<String> {
         .filter(|(name, owners)| names.contains(name) && !owners.contains(&room))
         .map(|(name, owners)| {
             format!(
-                "{room}: may not import {name}, which {} owns",
+                "{room}: must not depend on {name}; only {} may",
                 owners.join(" and ")
             )
         })
@@ -67,7 +70,7 @@ mod tests {
         let manifest = "[dependencies]\nsqlx.workspace = true\n";
         assert_eq!(
             in_manifest("host/gateway", manifest),
-            ["host/gateway: may not import sqlx, which host/store owns"]
+            ["host/gateway: must not depend on sqlx; only host/store may"]
         );
         assert!(in_manifest("host/store", manifest).is_empty());
     }

@@ -5,34 +5,39 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ff::Field;
-use pasta_curves::Fp;
 
 use super::{Gradient, Unknown};
 
 /// Rows of the Jacobian in echelon form: each begins with its last unknown.
-#[derive(Default)]
-pub(super) struct Matrix {
-    pivots: BTreeMap<Unknown, Gradient>,
+pub(super) struct Matrix<F> {
+    pivots: BTreeMap<Unknown, Gradient<F>>,
     mentioned: BTreeSet<Unknown>,
 }
 
 // === impl Matrix ===
 
-impl Matrix {
+impl<F: Field> Matrix<F> {
+    pub(super) fn new() -> Self {
+        Self {
+            pivots: BTreeMap::new(),
+            mentioned: BTreeSet::new(),
+        }
+    }
+
     /// Adds a row, reduced by those before it.
-    pub(super) fn insert(&mut self, mut row: Gradient) {
+    pub(super) fn insert(&mut self, mut row: Gradient<F>) {
         self.mentioned.extend(row.keys());
         while let Some((last, weight)) = row.last_key_value().map(|(k, v)| (*k, *v)) {
             let Some(pivot) = self.pivots.get(&last) else {
-                let scale = weight.invert().unwrap_or(Fp::ZERO);
+                let scale = weight.invert().unwrap_or(F::ZERO);
                 row.values_mut().for_each(|value| *value *= scale);
                 self.pivots.insert(last, row);
                 return;
             };
             for (unknown, value) in pivot {
-                let entry = row.entry(*unknown).or_insert(Fp::ZERO);
+                let entry = row.entry(*unknown).or_insert(F::ZERO);
                 *entry -= weight * value;
-                if *entry == Fp::ZERO {
+                if *entry == F::ZERO {
                     row.remove(unknown);
                 }
             }

@@ -4,8 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_ir::{Circuit, Column, ColumnKind, Expression, Query, Witness};
-use ff::Field;
-use pasta_curves::Fp;
+use aureole_sdk::CircuitField;
 
 use super::{FreedomError, Gradient, Unknown, missing, values};
 
@@ -17,12 +16,12 @@ enum Cell {
 }
 
 /// The rows of one proof: every value, and which cells are one.
-pub(super) struct Table<'a> {
+pub(super) struct Table<'a, F> {
     circuit: &'a Circuit,
     rows: u32,
-    advice: Vec<Vec<Fp>>,
-    fixed: Vec<Vec<Fp>>,
-    instance: Vec<Vec<Fp>>,
+    advice: Vec<Vec<F>>,
+    fixed: Vec<Vec<F>>,
+    instance: Vec<Vec<F>>,
     instance_lengths: Vec<u32>,
     selectors: BTreeSet<(u32, u32)>,
     parents: BTreeMap<Unknown, Cell>,
@@ -30,7 +29,7 @@ pub(super) struct Table<'a> {
 
 // === impl Table ===
 
-impl<'a> Table<'a> {
+impl<'a, F: CircuitField> Table<'a, F> {
     pub(super) fn new(circuit: &'a Circuit, witness: &Witness) -> Result<Self, FreedomError> {
         let rows = 1_u32 << circuit.k;
         let mut table = Self {
@@ -126,7 +125,7 @@ impl<'a> Table<'a> {
         &self,
         node: u32,
         row: u32,
-    ) -> Result<(Fp, Gradient), FreedomError> {
+    ) -> Result<(F, Gradient<F>), FreedomError> {
         let system = &self.circuit.constraint_system;
         let end = node as usize + 1;
         let nodes = system.expressions.get(..end).ok_or(missing("a node"))?;
@@ -138,7 +137,7 @@ impl<'a> Table<'a> {
             }
         }
 
-        let mut values = vec![Fp::ZERO; end];
+        let mut values = vec![F::ZERO; end];
         for (index, expression) in nodes.iter().enumerate() {
             if needed.get(index) == Some(&true) {
                 let value = self.value(*expression, row, &values)?;
@@ -146,25 +145,25 @@ impl<'a> Table<'a> {
             }
         }
 
-        let mut weights = vec![Fp::ZERO; end];
-        set(&mut weights, end - 1, Fp::ONE);
+        let mut weights = vec![F::ZERO; end];
+        set(&mut weights, end - 1, F::ONE);
         let mut gradient = Gradient::new();
         for (index, expression) in nodes.iter().enumerate().rev() {
             let weight = get(&weights, index);
-            if weight == Fp::ZERO {
+            if weight == F::ZERO {
                 continue;
             }
-            let mut pass = |operand: u32, factor: Fp| {
+            let mut pass = |operand: u32, factor: F| {
                 if let Some(sum) = weights.get_mut(operand as usize) {
                     *sum += weight * factor;
                 }
             };
             match *expression {
-                Expression::Negated(a) => pass(a, -Fp::ONE),
+                Expression::Negated(a) => pass(a, -F::ONE),
                 Expression::Scaled(a, by) => pass(a, values::element(by)?),
                 Expression::Sum(a, b) => {
-                    pass(a, Fp::ONE);
-                    pass(b, Fp::ONE);
+                    pass(a, F::ONE);
+                    pass(b, F::ONE);
                 }
                 Expression::Product(a, b) => {
                     pass(a, get(&values, b as usize));
@@ -186,21 +185,21 @@ impl<'a> Table<'a> {
                 _ => {}
             }
         }
-        gradient.retain(|_, weight| *weight != Fp::ZERO);
+        gradient.retain(|_, weight| *weight != F::ZERO);
         Ok((get(&values, end - 1), gradient))
     }
 
-    fn add(&self, gradient: &mut Gradient, kind: ColumnKind, at: (u32, u32), weight: Fp) {
+    fn add(&self, gradient: &mut Gradient<F>, kind: ColumnKind, at: (u32, u32), weight: F) {
         let (index, row) = at;
         if let Cell::Unknown(unknown) = self.root(self.cell(Column { kind, index }, row)) {
-            *gradient.entry(unknown).or_insert(Fp::ZERO) += weight;
+            *gradient.entry(unknown).or_insert(F::ZERO) += weight;
         }
     }
 
-    fn value(&self, node: Expression, row: u32, done: &[Fp]) -> Result<Fp, FreedomError> {
+    fn value(&self, node: Expression, row: u32, done: &[F]) -> Result<F, FreedomError> {
         let system = &self.circuit.constraint_system;
         let of = |index: u32| get(done, index as usize);
-        let cell = |columns: &[Vec<Fp>], queries: &[Query], query: u32| {
+        let cell = |columns: &[Vec<F>], queries: &[Query], query: u32| {
             let (column, row) = self.at(query_of(queries, query)?, row);
             columns
                 .get(column as usize)
@@ -211,7 +210,7 @@ impl<'a> Table<'a> {
         Ok(match node {
             Expression::Constant(value) => values::element(value)?,
             Expression::Selector(index) => {
-                Fp::from(u64::from(self.selectors.contains(&(index, row))))
+                F::from(u64::from(self.selectors.contains(&(index, row))))
             }
             Expression::Fixed(query) => cell(&self.fixed, &system.fixed_queries, query)?,
             Expression::Advice(query) => cell(&self.advice, &system.advice_queries, query)?,
@@ -219,18 +218,18 @@ impl<'a> Table<'a> {
             Expression::Negated(a) => -of(a),
             Expression::Sum(a, b) => of(a) + of(b),
             Expression::Product(a, b) => of(a) * of(b),
-            Expression::Scaled(a, by) => of(a) * values::element(by)?,
+            Expression::Scaled(a, by) => of(a) * values::element::<F>(by)?,
         })
     }
 }
 
 // Small accessors: an index of a hostile circuit must not panic.
 
-fn get(values: &[Fp], index: usize) -> Fp {
-    values.get(index).copied().unwrap_or(Fp::ZERO)
+fn get<F: CircuitField>(values: &[F], index: usize) -> F {
+    values.get(index).copied().unwrap_or(F::ZERO)
 }
 
-fn set(values: &mut [Fp], index: usize, value: Fp) {
+fn set<F: CircuitField>(values: &mut [F], index: usize, value: F) {
     if let Some(slot) = values.get_mut(index) {
         *slot = value;
     }

@@ -1,27 +1,29 @@
 //! The cells' values, column by column, out of a circuit's layout and a witness.
 
 use aureole_ir::{Circuit, FieldElement, Witness};
-use ff::{Field, PrimeField};
-use pasta_curves::Fp;
+use aureole_sdk::CircuitField;
 
 use super::{FreedomError, missing};
 
-pub(super) fn element(value: FieldElement) -> Result<Fp, FreedomError> {
-    Option::from(Fp::from_repr(value.0)).ok_or(missing("a canonical field element"))
+pub(super) fn element<F: CircuitField>(value: FieldElement) -> Result<F, FreedomError> {
+    Option::from(F::from_repr(value.0)).ok_or(missing("a canonical field element"))
 }
 
-fn elements(bytes: &[u8]) -> Result<Vec<Fp>, FreedomError> {
+fn elements<F: CircuitField>(bytes: &[u8]) -> Result<Vec<F>, FreedomError> {
     let (chunks, _) = bytes.as_chunks::<32>();
     let chunks = chunks.iter();
     chunks.map(|chunk| element(FieldElement(*chunk))).collect()
 }
 
-pub(super) fn advice_values(witness: &Witness, rows: u32) -> Result<Vec<Vec<Fp>>, FreedomError> {
-    let mut values = elements(&witness.advice_values)?.into_iter();
-    let mut columns: Vec<Vec<Fp>> = Vec::new();
+pub(super) fn advice_values<F: CircuitField>(
+    witness: &Witness,
+    rows: u32,
+) -> Result<Vec<Vec<F>>, FreedomError> {
+    let mut values = elements::<F>(&witness.advice_values)?.into_iter();
+    let mut columns: Vec<Vec<F>> = Vec::new();
     for given in &witness.advice_rows {
-        let mut column: Vec<Fp> = values.by_ref().take(*given as usize).collect();
-        column.resize(rows as usize, Fp::ZERO);
+        let mut column: Vec<F> = values.by_ref().take(*given as usize).collect();
+        column.resize(rows as usize, F::ZERO);
         columns.push(column);
     }
     for denominator in &witness.denominators {
@@ -29,14 +31,17 @@ pub(super) fn advice_values(witness: &Witness, rows: u32) -> Result<Vec<Vec<Fp>>
             .get_mut(denominator.column as usize)
             .and_then(|column| column.get_mut(denominator.row as usize))
             .ok_or(missing("a cell with a denominator"))?;
-        *cell *= element(denominator.value)?.invert().unwrap_or(Fp::ZERO);
+        *cell *= element::<F>(denominator.value)?.invert().unwrap_or(F::ZERO);
     }
     Ok(columns)
 }
 
-pub(super) fn fixed_values(circuit: &Circuit, rows: u32) -> Result<Vec<Vec<Fp>>, FreedomError> {
+pub(super) fn fixed_values<F: CircuitField>(
+    circuit: &Circuit,
+    rows: u32,
+) -> Result<Vec<Vec<F>>, FreedomError> {
     let count = circuit.constraint_system.fixed_columns as usize;
-    let mut columns = vec![vec![Fp::ZERO; rows as usize]; count];
+    let mut columns = vec![vec![F::ZERO; rows as usize]; count];
     for fill in &circuit.layout.fixed_fills {
         let value = element(fill.value)?;
         let column = columns
@@ -58,14 +63,14 @@ pub(super) fn fixed_values(circuit: &Circuit, rows: u32) -> Result<Vec<Vec<Fp>>,
     Ok(columns)
 }
 
-pub(super) fn instance_values(
+pub(super) fn instance_values<F: CircuitField>(
     circuit: &Circuit,
     witness: &Witness,
     rows: u32,
-) -> Result<Vec<Vec<Fp>>, FreedomError> {
+) -> Result<Vec<Vec<F>>, FreedomError> {
     let count = circuit.constraint_system.instance_columns as usize;
-    let mut columns: Vec<Vec<Fp>> = vec![Vec::new(); count];
-    let mut values = elements(&witness.public_inputs)?.into_iter();
+    let mut columns: Vec<Vec<F>> = vec![Vec::new(); count];
+    let mut values = elements::<F>(&witness.public_inputs)?.into_iter();
     for input in &circuit.public_inputs {
         let column = columns
             .get_mut(input.column as usize)
@@ -74,6 +79,6 @@ pub(super) fn instance_values(
     }
     columns
         .iter_mut()
-        .for_each(|column| column.resize(rows as usize, Fp::ZERO));
+        .for_each(|column| column.resize(rows as usize, F::ZERO));
     Ok(columns)
 }

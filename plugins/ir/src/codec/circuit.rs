@@ -9,9 +9,11 @@ use crate::{
 pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
     match circuit.backend {
         Backend::Halo2Ipa => w.tag(1),
+        Backend::Halo2Kzg { compress_selectors } => w.tag(if compress_selectors { 3 } else { 2 }),
     }
     match circuit.field {
         Field::PallasBase => w.tag(1),
+        Field::Bn254Scalar => w.tag(2),
     }
     w.u32(circuit.k);
     write_constraint_system(w, &circuit.constraint_system);
@@ -27,10 +29,14 @@ pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
     Ok(Circuit {
         backend: match r.tag("backend")? {
             1 => Backend::Halo2Ipa,
+            tag @ (2 | 3) => Backend::Halo2Kzg {
+                compress_selectors: tag == 3,
+            },
             other => return Err(tag("backend", other)),
         },
         field: match r.tag("field")? {
             1 => Field::PallasBase,
+            2 => Field::Bn254Scalar,
             other => return Err(tag("field", other)),
         },
         k: r.u32("k")?,

@@ -1,7 +1,6 @@
 //! Our types as the contract's: records where it is small, flat bytes where it is large.
 
-use super::{Problem, ir, types};
-use crate::Description;
+use super::{Description, Problem, ir, types};
 
 pub(super) fn description(description: Description) -> types::Description {
     types::Description {
@@ -13,12 +12,17 @@ pub(super) fn description(description: Description) -> types::Description {
         params_schema: description.params_schema,
         input_schema: description.input_schema,
         default_params: description.default_params,
-        public_inputs: description
-            .public_inputs
-            .into_iter()
-            .map(|(name, summary)| types::PublicInputDescription { name, summary })
-            .collect(),
+        public_inputs: described_public_inputs(description.public_inputs),
     }
+}
+
+pub(super) fn described_public_inputs(
+    inputs: Vec<(String, String)>,
+) -> Vec<types::PublicInputDescription> {
+    inputs
+        .into_iter()
+        .map(|(name, summary)| types::PublicInputDescription { name, summary })
+        .collect()
 }
 
 pub(super) fn problem(problem: Problem) -> types::Problem {
@@ -33,16 +37,19 @@ pub(super) fn circuit(circuit: ir::Circuit) -> types::Circuit {
         k: circuit.k,
         constraint_system: constraint_system(circuit.constraint_system),
         layout: layout(&circuit.layout),
-        public_inputs: circuit
-            .public_inputs
-            .into_iter()
-            .map(|input| types::PublicInput {
-                name: input.name,
-                column: input.column,
-                rows: input.rows,
-            })
-            .collect(),
+        public_inputs: public_inputs(circuit.public_inputs),
     }
+}
+
+pub(super) fn public_inputs(inputs: Vec<ir::PublicInput>) -> Vec<types::PublicInput> {
+    inputs
+        .into_iter()
+        .map(|input| types::PublicInput {
+            name: input.name,
+            column: input.column,
+            rows: input.rows,
+        })
+        .collect()
 }
 
 pub(super) fn annotations(annotations: ir::Annotations) -> types::Annotations {
@@ -74,30 +81,12 @@ fn constraint_system(cs: ir::ConstraintSystem) -> types::ConstraintSystem {
         fixed_columns: cs.fixed_columns,
         advice_columns: cs.advice_columns,
         instance_columns: cs.instance_columns,
-        simple_selectors: cs
-            .selectors
-            .into_iter()
-            .map(|selector| selector == ir::Selector::Simple)
-            .collect(),
+        simple_selectors: simple_selectors(&cs.selectors),
         advice_queries: queries(cs.advice_queries),
         instance_queries: queries(cs.instance_queries),
         fixed_queries: queries(cs.fixed_queries),
         expressions: cs.expressions.into_iter().map(expression).collect(),
-        gates: cs
-            .gates
-            .into_iter()
-            .map(|gate| types::Gate {
-                name: gate.name,
-                constraints: gate
-                    .constraints
-                    .into_iter()
-                    .map(|constraint| types::Constraint {
-                        name: constraint.name,
-                        expression: constraint.expression,
-                    })
-                    .collect(),
-            })
-            .collect(),
+        gates: cs.gates.into_iter().map(gate).collect(),
         lookups: cs
             .lookups
             .into_iter()
@@ -112,7 +101,23 @@ fn constraint_system(cs: ir::ConstraintSystem) -> types::ConstraintSystem {
     }
 }
 
-fn layout(layout: &ir::Layout) -> types::Layout {
+pub(super) fn simple_selectors(selectors: &[ir::Selector]) -> Vec<bool> {
+    let simple = |selector: &ir::Selector| *selector == ir::Selector::Simple;
+    selectors.iter().map(simple).collect()
+}
+
+pub(super) fn gate(gate: ir::Gate) -> types::Gate {
+    let constraint = |constraint: ir::Constraint| types::Constraint {
+        name: constraint.name,
+        expression: constraint.expression,
+    };
+    types::Gate {
+        name: gate.name,
+        constraints: gate.constraints.into_iter().map(constraint).collect(),
+    }
+}
+
+pub(super) fn layout(layout: &ir::Layout) -> types::Layout {
     types::Layout {
         fixed_fills: layout
             .fixed_fills
@@ -129,7 +134,7 @@ fn layout(layout: &ir::Layout) -> types::Layout {
     }
 }
 
-fn queries(queries: Vec<ir::Query>) -> Vec<types::Query> {
+pub(super) fn queries(queries: Vec<ir::Query>) -> Vec<types::Query> {
     queries
         .into_iter()
         .map(|query| types::Query {
@@ -153,7 +158,7 @@ fn expression(expression: ir::Expression) -> types::Expression {
     }
 }
 
-fn column(column: ir::Column) -> types::Column {
+pub(super) fn column(column: ir::Column) -> types::Column {
     types::Column {
         kind: match column.kind {
             ir::ColumnKind::Advice => types::ColumnKind::Advice,
@@ -164,6 +169,6 @@ fn column(column: ir::Column) -> types::Column {
     }
 }
 
-fn element(value: ir::FieldElement) -> types::FieldElement {
+pub(super) fn element(value: ir::FieldElement) -> types::FieldElement {
     value.to_limbs().into()
 }

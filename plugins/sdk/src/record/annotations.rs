@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use aureole_ir as ir;
+use ff::Field;
 use halo2_proofs::{
     circuit::Value,
     plonk::{Advice, Assigned, Column, Error, Fixed, Selector},
 };
-use pasta_curves::Fp;
 
 use super::Handles;
 use super::assignment::Recorder;
@@ -61,7 +61,7 @@ fn column(kind: ir::ColumnKind, index: usize) -> Option<ir::Column> {
         .map(|index| ir::Column { kind, index })
 }
 
-impl Recorder for Annotations<'_> {
+impl<F: Field> Recorder<F> for Annotations<'_> {
     fn enter_region(&mut self, name: impl FnOnce() -> String) {
         let mut path = self.namespaces.clone();
         path.push(name());
@@ -103,7 +103,7 @@ impl Recorder for Annotations<'_> {
         &mut self,
         advice: Column<Advice>,
         row: usize,
-        _: impl FnOnce() -> Value<Assigned<Fp>>,
+        _: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         let index = self.handles.advice(advice)?;
         self.touch(column(ir::ColumnKind::Advice, index), row)
@@ -113,7 +113,7 @@ impl Recorder for Annotations<'_> {
         &mut self,
         fixed: Column<Fixed>,
         row: usize,
-        value: impl FnOnce() -> Value<Assigned<Fp>>,
+        value: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         // A table's layouter takes its default value from here.
         let _ = value();

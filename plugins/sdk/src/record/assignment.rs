@@ -1,15 +1,15 @@
 //! The one `Assignment` of this crate: what halo2 calls while it lays a circuit out, without the
 //! type parameters, and with nothing to do where a recorder does not care.
 
+use ff::Field;
 use halo2_proofs::{
     circuit::Value,
     plonk::{Advice, Any, Assigned, Assignment, Column, Error, Fixed, Instance, Selector},
 };
-use pasta_curves::Fp;
 
 /// What a recorder hears. Names and values are handed over as closures: not asking for one costs
 /// nothing, and where there is no witness an advice value must not be asked for.
-pub(super) trait Recorder {
+pub(super) trait Recorder<F: Field> {
     fn enter_region(&mut self, _name: impl FnOnce() -> String) {}
 
     fn exit_region(&mut self) {}
@@ -32,7 +32,7 @@ pub(super) trait Recorder {
     }
 
     /// Unknown to whoever has no instance.
-    fn instance(&self, _column: Column<Instance>, _row: usize) -> Result<Value<Fp>, Error> {
+    fn instance(&self, _column: Column<Instance>, _row: usize) -> Result<Value<F>, Error> {
         Ok(Value::unknown())
     }
 
@@ -40,14 +40,14 @@ pub(super) trait Recorder {
         &mut self,
         column: Column<Advice>,
         row: usize,
-        value: impl FnOnce() -> Value<Assigned<Fp>>,
+        value: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error>;
 
     fn fixed(
         &mut self,
         _column: Column<Fixed>,
         _row: usize,
-        _value: impl FnOnce() -> Value<Assigned<Fp>>,
+        _value: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         Ok(())
     }
@@ -64,7 +64,7 @@ pub(super) trait Recorder {
         &mut self,
         _column: Column<Fixed>,
         _from_row: usize,
-        _value: Value<Assigned<Fp>>,
+        _value: Value<Assigned<F>>,
     ) -> Result<(), Error> {
         Ok(())
     }
@@ -75,7 +75,7 @@ pub(super) struct Listening<'a, R>(pub(super) &'a mut R);
 
 // === impl Listening ===
 
-impl<R: Recorder> Assignment<Fp> for Listening<'_, R> {
+impl<F: Field, R: Recorder<F>> Assignment<F> for Listening<'_, R> {
     fn enter_region<NR, N>(&mut self, name: N)
     where
         NR: Into<String>,
@@ -96,7 +96,7 @@ impl<R: Recorder> Assignment<Fp> for Listening<'_, R> {
         self.0.selector(selector, row)
     }
 
-    fn query_instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fp>, Error> {
+    fn query_instance(&self, column: Column<Instance>, row: usize) -> Result<Value<F>, Error> {
         self.0.instance(column, row)
     }
 
@@ -109,7 +109,7 @@ impl<R: Recorder> Assignment<Fp> for Listening<'_, R> {
     ) -> Result<(), Error>
     where
         V: FnOnce() -> Value<VR>,
-        VR: Into<Assigned<Fp>>,
+        VR: Into<Assigned<F>>,
         A: FnOnce() -> AR,
         AR: Into<String>,
     {
@@ -126,7 +126,7 @@ impl<R: Recorder> Assignment<Fp> for Listening<'_, R> {
     ) -> Result<(), Error>
     where
         V: FnOnce() -> Value<VR>,
-        VR: Into<Assigned<Fp>>,
+        VR: Into<Assigned<F>>,
         A: FnOnce() -> AR,
         AR: Into<String>,
     {
@@ -148,7 +148,7 @@ impl<R: Recorder> Assignment<Fp> for Listening<'_, R> {
         &mut self,
         column: Column<Fixed>,
         row: usize,
-        to: Value<Assigned<Fp>>,
+        to: Value<Assigned<F>>,
     ) -> Result<(), Error> {
         self.0.fill(column, row, to)
     }
@@ -167,7 +167,7 @@ impl<R: Recorder> Assignment<Fp> for Listening<'_, R> {
 }
 
 /// `Value` has no getter; mapping over it observes it.
-pub(super) fn known(value: Value<Assigned<Fp>>) -> Option<Assigned<Fp>> {
+pub(super) fn known<F: Field>(value: Value<Assigned<F>>) -> Option<Assigned<F>> {
     let mut known = None;
     let _ = value.map(|value| known = Some(value));
     known

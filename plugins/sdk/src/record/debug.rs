@@ -10,8 +10,8 @@ use aureole_ir::{
     Column, ColumnKind, Constraint, ConstraintSystem, Expression, FieldElement, Gate, Lookup,
     NodeIndex, Query, Selector, unprintable,
 };
+use ff::Field;
 use halo2_proofs::plonk;
-use pasta_curves::Fp;
 
 use super::tokens::Tokens;
 
@@ -32,7 +32,9 @@ pub struct ParseError {
 }
 
 /// Reads everything.
-pub(super) fn parse(cs: &plonk::ConstraintSystem<Fp>) -> Result<ConstraintSystem, ParseError> {
+pub(super) fn parse<F: Field>(
+    cs: &plonk::ConstraintSystem<F>,
+) -> Result<ConstraintSystem, ParseError> {
     let parsed = parse_text(&format!("{cs:?}"), true)?;
     // The two figures that halo2 tells and the validator computes.
     let agrees = u32::try_from(cs.blinding_factors()) == Ok(parsed.blinding_factors());
@@ -46,8 +48,8 @@ pub(super) fn parse(cs: &plonk::ConstraintSystem<Fp>) -> Result<ConstraintSystem
 }
 
 /// Reads the columns and the constants only: what laying out a witness takes.
-pub(super) fn parse_without_gates(
-    cs: &plonk::ConstraintSystem<Fp>,
+pub(super) fn parse_without_gates<F: Field>(
+    cs: &plonk::ConstraintSystem<F>,
 ) -> Result<ConstraintSystem, ParseError> {
     parse_text(&format!("{cs:?}"), false)
 }
@@ -396,6 +398,7 @@ mod tests {
 
     use halo2_proofs::plonk::Expression;
     use halo2_proofs::poly::Rotation;
+    use pasta_curves::Fp;
 
     use super::*;
 

@@ -1,23 +1,22 @@
 //! The recorder of a circuit's layout: what `keygen_vk` keeps.
 
 use aureole_ir as ir;
-use ff::PrimeField;
 use halo2_proofs::{
     circuit::Value,
     plonk::{Advice, Any, Assigned, Column, Error, Fixed, Selector},
 };
-use pasta_curves::Fp;
 
 use super::assignment::{Recorder, known};
 use super::{Handles, RecordError};
+use crate::CircuitField;
 
 /// Rows beyond which a recorder gives up.
 const ROWS_MAX: usize = 1 << super::K_MAX;
 
-pub(super) struct Layout<'a> {
+pub(super) struct Layout<'a, F> {
     handles: &'a Handles,
-    fills: Vec<(u32, u32, Assigned<Fp>)>,
-    cells: Vec<(u32, u32, Assigned<Fp>)>,
+    fills: Vec<(u32, u32, Assigned<F>)>,
+    cells: Vec<(u32, u32, Assigned<F>)>,
     selector_rows: Vec<ir::SelectorRow>,
     copies: Vec<ir::Copy>,
     /// One more than the last row anything was done to.
@@ -27,7 +26,7 @@ pub(super) struct Layout<'a> {
 
 // === impl Layout ===
 
-impl<'a> Layout<'a> {
+impl<'a, F: CircuitField> Layout<'a, F> {
     pub(super) fn new(handles: &'a Handles) -> Self {
         Self {
             handles,
@@ -114,8 +113,8 @@ impl<'a> Layout<'a> {
         &mut self,
         column: u32,
         row: u32,
-        value: Value<Assigned<Fp>>,
-    ) -> Result<Assigned<Fp>, Error> {
+        value: Value<Assigned<F>>,
+    ) -> Result<Assigned<F>, Error> {
         let known = known(value);
         if known.is_none() {
             self.unknown = Some((column, row.into()));
@@ -124,7 +123,7 @@ impl<'a> Layout<'a> {
     }
 }
 
-impl Recorder for Layout<'_> {
+impl<F: CircuitField> Recorder<F> for Layout<'_, F> {
     fn selector(&mut self, selector: &Selector, row: usize) -> Result<(), Error> {
         let row = self.row(row)?;
         let selector = self.handles.selector(selector)?;
@@ -136,7 +135,7 @@ impl Recorder for Layout<'_> {
         &mut self,
         _: Column<Advice>,
         row: usize,
-        _: impl FnOnce() -> Value<Assigned<Fp>>,
+        _: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         // The value is not asked for: there is none.
         self.row(row).map(|_| ())
@@ -146,7 +145,7 @@ impl Recorder for Layout<'_> {
         &mut self,
         column: Column<Fixed>,
         row: usize,
-        value: impl FnOnce() -> Value<Assigned<Fp>>,
+        value: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         let column = self.column(column)?;
         let row = self.row(row)?;
@@ -174,7 +173,7 @@ impl Recorder for Layout<'_> {
         &mut self,
         column: Column<Fixed>,
         from_row: usize,
-        value: Value<Assigned<Fp>>,
+        value: Value<Assigned<F>>,
     ) -> Result<(), Error> {
         let column = self.column(column)?;
         let from_row = self.row(from_row)?;
@@ -187,6 +186,6 @@ impl Recorder for Layout<'_> {
     }
 }
 
-fn element(value: &Assigned<Fp>) -> ir::FieldElement {
+fn element<F: CircuitField>(value: &Assigned<F>) -> ir::FieldElement {
     ir::FieldElement(value.evaluate().to_repr())
 }

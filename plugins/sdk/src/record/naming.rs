@@ -1,11 +1,11 @@
 //! The recorder of what the author calls one advice cell. It runs when the cell has no value, and on a
 //! circuit without a witness: names that a witness went into are never made.
 
+use ff::Field;
 use halo2_proofs::{
     circuit::Value,
     plonk::{Advice, Assigned, Column, Error},
 };
-use pasta_curves::Fp;
 
 use super::Handles;
 use super::assignment::Recorder;
@@ -38,7 +38,7 @@ impl<'a> Naming<'a> {
     }
 }
 
-impl Recorder for Naming<'_> {
+impl<F: Field> Recorder<F> for Naming<'_> {
     fn enter_region(&mut self, name: impl FnOnce() -> String) {
         let mut path = self.namespaces.clone();
         path.push(name());
@@ -66,7 +66,7 @@ impl Recorder for Naming<'_> {
         &mut self,
         _: Column<Advice>,
         _: usize,
-        _: impl FnOnce() -> Value<Assigned<Fp>>,
+        _: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         // Once the cell is met, the rest need not be laid out.
         match self.found {

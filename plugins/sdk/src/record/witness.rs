@@ -8,15 +8,14 @@
 //! takes twice its bytes here: the blocks, and the result.
 
 use aureole_ir as ir;
-use ff::PrimeField;
 use halo2_proofs::{
     circuit::Value,
     plonk::{Advice, Assigned, Column, Error, Instance},
 };
-use pasta_curves::Fp;
 
 use super::assignment::{Recorder, known};
 use super::{Handles, RecordError};
+use crate::CircuitField;
 
 /// Rows beyond which a recorder gives up.
 const ROWS_MAX: usize = 1 << super::K_MAX;
@@ -24,33 +23,32 @@ const ROWS_MAX: usize = 1 << super::K_MAX;
 /// Rows of a block, which is 32 KiB: half of what a sandbox's memory grows by at the least.
 const BLOCK_ROWS: usize = 1 << 10;
 
-pub(super) struct Witness<'a> {
+pub(super) struct Witness<'a, F> {
     handles: &'a Handles,
-    instance: &'a [Vec<Fp>],
+    instance: &'a [Vec<F>],
     /// Column by column.
-    advice: Vec<Values>,
+    advice: Vec<Values<F>>,
     unknown: Option<(u32, u64)>,
 }
 
 /// A column's values up to the last row assigned; rows never assigned are zero.
-#[derive(Default)]
-struct Values {
+struct Values<F> {
     /// Numerators; all blocks but the last are full.
-    blocks: Vec<Vec<Fp>>,
+    blocks: Vec<Vec<F>>,
     rows: usize,
     /// By row, in the order of assignment: the last of a row counts, and may be that there is none.
-    denominators: Vec<(u32, Option<Fp>)>,
+    denominators: Vec<(u32, Option<F>)>,
 }
 
 // === impl Witness ===
 
-impl<'a> Witness<'a> {
-    pub(super) fn new(handles: &'a Handles, instance: &'a [Vec<Fp>]) -> Self {
+impl<'a, F: CircuitField> Witness<'a, F> {
+    pub(super) fn new(handles: &'a Handles, instance: &'a [Vec<F>]) -> Self {
         Self {
             handles,
             instance,
             advice: (0..handles.advice_columns())
-                .map(|_| Values::default())
+                .map(|_| Values::new())
                 .collect(),
             unknown: None,
         }
@@ -100,11 +98,19 @@ impl<'a> Witness<'a> {
 
 // === impl Values ===
 
-impl Values {
+impl<F: CircuitField> Values<F> {
+    fn new() -> Self {
+        Self {
+            blocks: Vec::new(),
+            rows: 0,
+            denominators: Vec::new(),
+        }
+    }
+
     /// Assigns a row below `ROWS_MAX`.
-    fn set(&mut self, row: usize, value: Assigned<Fp>) {
+    fn set(&mut self, row: usize, value: Assigned<F>) {
         let (numerator, denominator) = match value {
-            Assigned::Zero => (Fp::zero(), None),
+            Assigned::Zero => (F::ZERO, None),
             Assigned::Trivial(value) => (value, None),
             Assigned::Rational(numerator, denominator) => (numerator, Some(denominator)),
         };
@@ -113,7 +119,7 @@ impl Values {
             self.denominators.push((row as u32, denominator));
         }
         while self.rows < row {
-            self.push(Fp::zero());
+            self.push(F::ZERO);
         }
         if row == self.rows {
             self.push(numerator);
@@ -124,7 +130,7 @@ impl Values {
         }
     }
 
-    fn push(&mut self, value: Fp) {
+    fn push(&mut self, value: F) {
         if self.rows == self.blocks.len() * BLOCK_ROWS {
             self.blocks.push(Vec::with_capacity(BLOCK_ROWS));
         }
@@ -135,19 +141,19 @@ impl Values {
     }
 }
 
-impl Recorder for Witness<'_> {
-    fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fp>, Error> {
+impl<F: CircuitField> Recorder<F> for Witness<'_, F> {
+    fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<F>, Error> {
         let column = self.handles.instance(column)?;
         let values = self.instance.get(column).ok_or(Error::BoundsFailure)?;
         // Below the public inputs a column holds zeros: for the verifier, and for `MockProver`.
-        Ok(Value::known(values.get(row).copied().unwrap_or(Fp::zero())))
+        Ok(Value::known(values.get(row).copied().unwrap_or(F::ZERO)))
     }
 
     fn advice(
         &mut self,
         column: Column<Advice>,
         row: usize,
-        value: impl FnOnce() -> Value<Assigned<Fp>>,
+        value: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
         if row >= ROWS_MAX {
             return Err(Error::BoundsFailure);

@@ -1,5 +1,8 @@
 //! What the coordinator of the simulated world answers to messages.
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, ExpireLease, FailAttempt, RenewLeases, SubmitTask,
+};
 use aureole_ledger::{
     AttemptRef, Command, Completion, Expiry, Millis, Outcome, Problem, WorkerId, codes,
 };
@@ -40,14 +43,14 @@ impl World {
     /// What the coordinator proposes of a message: of a proof that does not verify, from one who has
     /// the lease, that its attempt has failed.
     fn verified(&mut self, command: Command) -> Command {
-        let Command::CompleteTask {
+        let Command::CompleteTask(CompleteTask {
             task,
             attempt,
             worker,
             completion,
             now,
             ..
-        } = &command
+        }) = &command
         else {
             return command;
         };
@@ -64,14 +67,14 @@ impl World {
             return command;
         }
         self.seen.lies += 1;
-        Command::FailAttempt {
+        Command::from(FailAttempt {
             task: *task,
             attempt: *attempt,
             worker: worker.clone(),
             problem: Problem::new(codes::PROOF_INVALID, "the proof does not verify"),
             retryable: true,
             now: *now,
-        }
+        })
     }
 
     fn renew(
@@ -82,12 +85,12 @@ impl World {
         invariants: &mut [&mut dyn Invariant],
     ) -> Result<(), String> {
         let now = self.node.clock(self.now);
-        let renew = Command::RenewLeases {
+        let renew = Command::from(RenewLeases {
             worker,
             leases,
             expires_at: now + LEASE_MS,
             now,
-        };
+        });
         if let Outcome::Renewed { lost } = self.apply(&renew, invariants)? {
             for attempt in lost {
                 self.send(&Event::ToWorker(number, ToWorker::Stop(attempt)));
@@ -111,12 +114,12 @@ impl World {
         let now = self.node.clock(self.now);
         for AttemptRef { task, attempt } in held.into_iter().filter(|a| !running.contains(a)) {
             let reason = Expiry::WorkerRestarted;
-            let expire = Command::ExpireLease {
+            let expire = Command::from(ExpireLease {
                 task,
                 attempt,
                 reason,
                 now,
-            };
+            });
             let _ = self.apply(&expire, invariants)?;
         }
         Ok(())
@@ -124,25 +127,25 @@ impl World {
 
     fn answered(&mut self, command: &Command, outcome: &Outcome) {
         match (command, outcome) {
-            (Command::SubmitTask { task, .. }, Outcome::TaskSubmitted { .. }) => {
+            (Command::SubmitTask(SubmitTask { task, .. }), Outcome::TaskSubmitted { .. }) => {
                 self.acknowledged.insert(*task);
             }
-            (Command::CancelTask { task, .. }, Outcome::Cancelled { .. }) => {
+            (Command::CancelTask(CancelTask { task, .. }), Outcome::Cancelled { .. }) => {
                 self.cancelled.insert(*task);
             }
             (
-                Command::CompleteTask {
+                Command::CompleteTask(CompleteTask {
                     task,
                     attempt,
                     worker,
                     ..
-                }
-                | Command::FailAttempt {
+                })
+                | Command::FailAttempt(FailAttempt {
                     task,
                     attempt,
                     worker,
                     ..
-                },
+                }),
                 _,
             ) => {
                 let attempt = AttemptRef {
@@ -161,10 +164,10 @@ impl World {
 /// Stamps a command with the coordinator's clock.
 fn at(mut command: Command, clock: Millis) -> Command {
     match &mut command {
-        Command::SubmitTask { now, .. }
-        | Command::CompleteTask { now, .. }
-        | Command::FailAttempt { now, .. }
-        | Command::CancelTask { now, .. } => *now = clock,
+        Command::SubmitTask(SubmitTask { now, .. })
+        | Command::CompleteTask(CompleteTask { now, .. })
+        | Command::FailAttempt(FailAttempt { now, .. })
+        | Command::CancelTask(CancelTask { now, .. }) => *now = clock,
         _ => {}
     }
     command

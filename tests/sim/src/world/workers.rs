@@ -1,5 +1,6 @@
 //! What the workers of the simulated world do: they compute, report, fall silent and come back.
 
+use aureole_ledger::commands::{CompleteTask, FailAttempt};
 use aureole_ledger::{
     Acceptance, AttemptRef, Command, Completion, Digest, Millis, Problem, Stage, TaskId, codes,
 };
@@ -62,7 +63,7 @@ impl World {
         // The same attempt always ends the same way: a proof of its own, or a failure.
         let mut fate = Random::new(u64::from(n) ^ u64::from_be_bytes(first_eight(task)));
         let command = if fate.chance(self.profile.failures) {
-            Command::FailAttempt {
+            Command::from(FailAttempt {
                 task,
                 attempt: n,
                 worker: id,
@@ -76,14 +77,14 @@ impl World {
                 ),
                 retryable: !fate.chance(200),
                 now,
-            }
+            })
         } else {
             let honest = honest_proof(attempt);
             let proof = match self.lies(number, attempt) {
                 true => Digest::of(honest.as_bytes()),
                 false => honest,
             };
-            Command::CompleteTask {
+            Command::from(CompleteTask {
                 task,
                 attempt: n,
                 worker: id,
@@ -95,7 +96,7 @@ impl World {
                 now,
                 peak_memory_bytes: fate.chance(500).then(|| fate.between(1 << 28, 1 << 33)),
                 acceptance: Acceptance::none(),
-            }
+            })
         };
         self.send(&Event::ToNode(ToNode::Propose(Box::new(command))));
         self.after(1_500, Event::Computed(number, life, attempt));

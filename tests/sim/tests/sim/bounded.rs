@@ -3,6 +3,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use aureole_ledger::commands::RenewLeases;
 use aureole_ledger::limits::{
     ATTEMPT_RECORDS_MAX, ATTEMPTS_MAX, AUDIT_KEPT, AUDIT_WAITING_MAX,
     PENDING_EVENTS_OF_WEBHOOK_MAX, RENEWALS_MAX, RETURNS_MAX,
@@ -46,7 +47,7 @@ fn within(state: &State) -> Result<(), String> {
 
 impl Invariant for Bounded {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
-        if let Command::RenewLeases { leases, .. } = step.command
+        if let Command::RenewLeases(RenewLeases { leases, .. }) = step.command
             && leases.len() > RENEWALS_MAX
         {
             return Err(format!("{} leases in one renewal", leases.len()));

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask, SubmitTask,
+};
 use aureole_ledger::{Command, Outcome, TaskId, TaskPhase};
 use aureole_sim::{Invariant, Profile, Step, World, runs};
 
@@ -12,13 +15,13 @@ struct Cancel {
 
 impl Invariant for Cancel {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
-        let (Command::SubmitTask { task, .. }
-        | Command::CancelTask { task, .. }
-        | Command::CompleteTask { task, .. }
-        | Command::FailAttempt { task, .. }
-        | Command::ExpireLease { task, .. }
-        | Command::ExpireTask { task, .. }
-        | Command::LeaseTask { task, .. }) = step.command
+        let (Command::SubmitTask(SubmitTask { task, .. })
+        | Command::CancelTask(CancelTask { task, .. })
+        | Command::CompleteTask(CompleteTask { task, .. })
+        | Command::FailAttempt(FailAttempt { task, .. })
+        | Command::ExpireLease(ExpireLease { task, .. })
+        | Command::ExpireTask(ExpireTask { task, .. })
+        | Command::LeaseTask(LeaseTask { task, .. })) = step.command
         else {
             return Ok(());
         };

@@ -1,5 +1,6 @@
 //! No worker is ever given more attempts than its slots, or more memory than it has.
 
+use aureole_ledger::commands::LeaseTask;
 use aureole_ledger::{Command, Outcome};
 use aureole_sim::{Invariant, Profile, Step, runs};
 
@@ -8,7 +9,8 @@ struct Capacity;
 
 impl Invariant for Capacity {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
-        let (Command::LeaseTask { worker, .. }, Outcome::Leased) = (step.command, step.outcome)
+        let (Command::LeaseTask(LeaseTask { worker, .. }), Outcome::Leased) =
+            (step.command, step.outcome)
         else {
             return Ok(());
         };

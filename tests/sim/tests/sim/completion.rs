@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use aureole_ledger::commands::CompleteTask;
 use aureole_ledger::{Command, Completion, Outcome, TaskId};
 use aureole_sim::{Invariant, Profile, Step, World, runs};
 
@@ -13,9 +14,9 @@ struct OneResult {
 impl Invariant for OneResult {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
         let (
-            Command::CompleteTask {
+            Command::CompleteTask(CompleteTask {
                 task, completion, ..
-            },
+            }),
             Outcome::Completed { .. },
         ) = (step.command, step.outcome)
         else {

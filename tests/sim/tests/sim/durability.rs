@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use aureole_ledger::commands::SubmitTask;
 use aureole_ledger::{Command, Outcome, TaskId};
 use aureole_sim::{Invariant, Profile, Step, World, runs};
 
@@ -12,7 +13,7 @@ struct Durability {
 
 impl Invariant for Durability {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
-        if let (Command::SubmitTask { task, .. }, Outcome::TaskSubmitted { .. }) =
+        if let (Command::SubmitTask(SubmitTask { task, .. }), Outcome::TaskSubmitted { .. }) =
             (step.command, step.outcome)
         {
             self.accepted.insert(*task);

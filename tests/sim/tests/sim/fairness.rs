@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use aureole_ledger::commands::LeaseTask;
 use aureole_ledger::{Command, Outcome, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId};
 use aureole_sim::{Invariant, Profile, Step, runs};
 
@@ -29,7 +30,9 @@ impl Invariant for Fairness {
         if kept.is_none() {
             self.check(step)?;
         }
-        if let (Command::LeaseTask { task, .. }, Outcome::Leased) = (step.command, step.outcome) {
+        if let (Command::LeaseTask(LeaseTask { task, .. }), Outcome::Leased) =
+            (step.command, step.outcome)
+        {
             let tenant = step.state.task(task).map(|task| task.tenant.clone());
             self.served.extend(tenant);
         }
@@ -40,12 +43,12 @@ impl Invariant for Fairness {
 impl Fairness {
     fn check(&self, step: &Step<'_>) -> Result<(), String> {
         let (
-            Command::LeaseTask {
+            Command::LeaseTask(LeaseTask {
                 task,
                 worker,
                 speculative: false,
                 ..
-            },
+            }),
             Outcome::Leased,
         ) = (step.command, step.outcome)
         else {

@@ -4,6 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use aureole_ledger::commands::{
+    CancelTask, CompleteTask, ExpireLease, ExpireTask, FailAttempt, LeaseTask,
+};
 use aureole_ledger::{AttemptRef, Command, Outcome, Refusal, TaskId, WorkerId};
 use aureole_sim::{Invariant, Profile, Step, runs};
 
@@ -36,12 +39,12 @@ impl Fencing {
             attempt: *attempt,
         };
         match step.command {
-            Command::LeaseTask {
+            Command::LeaseTask(LeaseTask {
                 task,
                 attempt,
                 worker,
                 ..
-            } => {
+            }) => {
                 let newest = self.newest.entry(*task).or_default();
                 if *attempt != *newest + 1 {
                     return Err(format!("{task} went from attempt {newest} to {attempt}"));
@@ -49,12 +52,12 @@ impl Fencing {
                 *newest = *attempt;
                 self.leases.insert(of(task, attempt), worker.clone());
             }
-            Command::CompleteTask {
+            Command::CompleteTask(CompleteTask {
                 task,
                 attempt,
                 worker,
                 ..
-            } => {
+            }) => {
                 if self.won.get(task) == Some(attempt) {
                     return Ok(());
                 }
@@ -62,21 +65,23 @@ impl Fencing {
                 self.won.insert(*task, *attempt);
                 self.drop_task(*task);
             }
-            Command::FailAttempt {
+            Command::FailAttempt(FailAttempt {
                 task,
                 attempt,
                 worker,
                 ..
-            } => {
+            }) => {
                 self.end(of(task, attempt), Some(worker))?;
             }
-            Command::ExpireLease { task, attempt, .. } => self.end(of(task, attempt), None)?,
+            Command::ExpireLease(ExpireLease { task, attempt, .. }) => {
+                self.end(of(task, attempt), None)?
+            }
             _ => {}
         }
-        if let Command::FailAttempt { task, .. }
-        | Command::ExpireLease { task, .. }
-        | Command::CancelTask { task, .. }
-        | Command::ExpireTask { task, .. } = step.command
+        if let Command::FailAttempt(FailAttempt { task, .. })
+        | Command::ExpireLease(ExpireLease { task, .. })
+        | Command::CancelTask(CancelTask { task, .. })
+        | Command::ExpireTask(ExpireTask { task, .. }) = step.command
             && step.state.task(task).is_some_and(|task| task.is_finished())
         {
             self.drop_task(*task);
@@ -86,18 +91,18 @@ impl Fencing {
 
     /// A report of an attempt that holds a lease must not be refused.
     fn refused(&self, step: &Step<'_>, refusal: &Refusal) -> Result<(), String> {
-        let (Command::CompleteTask {
+        let (Command::CompleteTask(CompleteTask {
             task,
             attempt,
             worker,
             ..
-        }
-        | Command::FailAttempt {
+        })
+        | Command::FailAttempt(FailAttempt {
             task,
             attempt,
             worker,
             ..
-        }) = step.command
+        })) = step.command
         else {
             return Ok(());
         };

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use aureole_ledger::commands::SubmitTask;
 use aureole_ledger::{Command, Outcome, TaskId, TenantId};
 use aureole_sim::{Invariant, Profile, Step, runs};
 
@@ -14,7 +15,7 @@ struct WithinQuota {
 impl Invariant for WithinQuota {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
         let flood = TenantId::new("flood").map_err(|error| error.to_string())?;
-        if let (Command::SubmitTask { task, tenant, .. }, Outcome::TaskSubmitted { .. }) =
+        if let (Command::SubmitTask(SubmitTask { task, tenant, .. }), Outcome::TaskSubmitted { .. }) =
             (step.command, step.outcome)
             && *tenant == flood
         {

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use aureole_ledger::commands::LeaseTask;
 use aureole_ledger::{Command, Outcome, TaskState};
 use aureole_sim::{Invariant, Profile, Step, World, runs};
 
@@ -14,9 +15,9 @@ struct Second;
 impl Invariant for Second {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
         let (
-            Command::LeaseTask {
+            Command::LeaseTask(LeaseTask {
                 task, speculative, ..
-            },
+            }),
             Outcome::Leased,
         ) = (step.command, step.outcome)
         else {

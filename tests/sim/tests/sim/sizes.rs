@@ -1,6 +1,7 @@
 //! The log carries facts, never bytes: no command comes near its limit, and a snapshot grows by little
 //! with each fact.
 
+use aureole_ledger::commands::{CompleteTask, LeaseTask, RegisterPlugin};
 use aureole_ledger::limits::COMMAND_BYTES_MAX;
 use aureole_ledger::{
     Acceptance, CircuitFacts, Command, Completion, Digest, Outcome, TaskId, TenantId, Timings,
@@ -56,14 +57,14 @@ fn registered(number: u32) -> Result<[Command; 3], String> {
     let worker = WorkerId::new("inspector").map_err(|error| error.to_string())?;
     // A thousand are one tenant's limit.
     let tenant = TenantId::new(format!("t{}", number % 4)).map_err(|error| error.to_string())?;
-    let register = Command::RegisterPlugin {
+    let register = Command::from(RegisterPlugin {
         component: digest("component"),
         bytes: 1,
         task,
         now,
         tenant,
-    };
-    let lease = Command::LeaseTask {
+    });
+    let lease = Command::from(LeaseTask {
         task,
         attempt,
         worker: worker.clone(),
@@ -72,7 +73,7 @@ fn registered(number: u32) -> Result<[Command; 3], String> {
         threads: 1,
         memory_bytes: 0,
         speculative: false,
-    };
+    });
     let facts = CircuitFacts {
         circuit_digest: digest("circuit"),
         key_digest: digest("key"),
@@ -82,7 +83,7 @@ fn registered(number: u32) -> Result<[Command; 3], String> {
         memory_bytes: 1 << 30,
         work: 20_000,
     };
-    let complete = Command::CompleteTask {
+    let complete = Command::from(CompleteTask {
         task,
         attempt,
         worker,
@@ -97,7 +98,7 @@ fn registered(number: u32) -> Result<[Command; 3], String> {
         now,
         peak_memory_bytes: None,
         acceptance: Acceptance::none(),
-    };
+    });
     Ok([register, lease, complete])
 }
 

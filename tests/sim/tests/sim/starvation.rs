@@ -1,6 +1,7 @@
 //! Nothing waits for ever: among tasks of one tenant and circuit, one is overtaken only by those
 //! that were submitted within a bounded time after it.
 
+use aureole_ledger::commands::LeaseTask;
 use aureole_ledger::limits::PRIORITY_STEP_MS;
 use aureole_ledger::{Command, Outcome, TaskId, TaskKind, TaskState};
 use aureole_sim::{Invariant, Profile, Step, runs};
@@ -16,12 +17,12 @@ impl Invariant for Starvation {
         let kept = self.kept;
         self.kept = step.state.reservation().map(|held| held.task);
         let (
-            Command::LeaseTask {
+            Command::LeaseTask(LeaseTask {
                 task,
                 now,
                 speculative: false,
                 ..
-            },
+            }),
             Outcome::Leased,
         ) = (step.command, step.outcome)
         else {

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::limits::INVALID_PROOFS_MAX;
 use aureole_ledger::{AttemptRef, Command, Completion, Outcome, TaskId};
 use aureole_sim::{Invariant, Profile, Step, World, honest_proof, runs};
@@ -18,12 +19,12 @@ struct Verified {
 impl Invariant for Verified {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
         if let (
-            Command::CompleteTask {
+            Command::CompleteTask(CompleteTask {
                 task,
                 attempt,
                 completion: Completion::Proved { proof, .. },
                 ..
-            },
+            }),
             Outcome::Completed { .. },
         ) = (step.command, step.outcome)
         {
@@ -43,7 +44,9 @@ impl Invariant for Verified {
                 self.accepted.len()
             ));
         }
-        if let (Command::LeaseTask { worker, .. }, Outcome::Leased) = (step.command, step.outcome) {
+        if let (Command::LeaseTask(LeaseTask { worker, .. }), Outcome::Leased) =
+            (step.command, step.outcome)
+        {
             let invalid = step.state.distrust(worker).invalid_proofs;
             if invalid >= INVALID_PROOFS_MAX {
                 return Err(format!("{worker} got a lease after {invalid} false proofs"));

@@ -1,17 +1,17 @@
-//! The way to the leader over a socket: gRPC on loopback, as the verbs of a gateway's callers and the
-//! reports of a worker's attempts come, by the same code.
+//! The way to the leader over a socket: single gRPC calls on loopback, as gateways and workers make them.
 //!
 //! The service is the desk's of the internal protocol. Its one verb here brings a command as the log has
 //! it, which the leader proposes; a gateway's verb is larger, and what a desk does before it proposes
-//! is not done. Connections are few, and the calls of one share a stream, as those of a gateway or a worker do.
+//! is not done. Connections are few, as between gateways and leaders.
 
 use std::net::SocketAddr;
 
 use anyhow::{Context as _, bail};
-use aureole_api::calls::{self, Answered, Calls};
 use aureole_api::internal::v1::desk_client::DeskClient;
 use aureole_api::internal::v1::desk_server::{Desk, DeskServer};
-use aureole_api::internal::v1::{Ask, BlobPart, UploadPart, VerbCall, VerbReply, verb_reply};
+use aureole_api::internal::v1::{
+    Answers, Ask, BlobPart, UploadPart, VerbCall, VerbReply, verb_reply,
+};
 use aureole_coordinator::Coordinator;
 use aureole_ledger::{Command, Outcome};
 use tokio::task::JoinHandle;
@@ -32,7 +32,7 @@ struct Proposals(Coordinator);
 
 /// A served leader, and the connections to it. Dropping it ends the service.
 pub(crate) struct Door {
-    connections: Vec<Calls<DeskClient<Channel>>>,
+    connections: Vec<DeskClient<Channel>>,
     serving: JoinHandle<Result<(), tonic::transport::Error>>,
 }
 
@@ -42,7 +42,7 @@ pub(crate) enum Way {
     /// In its process.
     Here(Coordinator),
     /// By a connection.
-    There(Calls<DeskClient<Channel>>),
+    There(DeskClient<Channel>),
 }
 
 // === impl Door ===
@@ -59,7 +59,7 @@ impl Door {
         for _ in 0..CONNECTIONS {
             let endpoint = Endpoint::from_shared(format!("http://{address}"))?;
             let channel = endpoint.tcp_nodelay(true).connect().await?;
-            connections.push(Calls::new(DeskClient::new(channel)));
+            connections.push(DeskClient::new(channel));
         }
         Ok(Self {
             connections,
@@ -84,7 +84,7 @@ impl Drop for Door {
 
 impl Way {
     /// Has a command committed and applied; fails when it is refused.
-    pub(crate) async fn propose(&self, command: Command) -> anyhow::Result<()> {
+    pub(crate) async fn propose(&self, command: impl Into<Command>) -> anyhow::Result<()> {
         match self {
             Self::Here(leader) => match leader.propose(command).await? {
                 Outcome::Refused(refusal) => bail!("{refusal:?}"),
@@ -93,10 +93,10 @@ impl Way {
             Self::There(leader) => {
                 let call = VerbCall {
                     verb: VERB.to_owned(),
-                    arguments: command.encode()?,
+                    arguments: command.into().encode()?,
                     caller: None,
                 };
-                let reply = leader.verb(Request::new(call)).await?;
+                let reply = leader.clone().call(call).await?.into_inner();
                 match reply.reply.context("a reply without an answer")? {
                     verb_reply::Reply::Answer(_) => Ok(()),
                     verb_reply::Reply::Problem(problem) => {
@@ -128,11 +128,13 @@ impl Desk for Proposals {
         Ok(Response::new(VerbReply { reply: Some(reply) }))
     }
 
-    type CallsStream = Answered;
+    type CallsStream = BoxStream<Answers>;
 
-    async fn calls(&self, asks: Request<Streaming<Ask>>) -> Result<Response<Answered>, Status> {
-        let answers = calls::at_desk(self.clone(), asks.into_inner());
-        Ok(Response::new(answers))
+    async fn calls(
+        &self,
+        _: Request<Streaming<Ask>>,
+    ) -> Result<Response<Self::CallsStream>, Status> {
+        Err(Status::unimplemented("make a call of its own for each"))
     }
 
     async fn upload(

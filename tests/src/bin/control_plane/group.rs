@@ -8,14 +8,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
+use aureole_api::internal::v1::workers_client::WorkersClient;
 use aureole_coordinator::{
-    CircuitKey, Config, Coordinator, Dial, DialError, Founding, InputKeys, KeyError, SystemClock,
-    Verdict, Verifier, VerifyError,
+    CircuitKey, Claim, Config, Coordinator, Dial, DialError, Founding, InputKeys, KeyError,
+    SystemClock, Verdict, Verifier, VerifyError,
+};
+use aureole_ledger::commands::{
+    CompleteTask, ForgetTasks, LeaseTask, PutTenant, RegisterPlugin, SubmitTask,
 };
 use aureole_ledger::limits::FORGET_MAX;
 use aureole_ledger::{
-    Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Priority, Quotas, TaskId,
-    TenantId, Timings, WorkerId,
+    Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Millis, Priority, Quotas,
+    TaskId, TenantId, Timings, WorkerId,
 };
 use aureole_store::Depot;
 use tempfile::TempDir;
@@ -33,6 +37,8 @@ pub(crate) struct Group {
     members: Vec<Coordinator>,
     leader: Coordinator,
     ended: Arc<Mutex<Vec<TaskId>>>,
+    /// One for each member.
+    depots: Vec<Depot>,
     dir: TempDir,
 }
 
@@ -68,7 +74,7 @@ impl Dial for Plain {
     }
 }
 
-/// Nothing is proved here, so nothing is verified and no input has a key.
+/// For tasks that do nothing: no proof is verified and no input has a key.
 #[derive(Debug)]
 struct Nobody;
 
@@ -85,9 +91,8 @@ impl Verifier for Nobody {
     async fn verify(
         &self,
         _circuit: Digest,
-        _public_inputs: Vec<u8>,
-        _proof: Vec<u8>,
-    ) -> Result<Verdict, VerifyError> {
+        _claims: &[Claim],
+    ) -> Result<Vec<Verdict>, VerifyError> {
         Err(nobody())
     }
 }
@@ -108,30 +113,84 @@ fn nobody() -> VerifyError {
 // === impl Group ===
 
 impl Group {
+    /// A group whose tasks do nothing.
     pub(crate) async fn start() -> anyhow::Result<Self> {
+        let facts = CircuitFacts {
+            circuit_digest: Digest::of(b"circuit"),
+            key_digest: Digest::of(b"key"),
+            report: Digest::of(b"report"),
+            k: 8,
+            proof_bytes: 64,
+            memory_bytes: 0,
+            work: 0,
+        };
+        Self::with(facts, Arc::new(Nobody), Arc::new(Nobody)).await
+    }
+
+    /// A group that has a circuit, and a verifier for its proofs.
+    pub(crate) async fn with(
+        facts: CircuitFacts,
+        verifier: Arc<dyn Verifier>,
+        keys: Arc<dyn InputKeys>,
+    ) -> anyhow::Result<Self> {
         let dir = tempfile::tempdir()?;
         let mut founders = BTreeMap::new();
         for id in 1..=3_u64 {
             let free = std::net::TcpListener::bind("127.0.0.1:0")?;
             founders.insert(id, free.local_addr()?.to_string());
         }
-        let mut members = Vec::new();
+        let (mut members, mut depots) = (Vec::new(), Vec::new());
         for (id, address) in &founders {
             let mut config = Config::new(*id, dir.path().join(format!("member-{id}")));
             config.cluster = "control-plane".to_owned();
             config.address.clone_from(address);
             config.founding = Founding::Founders(founders.clone());
             let depot = Depot::open(&dir.path().join(format!("depot-{id}")))?;
-            members.push(member(config, depot, address.parse()?).await?);
+            depots.push(depot.clone());
+            let blobs = depot.into();
+            let started = Coordinator::start(
+                config,
+                blobs,
+                Arc::clone(&verifier),
+                Arc::clone(&keys),
+                Arc::new(SystemClock::default()),
+                Arc::new(Plain),
+            );
+            members.push(served(started.await?, address.parse()?)?);
         }
         let leader = leader(&members).await?;
-        make_ready(&Way::Here(leader.clone())).await?;
+        make_ready(&Way::Here(leader.clone()), facts).await?;
         Ok(Self {
             members,
             leader,
             ended: Arc::default(),
+            depots,
             dir,
         })
+    }
+
+    pub(crate) const fn leader(&self) -> &Coordinator {
+        &self.leader
+    }
+
+    /// Puts a blob on every member's disk.
+    pub(crate) async fn put(&self, blob: &[u8]) -> anyhow::Result<Digest> {
+        for depot in &self.depots {
+            depot.put(blob.to_vec()).await?;
+        }
+        Ok(Digest::of(blob))
+    }
+
+    /// A connection of its own to the leader's service for workers.
+    pub(crate) async fn workers(&self) -> anyhow::Result<WorkersClient<Channel>> {
+        let incoming = TcpIncoming::bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
+        let address = incoming.local_addr()?;
+        let router = Server::builder().add_service(self.leader.workers_service());
+        tokio::spawn(router.serve_with_incoming(incoming.with_nodelay(Some(true))));
+        let endpoint = Endpoint::from_shared(format!("http://{address}"))?;
+        Ok(WorkersClient::new(
+            endpoint.tcp_nodelay(true).connect().await?,
+        ))
     }
 
     /// Serves the leader to clients that come over a socket.
@@ -171,7 +230,7 @@ impl Group {
             core_seconds: None,
             stored_bytes: None,
         };
-        let command = Command::PutTenant {
+        let command = PutTenant {
             tenant: TenantId::default(),
             weight: None,
             quotas: Some(none),
@@ -182,23 +241,15 @@ impl Group {
         Way::Here(self.leader.clone()).propose(command).await
     }
 
-    pub(crate) async fn stop(self) {
-        for member in self.members {
+    pub(crate) async fn stop(&self) {
+        for member in &self.members {
             member.shutdown().await;
         }
     }
 }
 
-async fn member(config: Config, depot: Depot, address: SocketAddr) -> anyhow::Result<Coordinator> {
-    let member = Coordinator::start(
-        config,
-        depot.into(),
-        Arc::new(Nobody),
-        Arc::new(Nobody),
-        Arc::new(SystemClock::default()),
-        Arc::new(Plain),
-    )
-    .await?;
+/// Serves a member to the others.
+fn served(member: Coordinator, address: SocketAddr) -> anyhow::Result<Coordinator> {
     let incoming = {
         let _on_raft = member.raft_runtime().enter();
         TcpIncoming::bind(address)?.with_nodelay(Some(true))
@@ -233,10 +284,10 @@ fn circuit() -> CircuitId {
 }
 
 /// Registers a plugin with a circuit, as its inspection would.
-async fn make_ready(leader: &Way) -> anyhow::Result<()> {
+async fn make_ready(leader: &Way, facts: CircuitFacts) -> anyhow::Result<()> {
     let (task, worker) = (fresh()?, WorkerId::new("inspector")?);
     let component = Digest::of(b"component");
-    let register = Command::RegisterPlugin {
+    let register = RegisterPlugin {
         component,
         bytes: 1,
         task,
@@ -250,15 +301,7 @@ async fn make_ready(leader: &Way) -> anyhow::Result<()> {
         version: "1.0.0".to_owned(),
         description: Digest::of(b"description"),
         default_params: Some(Digest::of(b"params")),
-        default_circuit: Some(CircuitFacts {
-            circuit_digest: Digest::of(b"circuit"),
-            key_digest: Digest::of(b"key"),
-            report: Digest::of(b"report"),
-            k: 8,
-            proof_bytes: 64,
-            memory_bytes: 0,
-            work: 0,
-        }),
+        default_circuit: Some(facts),
     };
     leader.propose(complete(task, worker, inspected)).await
 }
@@ -270,22 +313,22 @@ pub(crate) fn fresh() -> anyhow::Result<TaskId> {
     Ok(TaskId::from_bytes(bytes))
 }
 
-fn submission(task: TaskId) -> Command {
-    Command::SubmitTask {
+pub(crate) fn submission(task: TaskId, now: Millis) -> Command {
+    Command::from(SubmitTask {
         task,
         circuit: circuit(),
         input: Digest::of(task.as_bytes()),
         priority: Priority::DEFAULT,
         idempotency: None,
-        now: 1,
+        now,
         tenant: TenantId::default(),
         deadline: None,
         input_bytes: 0,
-    }
+    })
 }
 
 fn lease(task: TaskId, worker: WorkerId) -> Command {
-    Command::LeaseTask {
+    Command::from(LeaseTask {
         task,
         attempt: 1,
         worker,
@@ -294,11 +337,11 @@ fn lease(task: TaskId, worker: WorkerId) -> Command {
         threads: 1,
         memory_bytes: 0,
         speculative: false,
-    }
+    })
 }
 
 fn complete(task: TaskId, worker: WorkerId, completion: Completion) -> Command {
-    Command::CompleteTask {
+    Command::from(CompleteTask {
         task,
         attempt: 1,
         worker,
@@ -307,7 +350,7 @@ fn complete(task: TaskId, worker: WorkerId, completion: Completion) -> Command {
         now: 3,
         peak_memory_bytes: None,
         acceptance: Acceptance::none(),
-    }
+    })
 }
 
 // === impl Client ===
@@ -317,7 +360,7 @@ impl Client {
     pub(crate) async fn step(&self, step: Step, task: TaskId) -> anyhow::Result<()> {
         let worker = self.worker.clone();
         match step {
-            Step::Submit => self.way.propose(submission(task)).await,
+            Step::Submit => self.way.propose(submission(task, 1)).await,
             Step::Lease => self.way.propose(lease(task, worker)).await,
             Step::Complete => {
                 let proved = Completion::Proved {
@@ -326,11 +369,7 @@ impl Client {
                 };
                 self.way.propose(complete(task, worker, proved)).await?;
                 match self.archived(task) {
-                    Some(tasks) => {
-                        self.way
-                            .propose(Command::ForgetTasks { tasks, now: 4 })
-                            .await
-                    }
+                    Some(tasks) => self.way.propose(ForgetTasks { tasks, now: 4 }).await,
                     None => Ok(()),
                 }
             }

@@ -1,7 +1,8 @@
-//! `aureole dev --nodes 3 --workers 2`: a cluster on this machine, each part a process of its own.
+//! `aureole dev --nodes 3 --workers 2`: runs a cluster on this machine, with a process for each
+//! node.
 //!
-//! Nothing is started again by itself, so that killing a process shows what the others make of it. The same
-//! call after a stop goes on with the cluster that it made.
+//! Killed processes are not restarted, so that you can watch how the others react. Running the same
+//! command again continues the same cluster.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -53,7 +54,7 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
     let (workers, settings) = (options.workers, &options.settings);
     ensure!(
         settings.config.is_none() && settings.listen.is_none(),
-        "--nodes makes a configuration and takes a port for each process: leave --config (or \
+        "--nodes creates the configurations and chooses the ports itself: leave --config (or \
          AUREOLE_CONFIG) and --listen out"
     );
     let folder = settings.data_dir.as_deref();
@@ -114,7 +115,7 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
 
 /// Makes a new cluster.
 fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Result<Laid> {
-    let addresses = free_addresses(2 * nodes)?;
+    let addresses = free_addresses(2 * nodes as usize)?;
     let (internal, http) = addresses.split_at(nodes as usize);
     let plan = Plan {
         coordinators: internal.iter().map(ToString::to_string).collect(),
@@ -141,8 +142,8 @@ fn laid_before(folder: &Path, nodes: u32, workers: u32) -> anyhow::Result<Laid> 
     let (coordinators, proving) = (configs("coordinator"), configs("worker"));
     ensure!(
         (coordinators.len(), proving.len()) == (nodes as usize, workers as usize),
-        "{} holds a cluster of --nodes {} --workers {}: start it so, or remove the folder, or name another \
-         by --data-dir",
+        "{} has a cluster of --nodes {} --workers {}: start it with these, remove the folder, or \
+         choose another one with --data-dir",
         folder.display(),
         coordinators.len(),
         proving.len()
@@ -152,7 +153,7 @@ fn laid_before(folder: &Path, nodes: u32, workers: u32) -> anyhow::Result<Laid> 
         let cluster = Config::load(file)?.cluster;
         let own = cluster.id.map(|id| id.to_string());
         let own = own.and_then(|id| cluster.members.get(&id).cloned());
-        internal.push(own.with_context(|| format!("{} names no address", file.display()))?);
+        internal.push(own.with_context(|| format!("{} has no address", file.display()))?);
     }
     Ok(Laid {
         configs: [coordinators, proving].concat(),
@@ -161,12 +162,21 @@ fn laid_before(folder: &Path, nodes: u32, workers: u32) -> anyhow::Result<Laid> 
     })
 }
 
-/// Addresses on the loopback interface that nobody listened on a moment ago.
-fn free_addresses(count: u32) -> anyhow::Result<Vec<SocketAddr>> {
-    let bind = |_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
-    let listeners: Vec<_> = (0..count).map(bind).collect::<Result<_, _>>()?;
-    let addresses = listeners.iter().map(TcpListener::local_addr);
-    Ok(addresses.collect::<Result<_, _>>()?)
+/// Free addresses on the loopback interface, with ports below those that systems give to outgoing connections:
+/// one of these could take an address before its node does.
+fn free_addresses(count: usize) -> anyhow::Result<Vec<SocketAddr>> {
+    let ports = 15_000..32_000_u16;
+    let random = getrandom::u32()? % u32::from(ports.end - ports.start);
+    let free = ports.clone().skip(random as usize).chain(ports);
+    let free = free.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    let free = free.filter(|address| TcpListener::bind(address).is_ok());
+    let free: Vec<_> = free.take(count).collect();
+    ensure!(
+        free.len() == count,
+        "{count} ports on {} are not free",
+        Ipv4Addr::LOCALHOST
+    );
+    Ok(free)
 }
 
 fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Part> {
@@ -213,7 +223,7 @@ fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Pa
         .process_group(0)
         .kill_on_drop(true)
         .spawn()
-        .with_context(|| format!("{name} does not start"))?;
+        .with_context(|| format!("{name} could not be started"))?;
     Ok(Part {
         name,
         log,
@@ -261,9 +271,9 @@ fn tell(context: &Context, folder: &Path, laid: &Laid, parts: &[Part]) -> anyhow
     print::announce(format_args!(
         "  use it:    export AUREOLE_URL={url} AUREOLE_KEY_FILE={admin}/admin.key"
     ));
-    print::announce("  kill one:  kill -9 PID; the others go on without it");
+    print::announce("  kill one:  kill -9 PID; the others continue without it");
     print::announce(format_args!("  logs:      {}/*/log", folder.display()));
-    print::announce("  stop:      Ctrl-C; the same call goes on with it");
+    print::announce("  stop:      Ctrl-C; the same command continues this cluster");
     Ok(())
 }
 
@@ -281,7 +291,7 @@ impl Part {
         let line = timeout(START_PATIENCE, lines.next_line()).await;
         let Ok(Ok(Some(line))) = line else {
             let log = self.log.display();
-            bail!("{} did not become ready: {log} says why", self.name);
+            bail!("{} did not become ready: see {log}", self.name);
         };
         let ready: Value = serde_json::from_str(&line)?;
         let text = |name: &str| ready.get(name).and_then(Value::as_str).map(str::to_owned);
@@ -306,7 +316,7 @@ impl Part {
             return true;
         }
         print::announce(format_args!(
-            "{} did not stop in time and is killed",
+            "killing {}: it did not stop in time",
             self.name
         ));
         let _ = self.process.kill().await;

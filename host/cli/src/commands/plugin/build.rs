@@ -8,14 +8,15 @@ use clap::Args;
 use serde_json::json;
 
 use super::source;
+use crate::bundle::Chain;
 use crate::commands::Context;
 use crate::print;
 
 /// Build a plugin's component.
 ///
-/// The bytes depend on the sources, Cargo.lock and the toolchain only: whoever has these can check
-/// by the digest what a node runs. What the environment and cargo's configuration files say of
-/// compilers, flags and profiles is left out.
+/// The bytes depend only on the sources, Cargo.lock and the toolchain, so the digest shows which sources a
+/// node runs. Compilers, flags and profiles from the environment and from cargo's configuration files are
+/// ignored.
 #[derive(Debug, Args)]
 pub(crate) struct Build {
     /// Folder of the plugin's crate
@@ -30,6 +31,9 @@ pub(crate) struct Build {
     /// Aureole checkout to link the crate to, in place of the SDK that this program carries
     #[arg(long, value_name = "PATH")]
     sdk: Option<PathBuf>,
+    /// Chain whose contracts are to verify the proofs. A crate with the feature `evm` is built with it
+    #[arg(long = "for", value_name = "CHAIN")]
+    chain: Option<Chain>,
 }
 
 /// Builds and says what came of it.
@@ -39,7 +43,10 @@ pub(super) fn run(context: &Context, options: &Build) -> anyhow::Result<()> {
     } else {
         Locked::No
     };
-    let (component, mut path) = source::build(&options.folder, options.sdk.as_deref(), locked)?;
+    let Build {
+        folder, sdk, chain, ..
+    } = options;
+    let (component, mut path) = source::build(folder, sdk.as_deref(), *chain, locked)?;
     if let Some(out) = &options.out {
         component.write(out)?;
         path.clone_from(out);

@@ -10,7 +10,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::host::{Answer, Host, Made, Schemas, nondeterministic};
+use super::host::{Answer, Host, Keys, Made, Schemas, nondeterministic};
 use super::source::Source;
 use crate::commands::{Context, read_json};
 use crate::{print, progress};
@@ -21,6 +21,9 @@ use crate::{print, progress};
 /// compiles its schemas, records its default circuit twice, checks that it keeps the rules of
 /// circuits, and makes its keys: with a node's default limits, in a node's sandbox. Exits 0 if a
 /// node would take it and inputs can be proved.
+///
+/// For a plugin whose proofs are for Ethereum, it shows the size and the gas of the contract instead, and
+/// exits 0 if Ethereum takes the contract.
 #[derive(Debug, Args)]
 pub(crate) struct Check {
     #[command(flatten)]
@@ -40,6 +43,9 @@ pub(crate) struct Check {
 
 /// The step that is listed only if no input can be proved.
 const INPUTS: &str = "inputs";
+
+/// The step that only plugins for Ethereum have.
+const CONTRACT: &str = "contract";
 
 /// What one step came to.
 #[derive(Debug, Serialize)]
@@ -144,13 +150,18 @@ pub(super) async fn steps(
     for lint in made.circuit.lints() {
         findings.warn(&lint);
     }
-    findings.take("keys", Ok(()), |()| {
-        let (bytes, millis) = (made.prepared.proof_bytes, made.took.as_millis());
-        format!(
-            "proofs have {bytes} bytes; key {} in {millis} ms; stock halo2's has the SHA-256 {}",
-            made.prepared.key_digest, made.prepared.pinned_sha256
-        )
-    })?;
+    match &made.keys {
+        Keys::Node(prepared) => findings.take("keys", Ok(()), |()| {
+            let (bytes, millis) = (prepared.proof_bytes, made.took.as_millis());
+            format!(
+                "proofs have {bytes} bytes; key {} in {millis} ms; stock halo2's has the SHA-256 \
+                 {}",
+                prepared.key_digest, prepared.pinned_sha256
+            )
+        }),
+        #[cfg(feature = "evm")]
+        Keys::Evm(trial) => findings.take(CONTRACT, trial.check_contract(), |()| trial.to_string()),
+    };
     if let Err(problem) = host.check_provable(&made).await {
         findings.take(INPUTS, Err(problem), |()| String::new())?;
     }
@@ -288,10 +299,19 @@ impl Findings {
         self.0.iter().all(|finding| finding.ok)
     }
 
-    /// What a node makes of the component, in one line.
+    /// Whether contracts on Ethereum are to verify the plugin's proofs.
+    pub(super) fn is_for_evm(&self) -> bool {
+        self.0.iter().any(|finding| finding.step == CONTRACT)
+    }
+
+    /// The result in one line.
     pub(super) fn verdict(&self) -> &'static str {
         match self.0.iter().find(|finding| !finding.ok) {
+            None if self.is_for_evm() => {
+                "a node with default limits takes it, and a contract can verify its proofs"
+            }
             None => "a node with default limits takes it",
+            Some(finding) if finding.step == CONTRACT => "Ethereum refuses its contract",
             Some(finding) if finding.step == INPUTS => {
                 "a node takes it, and no input of it can be proved"
             }

@@ -11,9 +11,12 @@ use aureole_node::Schema;
 use aureole_prover::{K_MAX, check_unused_rows};
 use aureole_runtime::{Description, ScanReport};
 use aureole_store::{Digest, Secret};
-use aureole_worker::{Prepared, Problem, Proved};
+use aureole_worker::{Prepared, Problem, Proved, clean_problem, clean_problem_at};
 use serde_json::Value;
 
+use crate::bundle::Chain;
+#[cfg(feature = "evm")]
+use crate::commands::evm::Trial;
 use crate::workbench::Workbench;
 
 /// A component in its place, not looked at yet.
@@ -40,8 +43,18 @@ pub(super) struct Made {
     pub(super) circuit: CheckedCircuit,
     pub(super) bytes: Vec<u8>,
     pub(super) digest: Digest,
-    pub(super) prepared: Prepared,
+    pub(super) keys: Keys,
     pub(super) took: Duration,
+}
+
+/// The keys of a circuit.
+#[derive(Debug)]
+pub(super) enum Keys {
+    /// Nodes prove and verify with them.
+    Node(Box<Prepared>),
+    /// Contracts on Ethereum verify the proofs.
+    #[cfg(feature = "evm")]
+    Evm(Box<Trial>),
 }
 
 /// A verified proof.
@@ -78,7 +91,7 @@ impl Host {
     /// A look at the bytes, before the compiler sees them.
     pub(super) fn scan(&self) -> Answer<ScanReport> {
         aureole_runtime::scan(&self.bytes, &aureole_runtime::Limits::default())
-            .map_err(|error| Problem::new(error.code(), &error))
+            .map_err(|error| clean_problem(error.code(), &error))
     }
 
     /// WebAssembly to machine code.
@@ -105,7 +118,14 @@ impl Host {
         let bytes = self.record(&params).await?;
         let circuit = self.check_circuit(&bytes)?;
         let start = Instant::now();
-        let prepared = self.bench.provers.prepare(&bytes).await.map_err(refused)?;
+        let keys = match Chain::of(circuit.circuit()) {
+            #[cfg(feature = "evm")]
+            Some(Chain::Evm) => Keys::Evm(Box::new(Trial::new(&circuit)?)),
+            _ => {
+                let prepared = self.bench.provers.prepare(&bytes).await;
+                Keys::Node(Box::new(prepared.map_err(refused)?))
+            }
+        };
         let took = start.elapsed();
         let put = self.bench.depot.put(bytes.clone()).await;
         let digest = put.map_err(|error| refused(error.into()))?;
@@ -114,7 +134,7 @@ impl Host {
             circuit,
             bytes,
             digest,
-            prepared,
+            keys,
             took,
         })
     }
@@ -126,7 +146,7 @@ impl Host {
             ..Limits::default()
         };
         let circuit = Circuit::decode(bytes)
-            .map_err(|error| Problem::new("plugin.output_malformed", error))?;
+            .map_err(|error| clean_problem("plugin.output_malformed", error))?;
         let raised = (self.k_max.saturating_add(1)..=K_MAX).contains(&circuit.k);
         circuit.check(&limits).map_err(|refusal| {
             let hint = if raised {
@@ -134,28 +154,29 @@ impl Host {
             } else {
                 ""
             };
-            Problem::new(refusal.code, format!("{refusal}{hint}"))
+            clean_problem(refusal.code, format!("{refusal}{hint}"))
         })
     }
 
-    /// Looks for what no input could satisfy: gates and lookups that are on where no region is.
+    /// Looks for constraints that no input can satisfy: gates and lookups that are enabled on rows without a
+    /// region.
     pub(super) async fn check_provable(&self, made: &Made) -> Answer<()> {
         let params = made.params.to_string().into_bytes();
         let names = self.bench.sandboxes.annotate(&self.component, &params);
         let names = names.await.map_err(refused)?.value;
         let names = Annotations::decode(&names)
-            .map_err(|error| Problem::new("plugin.output_malformed", error))?;
+            .map_err(|error| clean_problem("plugin.output_malformed", error))?;
         check_unused_rows(&made.circuit, &names).map_err(|unsatisfied| {
             let failures: Vec<String> = unsatisfied
                 .failures
                 .iter()
                 .map(ToString::to_string)
                 .collect();
-            Problem::new("lint.never_satisfied", failures.join("; "))
+            clean_problem("lint.never_satisfied", failures.join("; "))
         })
     }
 
-    /// Proves an input and verifies the proof, each in a process of its own.
+    /// Proves an input and verifies the proof.
     pub(super) async fn prove(&self, made: &Made, input: &Value) -> Answer<Verified> {
         let params = made.params.to_string().into_bytes();
         let input = Secret::new(input.to_string().into_bytes());
@@ -171,18 +192,34 @@ impl Host {
         if witness.value.expose() != again.value.expose() {
             return Err(nondeterministic("witnesses"));
         }
-        let proved = self
-            .bench
-            .provers
-            .prove(&made.digest, &witness.value, |_| {})
-            .await
-            .map_err(refused)?;
+        let (proved, verify) = match &made.keys {
+            Keys::Node(_) => self.prove_as_node(made, &params, &witness.value).await?,
+            #[cfg(feature = "evm")]
+            Keys::Evm(trial) => trial.prove(witness.value.expose())?,
+        };
+        Ok(Verified {
+            proved,
+            witness: witness.took,
+            verify,
+        })
+    }
+
+    /// Proves and verifies, each in a process of its own. Returns the time to verify, too.
+    async fn prove_as_node(
+        &self,
+        made: &Made,
+        params: &[u8],
+        witness: &Secret,
+    ) -> Answer<(Proved, Duration)> {
+        let provers = &self.bench.provers;
+        let proved = provers.prove(&made.digest, witness, |_| {}).await;
+        let proved = proved.map_err(refused)?;
         let proved = match proved {
             Ok(proved) => proved,
             Err(unsatisfied) => {
                 let named = self
                     .bench
-                    .explain(&self.component, &params, &made.digest, &witness.value)
+                    .explain(&self.component, params, &made.digest, witness)
                     .await;
                 // Without names the failure still says which gate and row.
                 let broken = named.ok().flatten().unwrap_or(unsatisfied);
@@ -199,11 +236,7 @@ impl Host {
             let detail = "the proof that was made does not verify";
             return Err(Problem::new("proof.invalid", detail));
         }
-        Ok(Verified {
-            proved,
-            witness: witness.took,
-            verify,
-        })
+        Ok((proved, verify))
     }
 }
 
@@ -214,7 +247,7 @@ impl Schemas {
     pub(super) fn compile(description: &Description) -> Answer<Self> {
         let compile = |name: &str, schema: &Value| {
             Schema::compile(schema).map_err(|reason| {
-                Problem::new(
+                clean_problem(
                     "plugin.description",
                     format!("the plugin's {name}: {reason}"),
                 )
@@ -240,7 +273,7 @@ impl Schemas {
 fn check(schema: &Schema, document: &Value, code: &str) -> Answer<()> {
     schema
         .check(document)
-        .map_err(|mismatch| Problem::new(code, &mismatch.message).at(Some(&mismatch.path)))
+        .map_err(|mismatch| clean_problem_at(code, &mismatch.message, Some(&mismatch.path)))
 }
 
 /// Two answers to the same question that differ: two nodes would disagree about this plugin.

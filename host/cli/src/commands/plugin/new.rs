@@ -9,6 +9,7 @@ use clap::Args;
 use serde_json::json;
 
 use super::checkout;
+use crate::bundle::Chain;
 use crate::commands::Context;
 use crate::print;
 
@@ -23,6 +24,9 @@ pub(crate) struct New {
     /// Aureole checkout to link to for the SDK [default: the SDK that this program carries]
     #[arg(long, value_name = "PATH")]
     sdk: Option<PathBuf>,
+    /// Chain whose contracts are to verify the proofs [default: none; nodes verify them]
+    #[arg(long = "for", value_name = "CHAIN")]
+    chain: Option<Chain>,
 }
 
 /// The crate's files; in them `__name__` is the plugin's name and `__ident__` the library's.
@@ -62,6 +66,37 @@ const FILES: [(&str, &str); 9] = [
     (
         "examples/refused.json",
         include_str!("../../../templates/plugin/examples/refused.json"),
+    ),
+];
+
+/// What a crate for Ethereum has in place of the same text in [`FILES`]: another field, and other commands.
+const FOR_EVM: [(&str, &str); 11] = [
+    (
+        "{Fp, K, Plugin, Problem, PublicInput}",
+        "{K, Plugin, Problem, PublicInput, bn254::Fr}",
+    ),
+    ("{Fp, ff::", "{bn254::Fr, ff::"),
+    ("{Fp, native}", "{Over, bn254::Fr, native}"),
+    ("Fp", "Fr"),
+    ("impl Plugin for", "impl Plugin<Fr> for"),
+    ("export!(ProductPlugin)", "export!(Over<ProductPlugin, Fr>)"),
+    ("::<ProductPlugin>", "::<Over<ProductPlugin, Fr>>"),
+    (
+        "aureole plugin check          # what a node checks on upload\n",
+        "aureole plugin check          # size and gas of the contract\n",
+    ),
+    (
+        "aureole plugin publish        # check and upload to a node\n",
+        "aureole params import FILE    # once; `aureole params files` lists the files\n\
+         aureole plugin publish        # check and upload to a node\n",
+    ),
+    (
+        "aureole prove __name__ --input input.json -o proof\n",
+        "aureole prove __name__ --input input.json --for evm -o proof\n",
+    ),
+    (
+        "aureole verify proof\n",
+        "aureole verify proof\naureole circuit contract -o Verifier.sol\n",
     ),
 ];
 
@@ -139,7 +174,12 @@ const NAME_MAX: usize = 63;
 
 /// Writes the crate.
 pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
-    let New { name, folder, sdk } = options;
+    let New {
+        name,
+        folder,
+        sdk,
+        chain,
+    } = options;
     check_name(&name)?;
     let checkout = sdk.as_deref().map(checkout::find).transpose()?;
     let folder = folder.unwrap_or_else(|| PathBuf::from(&name));
@@ -149,7 +189,7 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         folder.display()
     );
     let around = workspace_around(&folder);
-    write(&folder, &name, checkout.as_deref())?;
+    write(&folder, &name, chain, checkout.as_deref())?;
     // It has a workspace of its own, which one around it must not claim.
     let claimed_by = around.filter(|root| Workspace::open(root).is_err());
     let sdk = checkout.unwrap_or_else(|| folder.join(checkout::PLACE));
@@ -186,9 +226,18 @@ fn workspace_around(folder: &Path) -> Option<PathBuf> {
     Some(Workspace::open(nearest).ok()?.root().to_owned())
 }
 
-fn write(folder: &Path, name: &str, checkout: Option<&Path>) -> anyhow::Result<()> {
+fn write(
+    folder: &Path,
+    name: &str,
+    chain: Option<Chain>,
+    checkout: Option<&Path>,
+) -> anyhow::Result<()> {
     let ident = name.replace('-', "_");
     for (path, text) in FILES {
+        let text = match chain {
+            Some(Chain::Evm) => for_evm(text),
+            None => text.to_owned(),
+        };
         let text = text.replace("__name__", name).replace("__ident__", &ident);
         put(&folder.join(path), text.as_bytes())?;
     }
@@ -200,6 +249,11 @@ fn write(folder: &Path, name: &str, checkout: Option<&Path>) -> anyhow::Result<(
         put(&folder.join(file), &bytes)?;
     }
     Ok(())
+}
+
+fn for_evm(text: &str) -> String {
+    let changes = FOR_EVM.iter();
+    changes.fold(text.to_owned(), |text, (from, to)| text.replace(from, to))
 }
 
 /// Writes a file, and makes the folders that it stands in.
@@ -234,7 +288,16 @@ fn check_name(name: &str) -> anyhow::Result<()> {
 mod tests {
     //! Which names are refused. What becomes of the crate is told in `tests/tests/kit`.
 
-    use super::check_name;
+    use super::{FILES, FOR_EVM, check_name, for_evm};
+
+    #[test]
+    fn every_text_that_a_crate_for_ethereum_changes_is_in_the_template() {
+        let template = FILES.map(|(_, text)| text).concat();
+        for (from, _) in FOR_EVM {
+            assert!(template.contains(from), "{from}");
+        }
+        assert!(!for_evm(&template).contains("Fp"));
+    }
 
     #[test]
     fn names_that_nodes_or_cargo_refuse_are_refused() {

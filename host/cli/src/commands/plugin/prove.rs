@@ -7,9 +7,15 @@ use clap::Args;
 
 use super::examples;
 use super::source::Source;
+use crate::bundle::Chain;
+#[cfg(feature = "evm")]
+use crate::commands::evm;
 use crate::commands::{Context, local, read_json};
 
-/// Prove one input on this machine, with no node.
+/// Prove one input on this machine, without a node.
+///
+/// With `--for evm` a contract on Ethereum can verify the proof. `aureole params import` must have imported
+/// parameters, and `aureole circuit contract` writes the contract. `-o` then also writes the calldata.
 #[derive(Debug, Args)]
 pub(crate) struct Prove {
     #[command(flatten)]
@@ -59,5 +65,14 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         ),
         (None, None) => bail!("give --input FILE or --example NAME"),
     };
-    local::run(context, source.component()?, params, input, out.as_deref()).await
+    let component = source.component()?;
+    match source.chain {
+        #[cfg(feature = "evm")]
+        Some(Chain::Evm) => evm::prove(context, component, params, &input, out.as_deref()).await,
+        #[cfg(not(feature = "evm"))]
+        Some(Chain::Evm) => {
+            bail!("build this program with the feature `evm` to prove for Ethereum")
+        }
+        None => local::run(context, component, params, input, out.as_deref()).await,
+    }
 }

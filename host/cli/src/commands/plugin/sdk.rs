@@ -13,11 +13,13 @@ use super::new::put;
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// What of a checkout is linked to.
-const LINKED: [&str; 6] = [
+const LINKED: [&str; 8] = [
     "Cargo.lock",
     "rust-toolchain.toml",
     "wit",
     "plugins/ir",
+    "plugins/bn254",
+    "plugins/axiom",
     "plugins/audit",
     "plugins/sdk",
 ];

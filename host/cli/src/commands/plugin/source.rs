@@ -1,4 +1,4 @@
-//! What the author's verbs work on: a component's file, or a crate, which is built first.
+//! What the commands for authors work on: a component's file, or a crate, which is built first.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,6 +8,8 @@ use aureole_build::{Component, Locked, Workspace};
 use clap::Args;
 
 use super::checkout;
+use crate::bundle::Chain;
+use crate::print;
 
 /// A component, or the crate of one.
 #[derive(Clone, Debug, Args)]
@@ -18,6 +20,9 @@ pub(crate) struct Source {
     /// Aureole checkout to link the crate to, in place of the SDK that this program carries
     #[arg(long, value_name = "PATH")]
     pub(crate) sdk: Option<PathBuf>,
+    /// Chain whose contracts are to verify the proofs. A crate with the feature `evm` is built with it
+    #[arg(long = "for", value_name = "CHAIN")]
+    pub(crate) chain: Option<Chain>,
 }
 
 // === impl Source ===
@@ -25,8 +30,15 @@ pub(crate) struct Source {
 impl Source {
     /// The component's bytes. A crate is built, and its component written as `build` does.
     pub(crate) fn component(&self) -> anyhow::Result<Vec<u8>> {
+        self.component_for(self.chain)
+    }
+
+    /// The same for proofs that this chain's contracts verify.
+    pub(crate) fn component_for(&self, chain: Option<Chain>) -> anyhow::Result<Vec<u8>> {
         match self.folder() {
-            Some(folder) => Ok(build(folder, self.sdk.as_deref(), Locked::No)?.0.bytes),
+            Some(folder) => Ok(build(folder, self.sdk.as_deref(), chain, Locked::No)?
+                .0
+                .bytes),
             None => fs::read(&self.path)
                 .with_context(|| format!("could not read {}", self.path.display())),
         }
@@ -42,6 +54,7 @@ impl Source {
 pub(super) fn build(
     folder: &Path,
     sdk: Option<&Path>,
+    chain: Option<Chain>,
     locked: Locked,
 ) -> anyhow::Result<(Component, PathBuf)> {
     let shown = folder.display();
@@ -60,10 +73,21 @@ pub(super) fn build(
             names.join(", ")
         );
     };
+    let for_evm = chain.and_then(|Chain::Evm| package.for_evm());
+    let package = for_evm.as_ref().unwrap_or(package);
     let built = workspace.build(std::slice::from_ref(package), locked)?;
     let Ok([component]) = <[Component; 1]>::try_from(built) else {
         bail!("cargo built something else than {}", package.name);
     };
+    // No answer means that no program was built here yet.
+    if workspace.planners_differ(package).unwrap_or(false) {
+        print::remark(format_args!(
+            "warning: cargo builds halo2_proofs for {} and for the other programs of this workspace with different \
+             floor planners, so their keys can differ. Give both the feature `floor-planner-v1-legacy-pdqsort`, or \
+             neither; `cargo tree -e features -i halo2_proofs` shows which dependency asks for it",
+            package.name
+        ));
+    }
     let path = workspace
         .components_dir()
         .join(format!("{}.wasm", component.package));

@@ -242,7 +242,7 @@ mod tests {
     }
 
     fn problem() -> Answer<Proof> {
-        Err(Problem::new("input.invalid", "must be").at(Some("/a")))
+        Err(Problem::new("input.invalid", "must be").at("/a"))
     }
 
     #[test]

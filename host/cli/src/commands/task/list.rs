@@ -1,4 +1,4 @@
-//! `aureole task list`: page after page, as many as are wanted.
+//! `aureole task list`: lists tasks, over as many pages as needed.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -48,7 +48,7 @@ pub(super) async fn run(context: &Context, options: List) -> anyhow::Result<()> 
             print::line("no tasks");
         }
         if let Some(next) = &listed.next {
-            print::remark(format_args!("there are more: --before {next}"));
+            print::remark(format_args!("more tasks: --before {next}"));
         }
     })
 }
@@ -80,7 +80,7 @@ fn instant(given: Moment) -> anyhow::Result<Timestamp> {
     };
     let now = SystemTime::now()
         .duration_since(UNIX_EPOCH)
-        .context("this machine's clock stands before 1970")?;
+        .context("this machine's clock shows a time before 1970")?;
     let millis = now.saturating_sub(ago).as_millis();
     Ok(Timestamp::from_millis(u64::try_from(millis)?))
 }

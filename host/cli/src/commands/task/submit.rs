@@ -1,4 +1,4 @@
-//! `aureole task submit`: one task or a file of them, without waiting for what becomes of them.
+//! `aureole task submit`: submits one task or a file of tasks, without waiting for the proofs.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -32,7 +32,7 @@ pub(super) async fn run(context: &Context, options: Submit) -> anyhow::Result<Ex
         return submit_file(context, &client, file, key).await;
     }
     let (Some(circuit), Some(input)) = (&options.circuit, &options.input) else {
-        anyhow::bail!("name a circuit or a plugin and give --input, or give --batch");
+        anyhow::bail!("give a circuit or plugin with --input, or --batch");
     };
     let mut request = TaskRequest {
         params: options.params.as_deref().map(read_json).transpose()?,
@@ -45,7 +45,8 @@ pub(super) async fn run(context: &Context, options: Submit) -> anyhow::Result<Ex
         request.circuit = Some(circuit.clone());
     } else {
         let named = circuit.parse();
-        request.plugin = Some(named.with_context(|| format!("`{circuit}` names no plugin"))?);
+        request.plugin =
+            Some(named.with_context(|| format!("`{circuit}` is neither a circuit nor a plugin"))?);
     }
     let task = match &options.idempotency_key {
         Some(key) => client.submit_once(key, &request).await?,
@@ -62,7 +63,7 @@ async fn submit_file(
     key: Option<&str>,
 ) -> anyhow::Result<ExitCode> {
     let lines = read(&files::text(file)?).with_context(|| format!("{}", file.display()))?;
-    ensure!(!lines.is_empty(), "{} has no task", file.display());
+    ensure!(!lines.is_empty(), "{} has no tasks", file.display());
     let (mut items, mut failure) = (Vec::new(), None);
     for (number, batch) in split(lines).into_iter().enumerate() {
         let lines: Vec<usize> = batch.iter().map(|line| line.number).collect();
@@ -83,7 +84,7 @@ async fn submit_file(
                 let first = lines.first().copied().unwrap_or_default();
                 failure = Some(
                     anyhow::Error::new(error)
-                        .context(format!("lines from {first} on are not sent")),
+                        .context(format!("the lines from {first} on were not sent")),
                 );
                 break;
             }
@@ -123,7 +124,7 @@ fn read(text: &str) -> anyhow::Result<Vec<Line>> {
     let parsed = lines.map(|(index, line)| {
         let number = index + 1;
         let task = json::read(line.as_bytes()).and_then(json::typed);
-        let task = task.with_context(|| format!("line {number} is no task"))?;
+        let task = task.with_context(|| format!("line {number} is not a task"))?;
         Ok(Line {
             number,
             bytes: line.len(),

@@ -34,6 +34,12 @@ pub(super) async fn judge(
     let (mut claims, mut known) = (Claims::new(), Vec::new());
     for (place, bundle) in bundles.into_iter().enumerate() {
         let manifest = bundle.manifest;
+        ensure!(
+            manifest.kzg.is_none(),
+            "the bundle of {} has a proof for Ethereum, which nodes cannot verify: leave out \
+             --on-node",
+            manifest.plugin.escape_debug()
+        );
         let name = options.circuit.as_deref().unwrap_or(&manifest.plugin);
         if !circuits.contains_key(name) {
             let found = circuit::ready(context, name, None).await?;

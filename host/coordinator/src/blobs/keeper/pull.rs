@@ -1,4 +1,4 @@
-//! Pulls what this member lacks, at a bounded rate.
+//! Fetches missing blobs from other members, with a limited rate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut named: mpsc::Receiver<Digest>) 
     let mut next = Instant::now();
     let stop = shared.stop.clone();
     let work = async {
-        // Whoever waits to be let in knows of nothing that it could lack.
+        // A member that is not in the group yet has no references, so it lacks nothing.
         shared.coordinator.let_in().await;
         loop {
             tokio::select! {
@@ -92,8 +92,11 @@ impl Shared {
         let missing = match lacking(self.replicated.local(), wanted, wanted_now).await {
             Ok(missing) => missing,
             Err(error) => {
-                tracing::error!(error = &error as &dyn std::error::Error, "the depot fails");
-                // Nobody knows what is there, so nobody may count on any of it.
+                tracing::error!(
+                    error = &error as &dyn std::error::Error,
+                    "the blobs on this disk cannot be checked"
+                );
+                // The content of the disk is unknown, so all blobs count as missing.
                 self.upkeep.send_modify(|upkeep| upkeep.missing = all);
                 return;
             }
@@ -103,7 +106,7 @@ impl Shared {
         if left == 0 || !self.can_pull().await {
             return;
         }
-        tracing::info!(blobs = left, "pulling what this member lacks");
+        tracing::info!(blobs = left, "fetching missing blobs from other members");
         let mut failed = Vec::new();
         for digest in missing {
             if self.pull(&digest).await {
@@ -134,7 +137,10 @@ impl Shared {
         let have: BTreeSet<(TaskId, Digest)> = match have {
             Ok(keys) => keys.iter().map(|key| (key.task, key.input)).collect(),
             Err(error) => {
-                tracing::error!(error = &error as &dyn std::error::Error, "the vault fails");
+                tracing::error!(
+                    error = &error as &dyn std::error::Error,
+                    "the input keys on this disk cannot be listed"
+                );
                 let all = live.len() as u64;
                 self.upkeep.send_modify(|upkeep| upkeep.keys = all);
                 return;
@@ -150,7 +156,7 @@ impl Shared {
                 Ok(None) => tracing::debug!(%task, "nobody has the key of an input"),
                 Err(error) => {
                     tracing::warn!(%task, error = &error as &dyn std::error::Error,
-                        "a key is not brought here");
+                        "a missing input key could not be fetched from another member");
                 }
             }
             // The key of a task that ended meanwhile was destroyed, and is not missing.
@@ -171,7 +177,7 @@ impl Shared {
         }
     }
 
-    /// Whether there is anybody to pull from, and room for it.
+    /// Returns whether there are other members, and space on the disk.
     async fn can_pull(&self) -> bool {
         let (group, _) = self.replicated.peers();
         if group.others().next().is_none() {
@@ -180,7 +186,10 @@ impl Shared {
         match self.replicated.local().space().await {
             Ok(space) if space.admits(0) => true,
             Ok(space) => {
-                tracing::warn!(free = space.free, "the disk is too full for repairs");
+                tracing::warn!(
+                    free = space.free,
+                    "the disk is too full to fetch missing blobs"
+                );
                 false
             }
             Err(_) => false,
@@ -202,7 +211,7 @@ impl Shared {
             }
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
-                    "a blob is not brought here");
+                    "a missing blob could not be fetched from another member");
                 false
             }
         }

@@ -1,4 +1,4 @@
-//! Re-reads every blob, slowly and for ever: rot is found while a peer still has the bytes.
+//! Reads all blobs slowly and repeatedly, to find damage while another member still has a copy.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,7 +28,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
                 Err(error) => {
                     tracing::error!(
                         error = &error as &dyn std::error::Error,
-                        "the depot cannot be listed"
+                        "the blobs on this disk cannot be listed"
                     );
                 }
             }
@@ -54,7 +54,7 @@ impl Shared {
                 self.upkeep.send_modify(|upkeep| upkeep.rotten += 1);
                 if let Err(error) = self.replicated.fetch(digest).await {
                     tracing::error!(%digest, error = &error as &dyn std::error::Error,
-                        "a blob has rotted, and no other member gives it");
+                        "a blob is damaged on disk, and no other member could replace it");
                 }
             }
             Err(error) => {

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::raft_server::{self, RaftServer};
+use aureole_ledger::commands::{ArchiveActs, MarkArchive, RaiseLevel};
 use aureole_ledger::{ArchiveId, ArchiveMark, Command, LEVEL, Outcome, State};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
@@ -132,12 +133,12 @@ async fn what_only_the_newer_build_knows_waits_until_every_member_has_it() {
         () = held_back(&first, named) => {}
         () = held_back(&second, named) => {}
     }
-    let mark = Command::MarkArchive {
+    let mark = Command::from(MarkArchive {
         mark: ArchiveMark {
             archive: ArchiveId::from_bytes([1; 16]),
             through: 1,
         },
-    };
+    });
     let refused = propose(members, &mark).await.unwrap_err();
     assert!(
         matches!(
@@ -151,7 +152,7 @@ async fn what_only_the_newer_build_knows_waits_until_every_member_has_it() {
         "{refused}"
     );
     // What both know goes on.
-    let known = Command::ArchiveActs { through: 0 };
+    let known = Command::from(ArchiveActs { through: 0 });
     assert_eq!(
         propose(members, &known).await.unwrap(),
         Outcome::ActsArchived
@@ -171,7 +172,7 @@ async fn what_only_the_newer_build_knows_waits_until_every_member_has_it() {
 async fn whoever_does_not_lead_says_so_and_does_not_judge_by_the_level_it_has_heard_of() {
     let (joining, _address, _dir) = super::second().await;
     assert_eq!(joining.group.facts.read(State::level), 0);
-    let raise = Command::RaiseLevel { level: LEVEL };
+    let raise = Command::from(RaiseLevel { level: LEVEL });
     let error = joining.proposer.propose(raise).await.unwrap_err();
     assert!(matches!(error, ProposeError::NotLeader { .. }), "{error}");
 }

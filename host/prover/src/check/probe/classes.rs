@@ -1,10 +1,10 @@
-//! Cells that copies make equal, as one value.
+//! Groups the cells that copy constraints make equal.
 
 use std::collections::BTreeMap;
 
 use aureole_ir::{CheckedCircuit, Column, ColumnKind};
 
-use crate::check::cells::Cells;
+use crate::{check::cells::Cells, values::Field};
 
 /// An advice cell; ordered from the first row down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,7 +30,7 @@ pub(super) struct Classes {
 // === impl Classes ===
 
 impl Classes {
-    pub(super) fn new(circuit: &CheckedCircuit, cells: &Cells) -> Self {
+    pub(super) fn new<F: Field>(circuit: &CheckedCircuit, cells: &Cells<F>) -> Self {
         let mut sets = Sets::default();
         let system = &circuit.circuit().constraint_system;
         for copy in &circuit.circuit().layout.copies {

@@ -1,9 +1,9 @@
-//! How long a probe may go on, and how far it is.
+//! The time limit and the progress of a probe.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// The time a probe has, and its progress for whoever watches from another thread.
+/// The time limit of a probe, and its progress for other threads.
 #[derive(Debug)]
 pub struct Effort {
     /// `None` for as long as it takes.
@@ -29,7 +29,7 @@ impl Effort {
     #[must_use]
     pub fn within(time: Duration) -> Self {
         Self {
-            // A time that no clock reaches is none.
+            // An unreachable deadline means no deadline.
             until: Instant::now().checked_add(time),
             ..Self::unbounded()
         }

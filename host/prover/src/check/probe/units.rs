@@ -1,10 +1,8 @@
-//! Constraints and lookups one by one, and which of them see a cell.
+//! Evaluates single constraints and lookups, and knows which of them read a cell.
 
 use std::collections::HashSet;
 
 use aureole_ir::{Circuit, ColumnKind, Expression, Selector};
-use ff::{Field, PrimeField};
-use pasta_curves::Fp;
 
 use super::classes::Spot;
 use crate::{
@@ -15,6 +13,7 @@ use crate::{
     },
     limits::FINDING_READERS_MAX,
     rebuild,
+    values::Field,
 };
 
 /// A constraint or lookup on a row.
@@ -25,14 +24,14 @@ pub(super) struct Sight {
 }
 
 /// All constraints and lookups of a circuit.
-pub(super) struct Units {
-    units: Vec<Unit>,
+pub(super) struct Units<F> {
+    units: Vec<Unit<F>>,
     /// For each advice column, the units that query it and at which rotation.
     readers: Vec<Vec<(usize, i32)>>,
 }
 
-struct Unit {
-    program: Program,
+struct Unit<F> {
+    program: Program<F>,
     /// The advice it reads.
     queries: Vec<(u32, i32)>,
     /// The only rows on which it can be on.
@@ -53,8 +52,8 @@ enum What {
 
 // === impl Units ===
 
-impl Units {
-    pub(super) fn new(circuit: &Circuit, cells: &Cells) -> Result<Self, Error> {
+impl<F: Field> Units<F> {
+    pub(super) fn new(circuit: &Circuit, cells: &Cells<F>) -> Result<Self, Error> {
         let system = &circuit.constraint_system;
         let mut units = Vec::new();
         let advice = |roots: &[u32]| {
@@ -108,7 +107,7 @@ impl Units {
     }
 
     /// The constraints and lookups that depend on any of some cells, whatever the others hold.
-    pub(super) fn sights(&self, spots: &[Spot], noise: &mut Cells) -> Vec<Sight> {
+    pub(super) fn sights(&self, spots: &[Spot], noise: &mut Cells<F>) -> Vec<Sight> {
         let mut sights = Vec::new();
         for spot in spots {
             for (index, rotation) in self.readers.get(spot.column as usize).into_iter().flatten() {
@@ -137,14 +136,14 @@ impl Units {
     }
 
     /// The first that does not hold.
-    pub(super) fn broken(&self, sights: &[Sight], cells: &Cells) -> Option<Sight> {
+    pub(super) fn broken(&self, sights: &[Sight], cells: &Cells<F>) -> Option<Sight> {
         sights
             .iter()
             .copied()
             .find(|sight| !self.holds(*sight, cells))
     }
 
-    fn holds(&self, sight: Sight, cells: &Cells) -> bool {
+    fn holds(&self, sight: Sight, cells: &Cells<F>) -> bool {
         let Some(unit) = self.units.get(sight.unit) else {
             return true;
         };
@@ -152,8 +151,9 @@ impl Units {
         unit.program.run(cells, sight.row, &mut scratch);
         let mut outcomes = unit.program.outcomes(&scratch);
         match &unit.what {
-            What::Constraint { .. } => outcomes
-                .all(|outcome| matches!(outcome, Outcome::Value(value) if value == Fp::ZERO)),
+            What::Constraint { .. } => {
+                outcomes.all(|outcome| matches!(outcome, Outcome::Value(value) if value == F::ZERO))
+            }
             What::Lookup { table, .. } => {
                 let tuple = outcomes.filter_map(|outcome| match outcome {
                     Outcome::Value(value) => Some(value.to_repr()),
@@ -165,7 +165,7 @@ impl Units {
     }
 
     /// The advice cells that a constraint or lookup reads, usable ones only.
-    pub(super) fn reads(&self, sight: Sight, cells: &Cells) -> Vec<Spot> {
+    pub(super) fn reads(&self, sight: Sight, cells: &Cells<F>) -> Vec<Spot> {
         let queries = self
             .units
             .get(sight.unit)
@@ -186,14 +186,14 @@ impl Units {
         &self,
         sight: Sight,
         spots: &[Spot],
-        value: Fp,
-        cells: &mut Cells,
-    ) -> Option<Fp> {
+        value: F,
+        cells: &mut Cells<F>,
+    ) -> Option<F> {
         let unit = self.units.get(sight.unit)?;
         if !matches!(unit.what, What::Constraint { .. }) {
             return None;
         }
-        let mut at = |value: Fp| {
+        let mut at = |value: F| {
             cells.put(spots, value);
             let mut scratch = unit.program.scratch();
             unit.program.run(cells, sight.row, &mut scratch);
@@ -202,14 +202,14 @@ impl Units {
                 _ => None,
             }
         };
-        let (first, second) = (at(value)?, at(value + Fp::ONE)?);
-        let third = at(value + Fp::from(2))?;
+        let (first, second) = (at(value)?, at(value + F::ONE)?);
+        let third = at(value + F::from(2))?;
         cells.put(spots, value);
         let slope = second - first;
         if third - second != slope {
             return None;
         }
-        let inverse: Option<Fp> = slope.invert().into();
+        let inverse: Option<F> = slope.invert().into();
         Some(value - first * inverse?)
     }
 
@@ -228,11 +228,11 @@ impl Units {
 
 // === impl Unit ===
 
-impl Unit {
-    fn can_be_on(&self, cells: &Cells, row: u32) -> bool {
+impl<F: Field> Unit<F> {
+    fn can_be_on(&self, cells: &Cells<F>, row: u32) -> bool {
         match (&self.what, self.simple) {
             (What::Lookup { .. }, _) => row < cells.usable(),
-            (_, Some(selector)) => cells.selector(selector, row) == Fp::ONE,
+            (_, Some(selector)) => cells.selector(selector, row) == F::ONE,
             (_, None) => true,
         }
     }

@@ -1,6 +1,6 @@
-//! One sentence for a figure that needs it; `tests/BENCHES.md` explains each bench.
+//! Explanations of single figures. `tests/BENCHES.md` explains the benches.
 
-/// Why a promise does not hold: the bench, where its figure stands, and the reason.
+/// Why a target is missed: the bench, the figure's JSON pointer, and the reason.
 pub(super) const REASONS: &[(&str, &str, &str)] = &[
     (
         "witness",
@@ -10,22 +10,35 @@ pub(super) const REASONS: &[(&str, &str, &str)] = &[
     (
         "witness",
         "/share_of_whole",
-        "The Poseidon gadget computes fifth powers with an exponent of 256 bits, natively too.",
+        "The Poseidon gadget computes fifth powers with an exponent of 256 bits. It does so \
+         natively too.",
     ),
     (
         "transfer",
         "/transfer_over_copy",
-        "The kernel has to provide new memory pages for each witness.",
+        "The kernel must provide new memory pages for each witness.",
+    ),
+    (
+        "kzg",
+        "/ratio",
+        "The assembly needs a processor with ADX, which many virtual machines do not have. The \
+         platform runs there too, so that it does without.",
+    ),
+    (
+        "kzg",
+        "/batch_speedup",
+        "One proof takes a few milliseconds. Reading its points and adding them up is most of that, \
+         and remains for each proof of a batch.",
+    ),
+    (
+        "replay",
+        "/proving_cores",
+        "Most of the time is the verification of the proofs.",
     ),
     (
         "memory",
         "/worker_ratio",
-        "Beside its prover a worker has its own process and a sandbox.",
-    ),
-    (
-        "control-plane",
-        "/over_grpc_ratio",
-        "Each step is a gRPC message, written and read on the cores that members and clients share.",
+        "Besides the prover, a worker has a main process and a sandbox.",
     ),
     (
         "scale",
@@ -35,7 +48,7 @@ pub(super) const REASONS: &[(&str, &str, &str)] = &[
     (
         "throughput",
         "/slowest_over_lone",
-        "In a deep queue each proof has one thread; a lone one has all.",
+        "With a long queue each proof has one thread. A proof alone has all threads.",
     ),
     (
         "cold-start",
@@ -44,7 +57,7 @@ pub(super) const REASONS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// What the figures of a bench do not say by themselves.
+/// Notes about a bench's figures.
 pub(super) const NOTES: &[(&str, &str)] = &[
     (
         "prove",
@@ -59,9 +72,15 @@ pub(super) const NOTES: &[(&str, &str)] = &[
         "Peaks of several processes are added, although they do not occur at the same moment.",
     ),
     (
-        "control-plane",
-        "Ours acknowledges when two of three members have fsynced, PostgreSQL when one server has.",
+        "replay",
+        "Workers return a recorded proof for each task. The processor time of coordinators, \
+         verifier, workers and clients counts.",
     ),
-    ("queue", "Clients are within the leader's process."),
-    ("failover", "Two workers prove meanwhile."),
+    (
+        "control-plane",
+        "Aureole accepts a task when two of three coordinators have written it to disk, \
+         PostgreSQL when one server has.",
+    ),
+    ("queue", "The clients run in the leader's process."),
+    ("failover", "Two workers prove during the test."),
 ];

@@ -1,0 +1,114 @@
+//! `aureole circuit contract`: the Solidity contract that verifies a circuit's proofs.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail};
+use aureole_client::rest;
+use aureole_kzg::{CONTRACT_ABI, CONTRACT_BYTES_MAX, SOLC_SETTINGS, SOLC_VERSION, VerifyingKeys};
+use clap::Args;
+use serde_json::json;
+
+use super::ready;
+use crate::bundle::Chain;
+use crate::commands::plugin::source::Source;
+use crate::commands::recorded::Recorded;
+use crate::commands::{Context, evm};
+use crate::{print, progress};
+
+/// Write the Solidity contract that verifies a circuit's proofs on Ethereum.
+///
+/// PATH is a crate or a component, and no node is needed then; import the parameters first, with `aureole params
+/// import`. Otherwise it is a plugin or a circuit of the node. The command shows the size of the contract's code,
+/// the gas of a call, and the settings to compile it with.
+#[derive(Debug, Args)]
+pub(crate) struct Contract {
+    #[command(flatten)]
+    source: Source,
+    /// JSON file with the circuit's parameters, in place of the plugin's defaults
+    #[arg(long, value_name = "FILE")]
+    params: Option<PathBuf>,
+    /// File for the contract
+    #[arg(short = 'o', long = "out", value_name = "FILE.sol")]
+    out: PathBuf,
+}
+
+/// Writes the contract, unless Ethereum would refuse it.
+pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result<()> {
+    let (source, params) = (&options.source, options.params.as_deref());
+    let contract = match source.path.exists() {
+        true => local(context, source, params).await?,
+        false => {
+            let name = source.path.to_string_lossy();
+            let circuit = ready(context, &name, params).await?;
+            context.client()?.contract(&circuit.id).await?
+        }
+    };
+    let cost = &contract.cost;
+    if cost.code_bytes > cost.code_bytes_max {
+        bail!(evm::too_large(cost.code_bytes));
+    }
+    let file = options.out.display();
+    fs::write(&options.out, &contract.solidity)
+        .with_context(|| format!("could not write {file}"))?;
+    let document = json!({
+        "file": options.out,
+        "code_bytes": cost.code_bytes,
+        "code_bytes_max": cost.code_bytes_max,
+        "gas": cost.gas,
+        "calldata_bytes": cost.calldata_bytes,
+        "abi": contract.abi,
+        "solc_version": contract.solc_version,
+        "solc_settings": contract.solc_settings,
+        "key_digest": contract.key_digest,
+        "params_digest": cost.params_digest,
+        "forgeable": cost.forgeable,
+    });
+    print::result(context.output, &document, |_| {
+        print::line(format_args!("contract  {file}"));
+        print::line(format_args!(
+            "code      about {} bytes, of at most {}",
+            cost.code_bytes, cost.code_bytes_max
+        ));
+        print::line(format_args!("gas       about {} a call", cost.gas));
+        print::line(format_args!(
+            "compile   with solc {} and the settings {}",
+            contract.solc_version, contract.solc_settings
+        ));
+        print::line("call      with the calldata that `aureole prove --for evm -o DIR` writes");
+        if cost.forgeable {
+            print::line("WARNING   for trials only: anybody can forge proofs for this contract");
+        }
+    })
+}
+
+/// The contract of a crate or a component, without a node.
+async fn local(
+    context: &Context,
+    source: &Source,
+    params: Option<&Path>,
+) -> anyhow::Result<rest::Contract> {
+    let component = source.component_for(Some(Chain::Evm))?;
+    let recorded = Recorded::open(context, component, params).await?;
+    let params = evm::params_for(&recorded.circuit)?;
+    let spinner = progress::spinner(context.output, "making the key");
+    let keys = VerifyingKeys::new(Arc::new(recorded.circuit), params)?;
+    let contract = keys.contract()?;
+    spinner.finish_and_clear();
+    Ok(rest::Contract {
+        solidity: contract.source,
+        abi: serde_json::from_str(CONTRACT_ABI)?,
+        solc_version: SOLC_VERSION.to_owned(),
+        solc_settings: serde_json::from_str(SOLC_SETTINGS)?,
+        key_digest: hex::encode(keys.digest()),
+        cost: rest::ContractCost {
+            code_bytes: contract.code_bytes,
+            code_bytes_max: CONTRACT_BYTES_MAX,
+            calldata_bytes: contract.calldata_bytes,
+            gas: contract.gas,
+            params_digest: keys.params().digest().to_string(),
+            forgeable: false,
+        },
+    })
+}

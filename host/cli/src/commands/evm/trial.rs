@@ -1,0 +1,90 @@
+//! Tries a plugin whose proofs are for Ethereum, as `plugin check` and `plugin test` do.
+//!
+//! A trial makes its own parameters. So it needs no imported ones, and its proofs could be forged.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use aureole_ir::{CheckedCircuit, Witness};
+use aureole_kzg::{
+    CONTRACT_BYTES_MAX, Contract, Error, Forgeable, Params, ProofFormat, ProvingKeys,
+};
+use aureole_prover::check;
+use aureole_worker::{Problem, Proved, Unsatisfied, clean_problem};
+
+use super::{timed, too_large};
+
+/// The keys of a circuit, and the contract that would verify its proofs.
+#[derive(Debug)]
+pub(crate) struct Trial {
+    keys: ProvingKeys<Forgeable>,
+    contract: Contract,
+}
+
+// === impl Trial ===
+
+impl Trial {
+    /// Makes parameters, keys and contract.
+    pub(crate) fn new(circuit: &CheckedCircuit) -> Result<Self, Problem> {
+        let make = || -> Result<Self, Error> {
+            let params = Arc::new(Params::make_forgeable(circuit.shape().k)?);
+            let keys = ProvingKeys::new(Arc::new(circuit.clone()), params)?;
+            let contract = keys.verifying().contract()?;
+            Ok(Self { keys, contract })
+        };
+        make().map_err(problem)
+    }
+
+    /// Refuses a contract that is too large for Ethereum.
+    pub(crate) fn check_contract(&self) -> Result<(), Problem> {
+        match self.contract.code_bytes {
+            ..=CONTRACT_BYTES_MAX => Ok(()),
+            bytes => Err(Problem::new("contract.size", too_large(bytes))),
+        }
+    }
+
+    /// Checks a witness, proves and verifies. Returns the proof and the time to verify it.
+    pub(crate) fn prove(&self, witness: &[u8]) -> Result<(Proved, Duration), Problem> {
+        let witness = Witness::decode(witness)
+            .map_err(|error| clean_problem("plugin.output_malformed", error))?;
+        let keys = self.keys.verifying();
+        let (check, checked) = timed(|| check(keys.circuit(), &witness));
+        checked.map_err(|broken| Unsatisfied(broken).to_problem())?;
+        let (prove, proof) = timed(|| self.keys.prove(&witness, ProofFormat::Evm));
+        let proof = proof.map_err(problem)?;
+        let public_inputs = witness.public_inputs;
+        let (verify, verified) = timed(|| keys.verify(&public_inputs, &proof, ProofFormat::Evm));
+        verified.map_err(problem)?;
+        let proved = Proved {
+            proof,
+            public_inputs,
+            check,
+            keygen: Duration::ZERO,
+            prove,
+            peak_bytes: 0,
+        };
+        Ok((proved, verify))
+    }
+}
+
+impl fmt::Display for Trial {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Contract {
+            code_bytes,
+            calldata_bytes,
+            gas,
+            ..
+        } = self.contract;
+        write!(
+            f,
+            "about {code_bytes} bytes of code, of at most {CONTRACT_BYTES_MAX}; a call has \
+             {calldata_bytes} bytes and takes about {gas} gas"
+        )
+    }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it is handed to map_err")]
+fn problem(error: Error) -> Problem {
+    clean_problem(error.code(), &error)
+}

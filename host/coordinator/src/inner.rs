@@ -1,0 +1,89 @@
+//! What the parts of a coordinator share, and how each of them proposes a command.
+
+use std::sync::Arc;
+
+use aureole_api::internal::v1;
+use aureole_ledger::{AttemptRef, Command, Outcome};
+use aureole_store::SharedBlobs;
+
+use crate::blobs::UpkeepSeen;
+use crate::clock::LedgerClock;
+use crate::config::Config;
+use crate::group::{Group, LeaderWatch, Reads};
+use crate::hub::Hub;
+use crate::machine::Facts;
+use crate::members::AuditRecorder;
+use crate::proposer::{ProposeError, Proposer};
+use crate::runtime::RaftRuntime;
+use crate::tally::{Note, count_times};
+use crate::traces::TraceContexts;
+use crate::turns::Turns;
+use crate::verify::{InputKeys, SharedVerifier};
+
+/// What the parts of a coordinator share.
+pub(crate) struct Inner {
+    pub(crate) config: Config,
+    pub(crate) clock: Arc<LedgerClock>,
+    pub(crate) facts: Arc<Facts>,
+    pub(crate) hub: Hub,
+    pub(crate) traces: TraceContexts,
+    pub(crate) turns: Arc<Turns>,
+    pub(crate) proposer: Proposer,
+    pub(crate) audit: AuditRecorder,
+    pub(crate) depot: SharedBlobs,
+    pub(crate) verifier: Arc<SharedVerifier>,
+    pub(crate) keys: Arc<dyn InputKeys>,
+    pub(crate) group: Arc<Group>,
+    pub(crate) reads: Reads,
+    pub(crate) leader: LeaderWatch,
+    /// Of this member's disk.
+    pub(crate) upkeep: UpkeepSeen,
+    /// The last field, because its tasks must end after all other users of this member.
+    pub(crate) runtime: RaftRuntime,
+}
+
+// === impl Inner ===
+
+impl Inner {
+    /// Says whether this member leads the group, as far as it knows.
+    pub(crate) fn is_leader(&self) -> bool {
+        self.group.leads()
+    }
+
+    /// Proposes, counts what came of it, and tells workers to stop what the outcome ended.
+    pub(crate) async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
+        let meters = &self.config.meters;
+        let note = match meters.is_silent() {
+            true => Note::Nothing,
+            false => Note::of(&command),
+        };
+        let outcome = self.proposer.propose(command).await?;
+        if let Some(done) = note.count(&outcome, meters) {
+            self.facts.read(|state| count_times(state, done, meters));
+        }
+        for attempt in outcome.to_stop() {
+            self.stop_attempt(*attempt);
+        }
+        Ok(outcome)
+    }
+
+    /// Tells the worker that has, or had, an attempt to stop it. A worker that is not
+    /// reached learns it from its next heartbeat.
+    fn stop_attempt(&self, attempt: AttemptRef) {
+        let worker = self.facts.read(|state| {
+            let task = state.task(&attempt.task)?;
+            let mut records = task.attempts.iter();
+            let record = records.find(|record| record.attempt == attempt.attempt)?;
+            Some(record.worker.clone())
+        });
+        if let Some(worker) = worker {
+            let cancel = v1::assignment::Assignment::Cancel(crate::wire::attempt_id(attempt));
+            self.hub.send(
+                &worker,
+                v1::Assignment {
+                    assignment: Some(cancel),
+                },
+            );
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Remembers the trace of each recent task on the leader.
+//!
+//! This is kept in memory only, because no decision depends on it. After a change of the leader, a
+//! task's next lease begins a new trace.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use aureole_ledger::TaskId;
+
+use crate::limits::TRACES_MAX;
+
+/// Traceparents by task, the newest so many.
+#[derive(Debug, Default)]
+pub(crate) struct TraceContexts(Mutex<KnownTraces>);
+
+#[derive(Debug, Default)]
+struct KnownTraces {
+    of: BTreeMap<TaskId, String>,
+    order: VecDeque<TaskId>,
+}
+
+// === impl TraceContexts ===
+
+impl TraceContexts {
+    /// Notes a task's traceparent; the oldest one goes when there are too many.
+    pub(crate) fn follow(&self, task: TaskId, traceparent: String) {
+        let mut known = self.lock();
+        if known.of.insert(task, traceparent).is_none() {
+            known.order.push_back(task);
+        }
+        while known.order.len() > TRACES_MAX {
+            if let Some(oldest) = known.order.pop_front() {
+                known.of.remove(&oldest);
+            }
+        }
+    }
+
+    /// A task's traceparent, if it is known.
+    pub(crate) fn of(&self, task: &TaskId) -> Option<String> {
+        self.lock().of.get(task).cloned()
+    }
+
+    // Nothing in here panics while it holds the lock.
+    fn lock(&self) -> MutexGuard<'_, KnownTraces> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! The newest are known, and no more than the bound.
+
+    use super::*;
+
+    fn task(number: usize) -> TaskId {
+        let mut bytes = [0; 16];
+        bytes[..8].copy_from_slice(&number.to_be_bytes());
+        TaskId::from_bytes(bytes)
+    }
+
+    #[test]
+    fn the_oldest_goes_when_there_are_too_many() {
+        let traces = TraceContexts::default();
+        for number in 0..=TRACES_MAX {
+            traces.follow(task(number), number.to_string());
+        }
+        assert_eq!(traces.of(&task(0)), None);
+        assert_eq!(traces.of(&task(1)), Some("1".to_owned()));
+        assert_eq!(traces.of(&task(TRACES_MAX)), Some(TRACES_MAX.to_string()));
+    }
+
+    #[test]
+    fn a_task_that_is_followed_again_stands_once() {
+        let traces = TraceContexts::default();
+        for _ in 0..TRACES_MAX + 2 {
+            traces.follow(task(1), "again".to_owned());
+        }
+        traces.follow(task(2), "two".to_owned());
+        assert_eq!(traces.of(&task(1)), Some("again".to_owned()));
+    }
+}

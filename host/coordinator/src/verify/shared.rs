@@ -1,0 +1,298 @@
+//! Verifies waiting proofs of the same circuit together.
+//!
+//! If no verification of the circuit is running, a proof is verified at once. Proofs that arrive
+//! meanwhile share the next verification: 64 proofs together cost a tenth of 64 single ones.
+
+use std::collections::BTreeMap;
+use std::slice;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use aureole_ledger::Digest;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+use tracing::{Instrument as _, Span};
+
+use super::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
+use crate::limits::{VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE};
+
+type Answer = Result<Verdict, VerifyError>;
+
+/// The verifier, which gets the proofs of a circuit in one call at a time.
+#[derive(Debug)]
+pub(crate) struct SharedVerifier {
+    verifier: Arc<dyn Verifier>,
+    /// How long several proofs together may take.
+    patience: Duration,
+    /// Proofs that wait. A circuit has an entry as long as a verification runs for it.
+    circuits: Mutex<BTreeMap<Digest, Vec<Waiting>>>,
+}
+
+/// A proof that waits for its verdict.
+#[derive(Debug)]
+struct Waiting {
+    claim: Claim,
+    answer: oneshot::Sender<Answer>,
+    /// The trace of its completion.
+    span: Span,
+}
+
+// === impl SharedVerifier ===
+
+impl SharedVerifier {
+    pub(crate) fn new(verifier: Arc<dyn Verifier>) -> Self {
+        Self {
+            verifier,
+            patience: VERIFY_BATCH_PATIENCE,
+            circuits: Mutex::default(),
+        }
+    }
+
+    /// As [`Verifier::build`].
+    pub(crate) fn build(&self) -> &str {
+        self.verifier.build()
+    }
+
+    /// As [`Verifier::key`].
+    pub(crate) async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {
+        self.verifier.key(circuit).await
+    }
+
+    /// Returns the verdict on one proof.
+    ///
+    /// # Cancel safety
+    /// A call that is dropped before its proof's verification begins has no effect.
+    pub(crate) async fn verify(self: &Arc<Self>, circuit: Digest, claim: Claim) -> Answer {
+        let (answer, answered) = oneshot::channel();
+        let waiting = Waiting {
+            claim,
+            answer,
+            span: Span::current(),
+        };
+        if self.add(circuit, waiting) {
+            tokio::spawn(Arc::clone(self).run(circuit));
+        }
+        answered.await.unwrap_or_else(|_| {
+            Err(VerifyError {
+                reason: "the verification ended without a verdict".to_owned(),
+            })
+        })
+    }
+
+    /// Adds a proof to those that wait. Returns whether it is the first: then no verification runs yet.
+    fn add(&self, circuit: Digest, waiting: Waiting) -> bool {
+        let mut circuits = self.lock();
+        let is_first = !circuits.contains_key(&circuit);
+        circuits.entry(circuit).or_default().push(waiting);
+        is_first
+    }
+
+    /// Verifies a circuit's proofs until none waits.
+    async fn run(self: Arc<Self>, circuit: Digest) {
+        while let Some(batch) = self.next(&circuit) {
+            // The first proof's trace shows the work.
+            let span = batch
+                .first()
+                .map_or_else(Span::none, |first| first.span.clone());
+            let judged = judge(Arc::clone(&self.verifier), self.patience, circuit, batch);
+            // In a task of its own, so that a panic fails these proofs and not the next ones.
+            let _ = tokio::spawn(judged.instrument(span)).await;
+        }
+    }
+
+    /// Takes the proofs that go next, the oldest first. Workers that hung up ask again with the same proof.
+    fn next(&self, circuit: &Digest) -> Option<Vec<Waiting>> {
+        let mut circuits = self.lock();
+        let waiting = circuits.get_mut(circuit)?;
+        waiting.retain(|waiting| !waiting.answer.is_closed());
+        if waiting.is_empty() {
+            circuits.remove(circuit);
+            return None;
+        }
+        let count = waiting.len().min(VERIFY_BATCH_MAX);
+        Some(waiting.drain(..count).collect())
+    }
+
+    // Nothing panics while it holds the lock.
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<Digest, Vec<Waiting>>> {
+        self.circuits.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Gives each proof of a batch its verdict.
+///
+/// Proofs that have no verdicts together are verified one by one, as if there were no batches: one of them
+/// may have crashed the verifier or kept it busy, and that must not cost the others their attempts.
+async fn judge(
+    verifier: Arc<dyn Verifier>,
+    patience: Duration,
+    circuit: Digest,
+    batch: Vec<Waiting>,
+) {
+    let batch = batch.into_iter();
+    let (claims, answers): (Vec<_>, Vec<_>) =
+        batch.map(|waiting| (waiting.claim, waiting.answer)).unzip();
+    if claims.len() > 1 {
+        let together = timeout(patience, verifier.verify(circuit, &claims)).await;
+        match together {
+            Ok(Ok(verdicts)) if verdicts.len() == claims.len() => {
+                for (answer, verdict) in answers.into_iter().zip(verdicts) {
+                    let _ = answer.send(Ok(verdict));
+                }
+                return;
+            }
+            failed => tracing::warn!(%circuit, proofs = claims.len(), ?failed,
+                "verifying a batch of proofs failed; verifying each alone"),
+        }
+    }
+    for (claim, answer) in claims.iter().zip(answers) {
+        let verdicts = verifier.verify(circuit, slice::from_ref(claim)).await;
+        let verdict = verdicts.and_then(|mut verdicts| {
+            verdicts.pop().ok_or_else(|| VerifyError {
+                reason: "it returned no verdict".to_owned(),
+            })
+        });
+        let _ = answer.send(verdict);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+    use std::future::pending;
+
+    use async_trait::async_trait;
+    use futures::future::join_all;
+    use futures::poll;
+    use tokio::sync::{Notify, Semaphore};
+
+    use super::*;
+
+    const GOOD: &[u8] = b"good";
+    const BAD: &[u8] = b"bad";
+    /// Crashes the verifier.
+    const POISON: &[u8] = b"poison";
+    /// Never ends together with others.
+    const SLOW: &[u8] = b"slow";
+
+    /// Verifies one call for each permit, and notes how many proofs each call has.
+    #[derive(Debug)]
+    struct Gated {
+        begun: Notify,
+        gate: Semaphore,
+        calls: Mutex<Vec<usize>>,
+    }
+
+    #[async_trait]
+    impl Verifier for Gated {
+        fn build(&self) -> &str {
+            "a test"
+        }
+
+        async fn key(&self, _circuit: Digest) -> Result<CircuitKey, VerifyError> {
+            unreachable!("only proofs are verified here")
+        }
+
+        async fn verify(
+            &self,
+            _circuit: Digest,
+            claims: &[Claim],
+        ) -> Result<Vec<Verdict>, VerifyError> {
+            self.calls.lock().unwrap().push(claims.len());
+            self.begun.notify_one();
+            self.gate.acquire().await.unwrap().forget();
+            let has = |proof: &[u8]| claims.iter().any(|claim| claim.proof == proof);
+            if has(POISON) {
+                let reason = "the verifier crashed".to_owned();
+                return Err(VerifyError { reason });
+            }
+            if has(SLOW) && claims.len() > 1 {
+                return pending().await;
+            }
+            let verdicts = claims.iter().map(|claim| match claim.proof == BAD {
+                true => invalid(),
+                false => Verdict::Valid,
+            });
+            Ok(verdicts.collect())
+        }
+    }
+
+    fn invalid() -> Verdict {
+        Verdict::Invalid {
+            reason: "the equation does not hold".to_owned(),
+        }
+    }
+
+    /// Has a first proof verified while others arrive. Returns the others' answers and the sizes of all calls.
+    async fn behind_a_first(others: &[&[u8]]) -> (Vec<Answer>, Vec<usize>) {
+        let verifier = Arc::new(Gated {
+            begun: Notify::new(),
+            gate: Semaphore::new(0),
+            calls: Mutex::default(),
+        });
+        let shared = Arc::new(SharedVerifier {
+            patience: Duration::from_millis(20),
+            ..SharedVerifier::new(verifier.clone())
+        });
+        let circuit = Digest::of(b"circuit");
+        let verify = |proof: &[u8]| {
+            let (shared, proof) = (Arc::clone(&shared), proof.to_vec());
+            let public_inputs = Vec::new();
+            let claim = Claim {
+                public_inputs,
+                proof,
+            };
+            Box::pin(async move { shared.verify(circuit, claim).await })
+        };
+        let first = tokio::spawn(verify(GOOD));
+        verifier.begun.notified().await;
+        let mut calls: Vec<_> = others.iter().map(|proof| verify(proof)).collect();
+        for call in &mut calls {
+            assert!(poll!(call).is_pending());
+        }
+        verifier.gate.add_permits(1_000);
+        let answers = join_all(calls).await;
+        assert_eq!(first.await.unwrap().unwrap(), Verdict::Valid);
+        let sizes = verifier.calls.lock().unwrap().clone();
+        (answers, sizes)
+    }
+
+    #[tokio::test]
+    async fn proofs_that_arrive_during_a_verification_share_the_next_ones() {
+        let (answers, sizes) = behind_a_first(&[GOOD; 100]).await;
+        assert!(
+            answers
+                .iter()
+                .all(|answer| matches!(answer, Ok(Verdict::Valid)))
+        );
+        assert_eq!(sizes, [1, 64, 36]);
+    }
+
+    #[tokio::test]
+    async fn a_bad_proof_in_a_batch_is_the_only_one_refused() {
+        let (answers, sizes) = behind_a_first(&[GOOD, BAD, GOOD]).await;
+        let verdicts: Vec<Verdict> = answers.into_iter().map(Result::unwrap).collect();
+        assert_eq!(verdicts, [Verdict::Valid, invalid(), Verdict::Valid]);
+        assert_eq!(sizes, [1, 3]);
+    }
+
+    #[tokio::test]
+    async fn a_proof_that_crashes_the_verifier_costs_the_others_of_its_batch_nothing() {
+        let (answers, sizes) = behind_a_first(&[GOOD, POISON, GOOD]).await;
+        let verdicts: Vec<_> = answers.into_iter().map(Result::ok).collect();
+        assert_eq!(verdicts, [Some(Verdict::Valid), None, Some(Verdict::Valid)]);
+        assert_eq!(sizes, [1, 3, 1, 1, 1]);
+    }
+
+    #[tokio::test]
+    async fn a_batch_that_takes_too_long_is_verified_one_by_one() {
+        let (answers, sizes) = behind_a_first(&[GOOD, SLOW]).await;
+        assert!(
+            answers
+                .iter()
+                .all(|answer| matches!(answer, Ok(Verdict::Valid)))
+        );
+        assert_eq!(sizes, [1, 2, 1, 1]);
+    }
+}

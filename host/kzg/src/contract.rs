@@ -1,0 +1,246 @@
+//! The verifier as a contract, for Ethereum and chains with the same precompiled contracts.
+//!
+//! snark-verifier writes straight-line code for one key. That code ignores bytes after a proof, and reduces
+//! each number modulo the field. So one public input would have several encodings, and a contract that
+//! marks inputs as spent could pay twice. Our checks at the start revert both.
+
+mod compact;
+mod cost;
+
+use std::{
+    ops::{Add, Mul},
+    rc::Rc,
+};
+
+use halo2_axiom::halo2curves::bn256::{Bn256, Fq, Fr, G1Affine};
+use snark_verifier::{
+    loader::evm::EvmLoader,
+    pcs::kzg::{Bdfg21, KzgAs, KzgDecidingKey},
+    system::halo2::{Config, compile, transcript::evm::EvmTranscript},
+    verifier::{SnarkVerifier as _, plonk::PlonkVerifier},
+};
+
+use self::cost::Cost;
+use crate::{
+    CONTRACT_BYTES_MAX, Error, Origin, ProofFormat, VerifyingKeys,
+    proof::{Parts, SCALAR_BYTES, length},
+    rebuild::guard,
+};
+
+/// The version of `solc` that the source asks for.
+pub const SOLC_VERSION: &str = "0.8.19";
+
+/// The `settings` of solc's JSON input: its defaults.
+///
+/// With `viaIR`, solc's optimiser uses memory that the code needs, and the contract reverts every call.
+pub const SOLC_SETTINGS: &str = r#"{"optimizer":{"enabled":false}}"#;
+
+/// The contract's ABI. It has no function: the calldata is the public inputs and the proof.
+pub const CONTRACT_ABI: &str = r#"[{"stateMutability":"nonpayable","type":"fallback"}]"#;
+
+/// Where the generated code begins to compute, with both moduli known.
+const START: &str = "            function validate_ec_point(";
+/// How the generated contract begins.
+const HEAD: &str = "contract Halo2Verifier {";
+/// The generated test for a point, and the right one. It must also accept the identity, which the chain
+/// writes as two zeros: circuits with room left in their degree have it in every proof.
+const POINT: [&str; 2] = [
+    "eq(x_cube_plus_3, y_square)",
+    "or(eq(x_cube_plus_3, y_square), iszero(or(x, y)))",
+];
+/// The first multiplication of a point. All calldata was read before it.
+const FIRST_POINT: &str = "success := and(eq(staticcall(gas(), 0x7,";
+/// Ends the call before it reaches the chain's functions for points, which take all gas if they get anything
+/// else.
+const LEAVE: &str = "if iszero(success) { revert(0, 0) }\n";
+
+type Verifier = PlonkVerifier<KzgAs<Bn256, Bdfg21>>;
+
+/// A contract that accepts the proofs of one key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Contract {
+    /// The Solidity source.
+    pub source: String,
+    /// The one length of calldata that the contract takes.
+    pub calldata_bytes: u64,
+    /// Size of its code on the chain, within 2%. Ethereum takes [`CONTRACT_BYTES_MAX`](crate::CONTRACT_BYTES_MAX).
+    pub code_bytes: u64,
+    /// Gas of a transaction that has a proof verified, within 2%.
+    pub gas: u64,
+}
+
+/// A contract's source before its size is known.
+struct Code {
+    source: String,
+    calldata_bytes: u64,
+    /// Field elements in the calldata. The contract checks each.
+    numbers: u64,
+}
+
+// === impl Code ===
+
+impl Code {
+    fn contract(self, cost: Cost) -> Contract {
+        Contract {
+            source: self.source.trim().to_owned() + "\n",
+            calldata_bytes: self.calldata_bytes,
+            code_bytes: cost.bytes,
+            gas: cost.gas,
+        }
+    }
+
+    /// Makes the code smaller, to this many bytes if possible.
+    fn compact(self, most_bytes: u64) -> Result<Contract, Error> {
+        let rewritten =
+            compact::rewrite(&self.source, self.calldata_bytes, self.numbers, most_bytes);
+        let (source, cost) = rewritten.ok_or(Error::Contract)?;
+        Ok(Self { source, ..self }.contract(cost))
+    }
+}
+
+// === impl VerifyingKeys ===
+
+impl<O: Origin> VerifyingKeys<O> {
+    /// Writes the contract that accepts this key's proofs.
+    ///
+    /// It has no function: its calldata is what [`VerifyingKeys::calldata`] makes. A call returns nothing
+    /// for a valid proof and reverts for any other. Where Ethereum does not take so much code, parts of it
+    /// are made smaller, for more gas.
+    ///
+    /// # Errors
+    /// [`Error::Panicked`] when snark-verifier cannot write it, [`Error::Contract`] when its code has an
+    /// unknown form.
+    pub fn contract(&self) -> Result<Contract, Error> {
+        let code = self.code()?;
+        let cost = Cost::of(&code.source, code.calldata_bytes, code.numbers, 0);
+        match cost.bytes {
+            ..=CONTRACT_BYTES_MAX => Ok(code.contract(cost)),
+            _ => code.compact(CONTRACT_BYTES_MAX - CONTRACT_BYTES_MAX / 100),
+        }
+    }
+
+    /// Writes the contract with as little code as possible. It accepts the same calls for more gas.
+    ///
+    /// # Errors
+    /// Those of [`VerifyingKeys::contract`].
+    pub fn small_contract(&self) -> Result<Contract, Error> {
+        self.code()?.compact(0)
+    }
+
+    /// The generated code with our checks.
+    fn code(&self) -> Result<Code, Error> {
+        let inputs = &self.circuit().shape().instance_lengths;
+        let inputs: Vec<usize> = inputs.iter().map(|length| *length as usize).collect();
+        let inputs_bytes = length(inputs.iter().sum()) * SCALAR_BYTES;
+        let source = guard("writing a contract", || self.generate(inputs))?;
+
+        let parts = Parts::of(self.halo2());
+        let calldata_bytes = inputs_bytes + parts.bytes(ProofFormat::Evm);
+        let [start, end] = parts.evaluations(ProofFormat::Evm);
+        let checks = checks(
+            calldata_bytes,
+            [
+                [0, inputs_bytes],
+                [inputs_bytes + start, inputs_bytes + end],
+            ],
+        );
+        let (before, after) = source.split_once(START).ok_or(Error::Contract)?;
+        let (pragma, body) = before.split_once(HEAD).ok_or(Error::Contract)?;
+        let (validating, after) = after.split_once(POINT[0]).ok_or(Error::Contract)?;
+        let (reading, computing) = after.split_once(FIRST_POINT).ok_or(Error::Contract)?;
+        let source = [
+            pragma,
+            &head::<O>(),
+            body,
+            &checks,
+            START,
+            validating,
+            POINT[1],
+            reading,
+            LEAVE,
+            FIRST_POINT,
+            computing,
+        ];
+        Ok(Code {
+            source: source.concat(),
+            calldata_bytes,
+            numbers: (inputs_bytes + end - start) / SCALAR_BYTES,
+        })
+    }
+
+    fn generate(&self, inputs: Vec<usize>) -> String {
+        let params = self.params().halo2();
+        let config = Config::kzg().with_num_instance(inputs.clone());
+        let mut protocol = compile(params, self.halo2(), config);
+        // snark-verifier counts the pieces of the quotient by the degree that the constraints have,
+        // halo2-axiom by the one that the circuit asked for, where that is higher.
+        let degree = self.halo2().cs().degree();
+        if let (true, Some(column)) = (
+            protocol.quotient.num_chunk() + 1 < degree,
+            protocol.evaluations.first(),
+        ) {
+            let constraints = protocol.quotient.numerator.clone();
+            protocol.quotient.numerator = of_degree(constraints, degree, *column);
+        }
+        let key: KzgDecidingKey<Bn256> = (G1Affine::generator(), params.g2(), params.s_g2()).into();
+        let loader = EvmLoader::new::<Fq, Fr>();
+        let protocol = protocol.loaded(&loader);
+        let mut transcript = EvmTranscript::<_, Rc<EvmLoader>, _, _>::new(&loader);
+        let instances = transcript.load_instances(inputs);
+        let verified = Verifier::read_proof(&key, &protocol, &instances, &mut transcript)
+            .and_then(|proof| Verifier::verify(&key, &protocol, &instances, &proof));
+        // Both only write code. Their results stand for what that code computes.
+        assert!(verified.is_ok(), "{verified:?}");
+        loader.solidity_code()
+    }
+
+    /// The calldata for the contract: the public inputs, 32 big-endian bytes each, and the proof.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] or [`Error::ProofLength`] for other inputs or proofs than the circuit has.
+    pub fn calldata(&self, public_inputs: &[u8], proof: &[u8]) -> Result<Vec<u8>, Error> {
+        self.check(public_inputs, proof, ProofFormat::Evm)?;
+        let inputs = public_inputs.as_chunks::<32>().0.iter();
+        let inputs = inputs.flat_map(|input| input.iter().rev().copied());
+        Ok(inputs.chain(proof.iter().copied()).collect())
+    }
+}
+
+/// Adds zero times a polynomial of this degree, made of a column.
+fn of_degree<E, C>(constraints: E, degree: usize, column: C) -> E
+where
+    C: Copy + Into<E>,
+    E: Add<Output = E> + Mul<Output = E> + Mul<Fr, Output = E>,
+{
+    let zero = (1..degree).fold(column.into() * Fr::zero(), |zero, _| zero * column.into());
+    constraints + zero
+}
+
+/// The contract's name, with a comment for its users.
+fn head<O: Origin>() -> String {
+    let (name, warning) = match O::FORGEABLE {
+        false => ("Halo2Verifier", ""),
+        true => (
+            "ForgeableHalo2Verifier",
+            "/// FOR TESTS ONLY: the secret of these parameters was known, so proofs can be forged.\n",
+        ),
+    };
+    format!(
+        "{warning}/// Call it with the public inputs, 32 bytes each, and the proof, and nothing else. It reverts \
+         unless\n/// the proof is valid. An address without code accepts every call: check that this one has \
+         some.\ncontract {name} {{"
+    )
+}
+
+/// Refuses calldata of another length, and numbers that are not below the field's modulus.
+fn checks(calldata_bytes: u64, scalars: [[u64; 2]; 2]) -> String {
+    let mut checks =
+        format!("            if iszero(eq(calldatasize(), {calldata_bytes})) {{ revert(0, 0) }}\n");
+    for [start, end] in scalars {
+        checks.push_str(&format!(
+            "            for {{ let at := {start} }} lt(at, {end}) {{ at := add(at, 32) }} {{\n                \
+             success := and(lt(calldataload(at), f_q), success)\n            }}\n"
+        ));
+    }
+    checks
+}

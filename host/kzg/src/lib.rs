@@ -1,0 +1,22 @@
+//! Proofs that a chain can check: KZG over BN254, with stock halo2-axiom.
+
+mod backend;
+mod contract;
+mod error;
+mod keys;
+mod limits;
+mod params;
+mod proof;
+mod rebuild;
+mod values;
+
+pub use backend::{Halo2Kzg, ParamsSource, UnsafeSetup};
+pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
+pub use error::{Error, ParamsFault};
+pub use keys::{ProvingKeys, VerifyingKeys, supports};
+pub use limits::{CONTRACT_BYTES_MAX, K_MAX};
+pub use params::{
+    CEREMONY, Ceremony, Forgeable, Origin, Params, ParamsDigest, ParamsDir, PublishedFile,
+    StoredParams, published_files,
+};
+pub use proof::ProofFormat;

@@ -1,0 +1,291 @@
+//! The public parameters: powers of a secret that has to be lost.
+//!
+//! They come from a ceremony, and a user brings the file: a `.ptau` file as snarkjs has them, or one in
+//! halo2's own form. The secret would allow forged proofs, so [`Params`] can only be had from a known
+//! ceremony's file. Parameters that this process made itself are of another type,
+//! `Params<Forgeable>`, and so is every key made with them.
+
+mod dir;
+mod halo2;
+mod points;
+mod ptau;
+mod published;
+
+use std::{
+    fmt,
+    fs::File,
+    io::{self, Read, Seek, SeekFrom, Write},
+    path::Path,
+};
+
+use halo2_axiom::{
+    halo2curves::bn256::{Bn256, G1Affine, G2Affine},
+    poly::{
+        commitment::{Params as _, ParamsProver as _},
+        kzg::commitment::ParamsKZG,
+    },
+};
+use rand_core::{OsRng, RngCore};
+use sha2::{Digest, Sha256};
+
+pub use self::{
+    dir::{ParamsDir, StoredParams},
+    published::{NAME as CEREMONY, PublishedFile, published_files},
+};
+use crate::{Error, ParamsFault, limits::K_MAX};
+
+/// Parameters for circuits of 2^k rows.
+pub struct Params<O = Ceremony> {
+    kzg: ParamsKZG<Bn256>,
+    digest: ParamsDigest,
+    origin: O,
+}
+
+/// Parameters of a ceremony: proofs made with them hold if one of its contributors was honest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ceremony;
+
+/// Parameters whose secret is known, so proofs can be forged. They are for tests and trials.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Forgeable;
+
+/// Whether the secret of parameters may be known.
+pub trait Origin: Copy + fmt::Debug + Send + Sync {
+    /// Whether proofs can be forged.
+    const FORGEABLE: bool;
+}
+
+/// SHA-256 of the parameters in halo2's own form: what [`Params::write`] writes.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct ParamsDigest(pub [u8; 32]);
+
+/// Draws the same each time.
+struct Known;
+
+/// The powers of a secret, in both groups.
+struct Powers {
+    g1: Vec<G1Affine>,
+    /// The generator, and its product with the secret.
+    g2: [G2Affine; 2],
+}
+
+/// A writer that only hashes.
+struct Hashing(Sha256);
+
+impl Origin for Ceremony {
+    const FORGEABLE: bool = false;
+}
+
+impl Origin for Forgeable {
+    const FORGEABLE: bool = true;
+}
+
+// === impl Params ===
+
+impl Params {
+    /// Reads a ceremony's file for circuits of 2^k rows. It may be made for more. Without a k, all rows are
+    /// read that the file has, up to [`K_MAX`].
+    ///
+    /// A `.ptau` file must have a published hash. One in halo2's own form, as [`Params::write`] writes it
+    /// and Axiom's and PSE's converted files have it, must hold the same secret. Its points are checked
+    /// either way. A `.ptau` file, or a larger one, takes a transform of 2^k points, seconds at k = 14.
+    ///
+    /// # Errors
+    /// [`Error::K`] or [`Error::Params`], which says what is wrong and what to take.
+    pub fn read(path: &Path, k: impl Into<Option<u32>>) -> Result<Self, Error> {
+        let k = k.into();
+        k.map_or(Ok(()), check_k)?;
+        let read = || {
+            let mut file = File::open(path).map_err(at("open"))?;
+            let length = file.metadata().map_err(at("open"))?.len();
+            let mut start = [0; 4];
+            file.read_exact(&mut start)
+                .map_err(|_| ParamsFault::Unknown)?;
+            file.seek(SeekFrom::Start(0)).map_err(at("read"))?;
+            match &start {
+                b"ptau" => ptau::read(&mut file, length, k).map(from_powers),
+                _ => halo2::read(&mut file, length, k),
+            }
+        };
+        let kzg = read().map_err(|fault| Error::Params {
+            path: path.to_owned(),
+            fault,
+        })?;
+        Ok(Self::new(kzg, Ceremony))
+    }
+}
+
+impl Params<Forgeable> {
+    /// Makes parameters whose secret everybody knows. They are the same each time, so other processes need
+    /// not be told them, and proofs made with them are recognized by their digest.
+    ///
+    /// # Errors
+    /// [`Error::K`].
+    pub fn make_forgeable(k: u32) -> Result<Self, Error> {
+        check_k(k)?;
+        Ok(Self::new(ParamsKZG::setup(k, Known), Forgeable))
+    }
+}
+
+impl<O: Origin> Params<O> {
+    fn new(kzg: ParamsKZG<Bn256>, origin: O) -> Self {
+        let mut hashing = Hashing(Sha256::new());
+        // Writing to a hash cannot fail.
+        let _ = kzg.write(&mut hashing);
+        let digest = ParamsDigest(hashing.0.finalize().into());
+        Self {
+            kzg,
+            digest,
+            origin,
+        }
+    }
+
+    /// The same secret for circuits of fewer rows. Takes a transform of 2^k points.
+    ///
+    /// # Errors
+    /// [`Error::ParamsSize`] for more rows than these have.
+    pub fn downsized(&self, k: u32) -> Result<Self, Error> {
+        check_k(k)?;
+        if k > self.k() {
+            return Err(Error::ParamsSize {
+                circuit: k,
+                params: self.k(),
+            });
+        }
+        let powers = Powers {
+            g1: self.kzg.get_g().iter().copied().take(1 << k).collect(),
+            g2: [self.kzg.g2(), self.kzg.s_g2()],
+        };
+        Ok(Self::new(from_powers(powers), self.origin))
+    }
+
+    /// They are for circuits of 2^k rows.
+    #[must_use]
+    pub fn k(&self) -> u32 {
+        self.kzg.k()
+    }
+
+    /// Their identity.
+    #[must_use]
+    pub fn digest(&self) -> ParamsDigest {
+        self.digest
+    }
+
+    /// The parameters themselves, for code that calls halo2-axiom.
+    #[must_use]
+    pub fn halo2(&self) -> &ParamsKZG<Bn256> {
+        &self.kzg
+    }
+}
+
+impl Params {
+    /// Writes them in halo2's own form, which is read faster than a `.ptau` file.
+    ///
+    /// # Errors
+    /// Those of the writer.
+    pub fn write(&self, to: &mut impl Write) -> io::Result<()> {
+        self.kzg.write(to)
+    }
+}
+
+impl<O: Origin> fmt::Debug for Params<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Params")
+            .field("k", &self.k())
+            .field("digest", &self.digest)
+            .field("origin", &self.origin)
+            .finish_non_exhaustive()
+    }
+}
+
+fn check_k(k: u32) -> Result<(), Error> {
+    match k {
+        1..=K_MAX => Ok(()),
+        _ => Err(Error::K { k, max: K_MAX }),
+    }
+}
+
+/// For how many rows a file is read: as many as asked for, or as it has.
+fn rows(found: u32, wanted: Option<u32>) -> Result<u32, ParamsFault> {
+    match wanted.unwrap_or(found.min(K_MAX)) {
+        k if k <= found => Ok(k),
+        needed => Err(ParamsFault::TooSmall {
+            found,
+            needed,
+            file: published::file(needed),
+        }),
+    }
+}
+
+fn from_powers(powers: Powers) -> ParamsKZG<Bn256> {
+    from_parts(powers, None)
+}
+
+/// halo2-axiom puts parameters together through others only, which leave no trace in them.
+fn from_parts(powers: Powers, evaluations: Option<Vec<G1Affine>>) -> ParamsKZG<Bn256> {
+    let k = powers.g1.len().ilog2();
+    let [g2, s_g2] = powers.g2;
+    ParamsKZG::setup(1, OsRng).from_parts(k, powers.g1, evaluations, g2, s_g2)
+}
+
+fn at(action: &'static str) -> impl FnOnce(io::Error) -> ParamsFault {
+    move |source| ParamsFault::Io { action, source }
+}
+
+// === impl Known ===
+
+impl RngCore for Known {
+    fn next_u32(&mut self) -> u32 {
+        7
+    }
+
+    fn next_u64(&mut self) -> u64 {
+        7
+    }
+
+    fn fill_bytes(&mut self, bytes: &mut [u8]) {
+        bytes.fill(7);
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
+        self.fill_bytes(bytes);
+        Ok(())
+    }
+}
+
+// === impl Hashing ===
+
+impl Write for Hashing {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+// === impl ParamsDigest ===
+
+impl ParamsDigest {
+    /// Reads 64 hex digits.
+    #[must_use]
+    pub fn from_hex(digits: &str) -> Option<Self> {
+        let mut digest = [0; 32];
+        hex::decode_to_slice(digits, &mut digest).ok()?;
+        Some(Self(digest))
+    }
+}
+
+impl fmt::Display for ParamsDigest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+impl fmt::Debug for ParamsDigest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}

@@ -1,0 +1,140 @@
+//! snarkjs' `.ptau` files: a header, then numbered sections, each with its length before it.
+//!
+//! Section 1 names the field and the power, section 2 has the powers of the secret in the first group,
+//! section 3 in the second. The rest serves other proof systems. Coordinates stand as halo2curves holds
+//! them in memory.
+
+use std::io::{Read, Seek, SeekFrom};
+
+use super::{
+    Powers, at,
+    points::{G1_BYTES, G2_BYTES, check_powers, read_g1, read_g2},
+    published, rows,
+};
+use crate::{
+    ParamsFault,
+    limits::{HASH_BUFFER_BYTES, SECTIONS_MAX},
+};
+
+/// "ptau", version, number of sections.
+const HEADER_BYTES: u64 = 12;
+/// Number and length of a section.
+const SECTION_HEADER_BYTES: u64 = 12;
+/// BN254's base field, little-endian.
+const MODULUS: [u8; 32] = [
+    0x47, 0xfd, 0x7c, 0xd8, 0x16, 0x8c, 0x20, 0x3c, 0x8d, 0xca, 0x71, 0x68, 0x91, 0x6a, 0x81, 0x97,
+    0x5d, 0x58, 0x81, 0x81, 0xb6, 0x45, 0x50, 0xb8, 0x29, 0xa0, 0x31, 0xe1, 0x72, 0x4e, 0x64, 0x30,
+];
+/// Powers that snarkjs makes files for, at most.
+const POWER_MAX: u32 = 28;
+
+/// Where the points of a file stand.
+struct Places {
+    g1: u64,
+    g2: u64,
+}
+
+/// Reads 2^k powers, or all that the file has. Sizes, curve and the published hash are looked at before any point is.
+pub(super) fn read(
+    file: &mut (impl Read + Seek),
+    length: u64,
+    k: Option<u32>,
+) -> Result<Powers, ParamsFault> {
+    let (power, places) = places(file, length)?;
+    let k = rows(power, k)?;
+    let found = hash(file)?;
+    if published::hash(power) != Some(found.as_str()) {
+        return Err(ParamsFault::Unpublished {
+            found,
+            file: published::file(k),
+        });
+    }
+    file.seek(SeekFrom::Start(places.g1)).map_err(at("read"))?;
+    let g1 = read_g1(file, 1 << k)?;
+    file.seek(SeekFrom::Start(places.g2)).map_err(at("read"))?;
+    let powers = Powers {
+        g1,
+        g2: read_g2(file)?,
+    };
+    check_powers(&powers)?;
+    Ok(powers)
+}
+
+/// Finds the power and the points, and holds every length to the file's own.
+fn places(file: &mut (impl Read + Seek), length: u64) -> Result<(u32, Places), ParamsFault> {
+    let within = |end: u64| match end <= length {
+        true => Ok(()),
+        false => Err(ParamsFault::Cut {
+            needed: end,
+            found: length,
+        }),
+    };
+    within(HEADER_BYTES)?;
+    file.seek(SeekFrom::Start(8)).map_err(at("read"))?;
+    let count = number(file)?;
+    if count > SECTIONS_MAX {
+        return Err(ParamsFault::Unknown);
+    }
+    let (mut power, mut g1, mut g2) = (None, None, None);
+    let mut start = HEADER_BYTES;
+    for _ in 0..count {
+        let body = start.saturating_add(SECTION_HEADER_BYTES);
+        within(body)?;
+        file.seek(SeekFrom::Start(start)).map_err(at("read"))?;
+        let kind = number(file)?;
+        let bytes = u64::from(number(file)?) | u64::from(number(file)?) << 32;
+        start = body.saturating_add(bytes);
+        within(start)?;
+        match kind {
+            1 => power = Some(header(file)?),
+            2 => g1 = Some((body, bytes)),
+            3 => g2 = Some((body, bytes)),
+            _ => {}
+        }
+    }
+    let (Some(power), Some(g1), Some(g2)) = (power, g1, g2) else {
+        return Err(ParamsFault::Unknown);
+    };
+    // 2 * 2^power - 1 points in the first group, 2^power in the second.
+    let points = [(2_u64 << power) - 1, 1 << power];
+    if [g1.1, g2.1] != [points[0] * G1_BYTES, points[1] * G2_BYTES] {
+        return Err(ParamsFault::Unknown);
+    }
+    Ok((power, Places { g1: g1.0, g2: g2.0 }))
+}
+
+/// The curve's base field and the power.
+fn header(file: &mut impl Read) -> Result<u32, ParamsFault> {
+    let mut modulus = [0; 32];
+    if number(file)? != 32 {
+        return Err(ParamsFault::Curve);
+    }
+    file.read_exact(&mut modulus).map_err(at("read"))?;
+    if modulus != MODULUS {
+        return Err(ParamsFault::Curve);
+    }
+    match number(file)? {
+        power @ 1..=POWER_MAX => Ok(power),
+        _ => Err(ParamsFault::Unknown),
+    }
+}
+
+fn number(file: &mut impl Read) -> Result<u32, ParamsFault> {
+    let mut bytes = [0; 4];
+    file.read_exact(&mut bytes).map_err(at("read"))?;
+    Ok(u32::from_le_bytes(bytes))
+}
+
+/// BLAKE2b-512 of the whole file.
+fn hash(file: &mut (impl Read + Seek)) -> Result<String, ParamsFault> {
+    file.seek(SeekFrom::Start(0)).map_err(at("read"))?;
+    let mut state = blake2b_simd::State::new();
+    let mut buffer = vec![0; HASH_BUFFER_BYTES];
+    loop {
+        let read = file.read(&mut buffer).map_err(at("read"))?;
+        match buffer.get(..read) {
+            Some(bytes) if read > 0 => state.update(bytes),
+            _ => return Ok(state.finalize().to_hex().to_string()),
+        };
+    }
+}

@@ -1,0 +1,90 @@
+//! The parts of a proof, and so its exact length.
+//!
+//! halo2-axiom's verifiers ignore bytes after a proof, natively and in a contract. Here a proof has one
+//! length, which follows from the circuit's columns, queries and degree.
+
+use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::VerifyingKey};
+
+/// Bytes of a scalar, and of a coordinate.
+pub(crate) const SCALAR_BYTES: u64 = 32;
+
+/// For which verifiers a proof is. One key serves both; the proofs are not the same.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProofFormat {
+    /// For halo2-axiom's own verifier: points take 32 bytes, challenges come from BLAKE2b.
+    Halo2,
+    /// For a contract on Ethereum and chains like it: points take 64 bytes, challenges come from
+    /// Keccak-256, numbers are big-endian.
+    Evm,
+}
+
+/// The parts of a proof, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Parts {
+    /// Commitments to the columns and to what the arguments make of them.
+    commitments: u64,
+    /// Evaluations at one random point and its neighbours.
+    evaluations: u64,
+    /// Commitments that prove the evaluations.
+    openings: u64,
+}
+
+// === impl ProofFormat ===
+
+impl ProofFormat {
+    fn point_bytes(self) -> u64 {
+        match self {
+            Self::Halo2 => SCALAR_BYTES,
+            Self::Evm => 2 * SCALAR_BYTES,
+        }
+    }
+}
+
+// === impl Parts ===
+
+impl Parts {
+    pub(crate) fn of(key: &VerifyingKey<G1Affine>) -> Self {
+        let system = key.cs();
+        let degree = length(system.degree());
+        let lookups = length(system.lookups().len());
+        let permutation = length(system.permutation().get_columns().len());
+        // The permutation's columns are multiplied in sets that keep within the degree.
+        let sets = permutation.div_ceil(degree.saturating_sub(2).max(1));
+        let commitments = [
+            length(system.num_advice_columns()),
+            lookups * 3, // permuted input and table, and the product
+            sets,
+            1,                        // random polynomial
+            degree.saturating_sub(1), // pieces of the quotient
+        ];
+        let evaluations = [
+            length(system.advice_queries().len()),
+            length(system.fixed_queries().len()),
+            1, // random polynomial
+            permutation,
+            (sets * 3).saturating_sub(1), // two for each set, a third for all but the last
+            lookups * 5,
+        ];
+        Self {
+            commitments: commitments.iter().sum(),
+            evaluations: evaluations.iter().sum(),
+            openings: 2,
+        }
+    }
+
+    /// The length of every proof.
+    pub(crate) fn bytes(self, format: ProofFormat) -> u64 {
+        let points = self.commitments + self.openings;
+        points * format.point_bytes() + self.evaluations * SCALAR_BYTES
+    }
+
+    /// Where the evaluations begin and end.
+    pub(crate) fn evaluations(self, format: ProofFormat) -> [u64; 2] {
+        let start = self.commitments * format.point_bytes();
+        [start, start + self.evaluations * SCALAR_BYTES]
+    }
+}
+
+pub(crate) fn length(items: usize) -> u64 {
+    items.try_into().unwrap_or(u64::MAX)
+}

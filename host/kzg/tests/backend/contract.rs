@@ -1,0 +1,161 @@
+//! Contracts, compiled by solc and run in an EVM: each accepts its circuit's proofs and nothing else.
+
+use std::{path::Path, sync::Arc};
+
+use aureole_ir::Field;
+use aureole_kzg::{CONTRACT_BYTES_MAX, Forgeable, Params, ParamsDir, ProofFormat, ProvingKeys};
+use aureole_power::{K, Power};
+use aureole_prover::check;
+use halo2_axiom::halo2curves::bn256::Fr;
+
+use crate::{
+    conformance::{K as RANDOM_K, params},
+    degree::with_max_degree,
+    evm::call,
+    random::{Made, Spec},
+    record,
+    wide::{self, Wide},
+};
+
+/// A few of the random circuits: with and without gates, lookups and instance columns, and with higher
+/// degrees than they need (5, 8 and 27).
+const SEEDS: [u64; 4] = [0, 5, 8, 27];
+
+#[test]
+fn a_contract_accepts_only_its_proof_in_its_one_encoding() {
+    let name = "contract::a_contract_accepts_only_its_proof_in_its_one_encoding";
+    with_max_degree(name, 6, || {
+        let circuit = Power::fifth(Some(3));
+        let recorded = record::circuit(&circuit, K, &circuit.instance(), false);
+        let params: Arc<Params<Forgeable>> = Arc::new(Params::make_forgeable(K).unwrap());
+        let proving = ProvingKeys::new(Arc::new(recorded), params).unwrap();
+        let witness = record::witness(&circuit, &circuit.instance());
+        let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+
+        let keys = proving.verifying();
+        let contract = keys.contract().unwrap();
+        let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+        assert_eq!(right.len() as u64, contract.calldata_bytes);
+
+        // Every part of the calldata: the input, a commitment, an evaluation, an opening.
+        let mut wrong: Vec<Vec<u8>> = [31, 60, right.len() / 2, right.len() - 200, right.len() - 1]
+            .into_iter()
+            .map(|at| {
+                let mut changed = right.clone();
+                changed[at] ^= 1;
+                changed
+            })
+            .collect();
+        wrong.push([right.as_slice(), &[0]].concat());
+        wrong.push([right.as_slice(), &[0; 32]].concat());
+        wrong.push(right[..right.len() - 1].to_vec());
+        wrong.push(Vec::new());
+        // The same numbers in another encoding, with the field's modulus added. Stock snark-verifier accepts them.
+        let words = 0..right.len() / 32;
+        wrong.extend(words.map(|word| with_modulus_added(&right, word * 32)));
+
+        let calls = [vec![right], wrong].concat();
+        let gas = call(&contract, &calls);
+        assert!(gas[0].is_some());
+        assert!(gas[1..].iter().all(Option::is_none), "{gas:?}");
+    });
+}
+
+#[test]
+fn from_a_ceremonys_file_to_a_contract_that_tells_a_proof_from_a_forged_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let kept = ParamsDir::open(folder.path()).unwrap();
+    let file = "tests/data/powersOfTau28_hez_final_08.ptau";
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
+    kept.import(&file, None).unwrap();
+
+    let circuit = Power {
+        exponent: 3,
+        secret: Some(7),
+        claim: None,
+    };
+    let recorded = Arc::new(record::circuit(&circuit, K, &circuit.instance(), false));
+    let witness = record::witness(&circuit, &circuit.instance());
+    check(&recorded, &witness).unwrap();
+    let params = kept.get(recorded.shape().k).unwrap();
+    let proving = ProvingKeys::new(recorded, params).unwrap();
+    let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+
+    let keys = proving.verifying();
+    let contract = keys.contract().unwrap();
+    assert!(contract.source.contains("\ncontract Halo2Verifier {"));
+    let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+    // Another public input, and another proof.
+    let forged = [31, right.len() - 1].map(|at| {
+        let mut forged = right.clone();
+        forged[at] ^= 1;
+        forged
+    });
+    let gas = call(&contract, &[vec![right], forged.to_vec()].concat());
+    assert!(matches!(gas[..], [Some(_), None, None]), "{gas:?}");
+}
+
+#[test]
+fn a_contract_for_twenty_advice_columns_still_fits_ethereum() {
+    let circuit = Wide {
+        secret: Some(Fr::from(3)),
+    };
+    let recorded = record::circuit(&circuit, wide::K, &circuit.instance(), true);
+    let params: Arc<Params<Forgeable>> = Arc::new(Params::make_forgeable(wide::K).unwrap());
+    let proving = ProvingKeys::new(Arc::new(recorded), params).unwrap();
+    let witness = record::witness(&circuit, &circuit.instance());
+    let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+    let keys = proving.verifying();
+    let contract = keys.contract().unwrap();
+    assert!(contract.code_bytes <= CONTRACT_BYTES_MAX);
+    let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+    let forged = [31, right.len() / 2, right.len() - 1].map(|at| {
+        let mut forged = right.clone();
+        forged[at] ^= 1;
+        forged
+    });
+    let gas = call(&contract, &[vec![right], forged.to_vec()].concat());
+    assert!(matches!(gas[..], [Some(_), None, None, None]), "{gas:?}");
+}
+
+#[test]
+fn contracts_of_random_circuits_accept_their_proofs() {
+    let name = "contract::contracts_of_random_circuits_accept_their_proofs";
+    with_max_degree(name, 129, || {
+        for seed in SEEDS {
+            let spec = Arc::new(Spec::new(seed));
+            let made = |known| Made {
+                spec: Arc::clone(&spec),
+                known,
+            };
+            let recorded = record::circuit(&made(false), RANDOM_K, &spec.instance, false);
+            let proving = ProvingKeys::new(Arc::new(recorded), params()).unwrap();
+            let witness = record::witness(&made(true), &spec.instance);
+            let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+            let keys = proving.verifying();
+            let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+            let mut wrong = right.clone();
+            wrong[right.len() / 2] ^= 1;
+            let calls = [right, wrong];
+            let (contract, small) = (keys.contract(), keys.small_contract());
+            for contract in [contract.unwrap(), small.unwrap()] {
+                let gas = call(&contract, &calls);
+                assert!(gas[0].is_some() && gas[1].is_none(), "{seed}: {gas:?}");
+            }
+        }
+    });
+}
+
+/// Adds the modulus to the big-endian number that begins there.
+fn with_modulus_added(calldata: &[u8], at: usize) -> Vec<u8> {
+    let mut changed = calldata.to_vec();
+    let number = changed[at..at + 32].iter_mut().rev();
+    let mut carry = 0_u16;
+    for (byte, added) in number.zip(Field::Bn254Scalar.modulus()) {
+        carry += u16::from(*byte) + u16::from(added);
+        *byte = carry as u8;
+        carry >>= 8;
+    }
+    assert_eq!(carry, 0, "the number fits 32 bytes");
+    changed
+}

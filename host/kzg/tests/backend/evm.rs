@@ -1,0 +1,35 @@
+//! Deploys a contract and compares its size and gas with the estimates.
+
+use aureole_kzg::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
+use aureole_servers::{Call, Solidity};
+use serde_json::Value;
+
+/// Calls a contract. Returns the gas of each call, or nothing where the contract reverted.
+pub(crate) fn call(contract: &Contract, calls: &[Vec<u8>]) -> Vec<Option<u64>> {
+    let solidity = Solidity {
+        source: &contract.source,
+        solc: SOLC_VERSION,
+        settings: SOLC_SETTINGS,
+    };
+    let deployed = solidity.deploy(calls).unwrap();
+    let abi: Value = serde_json::from_str(CONTRACT_ABI).unwrap();
+    assert_eq!(deployed.abi, abi);
+    for call in &deployed.calls {
+        let accepted = matches!(call, Call::Accepted { returned, .. } if returned == "0x");
+        assert!(accepted || call.is_reverted(), "{call:?}");
+    }
+    let gas: Vec<Option<u64>> = deployed.calls.iter().map(Call::gas).collect();
+    let accepted = gas.iter().flatten().copied().next();
+    eprintln!(
+        "contract: {} B, {accepted:?} gas; estimated: {} B, {} gas",
+        deployed.code_bytes, contract.code_bytes, contract.gas
+    );
+    assert!(is_near(contract.code_bytes, deployed.code_bytes));
+    assert!(accepted.is_none_or(|gas| is_near(contract.gas, gas)));
+    gas
+}
+
+/// Whether an estimate is right within 2%. Zeros in a proof cost less gas than other bytes.
+fn is_near(estimate: u64, real: u64) -> bool {
+    estimate.abs_diff(real) <= real / 50
+}

@@ -1,0 +1,197 @@
+//! The commands of the ledger, and [`State::apply`].
+//!
+//! Each command is a struct in one of the files below, with its fields and its `apply`. `apply` never
+//! panics or stops half-way, and depends only on its arguments. A refused command changes nothing.
+//! Applying an accepted command again returns the same outcome, so a proposer that missed the answer
+//! can repeat it.
+
+#![allow(
+    clippy::result_large_err,
+    reason = "a refusal is returned once, up to `apply`; a box would cost an allocation for each"
+)]
+
+mod attempts;
+mod ceremony;
+mod circuits;
+mod cluster;
+mod endings;
+mod log;
+mod plugins;
+mod quotas;
+mod shares;
+mod sharing;
+mod tasks;
+mod tenants;
+mod trust;
+mod verifying_keys;
+mod webhooks;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::attempts::{
+    Acceptance, AttemptRef, CompleteTask, Completion, LeaseTask, RenewLeases,
+};
+pub use self::ceremony::KeepParams;
+pub use self::circuits::RegisterCircuit;
+pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
+pub use self::endings::{ExpireLease, ExpireTask, Expiry, FailAttempt, OutgrowWorker, RefuseTask};
+pub use self::plugins::{RegisterPlugin, SignPlugin};
+pub use self::shares::SetWeight;
+pub use self::sharing::{RetirePlugin, SharePlugin};
+pub use self::tasks::{CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitTask};
+pub use self::tenants::{CreateKey, PutTenant, RevokeKey};
+pub use self::trust::TrustWorker;
+pub use self::verifying_keys::{PublishVerifyingKey, RevokeVerifyingKey};
+pub use self::webhooks::{
+    ChangeWebhook, CreateWebhook, DeleteWebhook, ReplayDelivery, SettleDelivery,
+};
+use crate::{Outcome, Refusal, State};
+
+/// What `apply` of a command returns; a refusal becomes [`Outcome::Refused`].
+type Step = Result<Outcome, Refusal>;
+
+/// Makes [`Command`] from the list of the structs, by the level that each came with. `at` names the field
+/// with the time of the proposal.
+macro_rules! commands {
+    ($(level $level:literal: [$($name:ident $(at $($time:ident).+)?,)*])*) => {
+        /// A change of the facts, proposed by the leader.
+        ///
+        /// A log is read back by position. So commands and their fields are only ever appended:
+        /// - A new command keeps old logs readable. It is proposed when every member knows it.
+        /// - A new field does not, and raises the version that an encoded command carries.
+        /// - A command that comes to mean something else is a new one. The old one stays as `Old…` for the
+        ///   logs that have it, and is never proposed. If the fields stay as they are, what a command does
+        ///   may depend on the cluster's level instead.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[allow(
+            clippy::large_enum_variant,
+            reason = "few live at a time, and the largest is the one that each task ends with"
+        )]
+        pub enum Command {
+            $($(#[doc = concat!("See `", stringify!($name), "`.")] $name($name),)*)*
+        }
+
+        $($(impl From<$name> for Command {
+            fn from(command: $name) -> Self {
+                Self::$name(command)
+            }
+        })*)*
+
+        impl Command {
+            /// Returns the command's name in logs.
+            pub const fn name(&self) -> &'static str {
+                match self {
+                    $($(Self::$name(_) => stringify!($name),)*)*
+                }
+            }
+
+            /// Returns the level that the command came with: a build of a lower one stops at it.
+            pub const fn level(&self) -> u32 {
+                let came_with = match self {
+                    $($(Self::$name(_) => $level,)*)*
+                };
+                match self {
+                    Self::RecordAct(record) => record.act.level(),
+                    _ => came_with,
+                }
+            }
+
+            fn apply(&self, state: &mut State) -> Step {
+                match self {
+                    $($(Self::$name(command) => {
+                        let outcome = command.apply(state)?;
+                        $(state.advance_time(command.$($time).+);)?
+                        Ok(outcome)
+                    })*)*
+                }
+            }
+        }
+    };
+}
+
+commands! {
+    level 0: [
+        RegisterPlugin at now,
+        RegisterCircuit at now,
+        SubmitTask at now,
+        LeaseTask at now,
+        RenewLeases at now,
+        CompleteTask at now,
+        FailAttempt at now,
+        ExpireLease at now,
+        CancelTask at now,
+        RetirePlugin at now,
+        Unused10,
+        SignPlugin,
+        ExpireTask at now,
+        SetWeight,
+        ReserveWorker,
+        PutTenant at now,
+        CreateKey at key.created_at,
+        RevokeKey at now,
+        SharePlugin at now,
+        Unused19,
+        Unused20,
+        Unused21,
+        CreateWebhook at webhook.created_at,
+        DeleteWebhook,
+        SettleDelivery at now,
+        ReplayDelivery at now,
+        ArchiveActs,
+        OutgrowWorker at now,
+        RefuseTask at now,
+        ForgetTasks at now,
+        PublishVerifyingKey at now,
+        RevokeVerifyingKey at now,
+        TrustWorker at now,
+        RecordAct,
+    ]
+    level 1: [
+        MarkArchive,
+        RaiseLevel,
+    ]
+    level 3: [
+        ChangeWebhook at now,
+    ]
+    level 4: [
+        KeepParams at now,
+    ]
+}
+
+/// Keeps a number in the log's format that no release used. It has no value, and no bytes decode to one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Unused<const NUMBER: u8> {}
+
+type Unused10 = Unused<10>;
+type Unused19 = Unused<19>;
+type Unused20 = Unused<20>;
+type Unused21 = Unused<21>;
+
+// === impl Unused ===
+
+impl<const NUMBER: u8> Unused<NUMBER> {
+    fn apply(self, _: &mut State) -> Step {
+        match self {}
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Applies a command.
+    pub fn apply(&mut self, command: &Command) -> Outcome {
+        command.apply(self).unwrap_or_else(Outcome::Refused)
+    }
+}
+
+/// Refuses to let a count pass its limit.
+fn within(item: &str, value: u64, max: u64) -> Result<(), Refusal> {
+    if value > max {
+        return Err(Refusal::Limit {
+            item: item.to_owned(),
+            value,
+            max,
+        });
+    }
+    Ok(())
+}

@@ -1,0 +1,427 @@
+//! Attempts: lease, renewal, and the end with a result. `endings` has the ends without a result.
+//!
+//! ```text
+//!            lease                 complete
+//!  queued ──────────▶ leased ─────────────────────▶ done
+//!    ▲                │ ▲  │ fail, final
+//!    │        lease   │ │  ├────────────────────────▶ failed
+//!    │   (speculative)▼ │  │ fail, retryable             ▲
+//!    │             leased  │ expired                     │
+//!    │ budget left  twice  │                             │
+//!    └─────────────────────┴─────────────────────────────┘ budget spent
+//! ```
+//! A lease is fenced by the attempt's number and the worker: only its holder ends it, once. A task
+//! with two attempts takes the first result of either; the other attempt ends with it.
+
+use aureole_receipts::Salt;
+use serde::{Deserialize, Serialize};
+
+use super::Step;
+use crate::estimate::thread_ms;
+use crate::limits::{ATTEMPT_ESTIMATES_MAX, ATTEMPT_MS_MIN, ATTEMPT_RECORDS_MAX, THREADS_MAX};
+use crate::{
+    Accepted, Attempt, CircuitFacts, Digest, Lease, Millis, Outcome, Problem, Refusal, Stage,
+    State, TaskId, TaskKind, TaskRecord, TaskState, Timings, WorkerId,
+};
+
+/// An attempt at a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct AttemptRef {
+    /// The task.
+    pub task: TaskId,
+    /// The attempt's number.
+    pub attempt: u32,
+}
+
+/// Gives a queued task to a worker, or a running one to a second worker as well.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LeaseTask {
+    /// The task.
+    pub task: TaskId,
+    /// One more than its newest attempt.
+    pub attempt: u32,
+    /// The worker that gets it.
+    pub worker: WorkerId,
+    /// When the lease ends unless it is renewed.
+    pub expires_at: Millis,
+    /// When it was proposed.
+    pub now: Millis,
+    /// How many threads the attempt may use.
+    pub threads: u32,
+    /// How much of the worker's memory is set aside for it.
+    pub memory_bytes: u64,
+    /// Whether this is a second attempt beside one that is running: the first result counts.
+    /// Without it a running task is not leased.
+    pub speculative: bool,
+}
+
+/// Extends leases of a worker that is alive.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RenewLeases {
+    /// The worker that has them.
+    pub worker: WorkerId,
+    /// The leases; at most `RENEWALS_MAX`.
+    pub leases: Vec<AttemptRef>,
+    /// The new deadline; never moves one back.
+    pub expires_at: Millis,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Ends a task well. A proof was verified before.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CompleteTask {
+    /// The task.
+    pub task: TaskId,
+    /// The attempt that did it.
+    pub attempt: u32,
+    /// The worker that did it.
+    pub worker: WorkerId,
+    /// The result.
+    pub completion: Completion,
+    /// Microseconds by stage; the ledger adds `Stage::Queue`.
+    pub timings: Timings,
+    /// When it was proposed.
+    pub now: Millis,
+    /// Most memory that the attempt's processes had at once, if the worker measured it.
+    pub peak_memory_bytes: Option<u64>,
+    /// What the leader adds to an accepted proof for the log of proofs.
+    pub acceptance: Acceptance,
+}
+
+/// The result of a task that ended well.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Completion {
+    /// A component is a plugin.
+    PluginInspected {
+        /// Its name.
+        name: String,
+        /// Its version.
+        version: String,
+        /// The description as JSON, in the depot.
+        description: Digest,
+        /// The default parameters as canonical JSON, in the depot.
+        default_params: Option<Digest>,
+        /// The circuit they give. Without default parameters it is ignored.
+        default_circuit: Option<CircuitFacts>,
+    },
+    /// A circuit was built.
+    CircuitPrepared(CircuitFacts),
+    /// A proof was made and verified.
+    Proved {
+        /// The proof, in the depot.
+        proof: Digest,
+        /// The public inputs, in the depot: 32 bytes each, in the circuit's order.
+        public_inputs: Digest,
+    },
+}
+
+/// The data that the leader adds to an accepted proof.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Acceptance {
+    /// Name of the build that verified it, at most [`aureole_receipts::limits::BUILD_BYTES_MAX`].
+    pub verifier: String,
+    /// Randomness for the commitment to its public inputs.
+    pub salt: Salt,
+}
+
+// === impl AttemptRef ===
+
+impl AttemptRef {
+    pub(super) const fn new(task: TaskId, attempt: u32) -> Self {
+        Self { task, attempt }
+    }
+}
+
+// === impl Acceptance ===
+
+impl Acceptance {
+    /// Returns what goes with a result that is no proof.
+    pub const fn none() -> Self {
+        Self {
+            verifier: String::new(),
+            salt: Salt::from_bytes([0; 32]),
+        }
+    }
+}
+
+// === impl LeaseTask ===
+
+impl LeaseTask {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (id, attempt) = (self.task, self.attempt);
+        let task = state.task(&id).ok_or(Refusal::UnknownTask(id))?;
+        let is_own = |lease: &Lease| lease.worker == self.worker;
+        if task.lease_of(attempt).is_some_and(is_own) {
+            return Ok(Outcome::Leased);
+        }
+        state.check_trusted(&self.worker)?;
+        let current = task.attempt;
+        if self.speculative && task.lease().is_some() {
+            if task.lease().is_some_and(is_own) || !task.may_be_doubled() {
+                return Err(Refusal::NotSpeculative(id));
+            }
+        } else if !state.may_be_leased(task, self.now) {
+            return Err(Refusal::NotWaiting(id));
+        }
+        if current.checked_add(1) != Some(attempt) {
+            return Err(Refusal::StaleAttempt {
+                task: id,
+                attempt,
+                current,
+            });
+        }
+        let (tenant, charge) = (task.tenant.clone(), state.charge_of(&task.kind));
+        state.charge(&tenant, charge, self.now);
+        state.update_task(&id, |task| self.write(task, charge));
+        Ok(Outcome::Leased)
+    }
+
+    /// Writes the lease into a task that may have it.
+    fn write(&self, task: &mut TaskRecord, charge: u64) {
+        let lease = Lease {
+            attempt: self.attempt,
+            worker: self.worker.clone(),
+            leased_at: self.now,
+            expires_at: self.expires_at,
+            threads: self.threads.clamp(1, THREADS_MAX),
+            memory_bytes: self.memory_bytes,
+            charge,
+        };
+        if task.attempts.len() >= ATTEMPT_RECORDS_MAX {
+            // At most two run, so there is one that ended.
+            if let Some(oldest) = task.attempts.iter().position(|old| old.ended_at.is_some()) {
+                task.attempts.remove(oldest);
+            }
+        }
+        // Most tasks have one, and there are many tasks.
+        task.attempts.reserve_exact(1);
+        task.attempts.push(Attempt {
+            attempt: self.attempt,
+            worker: self.worker.clone(),
+            leased_at: self.now,
+            ended_at: None,
+            problem: None,
+        });
+        task.attempt = self.attempt;
+        if matches!(task.state, TaskState::Leased(_)) {
+            task.second = Some(lease);
+        } else {
+            task.state = TaskState::Leased(lease);
+        }
+    }
+}
+
+// === impl RenewLeases ===
+
+impl RenewLeases {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let mut lost = Vec::new();
+        for attempt in &self.leases {
+            if state.check_holder(*attempt, &self.worker).is_err() {
+                lost.push(*attempt);
+                continue;
+            }
+            let longest = state.longest(&attempt.task);
+            state.update_task(&attempt.task, |task| {
+                if let Some(lease) = lease_mut(task, attempt.attempt) {
+                    let last = lease.leased_at.saturating_add(longest);
+                    lease.expires_at = lease.expires_at.max(self.expires_at.min(last));
+                }
+            });
+        }
+        Ok(Outcome::Renewed { lost })
+    }
+}
+
+// === impl CompleteTask ===
+
+impl CompleteTask {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (id, now) = (self.task, self.now);
+        let attempt = AttemptRef::new(id, self.attempt);
+        if state.check_completion(attempt, &self.worker, &self.completion)? {
+            return Ok(Outcome::Completed {
+                stop: Vec::new(),
+                leaf: None,
+            });
+        }
+        let (task, lease) = state.check_running(attempt)?;
+        let (kind, threads, lease) = (task.kind, lease.threads, lease.clone());
+        let tenant = task.tenant.clone();
+        let queued_ms = lease.leased_at.saturating_sub(task.submitted_at);
+        let stop = others(task, self.attempt);
+        let leaf = state.append_leaf(id, &self.completion, &self.acceptance, now)?;
+        let rejection = state.settle(kind, &self.completion, now);
+        self.measure(state, &kind, threads);
+        state.settle_charge(&tenant, &lease, thread_ms(&self.timings, threads), now);
+        state.end_attempt_record(attempt, rejection.clone(), now);
+        state.update_task(&id, |task| {
+            task.timings.clone_from(&self.timings);
+            task.timings
+                .insert(Stage::Queue, queued_ms.saturating_mul(1000));
+            task.accepted = leaf.as_deref().map(|appended| Accepted {
+                leaf: appended.index,
+                salt: self.acceptance.salt,
+            });
+        });
+        let done = || TaskState::Done(self.completion.clone());
+        state.finish_task(&id, rejection.map_or_else(done, TaskState::Failed), now);
+        Ok(Outcome::Completed { stop, leaf })
+    }
+
+    /// Counts what the result took, for the estimates of later ones.
+    fn measure(&self, state: &mut State, kind: &TaskKind, threads: u32) {
+        let (TaskKind::Prove { circuit, .. } | TaskKind::PrepareCircuit { circuit }) = kind else {
+            return;
+        };
+        let work = state
+            .ready_circuit(circuit)
+            .map_or(0, |(_, facts)| facts.work);
+        let Some(record) = state.circuit_mut(circuit) else {
+            return;
+        };
+        let measured = &mut record.measured;
+        if matches!(kind, TaskKind::PrepareCircuit { .. }) {
+            measured.count_keygen(&self.timings);
+            return;
+        }
+        measured.count(&self.timings, threads, self.peak_memory_bytes);
+        let prove_us = measured.prove_us;
+        state.facts_mut().pace.count(work, prove_us);
+    }
+}
+
+// === impl State ===
+
+impl State {
+    fn may_be_leased(&self, task: &TaskRecord, now: Millis) -> bool {
+        let TaskState::Queued { not_before } = task.state else {
+            return false;
+        };
+        let ready = match task.kind {
+            TaskKind::Prove { circuit, .. } => self.ready_circuit(&circuit).is_some(),
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => true,
+        };
+        ready && not_before <= now
+    }
+
+    /// Returns how long an attempt at a task may last, however often its lease is renewed.
+    fn longest(&self, id: &TaskId) -> Millis {
+        let estimate = self.task(id).map_or(0, |task| {
+            let threads = task.leases().map(|lease| lease.threads).min();
+            let estimate = self.estimate(&task.kind, threads.unwrap_or(1), false);
+            estimate.duration_ms
+        });
+        estimate
+            .saturating_mul(ATTEMPT_ESTIMATES_MAX)
+            .max(ATTEMPT_MS_MIN)
+    }
+
+    /// Refuses a worker that does not have the attempt's lease.
+    pub(super) fn check_holder(
+        &self,
+        attempt: AttemptRef,
+        worker: &WorkerId,
+    ) -> Result<(&TaskRecord, &Lease), Refusal> {
+        let (task, lease) = self.check_running(attempt)?;
+        if lease.worker != *worker {
+            let AttemptRef { task, attempt } = attempt;
+            return Err(Refusal::ForeignLease { task, attempt });
+        }
+        Ok((task, lease))
+    }
+
+    /// Refuses an attempt that is not running.
+    pub(super) fn check_running(
+        &self,
+        AttemptRef { task: id, attempt }: AttemptRef,
+    ) -> Result<(&TaskRecord, &Lease), Refusal> {
+        let task = self.unfinished(&id)?;
+        match task.lease_of(attempt) {
+            Some(lease) => Ok((task, lease)),
+            None if task.attempt == attempt => Err(Refusal::NotLeased(id)),
+            None => Err(Refusal::StaleAttempt {
+                task: id,
+                attempt,
+                current: task.attempt,
+            }),
+        }
+    }
+
+    /// Checks whether a result would be accepted. Returns `true` when it was accepted before and is sent
+    /// again because the answer got lost.
+    ///
+    /// # Errors
+    /// The refusal that applying it would give.
+    pub fn check_completion(
+        &self,
+        attempt: AttemptRef,
+        worker: &WorkerId,
+        completion: &Completion,
+    ) -> Result<bool, Refusal> {
+        let repeated = self.task(&attempt.task).is_some_and(|task| {
+            let won = |record: &Attempt| {
+                record.attempt == attempt.attempt
+                    && record.worker == *worker
+                    && record.problem.is_none()
+            };
+            task.completion() == Some(completion) && task.attempts.iter().any(won)
+        });
+        if repeated {
+            return Ok(true);
+        }
+        let (task, _) = self.check_holder(attempt, worker)?;
+        let fits = matches!(
+            (task.kind, completion),
+            (
+                TaskKind::InspectPlugin { .. },
+                Completion::PluginInspected { .. }
+            ) | (
+                TaskKind::PrepareCircuit { .. },
+                Completion::CircuitPrepared(_)
+            ) | (TaskKind::Prove { .. }, Completion::Proved { .. })
+        );
+        if fits {
+            Ok(false)
+        } else {
+            Err(Refusal::CompletionMismatch(attempt.task))
+        }
+    }
+
+    /// Applies a result to its plugin or circuit. A result of the right kind may still be unusable: then the
+    /// task fails with the problem that is returned.
+    fn settle(&mut self, kind: TaskKind, completion: &Completion, now: Millis) -> Option<Problem> {
+        match (kind, completion) {
+            (TaskKind::InspectPlugin { plugin }, Completion::PluginInspected { .. }) => {
+                let problem = self.finish_inspection(plugin, completion, now).err()?;
+                self.reject_plugin(&plugin, &problem);
+                Some(problem)
+            }
+            (TaskKind::PrepareCircuit { circuit }, Completion::CircuitPrepared(facts)) => {
+                self.finish_preparation(&circuit, *facts, now);
+                None
+            }
+            // A proof changes nothing but its task; other pairs were refused before.
+            _ => None,
+        }
+    }
+}
+
+fn lease_mut(task: &mut TaskRecord, attempt: u32) -> Option<&mut Lease> {
+    let first = match &mut task.state {
+        TaskState::Leased(lease) => Some(lease),
+        _ => None,
+    };
+    first
+        .into_iter()
+        .chain(&mut task.second)
+        .find(|lease| lease.attempt == attempt)
+}
+
+/// Returns the attempts that run beside one.
+pub(super) fn others(task: &TaskRecord, attempt: u32) -> Vec<AttemptRef> {
+    let mut running = task.running();
+    running.retain(|other| other.attempt != attempt);
+    running
+}

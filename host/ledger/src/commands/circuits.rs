@@ -1,0 +1,116 @@
+//! Circuits: registration, and the end of their preparation.
+
+use serde::{Deserialize, Serialize};
+
+use super::Step;
+use crate::task::new_task;
+use crate::{
+    CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest, Measured, Millis, Outcome,
+    PluginRecord, PluginState, Problem, Refusal, State, TaskId, TaskKind, TaskState, TenantId,
+    UnderWay,
+};
+
+/// Makes a circuit of a ready plugin known and queues its preparation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisterCircuit {
+    /// The plugin.
+    pub plugin: Digest,
+    /// The parameters as canonical JSON, in the depot.
+    pub params: Digest,
+    /// Fresh id for the preparation; unused when the circuit is known.
+    pub task: TaskId,
+    /// When it was proposed.
+    pub now: Millis,
+    /// The tenant whose share the preparation uses.
+    pub tenant: TenantId,
+}
+
+// === impl RegisterCircuit ===
+
+impl RegisterCircuit {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (plugin, params, task, now) = (self.plugin, self.params, self.task, self.now);
+        let tenant = &self.tenant;
+        state.check_active(tenant)?;
+        state.check_usable(&plugin, tenant)?;
+        let circuit = CircuitId::of(&plugin, &params);
+        let known = state.circuit(&circuit);
+        let registered_at = known.map_or(now, |record| record.registered_at);
+        let owner = known.map_or(tenant, |record| &record.tenant).clone();
+        if let Some(CircuitRecord {
+            task,
+            state: CircuitState::Preparing | CircuitState::Ready(_),
+            ..
+        }) = known
+        {
+            return Ok(Outcome::CircuitRegistered {
+                circuit,
+                task: *task,
+                created: false,
+            });
+        }
+        state.check_fresh(task)?;
+        state.check_circuit_room(tenant, &circuit, &UnderWay::default(), now)?;
+        state.insert_circuit(CircuitRecord {
+            id: circuit,
+            plugin,
+            params,
+            task: Some(task),
+            registered_at,
+            state: CircuitState::Preparing,
+            measured: Measured::default(),
+            tenant: owner,
+        });
+        let kind = TaskKind::PrepareCircuit { circuit };
+        state.insert_task(new_task(task, kind, tenant.clone(), now));
+        Ok(Outcome::CircuitRegistered {
+            circuit,
+            task: Some(task),
+            created: true,
+        })
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Refuses a plugin that the tenant cannot see, or that takes no new work.
+    pub(super) fn check_usable(&self, plugin: &Digest, tenant: &TenantId) -> Result<(), Refusal> {
+        let visible = |plugin: &&PluginRecord| plugin.is_visible_to(tenant);
+        let record = self.plugin(plugin).filter(visible);
+        let record = record.ok_or(Refusal::UnknownPlugin(*plugin))?;
+        match &record.state {
+            PluginState::Ready => Ok(()),
+            PluginState::Inspecting => Err(Refusal::PluginInspecting(*plugin)),
+            PluginState::Retired { .. } => Err(Refusal::PluginRetired(*plugin)),
+            PluginState::Rejected(problem) => Err(Refusal::PluginRejected {
+                plugin: *plugin,
+                problem: problem.clone(),
+            }),
+        }
+    }
+
+    /// Makes a circuit ready and lets the tasks that wait for it into the queue.
+    pub(super) fn finish_preparation(
+        &mut self,
+        circuit: &CircuitId,
+        facts: CircuitFacts,
+        now: Millis,
+    ) {
+        if let Some(record) = self.circuit_mut(circuit) {
+            record.state = CircuitState::Ready(facts);
+        }
+        self.refuse_waiting(circuit, now);
+        self.release_waiting(circuit);
+    }
+
+    /// Rejects a circuit, and fails the tasks that wait for it with the same problem.
+    pub(super) fn reject_circuit(&mut self, circuit: &CircuitId, problem: &Problem, now: Millis) {
+        if let Some(record) = self.circuit_mut(circuit) {
+            record.state = CircuitState::Rejected(problem.clone());
+        }
+        for task in self.waiting_for(circuit) {
+            self.finish_task(&task, TaskState::Failed(problem.clone()), now);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! The cluster itself: administrative acts outside the ledger, the archive, the level.
+
+use serde::{Deserialize, Serialize};
+
+use super::tenants::check_actor;
+use super::{Step, within};
+use crate::limits::SUBJECT_BYTES_MAX;
+use crate::{Act, ArchiveMark, Millis, Outcome, State, TenantId};
+
+/// Records an administrative act that was done outside the ledger: to members, disks or certificates. A
+/// sender that missed the answer repeats it with the same time, and it is recorded once.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordAct {
+    /// What was done.
+    pub act: Act,
+    /// The actor.
+    pub actor: String,
+    /// When it was done, by the clock of the member where it was. The ledger's time does not follow
+    /// it: that is the leader's.
+    pub at: Millis,
+}
+
+/// Notes up to which number the archive has the trail of administrative acts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ArchiveActs {
+    /// The number of the last act that it has.
+    pub through: u64,
+}
+
+/// Notes which archive history is in and how far it has come, before anything is forgotten that was
+/// moved there.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MarkArchive {
+    /// What its database said.
+    pub mark: ArchiveMark,
+}
+
+/// Raises the cluster's level, when every member's build has it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RaiseLevel {
+    /// The level from then on; a lower one changes nothing.
+    pub level: u32,
+}
+
+// === impl RecordAct ===
+
+impl RecordAct {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        check_actor(&self.actor)?;
+        let subject = match &self.act {
+            Act::MemberAdded { address, .. } => address.len(),
+            Act::CertificateSigned { name } => name.len(),
+            _ => 0,
+        };
+        let max = SUBJECT_BYTES_MAX as u64;
+        within("bytes of what an act was done to", subject as u64, max)?;
+        let facts = state.facts_mut();
+        if !facts.trail.has(self.at, &self.actor, &self.act) {
+            // Acts on the cluster belong to no single tenant, so the default tenant, which always
+            // exists, has them.
+            let (concerned, act) = (TenantId::default(), self.act.clone());
+            facts.trail.add(self.at, &self.actor, concerned, act);
+            if let Act::ArchiveAccepted { mark } = self.act {
+                facts.archive = mark;
+            }
+        }
+        Ok(Outcome::ActRecorded)
+    }
+}
+
+// === impl ArchiveActs ===
+
+impl ArchiveActs {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        state.facts_mut().trail.archive(self.through);
+        Ok(Outcome::ActsArchived)
+    }
+}
+
+// === impl MarkArchive ===
+
+impl MarkArchive {
+    /// The first archive that is named is the cluster's. Another one takes its place only by
+    /// [`Act::ArchiveAccepted`].
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let known = state.facts_mut().archive.get_or_insert(self.mark);
+        let noted = known.archive == self.mark.archive;
+        if noted {
+            known.through = known.through.max(self.mark.through);
+        }
+        Ok(Outcome::ArchiveMarked { noted })
+    }
+}
+
+// === impl RaiseLevel ===
+
+impl RaiseLevel {
+    /// The level never falls: what came with it may be in the log.
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let known = &mut state.facts_mut().level;
+        *known = self.level.max(*known);
+        Ok(Outcome::LevelRaised)
+    }
+}

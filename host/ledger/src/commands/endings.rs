@@ -1,0 +1,368 @@
+//! Ends of an attempt without a result: failed, expired and returned ones, and their consequences for the
+//! task.
+
+use serde::{Deserialize, Serialize};
+
+use super::Step;
+use super::attempts::others;
+use crate::limits::{ATTEMPTS_MAX, BACKOFF_FIRST_MS, BACKOFF_MAX_MS, RETURNS_AT_ONCE, RETURNS_MAX};
+use crate::{
+    AttemptRef, Lease, Millis, Outcome, Problem, Refusal, State, TaskId, TaskKind, TaskRecord,
+    TaskState, WorkerId, codes,
+};
+
+/// Ends an attempt without a result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailAttempt {
+    /// The task.
+    pub task: TaskId,
+    /// The attempt.
+    pub attempt: u32,
+    /// The worker that had it.
+    pub worker: WorkerId,
+    /// Why. The code `task.handed_back` makes the attempt not count.
+    pub problem: Problem,
+    /// Whether another attempt could end differently.
+    pub retryable: bool,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Ends an attempt whose worker has too little memory for it. The next one is for a worker that has as much
+/// as this worker found to be needed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OutgrowWorker {
+    /// The task.
+    pub task: TaskId,
+    /// The attempt.
+    pub attempt: u32,
+    /// The worker that had it.
+    pub worker: WorkerId,
+    /// What the worker says.
+    pub problem: Problem,
+    /// The memory that the task needs.
+    pub needed_bytes: u64,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Takes a lease away.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExpireLease {
+    /// The task.
+    pub task: TaskId,
+    /// The attempt.
+    pub attempt: u32,
+    /// Why.
+    pub reason: Expiry,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Why a lease is taken away.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Expiry {
+    /// Its deadline passed.
+    Deadline,
+    /// The worker joined again without it.
+    WorkerRestarted,
+    /// The worker joined again without it after the leader changed or was restarted too: no evidence
+    /// against the task, so the attempt does not count.
+    NodeRestarted,
+}
+
+/// Fails a task whose deadline passed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExpireTask {
+    /// The task.
+    pub task: TaskId,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Fails a queued inspection or preparation that no joined worker has the memory for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefuseTask {
+    /// The task.
+    pub task: TaskId,
+    /// The memory of the largest worker.
+    pub largest_bytes: u64,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// What the end of an attempt costs its task.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cost {
+    /// The task fails at once.
+    Final,
+    /// One of `ATTEMPTS_MAX`, with a back-off.
+    Strike,
+    /// One of `RETURNS_MAX`, without a back-off.
+    Return,
+}
+
+// === impl FailAttempt ===
+
+impl FailAttempt {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let attempt = AttemptRef::new(self.task, self.attempt);
+        state.check_holder(attempt, &self.worker)?;
+        let cost = match (self.retryable, self.problem.code.as_str()) {
+            (true, codes::HANDED_BACK) => Cost::Return,
+            (true, _) => Cost::Strike,
+            (false, _) => Cost::Final,
+        };
+        if self.problem.code == codes::PROOF_INVALID {
+            state.count_invalid(&self.worker, self.now);
+        }
+        Ok(state.end_attempt(attempt, &self.problem, cost, self.now))
+    }
+}
+
+// === impl OutgrowWorker ===
+
+impl OutgrowWorker {
+    /// Remembers what the task needs. The attempt is no evidence against the task, but counts as returned:
+    /// a worker could report this for ever.
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let attempt = AttemptRef::new(self.task, self.attempt);
+        state.check_holder(attempt, &self.worker)?;
+        let needed = state.facts_mut().needs.entry(self.task).or_default();
+        *needed = self.needed_bytes.max(*needed);
+        Ok(state.end_attempt(attempt, &self.problem, Cost::Return, self.now))
+    }
+}
+
+// === impl ExpireLease ===
+
+impl ExpireLease {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let attempt = AttemptRef::new(self.task, self.attempt);
+        let (_, lease) = state.check_running(attempt)?;
+        if self.reason == Expiry::Deadline && self.now < lease.expires_at {
+            return Err(Refusal::LeaseAlive {
+                task: self.task,
+                expires_at: lease.expires_at,
+            });
+        }
+        let worker = &lease.worker;
+        let (cost, code, detail) = match self.reason {
+            Expiry::Deadline => (
+                Cost::Strike,
+                codes::LEASE_EXPIRED,
+                format!("worker {worker} was not heard of before the lease ended"),
+            ),
+            Expiry::WorkerRestarted => (
+                Cost::Strike,
+                codes::WORKER_RESTARTED,
+                format!("worker {worker} came back without the attempt"),
+            ),
+            Expiry::NodeRestarted => (
+                Cost::Return,
+                codes::NODE_RESTARTED,
+                format!(
+                    "worker {worker} came back without the attempt after the leader had changed or \
+                     was restarted"
+                ),
+            ),
+        };
+        Ok(state.end_attempt(attempt, &Problem::new(code, detail), cost, self.now))
+    }
+}
+
+// === impl ExpireTask ===
+
+impl ExpireTask {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let task = state.unfinished(&self.task)?;
+        let passed = |deadline: &Millis| *deadline <= self.now;
+        let Some(deadline) = task.deadline.filter(passed) else {
+            return Err(Refusal::DeadlineAhead(self.task));
+        };
+        let stop = task.running();
+        let where_it_was = if stop.is_empty() { "queued" } else { "running" };
+        let detail =
+            format!("the task was still {where_it_was} when its deadline passed at {deadline} ms");
+        let problem = Problem::new(codes::DEADLINE, detail);
+        state.finish_task(&self.task, TaskState::Failed(problem), self.now);
+        Ok(Outcome::TaskExpired { stop })
+    }
+}
+
+// === impl RefuseTask ===
+
+impl RefuseTask {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (id, largest) = (&self.task, self.largest_bytes);
+        let task = state.unfinished(id)?;
+        let waits = matches!(task.state, TaskState::Queued { .. })
+            && !matches!(task.kind, TaskKind::Prove { .. });
+        let needed = state.needed(id).filter(|needed| waits && *needed > largest);
+        let needed = needed.ok_or(Refusal::NotWaiting(*id))?;
+        let detail = format!(
+            "parameters, keys and a proof of the circuit take about {needed} bytes of memory, the \
+             largest worker has {largest}: make the circuit smaller, or start a larger worker and \
+             send it again"
+        );
+        let problem = Problem::new(codes::CIRCUIT_TOO_LARGE, detail);
+        state.fail_for_good(id, &problem, self.now);
+        Ok(Outcome::TaskRefused)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Ends an attempt without a result: the task goes on with its other attempt if it has one, is
+    /// queued again, or fails when its budget is spent.
+    fn end_attempt(
+        &mut self,
+        attempt: AttemptRef,
+        problem: &Problem,
+        cost: Cost,
+        now: Millis,
+    ) -> Outcome {
+        let id = &attempt.task;
+        self.settle_attempt(attempt, now);
+        self.end_attempt_record(attempt, Some(problem.clone()), now);
+        let Some(task) = self.task(id) else {
+            return Outcome::AttemptEnded {
+                requeued: false,
+                stop: Vec::new(),
+            };
+        };
+        let stop = others(task, attempt.attempt);
+        let strikes = task.strikes + u32::from(cost == Cost::Strike);
+        let returns = task.returns + u32::from(cost == Cost::Return);
+        let verdict = match cost {
+            Cost::Final => Some(problem.clone()),
+            Cost::Strike | Cost::Return => exhausted(strikes, returns, problem),
+        };
+        self.update_task(id, |task| {
+            task.strikes = strikes;
+            task.returns = returns;
+            if verdict.is_none() {
+                let failures = match cost {
+                    Cost::Strike => strikes,
+                    Cost::Return | Cost::Final => returns.saturating_sub(RETURNS_AT_ONCE),
+                };
+                let wait = backoff_ms(failures).map_or(0, |wait| now.saturating_add(wait));
+                release(task, attempt.attempt, wait);
+            }
+        });
+        let Some(verdict) = verdict else {
+            return Outcome::AttemptEnded {
+                requeued: true,
+                stop: Vec::new(),
+            };
+        };
+        self.fail_for_good(id, &verdict, now);
+        Outcome::AttemptEnded {
+            requeued: false,
+            stop,
+        }
+    }
+
+    /// Fails a task, and rejects the plugin that it inspects or the circuit that it prepares.
+    fn fail_for_good(&mut self, id: &TaskId, verdict: &Problem, now: Millis) {
+        let kind = self.task(id).map(|task| task.kind);
+        self.finish_task(id, TaskState::Failed(verdict.clone()), now);
+        match kind {
+            Some(TaskKind::InspectPlugin { plugin }) => self.reject_plugin(&plugin, verdict),
+            Some(TaskKind::PrepareCircuit { circuit }) => {
+                self.reject_circuit(&circuit, verdict, now);
+            }
+            Some(TaskKind::Prove { .. }) | None => {}
+        }
+    }
+
+    /// Corrects what an attempt was charged, when it ends without a result.
+    pub(super) fn settle_attempt(&mut self, AttemptRef { task, attempt }: AttemptRef, now: Millis) {
+        let ended = self.task(&task).and_then(|task| {
+            let lease = task.lease_of(attempt)?;
+            Some((task.tenant.clone(), lease.clone()))
+        });
+        if let Some((tenant, lease)) = ended {
+            self.give_back(&tenant, &lease, now);
+        }
+    }
+
+    /// Corrects what attempts were charged that still run when their task ends.
+    pub(super) fn settle_cut_off(&mut self, id: &TaskId, now: Millis) {
+        let Some(task) = self.task(id) else {
+            return;
+        };
+        let runs = |lease: &&Lease| {
+            let mut records = task.attempts.iter();
+            records.any(|old| old.attempt == lease.attempt && old.ended_at.is_none())
+        };
+        let tenant = task.tenant.clone();
+        let cut_off: Vec<Lease> = task.leases().filter(runs).cloned().collect();
+        for lease in &cut_off {
+            self.give_back(&tenant, lease, now);
+        }
+    }
+
+    /// Records the end of an attempt that is running.
+    pub(super) fn end_attempt_record(
+        &mut self,
+        AttemptRef { task, attempt }: AttemptRef,
+        problem: Option<Problem>,
+        now: Millis,
+    ) {
+        self.update_task(&task, |task| {
+            let record = task.attempts.iter_mut().find(|old| old.attempt == attempt);
+            if let Some(record) = record
+                && record.ended_at.is_none()
+            {
+                record.ended_at = Some(now);
+                record.problem = problem;
+            }
+        });
+    }
+}
+
+/// Takes an attempt's lease away. The task keeps its other lease, or is queued.
+fn release(task: &mut TaskRecord, attempt: u32, not_before: Millis) {
+    if task
+        .second
+        .as_ref()
+        .is_some_and(|lease| lease.attempt == attempt)
+    {
+        task.second = None;
+    } else if task.lease_of(attempt).is_some() {
+        task.state = match task.second.take() {
+            Some(other) => TaskState::Leased(other),
+            None => TaskState::Queued { not_before },
+        };
+    }
+}
+
+/// Says why no further attempt is made, when the budget is spent.
+fn exhausted(strikes: u32, returns: u32, last: &Problem) -> Option<Problem> {
+    let detail = if strikes >= ATTEMPTS_MAX {
+        format!(
+            "{strikes} attempts failed, the last with {}: {}",
+            last.code, last.detail
+        )
+    } else if returns >= RETURNS_MAX {
+        format!(
+            "{returns} attempts were returned unfinished, the last with {}",
+            last.code
+        )
+    } else {
+        return None;
+    };
+    let problem = Problem::new(codes::ATTEMPTS_EXHAUSTED, detail);
+    Some(match &last.path {
+        Some(path) => problem.at(path.clone()),
+        None => problem,
+    })
+}
+
+/// Returns the wait after a number of failures, if there were any: it doubles with each.
+fn backoff_ms(failures: u32) -> Option<Millis> {
+    let doublings = failures.checked_sub(1)?.min(16);
+    Some((BACKOFF_FIRST_MS << doublings).min(BACKOFF_MAX_MS))
+}

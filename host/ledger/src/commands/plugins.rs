@@ -1,0 +1,198 @@
+//! Plugins: registration, and the end of their inspection.
+
+use serde::{Deserialize, Serialize};
+
+use super::Step;
+use crate::plugin::{is_name, is_version};
+use crate::task::new_task;
+use crate::{
+    CircuitId, CircuitRecord, CircuitState, Completion, Digest, Measured, Millis, Outcome,
+    PluginFacts, PluginRecord, PluginState, Problem, Refusal, Signer, State, TaskId, TaskKind,
+    TenantId, UnderWay, codes,
+};
+
+/// Makes a component known and queues its inspection. The bytes are in the depot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisterPlugin {
+    /// The component.
+    pub component: Digest,
+    /// How many bytes it has.
+    pub bytes: u64,
+    /// Fresh id for the inspection; unused when the plugin is known.
+    pub task: TaskId,
+    /// When it was proposed.
+    pub now: Millis,
+    /// The tenant whose share the inspection uses.
+    pub tenant: TenantId,
+}
+
+/// Records the publisher that signed a component. The signature was verified before this was
+/// proposed. The first publisher is kept.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignPlugin {
+    /// The plugin.
+    pub component: Digest,
+    /// The publisher that signed it.
+    pub signer: Signer,
+}
+
+// === impl RegisterPlugin ===
+
+impl RegisterPlugin {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (component, task, tenant) = (self.component, self.task, &self.tenant);
+        state.check_active(tenant)?;
+        let known = state.plugin(&component).cloned();
+        // A tenant that retired the plugin does not get it back when another tenant uploads it
+        // again.
+        let is_left = |plugin: &PluginRecord| plugin.is_retired() && state.has_level_2();
+        let held = known.as_ref().filter(|plugin| !is_left(plugin));
+        let holders = held.map(|plugin| plugin.holders.clone());
+        let mut holders = holders.unwrap_or_default();
+        let none = UnderWay::default();
+        let idle = state.check_plugin_room(tenant, &component, self.bytes, &none, self.now)?;
+        let inspected = known.as_ref().is_some_and(|plugin| plugin.facts.is_some());
+        match known.as_ref().map(|plugin| (plugin.task, &plugin.state)) {
+            Some((task, PluginState::Inspecting | PluginState::Ready)) => {
+                state.hold(&component, tenant, &idle)?;
+                return Ok(Outcome::PluginRegistered {
+                    task,
+                    created: false,
+                });
+            }
+            // A retired plugin that was inspected returns in its old state, for its current owners.
+            Some((task, PluginState::Retired { .. })) if inspected => {
+                state.hold(&component, tenant, &idle)?;
+                if let Some(plugin) = state.plugin_mut(&component) {
+                    plugin.state = PluginState::Ready;
+                    plugin.holders.retain(|holder, _| holder == tenant);
+                }
+                return Ok(Outcome::PluginRegistered {
+                    task,
+                    created: false,
+                });
+            }
+            // The inspection may end differently now: limits are raised, crashes have causes.
+            Some((_, PluginState::Rejected(_) | PluginState::Retired { .. })) | None => {}
+        }
+        state.check_fresh(task)?;
+        state.leave_plugins(&idle, tenant);
+        holders.entry(tenant.clone()).or_default();
+        let known = known.as_ref();
+        state.insert_plugin(PluginRecord {
+            component,
+            bytes: self.bytes,
+            registered_at: known.map_or(self.now, |plugin| plugin.registered_at),
+            task,
+            state: PluginState::Inspecting,
+            facts: known.and_then(|plugin| plugin.facts.clone()),
+            signer: known.and_then(|plugin| plugin.signer),
+            holders,
+        });
+        let kind = TaskKind::InspectPlugin { plugin: component };
+        state.insert_task(new_task(task, kind, tenant.clone(), self.now));
+        Ok(Outcome::PluginRegistered {
+            task,
+            created: true,
+        })
+    }
+}
+
+// === impl SignPlugin ===
+
+impl SignPlugin {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let plugin = state.plugin_mut(&self.component);
+        let plugin = plugin.ok_or(Refusal::UnknownPlugin(self.component))?;
+        plugin.signer.get_or_insert(self.signer);
+        Ok(Outcome::PluginSigned)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Refuses the id of a known task.
+    pub(super) fn check_fresh(&self, task: TaskId) -> Result<(), Refusal> {
+        match self.task(&task) {
+            Some(_) => Err(Refusal::TaskExists(task)),
+            None => Ok(()),
+        }
+    }
+
+    /// Makes a plugin ready, or says why it is rejected after all: its name is malformed, or taken
+    /// by other bytes.
+    pub(super) fn finish_inspection(
+        &mut self,
+        component: Digest,
+        completion: &Completion,
+        now: Millis,
+    ) -> Result<(), Problem> {
+        let Completion::PluginInspected {
+            name,
+            version,
+            description,
+            default_params,
+            default_circuit,
+        } = completion
+        else {
+            return Ok(());
+        };
+        if !is_name(name) {
+            let detail = "the plugin's name must have 1 to 63 of the characters a-z 0-9 -";
+            return Err(Problem::new(codes::PLUGIN_NAME, detail));
+        }
+        if !is_version(version) {
+            let detail = "the plugin's version must be a semantic version of at most 64 bytes";
+            return Err(Problem::new(codes::PLUGIN_VERSION, detail));
+        }
+        if let Err(owner) = self.claim_for_holders(component, (name.as_str(), version.as_str())) {
+            let detail = format!(
+                "{name} {version} is the plugin {owner} already; \
+                 give the changed plugin another version"
+            );
+            return Err(Problem::new(codes::VERSION_IMMUTABLE, detail));
+        }
+        let holders = self.plugin(&component).map(|plugin| &plugin.holders);
+        let owner = holders.and_then(|holders| holders.keys().next().cloned());
+        let owner = owner.unwrap_or_default();
+        let circuit = default_params.zip(*default_circuit).map(|(params, facts)| {
+            let id = CircuitId::of(&component, &params);
+            let state = CircuitState::Ready(facts);
+            // Facts of a circuit never change once they are known: proofs were verified by them.
+            if self.ready_circuit(&id).is_none() {
+                self.insert_circuit(CircuitRecord {
+                    id,
+                    plugin: component,
+                    params,
+                    task: None,
+                    registered_at: now,
+                    state,
+                    measured: Measured::default(),
+                    tenant: owner.clone(),
+                });
+            }
+            id
+        });
+        if let Some(plugin) = self.plugin_mut(&component) {
+            plugin.state = PluginState::Ready;
+            plugin.facts = Some(PluginFacts {
+                name: name.clone(),
+                version: version.clone(),
+                description: *description,
+                default_params: *default_params,
+                default_circuit: circuit,
+            });
+        }
+        Ok(())
+    }
+
+    /// Rejects a plugin whose inspection failed, unless it was retired in the meantime.
+    pub(super) fn reject_plugin(&mut self, component: &Digest, problem: &Problem) {
+        if let Some(plugin) = self.plugin_mut(component)
+            && plugin.state == PluginState::Inspecting
+        {
+            plugin.state = PluginState::Rejected(problem.clone());
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Enforces the quotas of tenants and the limits of the ledger.
+//!
+//! Each rule is checked twice: before data is stored, together with the tenant's other running
+//! uploads, and again by `apply`, before it changes anything.
+
+use super::within;
+use crate::limits::{
+    CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, COMPONENT_BYTES_MAX, PLUGINS_MAX, PLUGINS_OF_TENANT_MAX,
+    TASKS_MAX, VERIFYING_KEY_NAMES_OF_TENANT_MAX,
+};
+use crate::quota::CORE_WINDOW_MS;
+use crate::{
+    CircuitId, Digest, Millis, PluginRecord, PluginState, QuotaItem, Refusal, State, TenantId,
+    UnderWay,
+};
+
+// === impl State ===
+
+impl State {
+    /// Refuses a task that would exceed one of its tenant's quotas or the limit of live tasks.
+    pub(super) fn check_task_room(
+        &self,
+        tenant: &TenantId,
+        input_bytes: u64,
+        under_way: &UnderWay,
+        now: Millis,
+    ) -> Result<(), Refusal> {
+        within("live tasks", self.task_count() + 1, TASKS_MAX)?;
+        let quotas = self.tenant(tenant).quotas;
+        let (tasks, bytes) = self.live_of(tenant);
+        let tasks = tasks.saturating_add(under_way.tasks);
+        let bytes = bytes.saturating_add(under_way.input_bytes);
+        let item =
+            |item, limit: Option<u64>, used, asked| quota(tenant, item, limit, used, asked, 0);
+        item(QuotaItem::LiveTasks, quotas.live_tasks, tasks, 1)?;
+        item(
+            QuotaItem::QueuedBytes,
+            quotas.queued_bytes,
+            bytes,
+            input_bytes,
+        )?;
+        let used = self.usage(tenant).within(now) / 1000;
+        let next = CORE_WINDOW_MS - now % CORE_WINDOW_MS;
+        let limit = quotas.core_seconds;
+        quota(tenant, QuotaItem::CoreSeconds, limit, used, 1, next)
+    }
+
+    /// Refuses a component, known or not, that would exceed its tenant's quota of plugins or of bytes, or
+    /// whose inspection would exceed the quota of tasks. Returns the plugins that have to make room for it.
+    ///
+    /// # Errors
+    /// The quota or limit, with what is used of it.
+    pub fn check_plugin_room(
+        &self,
+        tenant: &TenantId,
+        component: &Digest,
+        bytes: u64,
+        under_way: &UnderWay,
+        now: Millis,
+    ) -> Result<Vec<Digest>, Refusal> {
+        let known = self.plugin(component);
+        let held = known.is_some_and(|plugin| plugin.holders.contains_key(tenant));
+        let idle = match held {
+            true => Vec::new(),
+            false => self.check_plugin_share(tenant, under_way)?,
+        };
+        // A retired plugin does not count until it is registered again.
+        if !held || known.is_some_and(PluginRecord::is_retired) {
+            let bytes = known.map_or(bytes, |plugin| plugin.bytes);
+            self.check_stored_quota(tenant, bytes, under_way)?;
+        }
+        if known.is_none() {
+            let left = self.plugin_count().saturating_sub(idle.len() as u64);
+            within("plugins", left + 1, PLUGINS_MAX)?;
+            within("bytes of a component", bytes, COMPONENT_BYTES_MAX)?;
+        }
+        if known.is_none_or(PluginRecord::is_inspected_anew) {
+            self.check_task_room(tenant, 0, under_way, now)?;
+        }
+        Ok(idle)
+    }
+
+    /// Refuses a plugin when its tenant has as many as it may. Plugins that nothing depends on make room:
+    /// rejected ones, and retired ones without a circuit. They are returned.
+    fn check_plugin_share(
+        &self,
+        tenant: &TenantId,
+        under_way: &UnderWay,
+    ) -> Result<Vec<Digest>, Refusal> {
+        let used = self.held(tenant).count() as u64;
+        let used = used.saturating_add(under_way.plugins);
+        if used < PLUGINS_OF_TENANT_MAX {
+            return Ok(Vec::new());
+        }
+        let is_idle = |plugin: &&PluginRecord| match plugin.state {
+            PluginState::Rejected(_) => true,
+            PluginState::Retired { .. } => !self.has_circuits(&plugin.component),
+            PluginState::Inspecting | PluginState::Ready => false,
+        };
+        let idle = self.held(tenant).filter(is_idle);
+        let idle: Vec<Digest> = idle.map(|plugin| plugin.component).collect();
+        let used = used.saturating_sub(idle.len() as u64);
+        let (item, limit) = (QuotaItem::Plugins, Some(PLUGINS_OF_TENANT_MAX));
+        quota(tenant, item, limit, used, 1, 0)?;
+        Ok(idle)
+    }
+
+    /// Refuses a circuit when its tenant has registered as many as it may, or when the preparation would
+    /// exceed the quota of tasks.
+    ///
+    /// # Errors
+    /// The quota or limit, with what is used of it.
+    pub fn check_circuit_room(
+        &self,
+        tenant: &TenantId,
+        circuit: &CircuitId,
+        under_way: &UnderWay,
+        now: Millis,
+    ) -> Result<(), Refusal> {
+        if self.circuit(circuit).is_none() {
+            let (item, limit) = (QuotaItem::Circuits, Some(CIRCUITS_OF_TENANT_MAX));
+            let used = self.circuits_of(tenant).saturating_add(under_way.circuits);
+            quota(tenant, item, limit, used, 1, 0)?;
+            within("circuits", self.circuit_count() + 1, CIRCUITS_MAX)?;
+        }
+        self.check_task_room(tenant, 0, under_way, now)
+    }
+
+    /// Refuses another name of verifying keys when the tenant has as many as it may.
+    pub(super) fn check_key_name_share(&self, tenant: &TenantId) -> Result<(), Refusal> {
+        let (item, limit) = (
+            QuotaItem::VerifyingKeys,
+            Some(VERIFYING_KEY_NAMES_OF_TENANT_MAX),
+        );
+        let used = self.verifying_key_names_of(tenant);
+        quota(tenant, item, limit, used, 1, 0)
+    }
+
+    /// Refuses a component that would exceed its tenant's quota of bytes.
+    fn check_stored_quota(
+        &self,
+        tenant: &TenantId,
+        bytes: u64,
+        under_way: &UnderWay,
+    ) -> Result<(), Refusal> {
+        let Some(limit) = self.tenant(tenant).quotas.stored_bytes else {
+            return Ok(());
+        };
+        let used = self.stored_bytes_of(tenant);
+        let used = used.saturating_add(under_way.component_bytes);
+        quota(tenant, QuotaItem::StoredBytes, Some(limit), used, bytes, 0)
+    }
+}
+
+fn quota(
+    tenant: &TenantId,
+    item: QuotaItem,
+    limit: Option<u64>,
+    used: u64,
+    asked: u64,
+    retry_ms: Millis,
+) -> Result<(), Refusal> {
+    match limit {
+        Some(limit) if used.saturating_add(asked) > limit => Err(Refusal::Quota {
+            tenant: tenant.clone(),
+            item,
+            used,
+            asked,
+            limit,
+            retry_ms,
+        }),
+        _ => Ok(()),
+    }
+}

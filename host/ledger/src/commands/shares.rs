@@ -1,0 +1,193 @@
+//! Shares of the tenants, by start-time fair queueing. The state is part of the ledger.
+//!
+//! A lease starts at the tenant's `finish` or at the virtual time, whichever is later. It ends
+//! after the task's cost divided by the tenant's weight. The virtual time is the start of the
+//! newest lease. A tenant that had no work for a while starts at the virtual time, which is never
+//! later than the next start of the busy tenants. So the first task of a returning tenant is leased
+//! next.
+
+use serde::{Deserialize, Serialize};
+
+use super::tenants::check_weight;
+use super::{Step, within};
+use crate::limits::{SHARES_KEPT, TENANTS_MAX, WEIGHT_DEFAULT};
+use crate::{Lease, Millis, Outcome, Share, State, TenantId};
+
+/// Sets a tenant's weight.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SetWeight {
+    /// The tenant.
+    pub tenant: TenantId,
+    /// Its share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    pub weight: u32,
+}
+
+/// Virtual time of one thread-millisecond at the default weight, as a multiple of it: keeps
+/// fractions.
+const SCALE: u64 = 1000;
+
+// === impl Share ===
+
+impl Share {
+    /// Returns the virtual time at which the next lease would start.
+    pub(crate) fn start(self, virtual_time: u64) -> u64 {
+        self.finish.max(virtual_time)
+    }
+
+    /// Adds a lease after the earlier ones. Returns the virtual time at which it starts.
+    pub(crate) fn lease(&mut self, virtual_time: u64, charge: u64) -> u64 {
+        let start = self.start(virtual_time);
+        self.finish = start.saturating_add(self.length(charge));
+        start
+    }
+
+    fn length(self, charge: u64) -> u64 {
+        let weight = u64::from(self.weight.max(1));
+        (charge.saturating_mul(SCALE * u64::from(WEIGHT_DEFAULT)) / weight).max(1)
+    }
+}
+
+// === impl SetWeight ===
+
+impl SetWeight {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (tenant, weight) = (&self.tenant, self.weight);
+        check_weight(weight)?;
+        let tenants = &state.facts().tenants;
+        let count = tenants.len() as u64 + u64::from(!tenants.contains_key(tenant));
+        within("tenants", count, TENANTS_MAX)?;
+        state.rescale_share(tenant, weight);
+        let record = state.facts_mut().tenants.entry(tenant.clone()).or_default();
+        record.weight = weight;
+        Ok(Outcome::WeightSet)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Rescales what a tenant owes, before its weight changes: the same work then takes another part of
+    /// virtual time. Otherwise a tenant with a raised weight would wait as long as before.
+    pub(super) fn rescale_share(&mut self, tenant: &TenantId, weight: u32) {
+        let share = self.share(tenant);
+        let virtual_time = self.virtual_time();
+        let owed = share.finish.saturating_sub(virtual_time);
+        if owed == 0 || !self.has_level_2() {
+            return;
+        }
+        let owed = u128::from(owed) * u128::from(share.weight) / u128::from(weight.max(1));
+        let owed = u64::try_from(owed).unwrap_or(u64::MAX);
+        let finish = virtual_time.saturating_add(owed);
+        self.facts_mut().shares.insert(tenant.clone(), finish);
+    }
+
+    /// Charges a tenant for a lease.
+    pub(super) fn charge(&mut self, tenant: &TenantId, charge: u64, now: Millis) {
+        let mut share = self.share(tenant);
+        let facts = self.facts_mut();
+        facts.virtual_time = share.lease(facts.virtual_time, charge);
+        let known = facts.shares.insert(tenant.clone(), share.finish);
+        if let Some(usage) = self.usage_mut(tenant) {
+            usage.spend(now, charge);
+        }
+        // This reads every share, so it runs for a new share only and not for each lease.
+        if known.is_none() {
+            self.drop_settled();
+        }
+    }
+
+    /// Replaces what a tenant was charged for a lease by what it turned out to use.
+    pub(super) fn settle_charge(
+        &mut self,
+        tenant: &TenantId,
+        lease: &Lease,
+        used: u64,
+        now: Millis,
+    ) {
+        let share = self.share(tenant);
+        let (less, more) = (share.length(lease.charge), share.length(used));
+        let more_first = self.has_level_2();
+        if let Some(finish) = self.facts_mut().shares.get_mut(tenant) {
+            // After a weight was lowered, `less` may be more than `finish`.
+            *finish = match more_first {
+                true => finish.saturating_add(more).saturating_sub(less),
+                false => finish.saturating_sub(less).saturating_add(more),
+            };
+        }
+        if let Some(usage) = self.usage_mut(tenant) {
+            usage.correct(now, lease, used);
+        }
+    }
+
+    /// Refunds what an attempt without a result was charged and cannot have used.
+    pub(super) fn give_back(&mut self, tenant: &TenantId, lease: &Lease, now: Millis) {
+        let lasted = now.saturating_sub(lease.leased_at);
+        let used = lasted.saturating_mul(u64::from(lease.threads));
+        self.settle_charge(tenant, lease, used.min(lease.charge), now);
+    }
+
+    /// Drops shares that decide nothing: those in no debt.
+    fn drop_settled(&mut self) {
+        let facts = self.facts_mut();
+        if facts.shares.len() > SHARES_KEPT {
+            let now = facts.virtual_time;
+            facts.shares.retain(|_, finish| *finish > now);
+        }
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use super::{SHARES_KEPT, SetWeight};
+    use crate::commands::RaiseLevel;
+    use crate::{LEVEL, Lease, State, TenantId, WorkerId};
+
+    fn tenant(number: usize) -> TenantId {
+        TenantId::new(format!("tenant-{number}")).unwrap()
+    }
+
+    #[test]
+    fn shares_are_looked_over_when_a_tenant_is_new_and_at_no_other_lease() {
+        let mut state = State::default();
+        for number in 0..=SHARES_KEPT {
+            state.charge(&tenant(number), 10, 1);
+        }
+        let owed = state.share(&tenant(5)).finish;
+        // Virtual time reaches what the others owe: their shares decide nothing any more.
+        state.charge(&tenant(0), 10, 1);
+        assert_eq!(state.facts().virtual_time, owed);
+        assert_eq!(state.facts().shares.len(), SHARES_KEPT + 1);
+        state.charge(&tenant(SHARES_KEPT + 1), 10, 1);
+        assert_eq!(state.facts().shares.len(), 2);
+    }
+
+    #[test]
+    fn a_refund_after_a_weight_was_lowered_leaves_what_is_owed() {
+        let mut state = State::default();
+        let _ = RaiseLevel { level: LEVEL }.apply(&mut state).unwrap();
+        let (lowered, other) = (tenant(0), tenant(1));
+        state.charge(&lowered, 1000, 1);
+        state.charge(&other, 400, 1);
+        state.charge(&other, 400, 1);
+        assert_eq!(state.facts().virtual_time, 400_000);
+        let lower = SetWeight {
+            tenant: lowered.clone(),
+            weight: 10,
+        };
+        let _ = lower.apply(&mut state).unwrap();
+        assert_eq!(state.share(&lowered).finish, 400_000 + 10 * 600_000);
+        let lease = Lease {
+            attempt: 1,
+            worker: WorkerId::new("w").unwrap(),
+            leased_at: 1,
+            expires_at: 2,
+            threads: 1,
+            memory_bytes: 0,
+            charge: 1000,
+        };
+        // Of the half that it used, virtual time has passed four fifths.
+        state.settle_charge(&lowered, &lease, 500, 1);
+        assert_eq!(state.share(&lowered).finish, 400_000 + 10 * 100_000);
+    }
+}

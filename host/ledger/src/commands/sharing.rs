@@ -1,0 +1,242 @@
+//! Owners of a plugin, sharing, and retirement.
+//!
+//! A component is stored once, even if several tenants upload it. Each of them shares and retires
+//! it independently.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::tenants::check_actor;
+use super::{Step, within};
+use crate::limits::SHARED_WITH_MAX;
+use crate::{
+    Act, Digest, Millis, Outcome, PluginRecord, PluginState, Problem, Refusal, State, TaskState,
+    TenantId, Visibility, codes,
+};
+
+/// Shares a tenant's plugin with other tenants.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharePlugin {
+    /// The plugin.
+    pub component: Digest,
+    /// The tenant that shares it.
+    pub tenant: TenantId,
+    /// The tenants that may use it.
+    pub visibility: Visibility,
+    /// The actor.
+    pub actor: String,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Takes a plugin out of use.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RetirePlugin {
+    /// The plugin.
+    pub component: Digest,
+    /// When it was proposed.
+    pub now: Millis,
+    /// The tenant that retires it, while others keep it. All tenants if absent.
+    pub tenant: Option<TenantId>,
+    /// The actor.
+    pub actor: String,
+}
+
+// === impl SharePlugin ===
+
+impl SharePlugin {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (component, tenant) = (&self.component, &self.tenant);
+        check_actor(&self.actor)?;
+        let plugin = state.plugin(component);
+        let before = plugin.and_then(|plugin| plugin.holders.get(tenant));
+        if *before.ok_or(Refusal::UnknownPlugin(*component))? == self.visibility {
+            return Ok(Outcome::PluginShared);
+        }
+        if self.visibility != Visibility::Private {
+            state.check_usable(component, tenant)?;
+        }
+        if let Visibility::Shared(with) = &self.visibility {
+            let (count, max) = (with.len() as u64, SHARED_WITH_MAX as u64);
+            within("tenants that a plugin is shared with", count, max)?;
+            if let Some(unknown) = with.iter().find(|with| !state.has_tenant(with)) {
+                return Err(Refusal::UnknownTenant(unknown.clone()));
+            }
+        }
+        if self.visibility == Visibility::Public {
+            state.claim_public(component)?;
+        }
+        let plugin = state.plugin_mut(component);
+        if let Some(shown) = plugin.and_then(|plugin| plugin.holders.get_mut(tenant)) {
+            shown.clone_from(&self.visibility);
+        }
+        state.release_public(component);
+        let act = Act::PluginShared {
+            component: *component,
+            visibility: self.visibility.clone(),
+        };
+        let trail = &mut state.facts_mut().trail;
+        trail.add(self.now, &self.actor, tenant.clone(), act);
+        Ok(Outcome::PluginShared)
+    }
+}
+
+// === impl RetirePlugin ===
+
+impl RetirePlugin {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (component, tenant, now) = (&self.component, self.tenant.as_ref(), self.now);
+        check_actor(&self.actor)?;
+        let held = |plugin: &&PluginRecord| {
+            tenant.is_none_or(|tenant| plugin.holders.contains_key(tenant))
+        };
+        let plugin = state.plugin(component).filter(held);
+        let plugin = plugin.ok_or(Refusal::UnknownPlugin(*component))?;
+        if plugin.is_retired() {
+            return Ok(Outcome::PluginRetired { stop: Vec::new() });
+        }
+        let (holders, inspection) = (plugin.holders.clone(), plugin.task);
+        let concerned = tenant.or_else(|| holders.keys().next()).cloned();
+        let act = Act::PluginRetired {
+            component: *component,
+        };
+        let trail = &mut state.facts_mut().trail;
+        trail.add(now, &self.actor, concerned.unwrap_or_default(), act);
+        if let Some(tenant) = tenant.filter(|_| holders.len() > 1) {
+            if let Some(plugin) = state.plugin_mut(component) {
+                plugin.holders.remove(tenant);
+            }
+            state.release_public(component);
+            return Ok(Outcome::PluginRetired { stop: Vec::new() });
+        }
+        if let Some(plugin) = state.plugin_mut(component) {
+            plugin.state = PluginState::Retired { at: now };
+            for visibility in plugin.holders.values_mut() {
+                *visibility = Visibility::Private;
+            }
+        }
+        state.release_public(component);
+        let Ok(task) = state.unfinished(&inspection) else {
+            return Ok(Outcome::PluginRetired { stop: Vec::new() });
+        };
+        let stop = task.running();
+        let problem = Problem::new(codes::PLUGIN_RETIRED, "the plugin was retired");
+        state.finish_task(&inspection, TaskState::Failed(problem), now);
+        Ok(Outcome::PluginRetired { stop })
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Adds a tenant to the owners of a plugin, in place of plugins that it replaces.
+    pub(super) fn hold(
+        &mut self,
+        component: &Digest,
+        tenant: &TenantId,
+        idle: &[Digest],
+    ) -> Result<(), Refusal> {
+        let plugin = self
+            .plugin(component)
+            .ok_or(Refusal::UnknownPlugin(*component))?;
+        if plugin.holders.contains_key(tenant) {
+            return Ok(());
+        }
+        if let Some(facts) = plugin.facts.clone() {
+            let label = (facts.name.as_str(), facts.version.as_str());
+            if self.claim_name(tenant, label, *component) != *component {
+                return Err(Refusal::VersionTaken {
+                    name: facts.name,
+                    version: facts.version,
+                });
+            }
+        }
+        self.leave_plugins(idle, tenant);
+        if let Some(plugin) = self.plugin_mut(component) {
+            plugin.holders.insert(tenant.clone(), Visibility::Private);
+        }
+        Ok(())
+    }
+
+    /// Removes a tenant from the owners of plugins. A plugin without owners is forgotten.
+    pub(super) fn leave_plugins(&mut self, plugins: &[Digest], tenant: &TenantId) {
+        for component in plugins {
+            let Some(plugin) = self.plugin_mut(component) else {
+                continue;
+            };
+            plugin.holders.remove(tenant);
+            if plugin.holders.is_empty() {
+                self.facts_mut().plugins.remove(component);
+            }
+        }
+    }
+
+    /// Gives the plugin's name to each owner, and removes owners that have other bytes under this
+    /// name.
+    ///
+    /// # Errors
+    /// The bytes that one of them has, when all have others.
+    pub(super) fn claim_for_holders(
+        &mut self,
+        component: Digest,
+        label: (&str, &str),
+    ) -> Result<(), Digest> {
+        let holders = self.plugin(&component).map(|plugin| plugin.holders.clone());
+        let mut left = BTreeMap::new();
+        let mut other = component;
+        for (tenant, visibility) in holders.unwrap_or_default() {
+            let owner = self.claim_name(&tenant, label, component);
+            if owner == component {
+                left.insert(tenant, visibility);
+            } else {
+                other = owner;
+            }
+        }
+        if left.is_empty() {
+            return Err(other);
+        }
+        if let Some(plugin) = self.plugin_mut(&component) {
+            plugin.holders = left;
+        }
+        Ok(())
+    }
+
+    /// Reserves the public name of a plugin.
+    fn claim_public(&mut self, component: &Digest) -> Result<(), Refusal> {
+        let facts = self
+            .plugin(component)
+            .and_then(|plugin| plugin.facts.clone());
+        let facts = facts.ok_or(Refusal::PluginInspecting(*component))?;
+        let versions = self
+            .facts_mut()
+            .public
+            .entry(facts.name.clone())
+            .or_default();
+        let owner = versions.entry(facts.version.clone()).or_insert(*component);
+        if owner == component {
+            return Ok(());
+        }
+        Err(Refusal::PublicNameTaken {
+            name: facts.name,
+            version: facts.version,
+        })
+    }
+
+    /// Frees the public name of a plugin that is no longer public.
+    fn release_public(&mut self, component: &Digest) {
+        let Some(plugin) = self.plugin(component).filter(|plugin| !plugin.is_public()) else {
+            return;
+        };
+        let Some(name) = plugin.facts.as_ref().map(|facts| facts.name.clone()) else {
+            return;
+        };
+        let public = &mut self.facts_mut().public;
+        if let Some(versions) = public.get_mut(&name) {
+            versions.retain(|_, owner| owner != component);
+            if versions.is_empty() {
+                public.remove(&name);
+            }
+        }
+    }
+}

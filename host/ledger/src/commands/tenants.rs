@@ -1,0 +1,186 @@
+//! Tenants and API keys. Each change is recorded as an administrative act.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Step, within};
+use crate::limits::{
+    ACTOR_BYTES_MAX, KEY_KEPT_MS, KEYS_MAX, LABEL_BYTES_MAX, QUOTAS_DEFAULT, TENANTS_MAX,
+    WEIGHT_MAX,
+};
+use crate::{
+    Act, KeyId, KeyRecord, Millis, Outcome, Quotas, Refusal, State, TenantId, TenantRecord,
+};
+
+/// Makes a tenant, or changes it. Absent fields keep the value that they have when the command is applied,
+/// so that of two changes at once neither undoes the other. A new tenant gets the default values.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PutTenant {
+    /// The tenant.
+    pub tenant: TenantId,
+    /// Its share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    pub weight: Option<u32>,
+    /// What it may have.
+    pub quotas: Option<Quotas>,
+    /// Whether it may do nothing.
+    pub suspended: Option<bool>,
+    /// The actor.
+    pub actor: String,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Makes an API key. Only its maker knows the secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateKey {
+    /// The key; it was proposed when the key was made.
+    pub key: KeyRecord,
+    /// The actor.
+    pub actor: String,
+}
+
+/// Ends the access that an API key gives.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeKey {
+    /// The key.
+    pub key: KeyId,
+    /// The actor.
+    pub actor: String,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+// === impl PutTenant ===
+
+impl PutTenant {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let id = &self.tenant;
+        let before = match state.has_tenant(id) {
+            true => state.tenant(id),
+            false => TenantRecord {
+                quotas: QUOTAS_DEFAULT,
+                ..TenantRecord::default()
+            },
+        };
+        let weight = self.weight.unwrap_or(before.weight);
+        let quotas = self.quotas.unwrap_or(before.quotas);
+        let suspended = self.suspended.unwrap_or(before.suspended);
+        check_actor(&self.actor)?;
+        check_weight(weight)?;
+        if suspended && *id == TenantId::default() {
+            return Err(Refusal::DefaultTenant);
+        }
+        let known = state.facts().tenants.get(id);
+        let created_at = known.map_or(self.now, |record| record.created_at);
+        if known.is_none() {
+            let count = state.facts().tenants.len() as u64 + 1;
+            within("tenants", count, TENANTS_MAX)?;
+        }
+        let record = TenantRecord {
+            weight,
+            quotas,
+            suspended,
+            created_at,
+        };
+        if known == Some(&record) {
+            return Ok(Outcome::TenantPut { created: false });
+        }
+        let created = known.is_none();
+        state.rescale_share(id, weight);
+        let facts = state.facts_mut();
+        facts.tenants.insert(id.clone(), record);
+        let act = Act::TenantPut {
+            weight,
+            quotas,
+            suspended,
+        };
+        facts.trail.add(self.now, &self.actor, id.clone(), act);
+        Ok(Outcome::TenantPut { created })
+    }
+}
+
+// === impl CreateKey ===
+
+impl CreateKey {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let key = &self.key;
+        check_actor(&self.actor)?;
+        let bytes = key.label.len() as u64;
+        within("bytes of a key's label", bytes, LABEL_BYTES_MAX as u64)?;
+        if let Some(known) = state.key(&key.id) {
+            return match known == key {
+                true => Ok(Outcome::KeyCreated),
+                false => Err(Refusal::KeyExists(key.id)),
+            };
+        }
+        if !state.has_tenant(&key.tenant) {
+            return Err(Refusal::UnknownTenant(key.tenant.clone()));
+        }
+        let now = key.created_at;
+        let kept = |known: &KeyRecord| {
+            let ended = known.ended_at(now);
+            ended.is_none_or(|ended| now.saturating_sub(ended) < KEY_KEPT_MS)
+        };
+        let live = state.keys().filter(|known| kept(known)).count() as u64;
+        within("keys", live + 1, KEYS_MAX)?;
+        let facts = state.facts_mut();
+        facts.keys.retain(|_, known| kept(known));
+        facts.keys.insert(key.id, key.clone());
+        let act = Act::KeyCreated {
+            key: key.id,
+            role: key.role,
+            expires_at: key.expires_at,
+        };
+        facts.trail.add(now, &self.actor, key.tenant.clone(), act);
+        Ok(Outcome::KeyCreated)
+    }
+}
+
+// === impl RevokeKey ===
+
+impl RevokeKey {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        check_actor(&self.actor)?;
+        let id = self.key;
+        let facts = state.facts_mut();
+        let key = facts.keys.get_mut(&id).ok_or(Refusal::UnknownKey(id))?;
+        if key.revoked_at.is_none() {
+            key.revoked_at = Some(self.now);
+            let (concerned, act) = (key.tenant.clone(), Act::KeyRevoked { key: id });
+            facts.trail.add(self.now, &self.actor, concerned, act);
+        }
+        Ok(Outcome::KeyRevoked)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Refuses a tenant that may do nothing.
+    pub(super) fn check_active(&self, tenant: &TenantId) -> Result<(), Refusal> {
+        if self.tenant(tenant).suspended {
+            return Err(Refusal::TenantSuspended(tenant.clone()));
+        }
+        Ok(())
+    }
+}
+
+/// Refuses a weight that would block this tenant or all others.
+pub(super) fn check_weight(weight: u32) -> Result<(), Refusal> {
+    within("a tenant's weight", weight.into(), WEIGHT_MAX.into())?;
+    if weight == 0 {
+        return Err(Refusal::Limit {
+            item: "a tenant's weight, at least 1,".to_owned(),
+            value: 0,
+            max: WEIGHT_MAX.into(),
+        });
+    }
+    Ok(())
+}
+
+pub(super) fn check_actor(actor: &str) -> Result<(), Refusal> {
+    within(
+        "bytes of an actor's name",
+        actor.len() as u64,
+        ACTOR_BYTES_MAX as u64,
+    )
+}

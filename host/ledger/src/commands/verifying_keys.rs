@@ -1,0 +1,190 @@
+//! Verifying keys: publish, rotate, revoke.
+
+use serde::{Deserialize, Serialize};
+
+use super::tenants::check_actor;
+use super::{Step, within};
+use crate::limits::{
+    NAME_BYTES_MAX, REASON_BYTES_MAX, VERIFYING_KEY_NAMES_MAX, VERIFYING_KEY_VERSIONS_MAX,
+};
+use crate::plugin::is_name;
+use crate::{
+    Act, CircuitId, CircuitState, Digest, Millis, Outcome, Problem, Refusal, Revocation, State,
+    TaskId, TaskKind, TaskState, TenantId, VerifyingKeyVersion, codes,
+};
+
+/// Makes a ready circuit's key the current one under a tenant's name. The keys before it stay, and
+/// proofs under them verify as before: that is how a key is rotated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PublishVerifyingKey {
+    /// The name.
+    pub name: String,
+    /// The circuit.
+    pub circuit: CircuitId,
+    /// The tenant that has the name: each tenant has its own names.
+    pub tenant: TenantId,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Makes proofs under a key worthless. Nothing undoes it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeVerifyingKey {
+    /// Identity of the key.
+    pub key: Digest,
+    /// Why, for people; at most `REASON_BYTES_MAX`.
+    pub reason: String,
+    /// The actor.
+    pub actor: String,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+// === impl PublishVerifyingKey ===
+
+impl PublishVerifyingKey {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (name, circuit, tenant) = (&self.name, self.circuit, &self.tenant);
+        if state.verifying_key_named(tenant, name).is_none() {
+            state.check_key_name_share(tenant)?;
+        }
+        if !is_name(name) {
+            let max = NAME_BYTES_MAX as u64;
+            return Err(Refusal::VerifyingKeyName { max });
+        }
+        let key = state.published_key(circuit)?;
+        state.check_unrevoked(&key)?;
+        let known = state.verifying_key_named(tenant, name);
+        let newest = known.and_then(|known| known.versions.last()).copied();
+        if let Some(newest) = newest.filter(|newest| newest.circuit == circuit) {
+            return Ok(Outcome::VerifyingKeyPublished {
+                version: newest.version,
+                created: false,
+            });
+        }
+        match known {
+            Some(known) => {
+                let count = known.versions.len() as u64 + 1;
+                within("keys under one name", count, VERIFYING_KEY_VERSIONS_MAX)?;
+            }
+            None => {
+                let count = state.verifying_keys().count() as u64 + 1;
+                within("names of keys", count, VERIFYING_KEY_NAMES_MAX)?;
+            }
+        }
+        let version = newest.map_or(1, |newest| newest.version.saturating_add(1));
+        let entry = state.facts_mut().verifying_keys.entry(tenant, name);
+        entry.versions.push(VerifyingKeyVersion {
+            version,
+            circuit,
+            key,
+            published_at: self.now,
+        });
+        Ok(Outcome::VerifyingKeyPublished {
+            version,
+            created: true,
+        })
+    }
+}
+
+// === impl RevokeVerifyingKey ===
+
+impl RevokeVerifyingKey {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let key = &self.key;
+        check_actor(&self.actor)?;
+        if state.revocation(key).is_some() {
+            return Ok(Outcome::VerifyingKeyRevoked {
+                stop: Vec::new(),
+                failed: 0,
+            });
+        }
+        let has_key = |state: &CircuitState| matches!(state, CircuitState::Ready(facts) if facts.key_digest == *key);
+        let circuit = state.circuits().find(|circuit| has_key(&circuit.state));
+        let Some(concerned) = circuit.map(|circuit| circuit.tenant.clone()) else {
+            return Err(Refusal::UnknownVerifyingKey(*key));
+        };
+        let (bytes, max) = (self.reason.len() as u64, REASON_BYTES_MAX as u64);
+        within("bytes of a reason", bytes, max)?;
+        let revocation = Revocation {
+            key: *key,
+            reason: self.reason.clone(),
+            at: self.now,
+        };
+        let facts = state.facts_mut();
+        facts.revocations.insert(*key, revocation);
+        let act = Act::VerifyingKeyRevoked { key: *key };
+        facts.trail.add(self.now, &self.actor, concerned, act);
+        // Reads every task, which is acceptable because keys are rarely revoked.
+        let under = |kind: &TaskKind| match kind {
+            TaskKind::Prove { circuit, .. } => state
+                .circuit(circuit)
+                .is_some_and(|record| has_key(&record.state)),
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => false,
+        };
+        let unfinished = state.tasks().filter(|task| !task.is_finished());
+        let hit: Vec<TaskId> = unfinished
+            .filter(|task| under(&task.kind))
+            .map(|task| task.id)
+            .collect();
+        let running = hit.iter().filter_map(|id| state.task(id));
+        let stop = running.flat_map(|task| task.running()).collect();
+        state.fail_by_revocation(&hit, key, self.now);
+        Ok(Outcome::VerifyingKeyRevoked {
+            stop,
+            failed: hit.len() as u64,
+        })
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Returns the key of a circuit that has one.
+    fn published_key(&self, circuit: CircuitId) -> Result<Digest, Refusal> {
+        let record = self.circuit(&circuit);
+        let record = record.ok_or(Refusal::UnknownCircuit(circuit))?;
+        match &record.state {
+            CircuitState::Ready(facts) => Ok(facts.key_digest),
+            CircuitState::Preparing => Err(Refusal::CircuitPreparing(circuit)),
+            CircuitState::Rejected(problem) => Err(Refusal::CircuitRejected {
+                circuit,
+                problem: problem.clone(),
+            }),
+        }
+    }
+
+    /// Refuses a key that is revoked.
+    pub(super) fn check_unrevoked(&self, key: &Digest) -> Result<(), Refusal> {
+        match self.revocation(key) {
+            Some(revocation) => Err(Refusal::VerifyingKeyRevoked {
+                key: *key,
+                reason: revocation.reason.clone(),
+                at: revocation.at,
+            }),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails the tasks that wait for a circuit whose key turns out to be revoked.
+    pub(super) fn refuse_waiting(&mut self, circuit: &CircuitId, now: Millis) {
+        let key = self
+            .ready_circuit(circuit)
+            .map(|(_, facts)| facts.key_digest);
+        if let Some(key) = key.filter(|key| self.revocation(key).is_some()) {
+            let waiting = self.waiting_for(circuit);
+            self.fail_by_revocation(&waiting, &key, now);
+        }
+    }
+
+    fn fail_by_revocation(&mut self, tasks: &[TaskId], key: &Digest, now: Millis) {
+        let reason = self
+            .revocation(key)
+            .map_or_else(String::new, |revocation| revocation.reason.clone());
+        let detail = format!("the key {key} is revoked: {reason}");
+        let problem = Problem::new(codes::VERIFYING_KEY_REVOKED, detail);
+        for task in tasks {
+            self.finish_task(task, TaskState::Failed(problem.clone()), now);
+        }
+    }
+}

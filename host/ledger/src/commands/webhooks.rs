@@ -1,0 +1,232 @@
+//! Webhooks: create and change them, queue events, record deliveries, repeat them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Step, within};
+use crate::limits::{
+    PENDING_EVENTS_MAX, PENDING_EVENTS_OF_WEBHOOK_MAX, SECRET_OVERLAP_MS, WEBHOOK_SECRETS_MAX,
+    WEBHOOK_URL_BYTES_MAX, WEBHOOKS_MAX, WEBHOOKS_OF_TENANT_MAX,
+};
+use crate::{
+    Delivery, DeliveryState, EventKind, Millis, Outcome, Refusal, Settlement, State, TaskId,
+    TaskKind, TaskRecord, TenantId, WebhookChange, WebhookId, WebhookRecord,
+};
+
+/// Subscribes to the ends of a tenant's proofs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateWebhook {
+    /// The subscription; its count of missed events begins at 0.
+    pub webhook: WebhookRecord,
+}
+
+/// Ends a subscription and forgets what was to be delivered to it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeleteWebhook {
+    /// The subscription.
+    pub webhook: WebhookId,
+    /// The tenant that has it.
+    pub tenant: TenantId,
+}
+
+/// Changes a subscription.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeWebhook {
+    /// The subscription.
+    pub webhook: WebhookId,
+    /// The tenant that has it.
+    pub tenant: TenantId,
+    /// What changes.
+    pub change: WebhookChange,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Ends a delivery. A delivery that was settled before stays as it is: the receiver has the event, or
+/// another leader gave it up.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SettleDelivery {
+    /// The subscription.
+    pub webhook: WebhookId,
+    /// The task whose end was told.
+    pub task: TaskId,
+    /// How it ended.
+    pub settlement: Settlement,
+    /// Attempts that this leader made.
+    pub attempts: u32,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+/// Queues an event again, also one whose delivery is no longer remembered while its task is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReplayDelivery {
+    /// The subscription.
+    pub webhook: WebhookId,
+    /// The tenant that has it.
+    pub tenant: TenantId,
+    /// The task whose end is told.
+    pub task: TaskId,
+    /// When it was proposed.
+    pub now: Millis,
+}
+
+// === impl CreateWebhook ===
+
+impl CreateWebhook {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let record = &self.webhook;
+        if let Some(known) = state.webhook(&record.id) {
+            let same = known.tenant == record.tenant
+                && known.url == record.url
+                && known.events == record.events
+                && known.public_inputs == record.public_inputs;
+            return match same {
+                true => Ok(Outcome::WebhookCreated),
+                false => Err(Refusal::WebhookExists(record.id)),
+            };
+        }
+        let count = state.webhooks_of(&record.tenant).count() as u64 + 1;
+        within("webhooks of a tenant", count, WEBHOOKS_OF_TENANT_MAX)?;
+        within("webhooks", state.webhook_count() + 1, WEBHOOKS_MAX)?;
+        let bytes = record.url.len() as u64;
+        within("bytes of a webhook's URL", bytes, WEBHOOK_URL_BYTES_MAX)?;
+        if record.events.is_empty() {
+            return Err(Refusal::NoEvents(record.id));
+        }
+        state.insert_webhook(WebhookRecord {
+            missed: 0,
+            ..record.clone()
+        });
+        Ok(Outcome::WebhookCreated)
+    }
+}
+
+// === impl DeleteWebhook ===
+
+impl DeleteWebhook {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        state.check_webhook(&self.webhook, &self.tenant)?;
+        state.remove_webhook(&self.webhook);
+        Ok(Outcome::WebhookDeleted)
+    }
+}
+
+// === impl ChangeWebhook ===
+
+impl ChangeWebhook {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let now = self.now;
+        state.check_webhook(&self.webhook, &self.tenant)?;
+        let mut status = state.webhook_status(&self.webhook);
+        match self.change {
+            WebhookChange::Disable => {
+                status.disabled_at.get_or_insert(now);
+            }
+            WebhookChange::Enable => status.disabled_at = None,
+            WebhookChange::RotateSecret => {
+                let signing = *status.secrets(now).start();
+                status.secret = status.secret.saturating_add(1);
+                let oldest = status.secret.saturating_sub(WEBHOOK_SECRETS_MAX - 1);
+                status.oldest_secret = signing.max(oldest);
+                status.previous_until = now.saturating_add(SECRET_OVERLAP_MS);
+            }
+        }
+        let known = &mut state.facts_mut().webhook_status;
+        known.insert(self.webhook, status);
+        Ok(Outcome::WebhookChanged)
+    }
+}
+
+// === impl SettleDelivery ===
+
+impl SettleDelivery {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (webhook, task) = (self.webhook, self.task);
+        let delivery = state.delivery(&webhook, &task);
+        let delivery = delivery.ok_or(Refusal::UnknownDelivery { webhook, task })?;
+        if delivery.is_pending() {
+            let settled = Delivery {
+                state: DeliveryState::Settled {
+                    at: self.now,
+                    settlement: self.settlement,
+                    attempts: self.attempts,
+                },
+                ..delivery.clone()
+            };
+            state.put_delivery(webhook, task, settled);
+        }
+        Ok(Outcome::DeliverySettled)
+    }
+}
+
+// === impl ReplayDelivery ===
+
+impl ReplayDelivery {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (webhook, task) = (self.webhook, self.task);
+        state.check_webhook(&webhook, &self.tenant)?;
+        let known = state.delivery(&webhook, &task).cloned();
+        if known.as_ref().is_some_and(Delivery::is_pending) {
+            return Ok(Outcome::DeliveryReplayed);
+        }
+        let of_task = || {
+            let task = state.task(&task)?;
+            (task.tenant == self.tenant).then_some(event_of(task)?)
+        };
+        let event = known.map(|known| known.event).or_else(of_task);
+        let event = event.ok_or(Refusal::UnknownDelivery { webhook, task })?;
+        let waiting = state.pending_of(&webhook) + 1;
+        within("pending events", waiting, PENDING_EVENTS_OF_WEBHOOK_MAX)?;
+        let waiting = state.pending_count() + 1;
+        within("pending events", waiting, PENDING_EVENTS_MAX)?;
+        state.put_delivery(webhook, task, pending(event, self.now));
+        Ok(Outcome::DeliveryReplayed)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Queues the event of a finished task for all matching webhooks. A webhook with too many
+    /// waiting events misses it and shows that.
+    pub(super) fn announce(&mut self, id: &TaskId, now: Millis) {
+        let Some(task) = self.task(id) else { return };
+        let Some(event) = event_of(task) else { return };
+        let wanted = self.webhooks_of(&task.tenant);
+        let wanted = wanted.filter(|webhook| webhook.events.contains(event));
+        let wanted: Vec<WebhookId> = wanted.map(|webhook| webhook.id).collect();
+        for webhook in wanted {
+            if self.pending_of(&webhook) < PENDING_EVENTS_OF_WEBHOOK_MAX
+                && self.pending_count() < PENDING_EVENTS_MAX
+            {
+                self.put_delivery(webhook, *id, pending(event, now));
+            } else {
+                self.miss_event(&webhook);
+            }
+        }
+    }
+
+    fn check_webhook(&self, id: &WebhookId, tenant: &TenantId) -> Result<(), Refusal> {
+        // Another tenant's webhook is answered as if it did not exist.
+        match self.webhook(id) {
+            Some(record) if record.tenant == *tenant => Ok(()),
+            _ => Err(Refusal::UnknownWebhook(*id)),
+        }
+    }
+}
+
+const fn pending(event: EventKind, since: Millis) -> Delivery {
+    Delivery {
+        event,
+        since,
+        state: DeliveryState::Pending,
+    }
+}
+
+/// The event for the end of a task. Only proving tasks have one.
+const fn event_of(task: &TaskRecord) -> Option<EventKind> {
+    match task.kind {
+        TaskKind::Prove { .. } => EventKind::of(task.phase()),
+        TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
+    }
+}

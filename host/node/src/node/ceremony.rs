@@ -1,0 +1,80 @@
+//! A ceremony's parameters, for proofs that Ethereum checks: imported at one coordinator, they come to all
+//! processes of the cluster.
+//!
+//! ```text
+//! aureole params import ─▸ folder ─▸ depot, ledger ─▸ the folders of the other coordinators
+//!                                                 └─▸ with each lease, the folder of its worker
+//! ```
+
+use std::error::Error;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use aureole_coordinator::Coordinator;
+use aureole_ledger::CeremonyParams;
+use aureole_store::SharedBlobs;
+use aureole_verbs::KeepParams;
+use aureole_worker::{fetch_ceremony, largest_ceremony};
+use tokio_util::sync::CancellationToken;
+
+use crate::relay::Relay;
+use crate::upkeep::causes;
+
+/// How often the folder and the ledger are compared. A plugin is uploaded right after an import.
+const ROUND: Duration = Duration::from_secs(1);
+
+/// Keeps the folder of one coordinator and the ledger alike.
+pub(super) struct Sharing {
+    pub(super) coordinator: Coordinator,
+    pub(super) relay: Arc<Relay>,
+    pub(super) depot: SharedBlobs,
+    pub(super) folder: PathBuf,
+}
+
+// === impl Sharing ===
+
+impl Sharing {
+    /// Runs until told to stop. A problem that stays is said once.
+    pub(super) async fn run(self, stop: CancellationToken) {
+        let mut told = None;
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => return,
+                () = tokio::time::sleep(ROUND) => {}
+            }
+            let problem = self.compare().await.err().map(|error| causes(&*error));
+            if let Some(problem) = problem
+                .as_ref()
+                .filter(|problem| told.as_ref() != Some(*problem))
+            {
+                tracing::warn!(
+                    problem,
+                    "a ceremony's parameters are not shared with the cluster yet"
+                );
+            }
+            told = problem;
+        }
+    }
+
+    async fn compare(&self) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let known = self.coordinator.read(|state| state.ceremony());
+        let here = largest_ceremony(&self.folder)?;
+        let rows = |params: Option<CeremonyParams>| params.map(|params| params.k);
+        let here = here.map(|(k, digest)| CeremonyParams { k, digest });
+        match (known, here) {
+            (Some(known), _) if rows(here) < Some(known.k) => {
+                Ok(fetch_ceremony(&self.folder, &self.depot, &known.digest).await?)
+            }
+            (_, Some(params)) if rows(known) < Some(params.k) => {
+                let file = self.folder.join(format!("{}.params", params.digest));
+                let stored = self.depot.put(tokio::fs::read(&file).await?.into()).await?;
+                if stored != params.digest {
+                    return Err(format!("{} is damaged: import it again", file.display()).into());
+                }
+                Ok(self.relay.tell_leader(KeepParams { params }).await?)
+            }
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! Circuits of version 0.2.0. What no prover has yet, such as phases, is refused by name.
+
+use std::collections::BTreeSet;
+
+use aureole_ir as ir;
+
+use super::{
+    ProofSystem, column, element, gate, layout, public_inputs, queries, selectors, wit::v0_2 as wit,
+};
+use crate::error::Error;
+
+pub(super) fn circuit(
+    circuit: wit::Circuit,
+    proof_system: ProofSystem,
+) -> Result<ir::Circuit, Error> {
+    let combined = circuit.constraint_system.combine_selectors;
+    let backend = match proof_system.backend {
+        ir::Backend::Halo2Kzg { .. } => ir::Backend::Halo2Kzg {
+            compress_selectors: combined,
+        },
+        other if combined => other,
+        other => {
+            let name = other.name();
+            return Err(unsupported(format!(
+                "`{name}` always combines selectors, and `combine-selectors` is false"
+            )));
+        }
+    };
+    Ok(ir::Circuit {
+        backend,
+        field: proof_system.field,
+        k: circuit.k,
+        constraint_system: constraint_system(circuit.constraint_system)?,
+        layout: layout(circuit.layout)?,
+        public_inputs: public_inputs(circuit.public_inputs),
+    })
+}
+
+fn constraint_system(cs: wit::ConstraintSystem) -> Result<ir::ConstraintSystem, Error> {
+    let mut phases = (0_u32..).zip(&cs.advice_phases);
+    if let Some((column, phase)) = phases.find(|(_, phase)| **phase != 0) {
+        return Err(unsupported(format!(
+            "advice column {column} belongs to phase {phase}, and circuits may have phase 0 only"
+        )));
+    }
+    if !cs.challenge_phases.is_empty() {
+        return Err(unsupported(
+            "it draws challenges, and circuits may have none".to_owned(),
+        ));
+    }
+    let fixed_queries = queries(cs.fixed_queries);
+    let mut expressions: Vec<ir::Expression> = cs
+        .expressions
+        .into_iter()
+        .map(expression)
+        .collect::<Result<_, _>>()?;
+    let gates: Vec<ir::Gate> = cs.gates.into_iter().map(gate).collect();
+    let tables: BTreeSet<u32> = cs
+        .lookups
+        .iter()
+        .flat_map(|lookup| lookup.table.iter().copied())
+        .collect();
+    let lookups: Vec<ir::Lookup> = (0_u32..)
+        .zip(cs.lookups)
+        .map(|(index, said)| lookup(index, said, &expressions, &fixed_queries))
+        .collect::<Result<_, _>>()?;
+    take_tables(&mut expressions, &tables, &gates, &lookups);
+    Ok(ir::ConstraintSystem {
+        fixed_columns: cs.fixed_columns,
+        // As many as the bytes of a list, whose limit is far below.
+        advice_columns: u32::try_from(cs.advice_phases.len()).unwrap_or(u32::MAX),
+        instance_columns: cs.instance_columns,
+        selectors: selectors(cs.simple_selectors),
+        advice_queries: queries(cs.advice_queries),
+        instance_queries: queries(cs.instance_queries),
+        fixed_queries,
+        expressions,
+        gates,
+        lookups,
+        permutation: cs.permutation.into_iter().map(column).collect(),
+        constants: cs.constants,
+        minimum_degree: cs.minimum_degree,
+    })
+}
+
+/// A lookup in fixed columns, which the circuit as data names by their index.
+fn lookup(
+    index: u32,
+    lookup: wit::Lookup,
+    expressions: &[ir::Expression],
+    fixed_queries: &[ir::Query],
+) -> Result<ir::Lookup, Error> {
+    let at = |index: u32| usize::try_from(index).unwrap_or(usize::MAX);
+    let fixed_column = |node: u32| match expressions.get(at(node)) {
+        Some(ir::Expression::Fixed(query)) => fixed_queries
+            .get(at(*query))
+            .filter(|query| query.rotation == 0)
+            .map(|query| query.column),
+        _ => None,
+    };
+    let table: Option<Vec<u32>> = lookup.table.into_iter().map(fixed_column).collect();
+    match table {
+        Some(table) => Ok(ir::Lookup {
+            inputs: lookup.inputs,
+            table,
+        }),
+        None => Err(unsupported(format!(
+            "the table of lookup {index} is computed, and only fixed columns on the current row may be tables"
+        ))),
+    }
+}
+
+/// Takes away the nodes at the end that only tables refer to: those stand for columns now. So a circuit has the
+/// same digest here and where it was recorded.
+fn take_tables(
+    expressions: &mut Vec<ir::Expression>,
+    tables: &BTreeSet<u32>,
+    gates: &[ir::Gate],
+    lookups: &[ir::Lookup],
+) {
+    let constraints = gates.iter().flat_map(|gate| &gate.constraints);
+    let constraints = constraints.map(|constraint| constraint.expression);
+    let inputs = lookups
+        .iter()
+        .flat_map(|lookup| lookup.inputs.iter().copied());
+    let used: BTreeSet<u32> = constraints.chain(inputs).collect();
+    // Operands are earlier nodes, so none refers to the last one.
+    while let Ok(last) = u32::try_from(expressions.len().wrapping_sub(1))
+        && tables.contains(&last)
+        && !used.contains(&last)
+    {
+        expressions.pop();
+    }
+}
+
+fn expression(expression: wit::Expression) -> Result<ir::Expression, Error> {
+    Ok(match expression {
+        wit::Expression::Constant(value) => ir::Expression::Constant(element(value)),
+        wit::Expression::Selector(index) => ir::Expression::Selector(index),
+        wit::Expression::Fixed(index) => ir::Expression::Fixed(index),
+        wit::Expression::Advice(index) => ir::Expression::Advice(index),
+        wit::Expression::Instance(index) => ir::Expression::Instance(index),
+        wit::Expression::Challenge(index) => {
+            return Err(unsupported(format!(
+                "an expression reads challenge {index}, and circuits may have none"
+            )));
+        }
+        wit::Expression::Negated(node) => ir::Expression::Negated(node),
+        wit::Expression::Sum((left, right)) => ir::Expression::Sum(left, right),
+        wit::Expression::Product((left, right)) => ir::Expression::Product(left, right),
+        wit::Expression::Scaled((node, value)) => ir::Expression::Scaled(node, element(value)),
+    })
+}
+
+fn unsupported(detail: String) -> Error {
+    Error::Unsupported { detail }
+}
+
+#[cfg(test)]
+mod tests {
+    //! Circuits that no prover takes are refused by name, the others are those of version 0.1.0.
+    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+    use super::super::wit::{Gate, Layout, Query};
+    use super::*;
+
+    /// A lookup of an advice column in a fixed one, whose node comes last.
+    fn recorded() -> wit::Circuit {
+        let query = Query {
+            column: 0,
+            rotation: 0,
+        };
+        wit::Circuit {
+            k: 4,
+            constraint_system: wit::ConstraintSystem {
+                fixed_columns: 1,
+                advice_phases: vec![0],
+                instance_columns: 0,
+                challenge_phases: Vec::new(),
+                simple_selectors: Vec::new(),
+                combine_selectors: true,
+                advice_queries: vec![query],
+                instance_queries: Vec::new(),
+                fixed_queries: vec![query],
+                expressions: vec![wit::Expression::Advice(0), wit::Expression::Fixed(0)],
+                gates: Vec::<Gate>::new(),
+                lookups: vec![wit::Lookup {
+                    inputs: vec![0],
+                    table: vec![1],
+                }],
+                permutation: Vec::new(),
+                constants: Vec::new(),
+                minimum_degree: None,
+            },
+            layout: Layout {
+                fixed_fills: Vec::new(),
+                fixed_cells: Vec::new(),
+                selector_rows: Vec::new(),
+                copies: Vec::new(),
+            },
+            public_inputs: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_table_of_fixed_columns_is_what_it_was_in_version_0_1() {
+        let system = circuit(recorded(), ProofSystem::FIRST)
+            .unwrap()
+            .constraint_system;
+        assert_eq!(system.expressions, [ir::Expression::Advice(0)]);
+        let lookup = ir::Lookup {
+            inputs: vec![0],
+            table: vec![0],
+        };
+        assert_eq!(system.lookups, [lookup]);
+    }
+
+    #[test]
+    fn what_no_prover_has_is_refused_by_name() {
+        type Change = fn(&mut wit::ConstraintSystem);
+        let changes: [(Change, &str); 5] = [
+            (
+                |system| system.advice_phases.push(1),
+                "advice column 1 belongs to phase 1",
+            ),
+            (
+                |system| system.challenge_phases.push(0),
+                "it draws challenges",
+            ),
+            (
+                |system| system.expressions.push(wit::Expression::Challenge(7)),
+                "challenge 7",
+            ),
+            (
+                |system| system.expressions[1] = wit::Expression::Negated(0),
+                "the table of lookup 0",
+            ),
+            (
+                |system| system.combine_selectors = false,
+                "`combine-selectors` is false",
+            ),
+        ];
+        for (change, expected) in changes {
+            let mut changed = recorded();
+            change(&mut changed.constraint_system);
+            let error = circuit(changed, ProofSystem::FIRST).unwrap_err();
+            assert_eq!(error.code(), "circuit.backend");
+            assert!(error.to_string().contains(expected), "{error}");
+        }
+        let error = ProofSystem::named("halo2-ipa", "bn254-scalar");
+        let error = error.map(|_| ()).unwrap_err().to_string();
+        assert!(error.contains("`halo2-ipa` over `bn254-scalar`"), "{error}");
+    }
+}

@@ -1,0 +1,77 @@
+//! What verbs answer: documents, which travel as JSON, and bytes.
+
+use aureole_ledger::Digest;
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::{DeserializeOwned, Error as _};
+
+use crate::wire;
+
+/// What a verb answers.
+pub trait Answer: Sized + Send + 'static {
+    /// Whether it is bytes, which are sent in parts.
+    const IS_BLOB: bool;
+
+    /// Makes it ready to be sent to another process, a document under a name if there is one.
+    ///
+    /// # Errors
+    /// When the document cannot be written.
+    fn pack(self, name: &str) -> serde_json::Result<Packed>;
+
+    /// Reads what another process sent.
+    ///
+    /// # Errors
+    /// When it is another document.
+    fn unpack(packed: Packed, name: &str) -> serde_json::Result<Self>;
+}
+
+/// An answer between two processes.
+#[derive(Debug)]
+pub enum Packed {
+    /// JSON.
+    Document(Vec<u8>),
+    /// Bytes.
+    Blob(Blob),
+}
+
+/// Bytes with their digest, which is their `ETag`.
+#[derive(Clone, Debug)]
+pub struct Blob {
+    /// SHA-256 of the bytes.
+    pub digest: Digest,
+    /// The bytes.
+    pub bytes: Bytes,
+}
+
+impl<T: Serialize + DeserializeOwned + Send + 'static> Answer for T {
+    const IS_BLOB: bool = false;
+
+    fn pack(self, name: &str) -> serde_json::Result<Packed> {
+        wire::wrap(name, &self).map(Packed::Document)
+    }
+
+    fn unpack(packed: Packed, name: &str) -> serde_json::Result<Self> {
+        match packed {
+            Packed::Document(json) => match wire::inner(name, &json) {
+                Some(json) => serde_json::from_slice(json),
+                None => Err(serde_json::Error::custom("another document")),
+            },
+            Packed::Blob(_) => Err(serde_json::Error::custom("bytes in place of a document")),
+        }
+    }
+}
+
+impl Answer for Blob {
+    const IS_BLOB: bool = true;
+
+    fn pack(self, _: &str) -> serde_json::Result<Packed> {
+        Ok(Packed::Blob(self))
+    }
+
+    fn unpack(packed: Packed, _: &str) -> serde_json::Result<Self> {
+        match packed {
+            Packed::Blob(blob) => Ok(blob),
+            Packed::Document(_) => Err(serde_json::Error::custom("a document in place of bytes")),
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! What a gateway asks the leader on its own account, before it knows a caller.
+
+use aureole_api::rest::Check;
+use aureole_ledger::CeremonyParams;
+use serde::{Deserialize, Serialize};
+
+use crate::{Caller, Gateway, KeyHash, Roles, Verb};
+
+/// The caller that holds a key, if the key is valid.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Authenticate {
+    /// What is kept of the key.
+    pub key: KeyHash,
+}
+
+/// What the leader says of its own health.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct GetChecks;
+
+/// Tells the cluster of a ceremony's parameters, which are in the depot.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct KeepParams {
+    /// The parameters.
+    pub params: CeremonyParams,
+}
+
+impl Verb<Gateway> for Authenticate {
+    type Answer = Option<Caller>;
+    const NAME: &'static str = "authenticate";
+    const ROLES: Roles = &[];
+}
+
+impl Verb<Gateway> for KeepParams {
+    type Answer = ();
+    const NAME: &'static str = "keep_params";
+    const ROLES: Roles = &[];
+}
+
+impl Verb<Gateway> for GetChecks {
+    type Answer = Vec<Check>;
+    const NAME: &'static str = "checks";
+    const ROLES: Roles = &[];
+}

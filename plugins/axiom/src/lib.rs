@@ -1,0 +1,129 @@
+//! Circuits that were written for `halo2-axiom` or `halo2-base`, as plugins.
+//!
+//! [`Axiom`] wraps such a circuit, which is then one of zcash's `halo2_proofs` for the SDK, for `MockProver` and
+//! for everything else that takes circuits over [`Fr`](aureole_sdk::bn254::Fr):
+//!
+//! ```text
+//! impl Plugin<Fr> for Votes {
+//!     type Circuit = Axiom<VotesCircuit>;
+//!     fn shape(params: &Params) -> Self::Circuit { Axiom::new(VotesCircuit::new(params, None)) }
+//!     ...
+//! }
+//! aureole_sdk::export!(Over<Votes, Fr>);
+//! ```
+//!
+//! Its constraint system is made again with the same columns, queries and order, and what it assigns is handed on
+//! call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped circuit with combined
+//! selectors (`keygen_vk_custom` with `true`).
+
+mod rows;
+mod system;
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::fmt;
+use std::rc::Rc;
+
+use aureole_sdk::bn254::Fr;
+use aureole_sdk::ff::PrimeField as _;
+use aureole_sdk::halo2_proofs::circuit::Layouter;
+use aureole_sdk::halo2_proofs::plonk;
+pub use halo2_axiom;
+use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
+use halo2_axiom::halo2curves::ff::PrimeField as _;
+use halo2_axiom::plonk::{Circuit, Column, ConstraintSystem, Fixed, FloorPlanner as _};
+
+use rows::{Forward, Job, Planner};
+use system::Columns;
+
+#[cfg(target_arch = "wasm32")]
+getrandom_02::register_custom_getrandom!(no_randomness);
+
+/// A circuit of `halo2-axiom` as one of `halo2_proofs`.
+///
+/// It must have one phase. Its columns may depend on its parameters ([`Circuit::params`]): those of the circuit
+/// count that was wrapped last.
+pub struct Axiom<C>(Rc<C>);
+
+/// What `configure` leaves for the layout.
+#[derive(Clone, Debug)]
+pub struct Config<C> {
+    own: C,
+    constants: Vec<Column<Fixed>>,
+    columns: Rc<Columns>,
+}
+
+thread_local! {
+    /// The circuit that was wrapped last: halo2_proofs configures without a circuit.
+    static WRAPPED: RefCell<Option<Rc<dyn Any>>> = const { RefCell::new(None) };
+}
+
+// === impl Axiom ===
+
+impl<C: Circuit<AxiomFr> + 'static> Axiom<C> {
+    /// Wraps a circuit.
+    pub fn new(circuit: C) -> Self {
+        let circuit = Rc::new(circuit);
+        WRAPPED.set(Some(Rc::clone(&circuit) as _));
+        Self(circuit)
+    }
+}
+
+impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
+    type Config = Config<C::Config>;
+    type FloorPlanner = Planner;
+
+    fn without_witnesses(&self) -> Self {
+        Self::new(self.0.without_witnesses())
+    }
+
+    fn configure(meta: &mut plonk::ConstraintSystem<Fr>) -> Self::Config {
+        let wrapped = WRAPPED.with_borrow(Clone::clone);
+        let wrapped = wrapped.and_then(|wrapped| wrapped.downcast::<C>().ok());
+        let params = wrapped.map_or_else(C::Params::default, |circuit| circuit.params());
+        let mut system = ConstraintSystem::default();
+        let own = C::configure_with_params(&mut system, params);
+        Config {
+            own,
+            constants: system.constants().clone(),
+            columns: Rc::new(Columns::new(&system, meta)),
+        }
+    }
+
+    /// Leaves the layout to [`Planner`], which calls this.
+    fn synthesize(&self, config: Self::Config, _: impl Layouter<Fr>) -> Result<(), plonk::Error> {
+        let circuit = Rc::clone(&self.0);
+        Job::leave(move |rows| {
+            let mut forward = Forward::new(rows, &config.columns);
+            let laid_out =
+                C::FloorPlanner::synthesize(&mut forward, &*circuit, config.own, config.constants);
+            forward.finish(laid_out)
+        });
+        Ok(())
+    }
+}
+
+impl<C> fmt::Debug for Axiom<C> {
+    /// Shows nothing of the circuit: it may have a witness.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Axiom").finish_non_exhaustive()
+    }
+}
+
+/// The same element for `halo2-axiom`.
+#[must_use]
+pub fn to_axiom(value: Fr) -> AxiomFr {
+    // Both take what is below the same modulus.
+    Option::from(AxiomFr::from_repr(value.to_repr())).unwrap_or_default()
+}
+
+/// The same element for the SDK.
+#[must_use]
+pub fn from_axiom(value: AxiomFr) -> Fr {
+    Option::from(Fr::from_repr(value.to_repr())).unwrap_or_default()
+}
+
+#[cfg(target_arch = "wasm32")]
+fn no_randomness(_: &mut [u8]) -> Result<(), getrandom_02::Error> {
+    Err(getrandom_02::Error::UNSUPPORTED)
+}

@@ -1,0 +1,382 @@
+//! What a wrapped circuit assigns, handed on call by call.
+//!
+//! `halo2_proofs` lets a floor planner write cells directly, but the planner does not know the circuit's type, and
+//! the circuit not the planner's. So the circuit leaves its work as a [`Job`] for [`Planner`], which does it.
+
+use std::any::Any as AnyType;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+use aureole_sdk::bn254::Fr;
+use aureole_sdk::ff::Field;
+use aureole_sdk::halo2_proofs::circuit::{Cell, Layouter, Region, Table, Value};
+use aureole_sdk::halo2_proofs::plonk::{
+    Advice, Any, Assigned, Assignment, Circuit, Column, Error, Fixed, FloorPlanner, Instance,
+    Selector,
+};
+use halo2_axiom::circuit::Value as AxiomValue;
+use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
+use halo2_axiom::plonk as axiom;
+
+use crate::system::Columns;
+use crate::{from_axiom, to_axiom};
+
+type Result<T = ()> = std::result::Result<T, Error>;
+
+/// The layout of a circuit, to be written.
+pub(crate) struct Job;
+
+type Work = Box<dyn FnOnce(&mut dyn Rows) -> Result>;
+
+thread_local! {
+    /// From a circuit's `synthesize` to the planner that called it.
+    static LEFT: RefCell<Option<Work>> = const { RefCell::new(None) };
+}
+
+/// Writes what a wrapped circuit assigns where it assigns it.
+#[derive(Debug)]
+pub struct Planner;
+
+/// An [`Assignment`] whatever its type.
+pub(crate) trait Rows {
+    fn enter_region(&mut self, name: String);
+    fn exit_region(&mut self);
+    fn push_namespace(&mut self, name: String);
+    fn pop_namespace(&mut self, gadget: Option<String>);
+    fn selector(&mut self, selector: &Selector, row: usize) -> Result;
+    fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fr>>;
+    fn advice(&mut self, column: Column<Advice>, row: usize, value: Value<Assigned<Fr>>) -> Result;
+    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Assigned<Fr>) -> Result;
+    fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result;
+    fn fill(&mut self, column: Column<Fixed>, row: usize, value: Value<Assigned<Fr>>) -> Result;
+}
+
+struct Writer<'a, F, CS> {
+    to: &'a mut CS,
+    _field: std::marker::PhantomData<F>,
+}
+
+/// A layouter for `synthesize`, which does not use it.
+struct Nowhere;
+
+/// The wrapped circuit's calls on their way.
+pub(crate) struct Forward<'a> {
+    rows: &'a mut dyn Rows,
+    columns: &'a Columns,
+    /// The first thing that went wrong where halo2-axiom has no error.
+    wrong: Option<Error>,
+    region: u32,
+    /// Which region assigned an advice cell, while there is no witness.
+    taken: BTreeMap<(usize, usize), u32>,
+}
+
+// === impl Job ===
+
+impl Job {
+    pub(crate) fn leave(work: impl FnOnce(&mut dyn Rows) -> Result + 'static) {
+        LEFT.set(Some(Box::new(work)));
+    }
+}
+
+// === impl Planner ===
+
+impl FloorPlanner for Planner {
+    fn synthesize<F: Field, CS: Assignment<F>, C: Circuit<F>>(
+        cs: &mut CS,
+        circuit: &C,
+        config: C::Config,
+        _: Vec<Column<Fixed>>,
+    ) -> Result {
+        circuit.synthesize(config, Nowhere)?;
+        let work = LEFT.take().ok_or(Error::Synthesis)?;
+        work(&mut Writer {
+            to: cs,
+            _field: std::marker::PhantomData,
+        })
+    }
+}
+
+// === impl Writer ===
+
+/// A value as the assignment's field, which is always [`Fr`].
+fn typed<T: Copy + 'static, U: Copy + 'static>(value: T) -> Result<U> {
+    let value: &dyn AnyType = &value;
+    value.downcast_ref().copied().ok_or(Error::Synthesis)
+}
+
+fn typed_value<F: Field>(value: Value<Assigned<Fr>>) -> Result<Value<Assigned<F>>> {
+    let mut known = Ok(Value::unknown());
+    let _ = value.map(|value| known = typed::<_, Assigned<F>>(value).map(Value::known));
+    known
+}
+
+impl<F: Field, CS: Assignment<F>> Rows for Writer<'_, F, CS> {
+    fn enter_region(&mut self, name: String) {
+        self.to.enter_region(|| name);
+    }
+
+    fn exit_region(&mut self) {
+        self.to.exit_region();
+    }
+
+    fn push_namespace(&mut self, name: String) {
+        self.to.push_namespace(|| name);
+    }
+
+    fn pop_namespace(&mut self, gadget: Option<String>) {
+        self.to.pop_namespace(gadget);
+    }
+
+    fn selector(&mut self, selector: &Selector, row: usize) -> Result {
+        self.to.enable_selector(|| "", selector, row)
+    }
+
+    fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fr>> {
+        let mut known = Ok(Value::unknown());
+        let value = self.to.query_instance(column, row)?;
+        let _ = value.map(|value| known = typed::<_, Fr>(value).map(Value::known));
+        known
+    }
+
+    fn advice(&mut self, column: Column<Advice>, row: usize, value: Value<Assigned<Fr>>) -> Result {
+        let value = typed_value::<F>(value)?;
+        self.to.assign_advice(|| "", column, row, || value)
+    }
+
+    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Assigned<Fr>) -> Result {
+        let value = typed::<_, Assigned<F>>(value)?;
+        self.to
+            .assign_fixed(|| "", column, row, || Value::known(value))
+    }
+
+    fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result {
+        self.to.copy(left.0, left.1, right.0, right.1)
+    }
+
+    fn fill(&mut self, column: Column<Fixed>, row: usize, value: Value<Assigned<Fr>>) -> Result {
+        self.to.fill_from_row(column, row, typed_value(value)?)
+    }
+}
+
+// === impl Nowhere ===
+
+impl<F: Field> Layouter<F> for Nowhere {
+    type Root = Self;
+
+    fn assign_region<A, AR, N, NR>(&mut self, _: N, _: A) -> Result<AR>
+    where
+        A: FnMut(Region<'_, F>) -> Result<AR>,
+        N: Fn() -> NR,
+        NR: Into<String>,
+    {
+        Err(Error::Synthesis)
+    }
+
+    fn assign_table<A, N, NR>(&mut self, _: N, _: A) -> Result
+    where
+        A: FnMut(Table<'_, F>) -> Result,
+        N: Fn() -> NR,
+        NR: Into<String>,
+    {
+        Err(Error::Synthesis)
+    }
+
+    fn constrain_instance(&mut self, _: Cell, _: Column<Instance>, _: usize) -> Result {
+        Err(Error::Synthesis)
+    }
+
+    fn get_root(&mut self) -> &mut Self {
+        self
+    }
+
+    fn push_namespace<NR, N>(&mut self, _: N)
+    where
+        NR: Into<String>,
+        N: FnOnce() -> NR,
+    {
+    }
+
+    fn pop_namespace(&mut self, _: Option<String>) {}
+}
+
+// === impl Forward ===
+
+impl<'a> Forward<'a> {
+    pub(crate) fn new(rows: &'a mut dyn Rows, columns: &'a Columns) -> Self {
+        Self {
+            rows,
+            columns,
+            wrong: None,
+            region: 0,
+            taken: BTreeMap::new(),
+        }
+    }
+
+    /// The first error, if there was one.
+    pub(crate) fn finish(self, laid_out: std::result::Result<(), axiom::Error>) -> Result {
+        match self.wrong {
+            Some(error) => Err(error),
+            None => laid_out.map_err(|_| Error::Synthesis),
+        }
+    }
+
+    fn note(&mut self, done: Result) {
+        if let Err(error) = done {
+            self.wrong.get_or_insert(error);
+        }
+    }
+
+    /// Regions of halo2-axiom all begin in row 0, and one may overwrite another in silence.
+    fn take(&mut self, column: usize, row: usize) {
+        let region = self.region;
+        let owner = *self.taken.entry((column, row)).or_insert(region);
+        assert!(
+            owner == region,
+            "two regions assign row {row} of advice column {column}: the second would overwrite the first"
+        );
+    }
+}
+
+fn assigned(value: axiom::Assigned<AxiomFr>) -> Assigned<Fr> {
+    match value {
+        axiom::Assigned::Zero => Assigned::Zero,
+        axiom::Assigned::Trivial(value) => Assigned::Trivial(from_axiom(value)),
+        axiom::Assigned::Rational(numerator, denominator) => {
+            Assigned::Rational(from_axiom(numerator), from_axiom(denominator))
+        }
+    }
+}
+
+fn known<T>(value: AxiomValue<T>) -> Option<T> {
+    let mut known = None;
+    let _ = value.map(|value| known = Some(value));
+    known
+}
+
+impl axiom::Assignment<AxiomFr> for Forward<'_> {
+    fn enter_region<NR: Into<String>, N: FnOnce() -> NR>(&mut self, name: N) {
+        self.region += 1;
+        self.rows.enter_region(name().into());
+    }
+
+    fn annotate_column<A, AR>(&mut self, _: A, _: axiom::Column<axiom::Any>)
+    where
+        A: FnOnce() -> AR,
+        AR: Into<String>,
+    {
+    }
+
+    fn exit_region(&mut self) {
+        self.rows.exit_region();
+    }
+
+    fn enable_selector<A, AR>(
+        &mut self,
+        _: A,
+        selector: &axiom::Selector,
+        row: usize,
+    ) -> std::result::Result<(), axiom::Error>
+    where
+        A: FnOnce() -> AR,
+        AR: Into<String>,
+    {
+        let selector = self.columns.selectors.get(selector.index());
+        let enabled = match selector {
+            Some(selector) => self.rows.selector(selector, row),
+            None => Err(Error::BoundsFailure),
+        };
+        self.note(enabled);
+        Ok(())
+    }
+
+    fn query_instance(
+        &self,
+        column: axiom::Column<axiom::Instance>,
+        row: usize,
+    ) -> std::result::Result<AxiomValue<AxiomFr>, axiom::Error> {
+        let column = self.columns.instance.get(column.index());
+        let column = column.ok_or(axiom::Error::BoundsFailure)?;
+        let value = self.rows.instance(*column, row);
+        let mut known = AxiomValue::unknown();
+        let _ = value
+            .map_err(|_| axiom::Error::Synthesis)?
+            .map(|value| known = AxiomValue::known(to_axiom(value)));
+        Ok(known)
+    }
+
+    fn assign_advice<'v>(
+        &mut self,
+        column: axiom::Column<axiom::Advice>,
+        row: usize,
+        to: AxiomValue<axiom::Assigned<AxiomFr>>,
+    ) -> AxiomValue<&'v axiom::Assigned<AxiomFr>> {
+        let value = known(to);
+        if value.is_none() {
+            self.take(column.index(), row);
+        }
+        let forwarded = value.map_or_else(Value::unknown, |value| Value::known(assigned(value)));
+        let written = match self.columns.advice.get(column.index()) {
+            Some(column) => self.rows.advice(*column, row, forwarded),
+            None => Err(Error::BoundsFailure),
+        };
+        self.note(written);
+        // The reference may outlive everything here. A sandbox's memory ends with the call.
+        value.map_or_else(AxiomValue::unknown, |value| {
+            AxiomValue::known(&*Box::leak(Box::new(value)))
+        })
+    }
+
+    fn assign_fixed(
+        &mut self,
+        column: axiom::Column<axiom::Fixed>,
+        row: usize,
+        to: axiom::Assigned<AxiomFr>,
+    ) {
+        let written = match self.columns.fixed.get(column.index()) {
+            Some(column) => self.rows.fixed(*column, row, assigned(to)),
+            None => Err(Error::BoundsFailure),
+        };
+        self.note(written);
+    }
+
+    fn copy(
+        &mut self,
+        left: axiom::Column<axiom::Any>,
+        left_row: usize,
+        right: axiom::Column<axiom::Any>,
+        right_row: usize,
+    ) {
+        let copied = match (self.columns.any(left), self.columns.any(right)) {
+            (Some(left), Some(right)) => self.rows.copy((left, left_row), (right, right_row)),
+            _ => Err(Error::BoundsFailure),
+        };
+        self.note(copied);
+    }
+
+    fn fill_from_row(
+        &mut self,
+        column: axiom::Column<axiom::Fixed>,
+        row: usize,
+        to: AxiomValue<axiom::Assigned<AxiomFr>>,
+    ) -> std::result::Result<(), axiom::Error> {
+        let value = known(to).map_or_else(Value::unknown, |value| Value::known(assigned(value)));
+        let filled = match self.columns.fixed.get(column.index()) {
+            Some(column) => self.rows.fill(*column, row, value),
+            None => Err(Error::BoundsFailure),
+        };
+        self.note(filled);
+        Ok(())
+    }
+
+    fn get_challenge(&self, _: axiom::Challenge) -> AxiomValue<AxiomFr> {
+        AxiomValue::unknown()
+    }
+
+    fn push_namespace<NR: Into<String>, N: FnOnce() -> NR>(&mut self, name: N) {
+        self.rows.push_namespace(name().into());
+    }
+
+    fn pop_namespace(&mut self, gadget: Option<String>) {
+        self.rows.pop_namespace(gadget);
+    }
+}

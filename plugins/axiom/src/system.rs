@@ -1,0 +1,265 @@
+//! The constraint system of a wrapped circuit, made again for `halo2_proofs`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aureole_sdk::bn254::Fr;
+use aureole_sdk::ff::Field as _;
+use aureole_sdk::halo2_proofs::plonk::{
+    self, Advice, Any, Column, Constraint, Expression, Fixed, Instance, Selector, TableColumn,
+    VirtualCells,
+};
+use aureole_sdk::halo2_proofs::poly::Rotation;
+use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
+use halo2_axiom::plonk as axiom;
+
+use crate::from_axiom;
+
+/// Columns and selectors by their numbers, which are the same on both sides.
+#[derive(Debug)]
+pub(crate) struct Columns {
+    pub(crate) advice: Vec<Column<Advice>>,
+    pub(crate) fixed: Vec<Column<Fixed>>,
+    pub(crate) instance: Vec<Column<Instance>>,
+    pub(crate) selectors: Vec<Selector>,
+}
+
+/// The queries as expressions, by column and rotation.
+struct Queries {
+    advice: BTreeMap<(usize, i32), Expression<Fr>>,
+    instance: BTreeMap<(usize, i32), Expression<Fr>>,
+    fixed: BTreeMap<(usize, i32), Expression<Fr>>,
+}
+
+// === impl Columns ===
+
+impl Columns {
+    /// Makes the system again. What halo2_proofs lacks ends in a panic with the reason: `configure` has no error.
+    pub(crate) fn new(
+        system: &axiom::ConstraintSystem<AxiomFr>,
+        meta: &mut plonk::ConstraintSystem<Fr>,
+    ) -> Self {
+        let tables = tables(system);
+        // A table's column is of another type, and equal to an ordinary one of the same number.
+        let mut scratch = plonk::ConstraintSystem::<Fr>::default();
+        let mut table_columns = BTreeMap::new();
+        for index in 0..system.num_fixed_columns() {
+            if tables.contains(&index) {
+                table_columns.insert(index, meta.lookup_table_column());
+            } else {
+                meta.fixed_column();
+            }
+        }
+        let simple = simple_selectors(system);
+        let selectors = (0..system.num_selectors()).map(|index| match simple.contains(&index) {
+            true => meta.selector(),
+            false => meta.complex_selector(),
+        });
+        let selectors = selectors.collect();
+        let columns = Self {
+            selectors,
+            advice: (0..system.num_advice_columns())
+                .map(|_| meta.advice_column())
+                .collect(),
+            instance: (0..system.num_instance_columns())
+                .map(|_| meta.instance_column())
+                .collect(),
+            fixed: (0..system.num_fixed_columns())
+                .map(|_| scratch.fixed_column())
+                .collect(),
+        };
+        columns.constrain(system, meta, &table_columns);
+        for column in system.permutation().get_columns() {
+            if let Some(column) = columns.any(column) {
+                meta.enable_equality(column);
+            }
+        }
+        for column in system.constants() {
+            if let Some(column) = columns.fixed.get(column.index()) {
+                meta.enable_constant(*column);
+            }
+        }
+        if let Some(degree) = system.minimum_degree() {
+            meta.set_minimum_degree(degree);
+        }
+        columns
+    }
+
+    /// Gates and lookups. The first of them makes every query, in the order in which they were made: it is that of
+    /// a proof's evaluations, and part of the key.
+    fn constrain(
+        &self,
+        system: &axiom::ConstraintSystem<AxiomFr>,
+        meta: &mut plonk::ConstraintSystem<Fr>,
+        table_columns: &BTreeMap<usize, TableColumn>,
+    ) {
+        let mut queries = None;
+        for gate in system.gates() {
+            // halo2_proofs keeps names for good. There are as many as gates.
+            let name = String::leak(gate.name().to_owned());
+            meta.create_gate(name, |cells| {
+                let queries = queries.get_or_insert_with(|| self.query_all(system, cells));
+                let polynomials = gate.polynomials().iter();
+                polynomials
+                    .map(|polynomial| Constraint::from(self.expression(polynomial, queries)))
+                    .collect::<Vec<_>>()
+            });
+        }
+        for lookup in system.lookups() {
+            meta.lookup(|cells| {
+                let queries = queries.get_or_insert_with(|| self.query_all(system, cells));
+                let inputs = lookup.input_expressions().iter();
+                let tables = lookup.table_expressions().iter().filter_map(column_of);
+                let pairs = inputs.zip(tables).filter_map(|(input, table)| {
+                    let table = table_columns.get(&table).copied()?;
+                    Some((self.expression(input, queries), table))
+                });
+                pairs.collect()
+            });
+        }
+    }
+
+    fn query_all(
+        &self,
+        system: &axiom::ConstraintSystem<AxiomFr>,
+        cells: &mut VirtualCells<'_, Fr>,
+    ) -> Queries {
+        let mut queries = Queries {
+            advice: BTreeMap::new(),
+            instance: BTreeMap::new(),
+            fixed: BTreeMap::new(),
+        };
+        for (column, at) in system.advice_queries() {
+            let handle = self.advice.get(column.index()).copied();
+            let queried = handle.map(|handle| cells.query_advice(handle, Rotation(at.0)));
+            let place = (column.index(), at.0);
+            queries
+                .advice
+                .extend(queried.map(|expression| (place, expression)));
+        }
+        for (column, at) in system.instance_queries() {
+            let handle = self.instance.get(column.index()).copied();
+            let queried = handle.map(|handle| cells.query_instance(handle, Rotation(at.0)));
+            let place = (column.index(), at.0);
+            queries
+                .instance
+                .extend(queried.map(|expression| (place, expression)));
+        }
+        for (column, at) in system.fixed_queries() {
+            assert!(
+                at.0 == 0,
+                "a gate reads fixed column {} {} rows away: only the current row can be read",
+                column.index(),
+                at.0
+            );
+            let handle = self.fixed.get(column.index()).copied();
+            let queried = handle.map(|handle| cells.query_fixed(handle));
+            let place = (column.index(), at.0);
+            queries
+                .fixed
+                .extend(queried.map(|expression| (place, expression)));
+        }
+        queries
+    }
+
+    fn expression(
+        &self,
+        expression: &axiom::Expression<AxiomFr>,
+        queries: &Queries,
+    ) -> Expression<Fr> {
+        let zero = || Expression::Constant(Fr::ZERO);
+        let of = |list: &BTreeMap<(usize, i32), Expression<Fr>>, place| {
+            list.get(&place).cloned().unwrap_or_else(zero)
+        };
+        expression.evaluate(
+            &|constant| Expression::Constant(from_axiom(constant)),
+            &|selector| {
+                let selector = self.selectors.get(selector.index());
+                selector.map_or_else(zero, |selector| Expression::Selector(*selector))
+            },
+            &|query| of(&queries.fixed, (query.column_index(), query.rotation().0)),
+            &|query| of(&queries.advice, (query.column_index(), query.rotation().0)),
+            &|query| {
+                of(
+                    &queries.instance,
+                    (query.column_index(), query.rotation().0),
+                )
+            },
+            // Refused before.
+            &|_| zero(),
+            &|a| Expression::Negated(Box::new(a)),
+            &|a, b| Expression::Sum(Box::new(a), Box::new(b)),
+            &|a, b| Expression::Product(Box::new(a), Box::new(b)),
+            &|a, by| Expression::Scaled(Box::new(a), from_axiom(by)),
+        )
+    }
+
+    pub(crate) fn any(&self, column: axiom::Column<axiom::Any>) -> Option<Column<Any>> {
+        let index = column.index();
+        match column.column_type() {
+            axiom::Any::Advice(_) => self.advice.get(index).map(|column| (*column).into()),
+            axiom::Any::Fixed => self.fixed.get(index).map(|column| (*column).into()),
+            axiom::Any::Instance => self.instance.get(index).map(|column| (*column).into()),
+        }
+    }
+}
+
+/// The fixed columns that are tables.
+fn tables(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
+    let lookups = system.lookups().iter();
+    let tables = lookups.flat_map(|lookup| lookup.table_expressions());
+    let tables = tables.map(|table| {
+        let column = column_of(table);
+        assert!(
+            column.is_some(),
+            "a lookup's table is computed or has advice columns: it must be fixed columns"
+        );
+        column.unwrap_or_default()
+    });
+    tables.collect()
+}
+
+fn column_of(table: &axiom::Expression<AxiomFr>) -> Option<usize> {
+    match table {
+        axiom::Expression::Fixed(query) if query.rotation().0 == 0 => Some(query.column_index()),
+        _ => None,
+    }
+}
+
+/// The simple selectors. Looks at every expression, so what has several phases is refused here too.
+fn simple_selectors(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
+    let one_phase = |phase: u8| {
+        assert!(
+            phase == 0,
+            "the circuit has several phases: only circuits of one phase, without challenges, can be proved"
+        );
+    };
+    let gates = system.gates().iter().flat_map(|gate| gate.polynomials());
+    let lookups = system.lookups().iter();
+    let inputs = lookups.flat_map(|lookup| lookup.input_expressions());
+    let mut simple = BTreeSet::new();
+    for expression in gates.chain(inputs) {
+        let found = expression.evaluate(
+            &|_| BTreeSet::new(),
+            &|selector| {
+                let simple = selector.is_simple().then(|| selector.index());
+                simple.into_iter().collect()
+            },
+            &|_| BTreeSet::new(),
+            &|query| {
+                one_phase(query.phase());
+                BTreeSet::new()
+            },
+            &|_| BTreeSet::new(),
+            &|_| {
+                one_phase(1);
+                BTreeSet::new()
+            },
+            &|a| a,
+            &|a, b| &a | &b,
+            &|a, b| &a | &b,
+            &|a, _| a,
+        );
+        simple.extend(found);
+    }
+    simple
+}

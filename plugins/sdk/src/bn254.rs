@@ -1,0 +1,7 @@
+//! The scalar field of BN254, for circuits whose proofs Ethereum checks, and a chip for the hash that contracts
+//! and circom circuits use.
+
+mod poseidon;
+
+pub use aureole_bn254::Fr;
+pub use poseidon::{Cell, PoseidonConfig, poseidon};

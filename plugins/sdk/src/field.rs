@@ -1,0 +1,58 @@
+//! The fields that circuits may be over.
+
+use aureole_ir as ir;
+use ff::{FromUniformBytes, PrimeField, PrimeFieldBits, WithSmallOrderMulGroup};
+use pasta_curves::{Fp, arithmetic::VartimeField};
+
+use crate::{Problem, bn254};
+
+/// A field that the platform proves circuits over: [`Fp`], or [`bn254::Fr`] for proofs that Ethereum checks.
+///
+/// A circuit that is generic over it can use every gadget that is generic over its field itself.
+pub trait CircuitField:
+    PrimeField<Repr = [u8; 32]>
+    + PrimeFieldBits
+    + FromUniformBytes<64>
+    + WithSmallOrderMulGroup<3>
+    + VartimeField
+    + Ord
+    + sealed::Sealed
+{
+    /// The field as circuits name it.
+    const FIELD: ir::Field;
+    /// The proof system for circuits over it.
+    const BACKEND: ir::Backend;
+}
+
+impl CircuitField for Fp {
+    const FIELD: ir::Field = ir::Field::PallasBase;
+    const BACKEND: ir::Backend = ir::Backend::Halo2Ipa;
+}
+
+impl CircuitField for bn254::Fr {
+    const FIELD: ir::Field = ir::Field::Bn254Scalar;
+    // zcash's `halo2_proofs` always combines selectors, and the contract on the chain gets smaller.
+    const BACKEND: ir::Backend = ir::Backend::Halo2Kzg {
+        compress_selectors: true,
+    };
+}
+
+/// Reads an element of an input: `0x` and 64 hex digits, below the modulus, so that each element has one text. `path`
+/// is its place in the input, such as `/leaves/3`.
+///
+/// # Errors
+/// What is wrong with it, at that place.
+pub fn field_element<F: CircuitField>(path: &str, text: &str) -> Result<F, Problem> {
+    let element = ir::FieldElement::from_hex(text)
+        .ok_or_else(|| Problem::new(path, "must be 0x and exactly 64 hex digits"))?;
+    Option::from(F::from_repr(element.0))
+        .ok_or_else(|| Problem::new(path, format!("must be below the modulus {}", F::MODULUS)))
+}
+
+mod sealed {
+    /// A prover's fields are its own: no plugin can add one.
+    pub trait Sealed {}
+
+    impl Sealed for super::Fp {}
+    impl Sealed for super::bn254::Fr {}
+}

@@ -1,0 +1,158 @@
+//! Version 0.2.0 of the contract, which names a circuit's proof system and field.
+
+use super::{
+    AnyPlugin, Component, Description, convert, described, error, ir, native, report_panics,
+};
+use crate::CircuitField;
+
+/// What `wit-bindgen` makes of the contract. Types that did not change are those of version 0.1.0.
+#[allow(
+    missing_docs,
+    missing_debug_implementations,
+    unreachable_pub,
+    unsafe_code,
+    clippy::all,
+    reason = "generated: the component ABI is raw pointers, and the WIT file has the documentation"
+)]
+pub mod bindings {
+    wit_bindgen::generate!({
+        path: ["../../wit", "../../wit/0.2.0"],
+        world: "aureole:circuit/circuit-component@0.2.0",
+        with: {
+            "aureole:circuit/log@0.1.0": crate::guest::bindings::aureole::circuit::log,
+            "aureole:circuit/types@0.1.0": crate::guest::bindings::aureole::circuit::types,
+        },
+        generate_all,
+        pub_export_macro: true,
+        default_bindings_module: "aureole_sdk::guest::v0_2::bindings",
+    });
+}
+
+use super::types as shared;
+use bindings::aureole::circuit0_2_0::types;
+use bindings::exports::aureole::circuit0_2_0::plugin::Guest;
+
+impl<P: AnyPlugin> Guest for Component<P> {
+    fn describe() -> types::Description {
+        report_panics();
+        description::<P::Field>(described::<P>())
+    }
+
+    fn circuit(params: String) -> Result<types::Circuit, shared::Error> {
+        report_panics();
+        native::circuit::<P>(&params).map(circuit).map_err(error)
+    }
+
+    fn annotate(params: String) -> Result<shared::Annotations, shared::Error> {
+        report_panics();
+        native::annotate::<P>(&params)
+            .map(convert::annotations)
+            .map_err(error)
+    }
+
+    fn witness(
+        params: String,
+        input: String,
+        challenges: Vec<Vec<shared::FieldElement>>,
+    ) -> Result<shared::Witness, shared::Error> {
+        report_panics();
+        if !challenges.is_empty() {
+            let message = "the circuit has one phase, and the host asks for another";
+            return Err(shared::Error::Internal(message.to_owned()));
+        }
+        native::witness::<P>(&params, &input)
+            .map(convert::witness)
+            .map_err(error)
+    }
+}
+
+fn description<F: CircuitField>(description: Description) -> types::Description {
+    types::Description {
+        name: description.name,
+        version: description.version,
+        summary: description.summary,
+        backend: F::BACKEND.name().to_owned(),
+        field: F::FIELD.name().to_owned(),
+        params_schema: description.params_schema,
+        input_schema: description.input_schema,
+        default_params: description.default_params,
+        public_inputs: convert::described_public_inputs(description.public_inputs),
+    }
+}
+
+fn circuit(circuit: ir::Circuit) -> types::Circuit {
+    types::Circuit {
+        k: circuit.k,
+        constraint_system: constraint_system(circuit.constraint_system, circuit.backend),
+        layout: convert::layout(&circuit.layout),
+        public_inputs: convert::public_inputs(circuit.public_inputs),
+    }
+}
+
+/// zcash's `halo2_proofs` has one phase, no challenges, and tables of fixed columns.
+fn constraint_system(
+    mut cs: ir::ConstraintSystem,
+    backend: ir::Backend,
+) -> types::ConstraintSystem {
+    let lookups = std::mem::take(&mut cs.lookups).into_iter();
+    let lookups = lookups.map(|lookup| types::Lookup {
+        inputs: lookup.inputs,
+        table: lookup
+            .table
+            .into_iter()
+            .map(|column| column_node(&mut cs, column))
+            .collect(),
+    });
+    let lookups = lookups.collect();
+    types::ConstraintSystem {
+        fixed_columns: cs.fixed_columns,
+        advice_phases: vec![0; cs.advice_columns as usize],
+        instance_columns: cs.instance_columns,
+        challenge_phases: Vec::new(),
+        simple_selectors: convert::simple_selectors(&cs.selectors),
+        combine_selectors: backend
+            != ir::Backend::Halo2Kzg {
+                compress_selectors: false,
+            },
+        advice_queries: convert::queries(cs.advice_queries),
+        instance_queries: convert::queries(cs.instance_queries),
+        fixed_queries: convert::queries(cs.fixed_queries),
+        expressions: cs.expressions.into_iter().map(expression).collect(),
+        gates: cs.gates.into_iter().map(convert::gate).collect(),
+        lookups,
+        permutation: cs.permutation.into_iter().map(convert::column).collect(),
+        constants: cs.constants,
+        minimum_degree: cs.minimum_degree,
+    }
+}
+
+/// The node that reads a fixed column on the current row. If no gate has it, it comes after all others, where
+/// the host takes it away again.
+fn column_node(cs: &mut ir::ConstraintSystem, column: u32) -> ir::NodeIndex {
+    let query = ir::Query {
+        column,
+        rotation: 0,
+    };
+    // `lookup` has queried it.
+    let query = cs.fixed_queries.iter().position(|other| *other == query);
+    let node = ir::Expression::Fixed(query.map_or(u32::MAX, |query| query as u32));
+    let known = cs.expressions.iter().position(|other| *other == node);
+    known.unwrap_or_else(|| {
+        cs.expressions.push(node);
+        cs.expressions.len() - 1
+    }) as u32
+}
+
+fn expression(expression: ir::Expression) -> types::Expression {
+    match expression {
+        ir::Expression::Constant(value) => types::Expression::Constant(convert::element(value)),
+        ir::Expression::Selector(index) => types::Expression::Selector(index),
+        ir::Expression::Fixed(index) => types::Expression::Fixed(index),
+        ir::Expression::Advice(index) => types::Expression::Advice(index),
+        ir::Expression::Instance(index) => types::Expression::Instance(index),
+        ir::Expression::Negated(of) => types::Expression::Negated(of),
+        ir::Expression::Sum(left, right) => types::Expression::Sum((left, right)),
+        ir::Expression::Product(left, right) => types::Expression::Product((left, right)),
+        ir::Expression::Scaled(of, by) => types::Expression::Scaled((of, convert::element(by))),
+    }
+}

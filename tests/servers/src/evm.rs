@@ -1,0 +1,162 @@
+//! Contracts in a real EVM. solc compiles them, and the EVM of Ethereum's JavaScript developers runs them.
+//!
+//! Both are npm packages. The first use installs them below `target/`.
+
+use std::fs;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, ensure};
+use serde_json::{Value, json};
+
+/// The EVM; solc is added in the version that a contract needs.
+const PACKAGES: &str = "@ethereumjs/evm@10.1.3 @ethereumjs/util@10.1.3";
+/// The program that runs contracts.
+const PROGRAM: &str = include_str!("evm.mjs");
+
+/// A contract to compile.
+#[derive(Clone, Copy, Debug)]
+pub struct Solidity<'a> {
+    /// The source, with one contract.
+    pub source: &'a str,
+    /// The version of solc.
+    pub solc: &'a str,
+    /// solc's settings, in JSON.
+    pub settings: &'a str,
+}
+
+/// A contract that was deployed and called.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Deployed {
+    /// Its ABI.
+    pub abi: Value,
+    /// The size of its code.
+    pub code_bytes: u64,
+    /// The result of each call.
+    pub calls: Vec<Call>,
+}
+
+/// The result of a call.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Call {
+    /// The contract accepted it.
+    Accepted {
+        /// Gas of the whole transaction.
+        gas: u64,
+        /// What it returned, in hex.
+        returned: String,
+    },
+    /// The contract stopped with an error, and the transaction has no effect.
+    Failed {
+        /// `revert`, or another error of the EVM.
+        error: String,
+    },
+}
+
+// === impl Solidity ===
+
+impl Solidity<'_> {
+    /// Compiles and deploys the contract, and calls it with each calldata.
+    ///
+    /// # Errors
+    /// If Node.js or a package is missing, the source does not compile, or the deployment fails.
+    pub fn deploy(&self, calls: &[Vec<u8>]) -> anyhow::Result<Deployed> {
+        let settings: Value = serde_json::from_str(self.settings)?;
+        let calls: Vec<String> = calls.iter().map(|call| hex(call)).collect();
+        let input = json!({"source": self.source, "settings": settings, "calls": calls});
+        let mut node = Command::new("node")
+            .arg("evm.mjs")
+            .current_dir(installed(self.solc)?)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .context("could not start Node.js: install `node` and `npm`")?;
+        let mut stdin = node.stdin.take().context("node has no standard input")?;
+        stdin.write_all(input.to_string().as_bytes())?;
+        drop(stdin);
+        let output = node.wait_with_output()?;
+        let errors = String::from_utf8_lossy(&output.stderr);
+        ensure!(output.status.success(), "the contract failed: {errors}");
+        let output: Value = serde_json::from_slice(&output.stdout)?;
+        let calls = output["calls"]
+            .as_array()
+            .context("node printed no calls")?;
+        Ok(Deployed {
+            abi: output["abi"].clone(),
+            code_bytes: output["codeBytes"]
+                .as_u64()
+                .context("node printed no size")?,
+            calls: calls.iter().map(Call::read).collect(),
+        })
+    }
+}
+
+// === impl Call ===
+
+impl Call {
+    fn read(call: &Value) -> Self {
+        let text = |name: &str| call[name].as_str().unwrap_or_default().to_owned();
+        match call["gas"].as_u64() {
+            Some(gas) => Self::Accepted {
+                gas,
+                returned: text("returned"),
+            },
+            None => Self::Failed {
+                error: text("error"),
+            },
+        }
+    }
+
+    /// Gas of the transaction, if the contract accepted the call.
+    #[must_use]
+    pub fn gas(&self) -> Option<u64> {
+        match self {
+            Self::Accepted { gas, .. } => Some(*gas),
+            Self::Failed { .. } => None,
+        }
+    }
+
+    /// Whether the contract itself refused the call.
+    #[must_use]
+    pub fn is_reverted(&self) -> bool {
+        matches!(self, Self::Failed { error } if error == "revert")
+    }
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// The folder with the packages. They are installed if necessary.
+fn installed(solc: &str) -> anyhow::Result<PathBuf> {
+    let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
+    let folder = target.join("evm").join(solc);
+    fs::create_dir_all(&folder)?;
+    // Tests run in several processes at the same time.
+    let lock = fs::File::create(folder.join("lock"))?;
+    lock.lock()?;
+    let wanted = format!("{PACKAGES} solc@{solc}\n{PROGRAM}");
+    let stamp = folder.join("installed");
+    if fs::read_to_string(&stamp).is_ok_and(|installed| installed == wanted) {
+        return Ok(folder);
+    }
+    fs::write(folder.join("package.json"), "{\"private\": true}\n")?;
+    fs::write(folder.join("evm.mjs"), PROGRAM)?;
+    let npm = Command::new("npm")
+        .args(["install", "--silent", "--no-audit", "--no-fund"])
+        .args(["--save-exact", "--ignore-scripts"])
+        .args(PACKAGES.split(' '))
+        .arg(format!("solc@{solc}"))
+        .current_dir(&folder)
+        .output()
+        .context("could not start npm: install `node` and `npm`")?;
+    let errors = String::from_utf8_lossy(&npm.stderr);
+    ensure!(
+        npm.status.success(),
+        "npm could not install {PACKAGES}: {errors}"
+    );
+    fs::write(stamp, wanted)?;
+    Ok(folder)
+}

@@ -1,0 +1,198 @@
+//! Proofs for Ethereum, from an existing plugin to a contract in an EVM, with the command line alone.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use aureole_client::rest::{TaskRequest, VerifyRequest};
+use aureole_tests::{
+    Node, Options, binary, cli, fixture, fixture_path, plugin, plugin_path, verify_on_chain,
+};
+use serde_json::{Value, json};
+
+/// The ceremony's smallest file, for circuits of up to 2^8 rows.
+const CEREMONY: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../host/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
+);
+
+fn run(folder: &Path, line: &str) -> anyhow::Result<Value> {
+    cli::aureole(None, folder, line.split(' ').chain(["--output", "json"]))?.json()
+}
+
+/// Proves an input, and calls the contract with the proof and with changed ones.
+fn prove_and_call(plugin: &str, params: &Value, input: &Value) -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    fs::copy(plugin_path(plugin)?, folder.join("plugin.wasm"))?;
+    fs::write(folder.join("params.json"), params.to_string())?;
+    fs::write(folder.join("input.json"), input.to_string())?;
+
+    run(folder, &format!("params import {CEREMONY}"))?;
+    let proved = run(
+        folder,
+        "plugin prove plugin.wasm --params params.json --input input.json --for evm -o proof",
+    )?;
+    assert_eq!(run(folder, "verify proof")?["valid"], true);
+    let contract = run(
+        folder,
+        "circuit contract plugin.wasm --params params.json -o Verifier.sol",
+    )?;
+    assert_eq!(contract["key_digest"], proved["key_digest"]);
+    assert_eq!(contract["gas"], proved["gas"]);
+
+    verify_on_chain(folder, &contract, "proof")?;
+    Ok(())
+}
+
+fn element(value: u64) -> String {
+    format!("0x{value:064x}")
+}
+
+#[test]
+fn a_contract_verifies_a_preimage_and_reverts_a_forged_proof() -> anyhow::Result<()> {
+    let input = json!({"message": [element(1), element(2)]});
+    prove_and_call("preimage-evm", &json!({}), &input)
+}
+
+#[test]
+fn a_contract_verifies_a_membership_and_reverts_a_forged_proof() -> anyhow::Result<()> {
+    let leaves = [1, 2, 3].map(element);
+    let input = json!({"leaves": leaves, "leaf_index": 1});
+    prove_and_call("lean-imt", &json!({"depth": 2}), &input)
+}
+
+#[test]
+fn an_input_outside_a_lookup_table_is_refused_by_the_circuit() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let component = fixture_path("both-evm")?.display().to_string();
+    let input = json!({"byte": 300, "blinding": 1});
+    fs::write(folder.path().join("input.json"), input.to_string())?;
+    let check = ["circuit", "check", &component, "--input", "input.json"];
+    let checked = cli::aureole(None, folder.path(), check)?;
+    assert_eq!(checked.code, Some(1), "{}", checked.stderr);
+    assert!(
+        checked.stdout.contains("witness.lookup"),
+        "{}",
+        checked.stdout
+    );
+
+    // Its table has 256 rows, so it needs more than the smallest file has.
+    run(folder.path(), &format!("params import {CEREMONY}"))?;
+    let prove = ["plugin", "prove", &component, "--input", "input.json"];
+    let prove = prove.into_iter().chain(["--for", "evm"]);
+    let refused = cli::aureole(None, folder.path(), prove)?.stderr;
+    assert!(
+        refused.contains("powersOfTau28_hez_final_09.ptau"),
+        "{refused}"
+    );
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_node_proves_for_ethereum_once_it_has_a_ceremonys_parameters() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    let node = Node::start_with(Options {
+        config: format!("ceremony_dir = {:?}\n", folder.join("bn254")),
+        ..Options::default()
+    })?;
+    let client = node.client()?;
+    let refused = node.upload(plugin("preimage-evm")?).await;
+    let refused = refused.expect_err("there are no parameters");
+    let refused = format!("{refused:#}");
+    for words in ["ceremony.missing", "powersOfTau28_hez_final_08.ptau"] {
+        assert!(refused.contains(words), "{refused}");
+    }
+    let imported = Command::new(binary()?)
+        .args(["params", "import", CEREMONY])
+        .env("AUREOLE_PARAMS_DIR", folder)
+        .output()?;
+    assert!(imported.status.success(), "{imported:?}");
+    node.upload(plugin("preimage-evm")?).await?;
+
+    let input = json!({"message": [element(1), element(2)]});
+    fs::write(folder.join("input.json"), input.to_string())?;
+    let at_node = |line: &str| {
+        let words = line.split(' ').chain(["--output", "json"]);
+        cli::aureole(Some(node.url()), folder, words)?.json()
+    };
+    let proved = at_node("prove preimage-evm --input input.json --for evm -o proof")?;
+    let contract = at_node("circuit contract preimage-evm -o Verifier.sol")?;
+    verify_on_chain(folder, &contract, "proof")?;
+
+    // Without a node, and at the node.
+    let verify = ["verify", "proof"];
+    let verify = Command::new(binary()?)
+        .args(verify)
+        .env("AUREOLE_PARAMS_DIR", folder)
+        .current_dir(folder)
+        .output()?;
+    assert!(verify.status.success(), "{verify:?}");
+    let task = client
+        .task(proved["id"].as_str().context("no id")?, Duration::ZERO)
+        .await?;
+    let proof = task.proof.context("no proof")?;
+    let mut claim = VerifyRequest {
+        circuit: task.circuit.context("no circuit")?,
+        public_inputs: task.public_inputs.context("no public inputs")?,
+        proof: proof.base64.context("no bytes")?,
+    };
+    assert!(client.verify(&claim).await?.valid);
+    let circuit = client.circuit(&claim.circuit, Duration::ZERO).await?;
+    let cost = circuit.contract.context("no contract")?;
+    assert_eq!(cost.gas, contract["gas"]);
+    assert!(!cost.forgeable);
+    for elements in claim.public_inputs.values_mut() {
+        *elements = serde_json::from_value(json!(element(7)))?;
+    }
+    assert!(!client.verify(&claim).await?.valid);
+    Ok(())
+}
+
+#[tokio::test]
+async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them() -> anyhow::Result<()>
+{
+    let node = Node::start_with(Options {
+        unsafe_setup: true,
+        ..Options::default()
+    })?;
+    node.upload(plugin("lean-imt")?).await?;
+    let leaves = [1, 2, 3].map(element);
+    let request = json!({
+        "plugin": "lean-imt",
+        "params": {"depth": 8},
+        "input": {"leaves": leaves, "leaf_index": 1},
+    });
+    let request: TaskRequest = serde_json::from_value(request)?;
+    let submitted = node.client()?.submit(&request).await?;
+    let task = node.done(&submitted.id).await?;
+
+    // A circuit that was written for halo2-axiom.
+    node.upload(fixture("power")?).await?;
+    let prove = async |secret: u32| {
+        let request = json!({"plugin": "power", "input": {"secret": secret}});
+        let request = serde_json::from_value(request)?;
+        let submitted = node.client()?.submit(&request).await?;
+        node.done(&submitted.id).await
+    };
+    let proved = prove(2).await?.public_inputs.context("no public inputs")?;
+    assert_eq!(json!(proved), json!({"power": element(32)}));
+    let refused = prove(16).await.expect_err("16 is not below 16");
+    assert!(format!("{refused:?}").contains("witness.lookup"));
+
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    let circuit = task.circuit.context("no circuit")?;
+    let contract = cli::aureole(
+        Some(node.url()),
+        folder,
+        ["circuit", "contract", &circuit, "-o", "Verifier.sol"],
+    )?;
+    assert!(contract.text()?.contains("anybody can forge"));
+    let source = fs::read_to_string(folder.join("Verifier.sol"))?;
+    assert!(source.contains("contract ForgeableHalo2Verifier {"));
+    Ok(())
+}

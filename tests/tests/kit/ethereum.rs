@@ -1,0 +1,71 @@
+//! The author of a plugin for Ethereum, from an empty folder to a contract in an EVM. The commands are those of
+//! `plugins/ETHEREUM.md`.
+
+use std::fs;
+use std::path::Path;
+
+use aureole_tests::{Node, verify_on_chain};
+
+use crate::author::{Author, checkout, ran};
+use crate::guide::worked_example;
+
+/// The ceremony's smallest file, for circuits of up to 2^8 rows.
+const CEREMONY: &str = "powersOfTau28_hez_final_08.ptau";
+
+#[tokio::test]
+async fn a_new_plugin_ends_in_a_contract_that_accepts_its_proof_and_reverts_others()
+-> anyhow::Result<()> {
+    let node = Node::start()?;
+    let author = Author::new(Some(node.url()))?;
+    let ceremony = checkout()?.join("host/kzg/tests/data").join(CEREMONY);
+    fs::copy(ceremony, author.path().join(CEREMONY))?;
+    author.write("example.sh", &worked_example("ETHEREUM.md")?)?;
+    let shell = ["-eu", "example.sh"];
+    let output = ran(author.program(Path::new("/bin/sh"))?.args(shell))?.text()?;
+    for words in [
+        "a contract can verify its proofs",
+        "6 of 6 examples as expected",
+        "circuits of up to 2^8 rows",
+        "\nvalid\n",
+    ] {
+        assert!(output.contains(words), "no {words:?} in {output}");
+    }
+
+    // Of the crate, and of the node's plugin.
+    let of_crate = ["circuit", "contract", "votes", "-o", "VotesVerifier.sol"];
+    let of_crate = author.json(&of_crate)?;
+    verify_on_chain(author.path(), &of_crate, "proof")?;
+    let of_node = ["circuit", "contract", "votes@0.1.0", "-o", "OfNode.sol"];
+    let of_node = author.json(&of_node)?;
+    assert_eq!(of_node["key_digest"], of_crate["key_digest"]);
+    Ok(())
+}
+
+#[test]
+fn a_proof_for_ethereum_wants_the_flag_and_a_good_input() -> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    let sdk = checkout()?.display().to_string();
+    let new = ["plugin", "new", "votes", "--for", "evm", "--sdk", &sdk];
+    author.run(&new)?.text()?;
+    author.write("input.json", r#"{"factors": [3, 5, 7]}"#)?;
+    let native = author.run(&["plugin", "prove", "votes", "--input", "input.json"])?;
+    assert!(native.stderr.contains("--for evm"), "{}", native.stderr);
+
+    author.write("wrong.json", r#"{"factors": [3, 5]}"#)?;
+    let wrong = [
+        "plugin",
+        "prove",
+        "votes",
+        "--for",
+        "evm",
+        "--input",
+        "wrong.json",
+    ];
+    let wrong = author.run(&wrong)?;
+    assert!(
+        wrong.stderr.contains("must have 3 numbers"),
+        "{}",
+        wrong.stderr
+    );
+    Ok(())
+}
