@@ -19,6 +19,7 @@ mod error;
 mod flags;
 mod planner;
 mod target;
+mod threads;
 mod wide;
 mod workspace;
 mod world;

@@ -10,6 +10,7 @@ use crate::component::Component;
 use crate::error::Error;
 use crate::flags::{profile, rustflags};
 use crate::target::{TARGET, ensure_target};
+use crate::threads;
 
 /// A folder that cargo builds, with the plugins in it.
 #[derive(Clone, Debug)]
@@ -187,6 +188,7 @@ impl Workspace {
             }
         }
         let _alone = self.lock()?;
+        cargo.env("RUSTC_WRAPPER", threads::wrapper(&self.target_dir)?);
         self.part_from_others(locked)?;
         shown(&mut cargo, "cargo")?;
         let modules = self.target_dir.join(TARGET).join("release");

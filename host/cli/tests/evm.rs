@@ -37,6 +37,7 @@ fn circuit() -> (CheckedCircuit, Witness) {
     let (mut circuit, witness) = multiply();
     circuit.backend = Backend::Halo2Kzg {
         compress_selectors: false,
+        phases: aureole_ir::Phases::ONE,
     };
     circuit.field = Field::Bn254Scalar;
     (circuit.check(&Limits::default()).unwrap(), witness)

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use aureole_ir::{
-    Column, ColumnKind, ConstraintSystem, Expression, Field, FieldElement, NodeIndex, Query,
+    Column, ColumnKind, ConstraintSystem, Expression, Field, FieldElement, NodeIndex, Phases, Query,
 };
 use serde::Serialize;
 
@@ -153,6 +153,9 @@ impl<'a> Formulas<'a> {
 
     /// A constant, short when it or its negation is small or a power of two.
     fn constant(&self, value: &FieldElement) -> Form {
+        if let Some(challenge) = Phases::placeholder_of(value) {
+            return atom(format!("challenge{challenge}"));
+        }
         let negated = negate(value, self.field);
         let short = |value: &FieldElement| {
             let limbs = value.to_limbs();

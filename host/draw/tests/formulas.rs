@@ -8,7 +8,7 @@
 
 use aureole_draw::{Formulas, regions};
 use aureole_ir::{
-    Annotations, ConstraintSystem, Expression, Field, FieldElement, Query, Region, Selector,
+    Annotations, ConstraintSystem, Expression, Field, FieldElement, Phases, Query, Region, Selector,
 };
 use aureole_sdk::{Plugin, native};
 
@@ -53,6 +53,13 @@ fn selectors_stand_in_front_and_rotations_in_brackets() {
     assert_eq!(formula(nodes), "s0: a0 + a1[-1] = 0");
     let nodes = vec![Expression::Instance(0), Expression::Fixed(0), Product(0, 1)];
     assert_eq!(formula(nodes), "i0[+2] * f0 = 0");
+}
+
+#[test]
+fn a_challenge_is_shown_by_its_number() {
+    use Expression::{Advice, Constant, Product};
+    let nodes = vec![Advice(0), Constant(Phases::placeholder(3)), Product(0, 1)];
+    assert_eq!(formula(nodes), "a0 * challenge3 = 0");
 }
 
 #[test]

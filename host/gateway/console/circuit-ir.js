@@ -100,8 +100,11 @@ export const decode = (bytes) => {
   const magic = r.take(16);
   if (new TextDecoder().decode(bytes.subarray(magic, magic + 16)) !== MAGIC)
     throw new Error(`the bytes do not begin with "${MAGIC}"`);
-  const [backend, field] = [r.tag(), r.tag()];
-  if (!(backend >= 1 && backend <= 3) || MODULI[field] === undefined) throw new Error("the circuit is for an unknown proof system");
+  const backend = r.tag();
+  // A circuit with challenges: the phases of its columns, and those of its challenges.
+  if (backend === 4 || backend === 5) for (let list = 0; list < 2; list += 1) r.take(r.u32());
+  const field = r.tag();
+  if (!(backend >= 1 && backend <= 5) || MODULI[field] === undefined) throw new Error("the circuit is for an unknown proof system");
   const circuit = {
     modulus: MODULI[field],
     k: r.u32(),

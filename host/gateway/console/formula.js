@@ -15,7 +15,11 @@ const short = (value) => {
   return /^10*$/.test(binary) ? `2^${binary.length - 1}` : undefined;
 };
 
+// The low half of the constants that stand for challenges (plugins/ir/src/phases.rs); the challenge's number follows.
+const PLACEHOLDER = 0x676e656c6c61686320656c6f65727561n;
+
 const constant = (value, modulus) => {
+  if (BigInt.asUintN(128, value) === PLACEHOLDER) return atom(`challenge${BigInt.asUintN(8, value >> 128n)}`);
   const plain = short(value);
   if (plain !== undefined) return atom(plain);
   const negated = short(modulus - value);

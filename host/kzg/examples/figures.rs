@@ -116,6 +116,7 @@ fn circuit(k: u32) -> CheckedCircuit {
     let circuit = Circuit {
         backend: Backend::Halo2Kzg {
             compress_selectors: false,
+            phases: aureole_ir::Phases::ONE,
         },
         field: Field::Bn254Scalar,
         k,

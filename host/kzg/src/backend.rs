@@ -15,7 +15,7 @@ use aureole_prover::{
 
 use crate::{
     CONTRACT_ABI, CONTRACT_BYTES_MAX, Ceremony, Forgeable, Origin, Params, ParamsDir, ProofFormat,
-    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, VerifyingKeys,
+    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys,
     keys::{Columns, columns},
 };
 
@@ -91,6 +91,41 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         }
     }
 
+    /// Proves a circuit with challenges, on the given threads or on rayon's global ones.
+    ///
+    /// # Errors
+    /// If halo2-axiom fails, or `second` stops the proof.
+    pub fn prove_in_phases<V: AsRef<[u8]> + Sync>(
+        &self,
+        circuit: &CheckedCircuit,
+        first: &Witness<V>,
+        second: SecondPhase<'_>,
+        pool: Option<&ThreadPool>,
+    ) -> Result<Proof, Error> {
+        self.prove(circuit, self.assign(circuit, first, pool)?, second, pool)
+    }
+
+    fn prove(
+        &self,
+        circuit: &CheckedCircuit,
+        witness: Assigned,
+        second: SecondPhase<'_>,
+        pool: Option<&ThreadPool>,
+    ) -> Result<Proof, Error> {
+        within(pool, || {
+            let start = Instant::now();
+            let proving = self.proving(circuit)?;
+            let keys = start.elapsed();
+            let bytes = proving.prove_columns(witness.columns, second, ProofFormat::Evm)?;
+            let timings = Timings {
+                keys,
+                values: witness.took,
+                prove: start.elapsed().saturating_sub(keys),
+            };
+            Ok(Proof { bytes, timings })
+        })
+    }
+
     fn verifying(
         &self,
         circuit: &CheckedCircuit,
@@ -156,18 +191,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         witness: Assigned,
         pool: Option<&ThreadPool>,
     ) -> Result<Proof, Error> {
-        within(pool, || {
-            let start = Instant::now();
-            let proving = self.proving(circuit)?;
-            let keys = start.elapsed();
-            let bytes = proving.prove_columns(witness.columns, ProofFormat::Evm)?;
-            let timings = Timings {
-                keys,
-                values: witness.took,
-                prove: start.elapsed().saturating_sub(keys),
-            };
-            Ok(Proof { bytes, timings })
-        })
+        self.prove(circuit, witness, Box::new(|_| None), pool)
     }
 
     fn verify_batch(
@@ -278,10 +302,12 @@ impl From<crate::Error> for Error {
                 code: error.code(),
                 detail: error.to_string(),
             },
-            Kzg::MaxDegree { .. } | Kzg::Contract | Kzg::Invalid => Self::Halo2 {
-                during: "the work with its key",
-                source: Box::new(error),
-            },
+            Kzg::MaxDegree { .. } | Kzg::NoSecondPhase | Kzg::Contract | Kzg::Invalid => {
+                Self::Halo2 {
+                    during: "the work with its key",
+                    source: Box::new(error),
+                }
+            }
         }
     }
 }

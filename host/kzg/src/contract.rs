@@ -12,7 +12,11 @@ use std::{
     rc::Rc,
 };
 
-use halo2_axiom::halo2curves::bn256::{Bn256, Fq, Fr, G1Affine};
+use halo2_axiom::{
+    halo2curves::bn256::{Bn256, Fq, Fr, G1Affine},
+    plonk::VerifyingKey,
+    poly::kzg::commitment::ParamsKZG,
+};
 use snark_verifier::{
     loader::evm::EvmLoader,
     pcs::kzg::{Bdfg21, KzgAs, KzgDecidingKey},
@@ -132,7 +136,9 @@ impl<O: Origin> VerifyingKeys<O> {
         let inputs = &self.circuit().shape().instance_lengths;
         let inputs: Vec<usize> = inputs.iter().map(|length| *length as usize).collect();
         let inputs_bytes = length(inputs.iter().sum()) * SCALAR_BYTES;
-        let source = guard("writing a contract", || self.generate(inputs))?;
+        let source = guard("writing a contract", || {
+            generate(self.params().halo2(), self.halo2(), inputs)
+        })?;
 
         let parts = Parts::of(self.halo2());
         let calldata_bytes = inputs_bytes + parts.bytes(ProofFormat::Evm);
@@ -168,32 +174,6 @@ impl<O: Origin> VerifyingKeys<O> {
         })
     }
 
-    fn generate(&self, inputs: Vec<usize>) -> String {
-        let params = self.params().halo2();
-        let config = Config::kzg().with_num_instance(inputs.clone());
-        let mut protocol = compile(params, self.halo2(), config);
-        // snark-verifier counts the pieces of the quotient by the degree that the constraints have,
-        // halo2-axiom by the one that the circuit asked for, where that is higher.
-        let degree = self.halo2().cs().degree();
-        if let (true, Some(column)) = (
-            protocol.quotient.num_chunk() + 1 < degree,
-            protocol.evaluations.first(),
-        ) {
-            let constraints = protocol.quotient.numerator.clone();
-            protocol.quotient.numerator = of_degree(constraints, degree, *column);
-        }
-        let key: KzgDecidingKey<Bn256> = (G1Affine::generator(), params.g2(), params.s_g2()).into();
-        let loader = EvmLoader::new::<Fq, Fr>();
-        let protocol = protocol.loaded(&loader);
-        let mut transcript = EvmTranscript::<_, Rc<EvmLoader>, _, _>::new(&loader);
-        let instances = transcript.load_instances(inputs);
-        let verified = Verifier::read_proof(&key, &protocol, &instances, &mut transcript)
-            .and_then(|proof| Verifier::verify(&key, &protocol, &instances, &proof));
-        // Both only write code. Their results stand for what that code computes.
-        assert!(verified.is_ok(), "{verified:?}");
-        loader.solidity_code()
-    }
-
     /// The calldata for the contract: the public inputs, 32 big-endian bytes each, and the proof.
     ///
     /// # Errors
@@ -204,6 +184,32 @@ impl<O: Origin> VerifyingKeys<O> {
         let inputs = inputs.flat_map(|input| input.iter().rev().copied());
         Ok(inputs.chain(proof.iter().copied()).collect())
     }
+}
+
+/// snark-verifier's code. Not generic, so that it is compiled in this crate alone.
+fn generate(params: &ParamsKZG<Bn256>, key: &VerifyingKey<G1Affine>, inputs: Vec<usize>) -> String {
+    let config = Config::kzg().with_num_instance(inputs.clone());
+    let mut protocol = compile(params, key, config);
+    // snark-verifier counts the pieces of the quotient by the degree that the constraints have,
+    // halo2-axiom by the one that the circuit asked for, where that is higher.
+    let degree = key.cs().degree();
+    if let (true, Some(column)) = (
+        protocol.quotient.num_chunk() + 1 < degree,
+        protocol.evaluations.first(),
+    ) {
+        let constraints = protocol.quotient.numerator.clone();
+        protocol.quotient.numerator = of_degree(constraints, degree, *column);
+    }
+    let key: KzgDecidingKey<Bn256> = (G1Affine::generator(), params.g2(), params.s_g2()).into();
+    let loader = EvmLoader::new::<Fq, Fr>();
+    let protocol = protocol.loaded(&loader);
+    let mut transcript = EvmTranscript::<_, Rc<EvmLoader>, _, _>::new(&loader);
+    let instances = transcript.load_instances(inputs);
+    let verified = Verifier::read_proof(&key, &protocol, &instances, &mut transcript)
+        .and_then(|proof| Verifier::verify(&key, &protocol, &instances, &proof));
+    // Both only write code. Their results stand for what that code computes.
+    assert!(verified.is_ok(), "{verified:?}");
+    loader.solidity_code()
 }
 
 /// Adds zero times a polynomial of this degree, made of a column.

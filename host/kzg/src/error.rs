@@ -78,6 +78,9 @@ pub enum Error {
         /// Its index there.
         index: usize,
     },
+    /// The circuit has challenges, and the caller gave no values for them.
+    #[error("the circuit has challenges, and the second phase of its witness is missing")]
+    NoSecondPhase,
     /// halo2-axiom refused.
     #[error("halo2-axiom refused during {during}")]
     Halo2 {
@@ -203,7 +206,7 @@ impl Error {
             Self::MaxDegree { .. } => "prover.max_degree",
             Self::Refused(refusal) => refusal.code,
             Self::NonCanonical { .. } => "ir.field_non_canonical",
-            Self::Halo2 { .. } => "prover.refused",
+            Self::Halo2 { .. } | Self::NoSecondPhase => "prover.refused",
             Self::Panicked { .. } => "prover.panicked",
             Self::Contract => "prover.contract",
             Self::Invalid => "proof.invalid",

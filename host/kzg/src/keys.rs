@@ -4,33 +4,15 @@ use std::{fmt, fmt::Write as _, sync::Arc};
 
 use aureole_ir::{Backend, CheckedCircuit, Field, Witness};
 use halo2_axiom::{
-    halo2curves::bn256::{Bn256, Fr, G1Affine},
-    plonk::{
-        Circuit as _, ConstraintSystem, ProvingKey, VerifyingKey, create_proof_from_advice,
-        keygen_pk2, keygen_vk_custom, verify_proof,
-    },
-    poly::{
-        VerificationStrategy,
-        kzg::{
-            commitment::KZGCommitmentScheme,
-            multiopen::{ProverSHPLONK, VerifierSHPLONK},
-            strategy::AccumulatorStrategy,
-        },
-    },
-    transcript::{
-        Blake2bRead, Blake2bWrite, Challenge255, EncodedChallenge, TranscriptReadBuffer,
-        TranscriptWriterBuffer,
-    },
+    halo2curves::bn256::{Fr, G1Affine},
+    plonk::{ProvingKey, VerifyingKey},
 };
-use rand_core::OsRng;
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
-use snark_verifier::{loader::native::NativeLoader, system::halo2::transcript::evm::EvmTranscript};
 
 use crate::{
-    Ceremony, Error, Origin, Params, ProofFormat,
+    Ceremony, Error, Origin, Params, ProofFormat, SecondPhase, halo2,
     proof::{Parts, length},
-    rebuild::{Description, Rebuilt, guard, run},
     values,
 };
 
@@ -65,8 +47,8 @@ pub struct ProvingKeys<O = Ceremony> {
 
 /// A witness as field elements: the columns that halo2-axiom proves.
 pub(crate) struct Columns {
-    advice: Vec<Vec<Fr>>,
-    instance: Vec<Vec<Fr>>,
+    pub(crate) advice: Vec<Vec<Fr>>,
+    pub(crate) instance: Vec<Vec<Fr>>,
 }
 
 /// Looks at a witness's shape and turns it into field elements.
@@ -93,10 +75,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// # Errors
     /// When circuit and parameters are not for each other, or halo2-axiom fails.
     pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
-        let (rebuilt, compress) = rebuilt(&circuit, &params)?;
-        let key = run("keygen_vk", || {
-            keygen_vk_custom(params.halo2(), &rebuilt, compress)
-        })?;
+        let key = halo2::verifying_key(&circuit, params.halo2())?;
         Ok(Self {
             circuit,
             params,
@@ -149,54 +128,17 @@ impl<O: Origin> VerifyingKeys<O> {
         }
     }
 
-    /// Returns whether all proofs are valid. The equations of their commitments are added with random weights.
+    /// Returns whether all proofs are valid.
     fn verify_together(&self, proofs: &[(&[u8], &[u8])], format: ProofFormat) -> Result<(), Error> {
-        if proofs.is_empty() {
-            return Ok(());
-        }
-        let mut sum = AccumulatorStrategy::new(self.params.halo2());
         for (public_inputs, proof) in proofs {
             self.check(public_inputs, proof, format)?;
-            let instance = values::instance(self.circuit.circuit(), public_inputs)?;
-            sum = match format {
-                ProofFormat::Halo2 => {
-                    self.read::<Blake2bRead<_, _, Challenge255<_>>, _>(&instance, proof, sum)
-                }
-                ProofFormat::Evm => {
-                    self.read::<EvmTranscript<_, NativeLoader, _, _>, _>(&instance, proof, sum)
-                }
-            }?;
         }
-        let holds = guard("verify_proof", || {
-            VerificationStrategy::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<'_, Bn256>>::finalize(
-                sum,
-            )
-        })?;
-        holds.then_some(()).ok_or(Error::Invalid)
-    }
-
-    /// Reads a proof, and adds the equation that its commitments must satisfy.
-    fn read<'p, 'a, T, E>(
-        &'p self,
-        instance: &[Vec<Fr>],
-        proof: &'a [u8],
-        sum: AccumulatorStrategy<'p, Bn256>,
-    ) -> Result<AccumulatorStrategy<'p, Bn256>, Error>
-    where
-        T: TranscriptReadBuffer<&'a [u8], G1Affine, E>,
-        E: EncodedChallenge<G1Affine>,
-    {
-        let columns: Vec<&[Fr]> = instance.iter().map(Vec::as_slice).collect();
-        let read = guard("verify_proof", || {
-            verify_proof::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<_>, _, _, _>(
-                self.params.halo2(),
-                &self.key,
-                sum,
-                &[&columns],
-                &mut T::init(proof),
-            )
-        })?;
-        read.map_err(|_| Error::Invalid)
+        let verifier = halo2::Verifier {
+            circuit: &self.circuit,
+            params: self.params.halo2(),
+            key: &self.key,
+        };
+        verifier.verify(proofs, format)
     }
 
     /// Checks lengths and encodings.
@@ -255,10 +197,7 @@ impl<O: Origin> ProvingKeys<O> {
     /// # Errors
     /// As [`VerifyingKeys::new`].
     pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
-        let (rebuilt, compress) = rebuilt(&circuit, &params)?;
-        let key = run("keygen_pk", || {
-            keygen_pk2(params.halo2(), &rebuilt, compress)
-        })?;
+        let key = halo2::proving_key(&circuit, params.halo2())?;
         Ok(Self {
             circuit,
             params,
@@ -270,52 +209,44 @@ impl<O: Origin> ProvingKeys<O> {
     /// first, and the proof not verified afterwards: one of an unsatisfied witness is worthless.
     ///
     /// # Errors
-    /// [`Error::Refused`] for a witness of another shape. One that fails a lookup may be an
-    /// [`Error::Panicked`].
+    /// [`Error::Refused`] for a witness of another shape, [`Error::NoSecondPhase`] for a circuit with challenges.
+    /// A witness that fails a lookup may be an [`Error::Panicked`].
     pub fn prove<V: AsRef<[u8]>>(
         &self,
         witness: &Witness<V>,
         format: ProofFormat,
     ) -> Result<Vec<u8>, Error> {
-        self.prove_columns(columns(&self.circuit, witness)?, format)
+        self.prove_in_phases(witness, Box::new(|_| None), format)
     }
 
-    /// As [`ProvingKeys::prove`], of what [`columns`] made of the circuit's witness.
-    pub(crate) fn prove_columns(
+    /// As [`ProvingKeys::prove`], also for circuits with challenges: `witness` has the columns of the first phase.
+    ///
+    /// # Errors
+    /// As [`ProvingKeys::prove`], or [`Error::NoSecondPhase`] if `second` stops the proof.
+    pub fn prove_in_phases<V: AsRef<[u8]>>(
         &self,
-        Columns { advice, instance }: Columns,
+        witness: &Witness<V>,
+        second: SecondPhase<'_>,
         format: ProofFormat,
     ) -> Result<Vec<u8>, Error> {
-        let proof = match format {
-            ProofFormat::Halo2 => {
-                self.prove_in::<Blake2bWrite<_, _, Challenge255<_>>, _>(&instance, advice)
-            }
-            ProofFormat::Evm => {
-                self.prove_in::<EvmTranscript<_, NativeLoader, _, _>, _>(&instance, advice)
-            }
-        }?;
-        check_length(&proof, Parts::of(self.key.get_vk()).bytes(format))?;
-        Ok(proof)
+        self.prove_columns(columns(&self.circuit, witness)?, second, format)
     }
 
-    fn prove_in<T, E>(&self, instance: &[Vec<Fr>], advice: Vec<Vec<Fr>>) -> Result<Vec<u8>, Error>
-    where
-        T: TranscriptWriterBuffer<Vec<u8>, G1Affine, E>,
-        E: EncodedChallenge<G1Affine>,
-    {
-        let columns: Vec<&[Fr]> = instance.iter().map(Vec::as_slice).collect();
-        let mut transcript = T::init(Vec::new());
-        run("create_proof", || {
-            create_proof_from_advice::<KZGCommitmentScheme<Bn256>, ProverSHPLONK<_>, _, _, _>(
-                self.params.halo2(),
-                &self.key,
-                &columns,
-                advice,
-                OsRng,
-                &mut transcript,
-            )
-        })?;
-        Ok(transcript.finalize())
+    /// As [`ProvingKeys::prove_in_phases`], of what [`columns`] made of the circuit's witness.
+    pub(crate) fn prove_columns(
+        &self,
+        columns: Columns,
+        second: SecondPhase<'_>,
+        format: ProofFormat,
+    ) -> Result<Vec<u8>, Error> {
+        let prover = halo2::Prover {
+            circuit: &self.circuit,
+            params: self.params.committer(),
+            key: &self.key,
+        };
+        let proof = prover.prove(columns, second, format)?;
+        check_length(&proof, Parts::of(self.key.get_vk()).bytes(format))?;
+        Ok(proof)
     }
 
     /// Identity of the key; the verifying key's is the same.
@@ -356,43 +287,18 @@ pub fn supports(circuit: &CheckedCircuit) -> Result<(), Error> {
     compresses_selectors(circuit).map(|_| ())
 }
 
-fn compresses_selectors(circuit: &CheckedCircuit) -> Result<bool, Error> {
+pub(crate) fn compresses_selectors(circuit: &CheckedCircuit) -> Result<bool, Error> {
     match (circuit.circuit().backend, circuit.circuit().field) {
-        (Backend::Halo2Kzg { compress_selectors }, Field::Bn254Scalar) => Ok(compress_selectors),
+        (
+            Backend::Halo2Kzg {
+                compress_selectors, ..
+            },
+            Field::Bn254Scalar,
+        ) => Ok(compress_selectors),
         (backend, field) => Err(Error::Backend {
             found: format!("{} over {}", backend.name(), field.name()),
         }),
     }
-}
-
-/// The circuit for halo2-axiom, and whether its selectors are combined.
-fn rebuilt<O: Origin>(
-    circuit: &CheckedCircuit,
-    params: &Params<O>,
-) -> Result<(Rebuilt<Fr>, bool), Error> {
-    let compress_selectors = compresses_selectors(circuit)?;
-    if circuit.shape().k != params.k() {
-        return Err(Error::ParamsSize {
-            circuit: circuit.shape().k,
-            params: params.k(),
-        });
-    }
-    let description = Arc::new(Description::new(circuit)?);
-    // halo2-axiom caps the degree by an environment variable, 5 without one, and says nothing.
-    let most = guard("configure", || {
-        let mut system = ConstraintSystem::default();
-        Rebuilt::<Fr>::configure_with_params(&mut system, Arc::clone(&description));
-        system.degree()
-    })?;
-    let most = u32::try_from(most).unwrap_or(u32::MAX);
-    let needed = circuit.shape().degree;
-    if most < needed {
-        return Err(Error::MaxDegree {
-            circuit: needed,
-            most,
-        });
-    }
-    Ok((Rebuilt(description), compress_selectors))
 }
 
 /// SHA-256 of the key as halo2-axiom writes it.

@@ -3,11 +3,15 @@
 mod backend;
 mod contract;
 mod error;
+mod halo2;
 mod keys;
 mod limits;
+mod multiexp;
 mod params;
+mod phases;
 mod proof;
 mod rebuild;
+mod scheme;
 mod values;
 
 pub use backend::{Halo2Kzg, ParamsSource, UnsafeSetup};
@@ -19,4 +23,5 @@ pub use params::{
     CEREMONY, Ceremony, Forgeable, Origin, Params, ParamsDigest, ParamsDir, PublishedFile,
     StoredParams, published_files,
 };
+pub use phases::SecondPhase;
 pub use proof::ProofFormat;

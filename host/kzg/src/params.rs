@@ -32,11 +32,11 @@ pub use self::{
     dir::{ParamsDir, StoredParams},
     published::{NAME as CEREMONY, PublishedFile, published_files},
 };
-use crate::{Error, ParamsFault, limits::K_MAX};
+use crate::{Error, ParamsFault, limits::K_MAX, scheme::Committer};
 
 /// Parameters for circuits of 2^k rows.
 pub struct Params<O = Ceremony> {
-    kzg: ParamsKZG<Bn256>,
+    kzg: Committer,
     digest: ParamsDigest,
     origin: O,
 }
@@ -134,7 +134,7 @@ impl<O: Origin> Params<O> {
         let _ = kzg.write(&mut hashing);
         let digest = ParamsDigest(hashing.0.finalize().into());
         Self {
-            kzg,
+            kzg: kzg.into(),
             digest,
             origin,
         }
@@ -154,7 +154,7 @@ impl<O: Origin> Params<O> {
         }
         let powers = Powers {
             g1: self.kzg.get_g().iter().copied().take(1 << k).collect(),
-            g2: [self.kzg.g2(), self.kzg.s_g2()],
+            g2: [self.halo2().g2(), self.halo2().s_g2()],
         };
         Ok(Self::new(from_powers(powers), self.origin))
     }
@@ -174,6 +174,10 @@ impl<O: Origin> Params<O> {
     /// The parameters themselves, for code that calls halo2-axiom.
     #[must_use]
     pub fn halo2(&self) -> &ParamsKZG<Bn256> {
+        &self.kzg.stock
+    }
+
+    pub(crate) fn committer(&self) -> &Committer {
         &self.kzg
     }
 }

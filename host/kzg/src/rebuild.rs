@@ -10,14 +10,14 @@ use std::{
 
 use aureole_ir::{
     CheckedCircuit, Column as IrColumn, ColumnKind, ConstraintSystem as IrConstraintSystem, Copy,
-    Expression as Node, Layout, NodeIndex, Selector as SelectorKind,
+    Expression as Node, Layout, NodeIndex, Phases, Selector as SelectorKind,
 };
 use halo2_axiom::{
     circuit::{Cell, Layouter, Region, SimpleFloorPlanner},
     halo2curves::ff::PrimeField,
     plonk::{
-        self, Advice, Any, Circuit, Column, ConstraintSystem, Expression, Fixed, Instance,
-        Selector, VirtualCells,
+        self, Advice, Any, Challenge, Circuit, Column, ConstraintSystem, Expression, FirstPhase,
+        Fixed, Instance, SecondPhase, Selector, VirtualCells,
     },
     poly::Rotation,
 };
@@ -33,6 +33,7 @@ impl<F: PrimeField<Repr = [u8; 32]>> Field for F {}
 #[derive(Debug, Default)]
 pub(crate) struct Description<F> {
     system: IrConstraintSystem,
+    phases: Phases,
     /// Of each node that has one; zero for the others.
     pub(crate) constants: Vec<F>,
     /// Column, row and value, those of fills included.
@@ -49,7 +50,8 @@ pub(crate) struct Rebuilt<F>(pub(crate) Arc<Description<F>>);
 /// The circuit's columns and selectors.
 #[derive(Clone, Debug)]
 pub(crate) struct Handles {
-    advice: Vec<Column<Advice>>,
+    pub(crate) advice: Vec<Column<Advice>>,
+    pub(crate) challenges: Vec<Challenge>,
     fixed: Vec<Column<Fixed>>,
     instance: Vec<Column<Instance>>,
     selectors: Vec<Selector>,
@@ -86,6 +88,22 @@ impl<F: Field> Description<F> {
     /// Copies and parses a checked circuit.
     pub(crate) fn new(checked: &CheckedCircuit) -> Result<Self, Error> {
         let circuit = checked.circuit();
+        Ok(Self {
+            fixed: fixed(&circuit.layout, checked.shape().rows_usable)?,
+            selector_rows: circuit
+                .layout
+                .selector_rows
+                .iter()
+                .map(|on| (on.selector, on.row))
+                .collect(),
+            copies: circuit.layout.copies.clone(),
+            ..Self::without_layout(checked)?
+        })
+    }
+
+    /// As much of it as `configure` needs.
+    pub(crate) fn without_layout(checked: &CheckedCircuit) -> Result<Self, Error> {
+        let circuit = checked.circuit();
         let nodes = circuit.constraint_system.expressions.iter().enumerate();
         let constants = nodes.map(|(index, node)| match node {
             Node::Constant(value) | Node::Scaled(_, value) => {
@@ -95,15 +113,9 @@ impl<F: Field> Description<F> {
         });
         Ok(Self {
             constants: constants.collect::<Result<_, _>>()?,
-            fixed: fixed(&circuit.layout, checked.shape().rows_usable)?,
-            selector_rows: circuit
-                .layout
-                .selector_rows
-                .iter()
-                .map(|on| (on.selector, on.row))
-                .collect(),
-            copies: circuit.layout.copies.clone(),
             system: circuit.constraint_system.clone(),
+            phases: circuit.phases(),
+            ..Self::default()
         })
     }
 
@@ -147,7 +159,9 @@ impl<F: Field> Description<F> {
         let leaf = |list: &[Expression<F>], query: u32| list.get(query as usize).cloned();
         match self.system.expressions.get(index) {
             None => zero(),
-            Some(Node::Constant(_)) => Expression::Constant(constant),
+            Some(Node::Constant(value)) => Phases::placeholder_of(value)
+                .and_then(|challenge| handles.challenges.get(usize::from(challenge)))
+                .map_or(Expression::Constant(constant), Challenge::expr),
             Some(Node::Selector(selector)) => handles
                 .selectors
                 .get(*selector as usize)
@@ -210,10 +224,20 @@ fn fixed<F: Field>(layout: &Layout, rows: u32) -> Result<Vec<(u32, u32, F)>, Err
 // === impl Handles ===
 
 impl Handles {
-    fn new<F: Field>(system: &IrConstraintSystem, meta: &mut ConstraintSystem<F>) -> Self {
+    fn new<F: Field>(description: &Description<F>, meta: &mut ConstraintSystem<F>) -> Self {
+        let Description { system, phases, .. } = description;
         let mut handles = Self {
-            advice: (0..system.advice_columns)
-                .map(|_| meta.advice_column())
+            advice: (0..system.advice_columns as usize)
+                .map(|column| match phases.of_column(column) {
+                    0 => meta.advice_column_in(FirstPhase),
+                    _ => meta.advice_column_in(SecondPhase),
+                })
+                .collect(),
+            challenges: (phases.challenges().into_iter())
+                .map(|phase| match phase {
+                    0 => meta.challenge_usable_after(FirstPhase),
+                    _ => meta.challenge_usable_after(SecondPhase),
+                })
                 .collect(),
             fixed: (0..system.fixed_columns)
                 .map(|_| meta.fixed_column())
@@ -268,7 +292,7 @@ impl<F: Field> Circuit<F> for Rebuilt<F> {
     /// Makes the constraint system that the author's `configure` made.
     fn configure_with_params(meta: &mut ConstraintSystem<F>, params: Self::Params) -> Handles {
         let system = &params.system;
-        let handles = Handles::new(system, meta);
+        let handles = Handles::new(&params, meta);
         // A circuit with neither gate nor lookup has no queries but those that `enable_equality` makes
         // below, in the permutation's order.
         let mut leaves = None;

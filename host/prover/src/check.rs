@@ -14,9 +14,10 @@ mod program;
 use std::collections::{BTreeMap, HashSet};
 
 use aureole_ir::{
-    Annotations, CheckedCircuit, Circuit, ColumnKind, Expression, Gate, Lookup, NodeIndex,
-    Selector, Witness,
+    Annotations, CheckedCircuit, Circuit, ColumnKind, Expression, FieldElement, Gate, Lookup,
+    NodeIndex, Selector, Witness,
 };
+use getrandom::rand_core::Rng as _;
 use rayon::prelude::*;
 
 pub use self::idle::check_unused_rows;
@@ -29,6 +30,7 @@ use self::{
 use crate::{
     Error, Failure, Fault, Place, Unsatisfied, Values,
     limits::{CHECK_ROWS_PER_JOB, FAILURES_MAX},
+    randomness::OsRandomness,
     rebuild,
     values::Field,
 };
@@ -78,6 +80,26 @@ pub fn check<V: AsRef<[u8]>>(
     witness: &Witness<V>,
 ) -> Result<(), Unsatisfied> {
     explain(circuit, &Annotations::default(), witness, Values::Hidden)
+}
+
+/// Checks the witness of a circuit with challenges during its proof. `drawn` has the challenges that followed the
+/// first phase. Later ones get random values: a plugin knows their placeholders, and could fit its witness to those.
+///
+/// # Errors
+/// As [`check`].
+pub fn check_drawn<V: AsRef<[u8]>>(
+    circuit: &CheckedCircuit,
+    witness: &Witness<V>,
+    drawn: &[FieldElement],
+) -> Result<(), Unsatisfied> {
+    let mut randomness = OsRandomness::new();
+    let values = circuit.circuit().phases().values(drawn, |_| {
+        let mut value = [0; 32];
+        // The last byte stays zero, so the value is below the modulus.
+        randomness.fill_bytes(&mut value[..31]);
+        FieldElement(value)
+    });
+    check(&circuit.with_challenges(&values), witness)
 }
 
 /// The failures of an unsatisfied witness with the regions they stand in; empty if it is

@@ -46,8 +46,8 @@ mod vesta;
 pub use backend::{Backend, Contract, ContractCost, KeyFacts, WarmKeys};
 pub use cache::KeyCache;
 pub use check::{
-    Effort, Finding, FindingKind, FoundCell, Probed, check, check_unused_rows, diagnose, explain,
-    probe,
+    Effort, Finding, FindingKind, FoundCell, Probed, check, check_drawn, check_unused_rows,
+    diagnose, explain, probe,
 };
 pub use error::Error;
 pub use estimate::{Estimate, estimate, verifying_bytes};

@@ -166,11 +166,35 @@ impl Plugin {
     /// # Errors
     /// As for [`Plugin::circuit`], and [`Error::Input`].
     pub fn witness(&self, params: &str, input: &str) -> Result<Call<ir::Witness>, Failure> {
+        self.phase(params, input, &[])
+    }
+
+    /// The values of a circuit's second phase, for the challenges that were drawn after the first. Of such a
+    /// circuit [`Plugin::witness`] returns the first phase.
+    ///
+    /// # Errors
+    /// As for [`Plugin::witness`].
+    pub fn second_phase(
+        &self,
+        params: &str,
+        input: &str,
+        challenges: &[ir::FieldElement],
+    ) -> Result<Call<ir::Witness>, Failure> {
+        let challenges = challenges.iter().map(|value| value.to_limbs().into());
+        self.phase(params, input, &[challenges.collect()])
+    }
+
+    fn phase(
+        &self,
+        params: &str,
+        input: &str,
+        challenges: &[Vec<(u64, u64, u64, u64)>],
+    ) -> Result<Call<ir::Witness>, Failure> {
         self.check_length("parameters", params)?;
         self.check_length("input", input)?;
         self.call(
             Inputs::Private,
-            |functions, store| functions.witness(store, params, input),
+            |functions, store| functions.witness(store, params, input, challenges),
             |answer| convert::witness(answer.map_err(said)?),
         )
     }

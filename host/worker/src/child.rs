@@ -19,6 +19,7 @@ mod prover;
 mod recent;
 mod regions;
 mod sandbox;
+mod witness;
 
 use std::fmt;
 use std::process::ExitCode;
@@ -28,7 +29,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::frame::Blobs;
 use crate::message::{Reply, Request, Role};
-use process::{Connection, Replies};
+use process::Connection;
 
 /// Which child.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +46,8 @@ pub enum Kind {
 /// What one kind of child does with a request.
 trait Service {
     /// Does the work and gives the last reply, with its blobs.
-    fn handle(&mut self, request: Request, blobs: Blobs, replies: &mut Replies) -> (Reply, Blobs);
+    fn handle(&mut self, request: Request, blobs: Blobs, parent: &mut Connection)
+    -> (Reply, Blobs);
 }
 
 /// Runs a child until its standard input ends; what the hidden subcommand calls first of all.
@@ -102,11 +104,11 @@ fn serve(kind: Kind) -> Result<(), String> {
             ));
         }
     };
-    connection.replies.send(&Reply::Ready, &[])?;
+    connection.send(&Reply::Ready, &[])?;
     while let Some((request, blobs)) = connection.next() {
-        let (reply, blobs) = service.handle(request, blobs, &mut connection.replies);
+        let (reply, blobs) = service.handle(request, blobs, &mut connection);
         let slices: Vec<&[u8]> = blobs.iter().map(Vec::as_slice).collect();
-        connection.replies.send(&reply, &slices)?;
+        connection.send(&reply, &slices)?;
         process::wipe(blobs);
     }
     Ok(())

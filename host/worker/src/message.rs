@@ -35,6 +35,12 @@ pub(crate) enum Request {
         component: Key,
         place: Option<SharedFile>,
     },
+    /// Sandbox child: the second phase of a witness. Blobs: parameters, input, challenges. Reply:
+    /// [`Reply::Made`].
+    SecondPhase { component: Key },
+    /// Prover child, after [`Reply::NeedSecondPhase`]: go on. Blobs: the second phase, or nothing to give up.
+    /// Replies: those of the request that waits.
+    Resume,
     /// Prover child: keys of a circuit, and what is known of it. Blobs: none, or the circuit's
     /// canonical bytes. Replies: [`Reply::Usage`], [`Reply::Prepared`].
     Prepare {
@@ -89,6 +95,9 @@ pub(crate) enum Reply {
     NeedCode,
     /// The circuit is not known here: send its bytes with [`Request::Prepare`].
     NeedCircuit,
+    /// The request waits for [`Request::Resume`] with the second phase of the witness. Blobs: the challenges, 32
+    /// bytes each.
+    NeedSecondPhase,
     /// The plugin, the parameters, the circuit or the input is to blame.
     Refused(Problem),
     /// This process has too little memory for the circuit.
@@ -229,6 +238,8 @@ pub struct Prepared {
     pub pinned_sha256: String,
     /// The circuit has 2^k rows.
     pub k: u32,
+    /// Whether its witnesses have a second phase.
+    pub two_phases: bool,
     /// Exact length of every proof.
     pub proof_bytes: u32,
     /// The report that is shown of the circuit: digests, shape, gates, public inputs, estimate.

@@ -66,6 +66,8 @@ pub(crate) struct Lease {
     warm: Option<Warm>,
     /// A call has begun and not ended well.
     dirty: bool,
+    /// The process is in the middle of a request, and waits for [`Request::Resume`].
+    waiting: bool,
     /// The most memory that the calls of this lease had resident.
     peak_bytes: u64,
 }
@@ -143,6 +145,7 @@ impl Inner {
             permit: Some(permit),
             warm: Some(warm),
             dirty: false,
+            waiting: false,
             peak_bytes: 0,
         })
     }
@@ -257,6 +260,7 @@ impl Lease {
             .call(request, blobs, during, limit, &mut listen)
             .instrument(spans::child(self.inner.kind, during))
             .await;
+        self.waiting = matches!(result, Ok((Reply::NeedSecondPhase, _)));
         match &result {
             Ok(_) => self.dirty = false,
             Err(error) if Process::survives(error) => self.dirty = false,
@@ -301,7 +305,7 @@ impl Drop for Lease {
         let (Some(warm), Some(permit)) = (self.warm.take(), self.permit.take()) else {
             return;
         };
-        if !self.dirty {
+        if !self.dirty && !self.waiting {
             self.inner.give_back(warm);
             return;
         }

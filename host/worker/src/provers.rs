@@ -5,23 +5,23 @@
 //! its own [`Provers`], so the process that made a proof never verifies it.
 
 mod config;
+mod session;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_prover::{Contract, Values, Verdict};
-use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
+use aureole_prover::{Contract, Verdict};
+use aureole_store::{Digest, SharedBlobs};
 use tracing::Instrument as _;
 
-pub use self::config::ProversConfig;
+pub use self::{config::ProversConfig, session::Session};
 use crate::ceremony::fetch_ceremony;
 use crate::child::Kind;
 use crate::error::Error;
-use crate::frame::Blobs;
 use crate::limits::VERIFY_BATCH_MAX;
 use crate::message::{Key, Prepared, Reply, Request, Role, Stage, Start};
-use crate::pool::{Lease, Pool};
-use crate::process::{OnReply, Progress};
+use crate::pool::Pool;
+use crate::process::Progress;
 use crate::transit::Witnessed;
 use crate::unsatisfied::Unsatisfied;
 
@@ -36,16 +36,6 @@ pub struct Provers {
 struct Inner {
     config: ProversConfig,
     depot: SharedBlobs,
-}
-
-/// One process, held for one circuit: its keys are made while the witness is computed elsewhere.
-#[derive(Debug)]
-pub struct Session {
-    lease: Lease,
-    inner: Arc<Inner>,
-    circuit: Digest,
-    /// Threads for the work; 0 is all of the process's.
-    threads: u32,
 }
 
 /// A proof that is not verified yet.
@@ -216,12 +206,7 @@ impl Provers {
     /// [`Error::Spawn`], [`Error::Crashed`] and the like.
     pub async fn open(&self, circuit: &Digest) -> Result<Session, Error> {
         let lease = self.pool.take(Some(Key(*circuit.as_bytes()))).await?;
-        Ok(Session {
-            lease,
-            inner: Arc::clone(&self.inner),
-            circuit: *circuit,
-            threads: 0,
-        })
+        Ok(Session::new(lease, Arc::clone(&self.inner), *circuit))
     }
 
     /// Proves; see [`Session::prove`].
@@ -256,7 +241,7 @@ impl Provers {
             let verdicts = session.verify(&[&public_inputs, &proof]).await?;
             match <[Verdict; 1]>::try_from(verdicts.verdicts) {
                 Ok([verdict]) => Ok((verdict, verdicts.took)),
-                Err(_) => Err(session.lease.unexpected(VERIFICATION)),
+                Err(_) => Err(session.unexpected(VERIFICATION)),
             }
         })
         .await
@@ -295,13 +280,12 @@ impl Provers {
         if verdicts.verdicts.len() == proofs.len() {
             Ok(verdicts)
         } else {
-            Err(session.lease.unexpected(VERIFICATION))
+            Err(session.unexpected(VERIFICATION))
         }
     }
 }
 
 const VERIFICATION: &str = "the verification";
-const PROOF: &str = "the proof";
 
 /// Completes a piece of work even if the caller no longer waits. Dropping it half-way would kill
 /// its process with all keys in memory, and the next caller would have to start again.
@@ -313,228 +297,4 @@ async fn to_its_end<T: Send + 'static>(
 ) -> Result<T, Error> {
     let done = tokio::spawn(work.in_current_span()).await;
     done.map_err(|_| Error::Stopped)?
-}
-
-// === impl Session ===
-
-impl Session {
-    /// Makes keys and proofs with fewer threads than the process has; 0 is all of them.
-    #[must_use]
-    pub const fn with_threads(mut self, threads: u32) -> Self {
-        self.threads = threads;
-        self
-    }
-
-    /// Makes the circuit's keys unless they are warm; returns the time that took.
-    ///
-    /// # Errors
-    /// As [`Provers::prepare`], and [`Error::Depot`] if the circuit's bytes are not there.
-    pub async fn warm(&mut self) -> Result<Duration, Error> {
-        let prepared = self.prepare_known(true).await?;
-        Ok(Duration::from_micros(prepared.keygen_micros))
-    }
-
-    /// Checks a witness against the circuit, and proves it if it holds.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] for a witness of another shape, [`Error::Timeout`],
-    /// [`Error::Crashed`] and the other errors of a child process.
-    ///
-    /// # Cancel safety
-    /// Dropping the call kills the process that proves.
-    pub async fn prove<'w>(
-        &mut self,
-        witness: impl Into<Witnessed<'w>>,
-        mut on_stage: impl FnMut(Stage) + Send,
-    ) -> Result<Result<Proved, Unsatisfied>, Error> {
-        let witness = witness.into();
-        let mut on_reply = |progress| {
-            if let Progress::Stage(stage) = progress {
-                on_stage(stage);
-            }
-        };
-        let request = Request::Prove {
-            circuit: self.key(),
-            lent: witness.loan(),
-            threads: self.threads,
-        };
-        let limit = self.inner.config.prove_timeout;
-        let blobs = Vec::from_iter(witness.blob());
-        let (reply, blobs) = self
-            .call(&request, &blobs, PROOF, limit, &mut on_reply)
-            .await?;
-        match (reply, <[Vec<u8>; 2]>::try_from(blobs)) {
-            (
-                Reply::Proved {
-                    check_micros,
-                    keygen_micros,
-                    prove_micros,
-                },
-                Ok(blobs),
-            ) => {
-                let [proof, public_inputs] = blobs;
-                Ok(Ok(Proved {
-                    proof,
-                    public_inputs,
-                    check: Duration::from_micros(check_micros),
-                    keygen: Duration::from_micros(keygen_micros),
-                    prove: Duration::from_micros(prove_micros),
-                    peak_bytes: self.lease.peak_bytes(),
-                }))
-            }
-            (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
-            _ => Err(self.lease.unexpected(PROOF)),
-        }
-    }
-
-    /// Checks a witness against the circuit; returns the time it took.
-    ///
-    /// # Errors
-    /// As [`Session::prove`].
-    pub async fn check<'w>(
-        &mut self,
-        witness: impl Into<Witnessed<'w>>,
-    ) -> Result<Result<Duration, Unsatisfied>, Error> {
-        let witness = witness.into();
-        let request = Request::Check {
-            circuit: self.key(),
-            lent: witness.loan(),
-        };
-        self.judge(&request, &Vec::from_iter(witness.blob())).await
-    }
-
-    /// Checks a witness, and says by name what it breaks: region, row, cells, and what the cells
-    /// hold where `values` says so.
-    ///
-    /// # Errors
-    /// As [`Session::prove`].
-    pub async fn diagnose<'w>(
-        &mut self,
-        annotations: &[u8],
-        witness: impl Into<Witnessed<'w>>,
-        values: Values,
-    ) -> Result<Result<Duration, Unsatisfied>, Error> {
-        let witness = witness.into();
-        let request = Request::Diagnose {
-            circuit: self.key(),
-            lent: witness.loan(),
-            values,
-        };
-        let blobs: Vec<&[u8]> = [annotations].into_iter().chain(witness.blob()).collect();
-        self.judge(&request, &blobs).await
-    }
-
-    async fn judge(
-        &mut self,
-        request: &Request,
-        blobs: &[&[u8]],
-    ) -> Result<Result<Duration, Unsatisfied>, Error> {
-        let during = "the check of the witness";
-        let limit = self.inner.config.prove_timeout;
-        match self
-            .call(request, blobs, during, limit, &mut |_| {})
-            .await?
-        {
-            (Reply::Checked { micros }, _) => Ok(Ok(Duration::from_micros(micros))),
-            (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
-            _ => Err(self.lease.unexpected(during)),
-        }
-    }
-
-    async fn contract(&mut self) -> Result<Contract, Error> {
-        let during = "writing the contract";
-        let request = Request::Contract {
-            circuit: self.key(),
-        };
-        let limit = self.inner.config.keygen_timeout;
-        let (reply, blobs) = self.call(&request, &[], during, limit, &mut |_| {}).await?;
-        let contract = match (reply, &*blobs) {
-            (Reply::Made { .. }, [contract]) => serde_json::from_slice(contract).ok(),
-            _ => None,
-        };
-        contract.ok_or_else(|| self.lease.unexpected(during))
-    }
-
-    /// Verifies pairs of public inputs and proof, alternating.
-    async fn verify(&mut self, blobs: &[&[u8]]) -> Result<Verdicts, Error> {
-        let request = Request::Verify {
-            circuit: self.key(),
-        };
-        let limit = self.inner.config.verify_timeout;
-        match self
-            .call(&request, blobs, VERIFICATION, limit, &mut |_| {})
-            .await?
-        {
-            (Reply::Verdicts { verdicts, micros }, _) => Ok(Verdicts {
-                verdicts,
-                took: Duration::from_micros(micros),
-            }),
-            _ => Err(self.lease.unexpected(VERIFICATION)),
-        }
-    }
-
-    /// Calls the process; gives it the circuit first if it does not know it.
-    async fn call(
-        &mut self,
-        request: &Request,
-        blobs: &[&[u8]],
-        during: &'static str,
-        limit: Duration,
-        on_reply: OnReply<'_>,
-    ) -> Result<(Reply, Blobs), Error> {
-        let answer = self
-            .lease
-            .call(request, blobs, during, limit, on_reply)
-            .await?;
-        if !matches!(answer.0, Reply::NeedCircuit) {
-            return Ok(answer);
-        }
-        let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
-        // A verifier needs no proving key; a proof makes its own.
-        self.prepare(&[&bytes], false).await?;
-        self.lease
-            .call(request, blobs, during, limit, on_reply)
-            .await
-    }
-
-    /// Makes the keys of the circuit, whose bytes are fetched if the process does not know it.
-    async fn prepare_known(&mut self, proving: bool) -> Result<Prepared, Error> {
-        match self.prepare(&[], proving).await {
-            Err(Error::NeedCircuit) => {
-                let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
-                self.prepare(&[&bytes], proving).await
-            }
-            result => result,
-        }
-    }
-
-    async fn prepare(&mut self, circuit: &[&[u8]], proving: bool) -> Result<Prepared, Error> {
-        let during = "making the keys";
-        let key = self.key();
-        let request = Request::Prepare {
-            circuit: key,
-            proving,
-            threads: self.threads,
-        };
-        let limit = self.inner.config.keygen_timeout;
-        match self
-            .lease
-            .call(&request, circuit, during, limit, &mut |_| {})
-            .await?
-        {
-            (Reply::Prepared(prepared), _) if prepared.circuit_digest == hex::encode(key.0) => {
-                self.lease.has(key);
-                Ok(*prepared)
-            }
-            (Reply::NeedCircuit, _) => {
-                self.lease.lacks(key);
-                Err(Error::NeedCircuit)
-            }
-            _ => Err(self.lease.unexpected(during)),
-        }
-    }
-
-    fn key(&self) -> Key {
-        Key(*self.circuit.as_bytes())
-    }
 }

@@ -379,6 +379,19 @@ impl Sandboxes {
         })
     }
 
+    /// The encoded second phase of a witness, for parameters, input and challenges.
+    pub(crate) async fn second_phase(
+        &self,
+        component: &Digest,
+        blobs: [&[u8]; 3],
+    ) -> Result<Secret, Error> {
+        let request = Request::SecondPhase {
+            component: Key(*component.as_bytes()),
+        };
+        let made = self.make(component, &request, &blobs, WITNESS).await?;
+        Ok(Secret::new(made.value))
+    }
+
     async fn is_compiled(&self, component: &Digest) -> Result<bool, Error> {
         let key = *component.as_bytes();
         let code = self.inner.code.0.clone();

@@ -8,7 +8,7 @@ mod page;
 mod stamp;
 
 use std::io::{BufRead as _, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -83,7 +83,7 @@ enum Bench {
         #[arg(long, default_value_t = 5)]
         rounds: u32,
     },
-    /// Time of one proof for Ethereum with keys in memory, compared with stock `create_proof`
+    /// Time of a proof for Ethereum, through a node and in the prover alone, compared with stock `create_proof`
     Kzg {
         /// Proofs on each side
         #[arg(long, default_value_t = 15)]
@@ -223,40 +223,24 @@ fn build(workspace: &Path, benches: &[Bench]) -> anyhow::Result<()> {
         cargo.args(["build", "--release"]);
         cargo
     };
-    if benches.iter().any(Bench::uses_node) {
-        test::build_plugins(workspace, &["first-party", "fixtures"])?;
-        shell::step("building the node and the benches in release");
-        // One set of packages for all: another set could have other features, and be built anew.
-        let mut cargo = release();
-        cargo.arg("--bins");
-        for package in ["aureole-cli", "aureole-tests", "aureole-conformance"] {
-            cargo.args(["-p", package]);
-        }
-        shell::run(&mut cargo)?;
+    test::build_plugins(workspace, &["first-party", "fixtures"])?;
+    shell::step("building the node and the benches in release");
+    // One set of packages for all: another set could have other features, and be built anew.
+    let mut cargo = release();
+    cargo.args(["--bins", "--example", "speed"]);
+    for package in ["cli", "tests", "conformance", "kzg"] {
+        cargo.args(["-p", &format!("aureole-{package}")]);
     }
-    // Stock halo2 as users have it. What is switched on for a package reaches all of a build, so that these
-    // are built apart.
-    let target = workspace.join(STOCK_TARGET);
-    let stock = |package: &str, example: &str| {
-        let mut cargo = release();
-        cargo.args(["-p", package, "--example", example, "--target-dir"]);
-        cargo.arg(&target);
-        cargo
-    };
+    shell::run(&mut cargo)?;
     if benches
         .iter()
         .any(|bench| matches!(bench, Bench::Prove { .. }))
     {
-        let mut cargo = stock("aureole-prover", "stock");
+        // Stock halo2 as users have it. A feature of one package reaches all of a build, so this is built apart.
+        let mut cargo = release();
+        cargo.args(["-p", "aureole-prover", "--example", "stock", "--target-dir"]);
+        cargo.arg(workspace.join(STOCK_TARGET));
         shell::run(cargo.env("RUSTFLAGS", "--cfg pasta_curves_noasm"))?;
-    }
-    if benches
-        .iter()
-        .any(|bench| matches!(bench, Bench::Kzg { .. }))
-    {
-        shell::step("building the bench of proofs for Ethereum, without and with assembly");
-        shell::run(release().args(["-p", "aureole-kzg", "--example", "speed"]))?;
-        shell::run(stock("aureole-kzg", "speed").args(["--features", "halo2-axiom/asm"]))?;
     }
     Ok(())
 }
@@ -273,10 +257,7 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
     shell::step(&format!("measuring: {binary} {}", arguments.join(" ")));
     let mut child = Command::new(workspace.join("target/release").join(binary))
         .args(&arguments)
-        .env(
-            "AUREOLE_STOCK",
-            workspace.join(STOCK_TARGET).join(bench.stock()),
-        )
+        .env("AUREOLE_STOCK", workspace.join(bench.stock()))
         .current_dir(workspace)
         .stdout(Stdio::piped())
         .spawn()
@@ -296,16 +277,11 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
 // === impl Bench ===
 
 impl Bench {
-    /// Whether it measures a node or the worker's programs.
-    fn uses_node(&self) -> bool {
-        !matches!(self, Self::Kzg { .. })
-    }
-
-    /// The program with stock halo2, in the folder where it is built.
-    fn stock(&self) -> &'static str {
+    /// The program with stock halo2, within the workspace.
+    fn stock(&self) -> PathBuf {
         match self {
-            Self::Kzg { .. } => "release/examples/speed",
-            _ => "release/examples/stock",
+            Self::Kzg { .. } => "target/release/examples/speed".into(),
+            _ => Path::new(STOCK_TARGET).join("release/examples/stock"),
         }
     }
 
@@ -336,7 +312,7 @@ impl Bench {
             Self::Transfer { rounds } => of_bench("transfer", rounds),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::BatchVerify { rounds } => of_bench("batch-verify", rounds),
-            Self::Kzg { proofs } => own("examples/speed", proofs),
+            Self::Kzg { proofs } => of_bench("kzg", proofs),
             Self::Memory { proofs } => of_bench("memory", proofs),
             Self::Replay { proofs } => Program {
                 binary: "control_plane",

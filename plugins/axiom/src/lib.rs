@@ -16,6 +16,7 @@
 //! call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped circuit with combined
 //! selectors (`keygen_vk_custom` with `true`).
 
+mod randomness;
 mod rows;
 mod system;
 
@@ -33,16 +34,14 @@ use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::halo2curves::ff::PrimeField as _;
 use halo2_axiom::plonk::{Circuit, Column, ConstraintSystem, Fixed, FloorPlanner as _};
 
+pub use randomness::allow_predictable_randomness;
 use rows::{Forward, Job, Planner};
 use system::Columns;
 
-#[cfg(target_arch = "wasm32")]
-getrandom_02::register_custom_getrandom!(no_randomness);
-
 /// A circuit of `halo2-axiom` as one of `halo2_proofs`.
 ///
-/// It must have one phase. Its columns may depend on its parameters ([`Circuit::params`]): those of the circuit
-/// count that was wrapped last.
+/// It may have one phase or two, with challenges. Its columns may depend on its parameters
+/// ([`Circuit::params`]); those of the circuit that was wrapped last are used.
 pub struct Axiom<C>(Rc<C>);
 
 /// What `configure` leaves for the layout.
@@ -121,9 +120,4 @@ pub fn to_axiom(value: Fr) -> AxiomFr {
 #[must_use]
 pub fn from_axiom(value: AxiomFr) -> Fr {
     Option::from(Fr::from_repr(value.to_repr())).unwrap_or_default()
-}
-
-#[cfg(target_arch = "wasm32")]
-fn no_randomness(_: &mut [u8]) -> Result<(), getrandom_02::Error> {
-    Err(getrandom_02::Error::UNSUPPORTED)
 }

@@ -368,8 +368,12 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         Ok(())
     }
 
-    fn get_challenge(&self, _: axiom::Challenge) -> AxiomValue<AxiomFr> {
-        AxiomValue::unknown()
+    /// Always known, so the circuit runs through both phases. The recorder keeps the columns of one.
+    fn get_challenge(&self, challenge: axiom::Challenge) -> AxiomValue<AxiomFr> {
+        let value = self.columns.challenges.get(challenge.index());
+        value.map_or_else(AxiomValue::unknown, |value| {
+            AxiomValue::known(to_axiom(*value))
+        })
     }
 
     fn push_namespace<NR: Into<String>, N: FnOnce() -> NR>(&mut self, name: N) {

@@ -9,6 +9,7 @@ use aureole_sdk::halo2_proofs::plonk::{
     VirtualCells,
 };
 use aureole_sdk::halo2_proofs::poly::Rotation;
+use aureole_sdk::{ir, phases};
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
@@ -21,6 +22,8 @@ pub(crate) struct Columns {
     pub(crate) fixed: Vec<Column<Fixed>>,
     pub(crate) instance: Vec<Column<Instance>>,
     pub(crate) selectors: Vec<Selector>,
+    /// The value of each challenge.
+    pub(crate) challenges: Vec<Fr>,
 }
 
 /// The queries as expressions, by column and rotation.
@@ -57,6 +60,7 @@ impl Columns {
         let selectors = selectors.collect();
         let columns = Self {
             selectors,
+            challenges: phases::declare(phases_of(system)),
             advice: (0..system.num_advice_columns())
                 .map(|_| meta.advice_column())
                 .collect(),
@@ -184,8 +188,10 @@ impl Columns {
                     (query.column_index(), query.rotation().0),
                 )
             },
-            // Refused before.
-            &|_| zero(),
+            &|challenge| {
+                let value = self.challenges.get(challenge.index());
+                value.copied().map_or_else(zero, Expression::Constant)
+            },
             &|a| Expression::Negated(Box::new(a)),
             &|a, b| Expression::Sum(Box::new(a), Box::new(b)),
             &|a, b| Expression::Product(Box::new(a), Box::new(b)),
@@ -225,14 +231,13 @@ fn column_of(table: &axiom::Expression<AxiomFr>) -> Option<usize> {
     }
 }
 
-/// The simple selectors. Looks at every expression, so what has several phases is refused here too.
+#[expect(clippy::panic, reason = "`configure` has no error")]
+fn phases_of(system: &axiom::ConstraintSystem<AxiomFr>) -> ir::Phases {
+    ir::Phases::new(&system.advice_column_phase(), &system.challenge_phase())
+        .unwrap_or_else(|refusal| panic!("{refusal}"))
+}
+
 fn simple_selectors(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
-    let one_phase = |phase: u8| {
-        assert!(
-            phase == 0,
-            "the circuit has several phases: only circuits of one phase, without challenges, can be proved"
-        );
-    };
     let gates = system.gates().iter().flat_map(|gate| gate.polynomials());
     let lookups = system.lookups().iter();
     let inputs = lookups.flat_map(|lookup| lookup.input_expressions());
@@ -245,15 +250,9 @@ fn simple_selectors(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize
                 simple.into_iter().collect()
             },
             &|_| BTreeSet::new(),
-            &|query| {
-                one_phase(query.phase());
-                BTreeSet::new()
-            },
             &|_| BTreeSet::new(),
-            &|_| {
-                one_phase(1);
-                BTreeSet::new()
-            },
+            &|_| BTreeSet::new(),
+            &|_| BTreeSet::new(),
             &|a| a,
             &|a, b| &a | &b,
             &|a, b| &a | &b,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{ConstraintSystem, Field, Layout};
+use crate::{ConstraintSystem, Field, Layout, Phases};
 
 /// The proof system a circuit is written for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -15,6 +15,8 @@ pub enum Backend {
         /// Whether several selectors may share a fixed column: the proof gets smaller and the key
         /// another one. Stock key generation keeps them apart unless it is told to combine them.
         compress_selectors: bool,
+        /// Which advice columns are filled after challenges are drawn.
+        phases: Phases,
     },
 }
 
@@ -67,6 +69,15 @@ impl Backend {
 // === impl Circuit ===
 
 impl Circuit {
+    /// The phases of its advice columns and challenges.
+    #[must_use]
+    pub const fn phases(&self) -> Phases {
+        match self.backend {
+            Backend::Halo2Ipa => Phases::ONE,
+            Backend::Halo2Kzg { phases, .. } => phases,
+        }
+    }
+
     /// How many public inputs each instance column has.
     #[must_use]
     pub fn instance_lengths(&self) -> Vec<u32> {

@@ -55,6 +55,9 @@ pub enum DecodeError {
         /// The number.
         value: u32,
     },
+    /// The phases break a rule of [`Phases::new`](crate::Phases::new), or have a shorter encoding.
+    #[error("the phases of columns and challenges are malformed")]
+    Phases,
     /// A text is not UTF-8.
     #[error("{what} is not UTF-8")]
     Utf8 {

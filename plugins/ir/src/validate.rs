@@ -5,7 +5,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Circuit, CircuitDigest, Limits, Refusal};
+use crate::{Circuit, CircuitDigest, Expression, FieldElement, Limits, Phases, Refusal};
 
 mod columns;
 mod expressions;
@@ -95,6 +95,7 @@ impl Circuit {
     pub fn check(self, limits: &Limits) -> Result<CheckedCircuit, Refusal> {
         let cs = &self.constraint_system;
         columns::counts(cs, limits)?;
+        self.phases().check(cs.advice_columns)?;
         names::check(cs, limits)?;
         let rows = rows::check(&self, limits)?;
         columns::queries(cs, &rows, limits)?;
@@ -160,6 +161,27 @@ impl CheckedCircuit {
     #[must_use]
     pub fn shape(&self) -> &Shape {
         &self.shape
+    }
+
+    /// The circuit with these values in place of its challenges' placeholders, to check a witness against. It has
+    /// another digest and other keys.
+    #[must_use]
+    pub fn with_challenges(&self, values: &[FieldElement]) -> Self {
+        let mut circuit = self.circuit.clone();
+        for expression in &mut circuit.constraint_system.expressions {
+            if let Expression::Constant(constant) = expression
+                && let Some(challenge) = Phases::placeholder_of(constant)
+                && let Some(value) = values.get(usize::from(challenge))
+                && value.is_canonical(circuit.field)
+            {
+                *constant = *value;
+            }
+        }
+        Self {
+            digest: circuit.digest(),
+            circuit,
+            shape: self.shape.clone(),
+        }
     }
 }
 

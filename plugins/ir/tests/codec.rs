@@ -62,7 +62,10 @@ fn the_digest_of_the_sample_circuit_is_what_it_always_was() {
 fn circuits_over_bn254_have_digests_of_their_own() {
     let digest = |compress_selectors| {
         let circuit = Circuit {
-            backend: Backend::Halo2Kzg { compress_selectors },
+            backend: Backend::Halo2Kzg {
+                compress_selectors,
+                phases: aureole_ir::Phases::ONE,
+            },
             field: Field::Bn254Scalar,
             ..circuit()
         };

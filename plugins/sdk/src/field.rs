@@ -34,6 +34,7 @@ impl CircuitField for bn254::Fr {
     // zcash's `halo2_proofs` always combines selectors, and the contract on the chain gets smaller.
     const BACKEND: ir::Backend = ir::Backend::Halo2Kzg {
         compress_selectors: true,
+        phases: ir::Phases::ONE,
     };
 }
 

@@ -18,6 +18,7 @@ pub mod guest;
 mod json;
 pub mod native;
 mod over;
+pub mod phases;
 mod plugin;
 pub mod record;
 

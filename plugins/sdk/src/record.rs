@@ -9,7 +9,7 @@ use aureole_ir as ir;
 use halo2_proofs::plonk::{self, Circuit, ConstraintSystem, FloorPlanner};
 use pasta_curves::Fp;
 
-use crate::{CircuitField, K};
+use crate::{CircuitField, K, phases};
 
 mod annotations;
 mod assignment;
@@ -123,7 +123,7 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
     public_inputs: Vec<ir::PublicInput>,
 ) -> Result<ir::Circuit, RecordError> {
     let mut cs = ConstraintSystem::default();
-    let config = C::configure(&mut cs);
+    let (config, declared) = phases::declared_by(|| C::configure(&mut cs));
     let constraint_system = debug::parse(&cs)?;
     let handles = Handles::new(&constraint_system);
     let mut recorder = Layout::new(&handles);
@@ -144,6 +144,9 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
         layout,
         public_inputs,
     };
+    if let ir::Backend::Halo2Kzg { phases, .. } = &mut recorded.backend {
+        *phases = declared;
+    }
     let instance_rows = recorded.instance_lengths().into_iter().max().unwrap_or(0);
     recorded.k = choose_k(
         k,
@@ -167,7 +170,7 @@ pub fn witness<C: Circuit<Fp>>(
     witness_over(circuit, recorded, instance)
 }
 
-/// As [`witness`], over any field.
+/// As [`witness`], over any field. Of a circuit with two [phases] it records one.
 ///
 /// # Errors
 /// As [`witness`].
@@ -263,6 +266,7 @@ pub(crate) fn advice_name<F: CircuitField, C: Circuit<F>>(
 /// A circuit's configuration and as much of its shape as laying out a witness takes.
 pub(crate) struct Configured<F: CircuitField, C: Circuit<F>> {
     shape: ir::ConstraintSystem,
+    phases: ir::Phases,
     config: C::Config,
 }
 
@@ -313,9 +317,13 @@ fn same(what: &'static str, found: u32, expected: u32) -> Result<(), RecordError
 impl<F: CircuitField, C: Circuit<F>> Configured<F, C> {
     pub(crate) fn new() -> Result<Self, RecordError> {
         let mut cs = ConstraintSystem::default();
-        let config = C::configure(&mut cs);
+        let (config, phases) = phases::declared_by(|| C::configure(&mut cs));
         let shape = debug::parse_without_gates(&cs)?;
-        Ok(Self { shape, config })
+        Ok(Self {
+            shape,
+            phases,
+            config,
+        })
     }
 
     pub(crate) fn instance_columns(&self) -> u32 {
@@ -331,7 +339,7 @@ impl<F: CircuitField, C: Circuit<F>> Configured<F, C> {
         let found = u32::try_from(instance.len()).unwrap_or(u32::MAX);
         same("instance columns", self.shape.instance_columns, found)?;
         let handles = Handles::new(&self.shape);
-        let mut recorder = Witness::new(&handles, instance);
+        let mut recorder = Witness::new(&handles, instance, &self.phases);
         C::FloorPlanner::synthesize(
             &mut Listening(&mut recorder),
             circuit,

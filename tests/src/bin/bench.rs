@@ -7,10 +7,14 @@
 
 #[path = "bench/batch_verify.rs"]
 mod batch_verify;
+#[path = "bench/beside.rs"]
+mod beside;
 #[path = "bench/cold_start.rs"]
 mod cold_start;
 #[path = "bench/figures.rs"]
 mod figures;
+#[path = "bench/kzg.rs"]
+mod kzg;
 #[path = "bench/memory.rs"]
 mod memory;
 #[path = "bench/overhead.rs"]
@@ -45,6 +49,7 @@ async fn main() -> anyhow::Result<()> {
     let line = match name.as_str() {
         "batch-verify" => batch_verify::run(count).await?,
         "cold-start" => cold_start::run(count).await?,
+        "kzg" => kzg::run(count).await?,
         "memory" => memory::run(count, quick).await?,
         "overhead" => overhead::run(count).await?,
         "prove" => prove::run(count).await?,

@@ -172,8 +172,10 @@ async fn the_consoles_mathematics_is_that_of_the_log_and_of_the_circuits() -> an
     })?;
     let node = node.having(&["merkle", "preimage-evm"]).await?;
     node.upload(fixture("circuits")?).await?;
+    node.upload(fixture("shuffle")?).await?;
     let client = node.client()?;
     let mut made = vec![
+        node.circuit("shuffle", json!({})).await?,
         node.circuit("merkle", json!({"depth": 8})).await?,
         node.circuit("preimage-evm", json!({})).await?,
     ];

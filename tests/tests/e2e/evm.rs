@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_client::rest::{TaskRequest, VerifyRequest};
+use aureole_client::rest::{CheckRequest, TaskRequest, VerifyRequest};
 use aureole_tests::{
     Node, Options, binary, cli, fixture, fixture_path, plugin, plugin_path, verify_on_chain,
 };
@@ -23,10 +23,10 @@ fn run(folder: &Path, line: &str) -> anyhow::Result<Value> {
 }
 
 /// Proves an input, and calls the contract with the proof and with changed ones.
-fn prove_and_call(plugin: &str, params: &Value, input: &Value) -> anyhow::Result<()> {
+fn prove_and_call(component: &Path, params: &Value, input: &Value) -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
-    fs::copy(plugin_path(plugin)?, folder.join("plugin.wasm"))?;
+    fs::copy(component, folder.join("plugin.wasm"))?;
     fs::write(folder.join("params.json"), params.to_string())?;
     fs::write(folder.join("input.json"), input.to_string())?;
 
@@ -54,14 +54,14 @@ fn element(value: u64) -> String {
 #[test]
 fn a_contract_verifies_a_preimage_and_reverts_a_forged_proof() -> anyhow::Result<()> {
     let input = json!({"message": [element(1), element(2)]});
-    prove_and_call("preimage-evm", &json!({}), &input)
+    prove_and_call(&plugin_path("preimage-evm")?, &json!({}), &input)
 }
 
 #[test]
 fn a_contract_verifies_a_membership_and_reverts_a_forged_proof() -> anyhow::Result<()> {
     let leaves = [1, 2, 3].map(element);
     let input = json!({"leaves": leaves, "leaf_index": 1});
-    prove_and_call("lean-imt", &json!({"depth": 2}), &input)
+    prove_and_call(&plugin_path("lean-imt")?, &json!({"depth": 2}), &input)
 }
 
 #[test]
@@ -194,5 +194,78 @@ async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them() -
     assert!(contract.text()?.contains("anybody can forge"));
     let source = fs::read_to_string(folder.join("Verifier.sol"))?;
     assert!(source.contains("contract ForgeableHalo2Verifier {"));
+    Ok(())
+}
+
+/// An input of the fixture `shuffle`, whose circuit is one of halo2-base with two phases.
+fn shuffle(hidden: [u8; 4], fault: Option<&str>) -> Value {
+    json!({"hidden": hidden, "shown": [1, 2, 3, 4], "fault": fault})
+}
+
+#[test]
+fn a_contract_verifies_a_proof_of_two_phases_that_was_made_without_a_node() -> anyhow::Result<()> {
+    prove_and_call(
+        &fixture_path("shuffle")?,
+        &json!({}),
+        &shuffle([4, 2, 1, 3], None),
+    )
+}
+
+#[tokio::test]
+async fn a_nodes_prover_asks_the_sandbox_for_the_second_phase_and_checks_it() -> anyhow::Result<()>
+{
+    let node = Node::start_with(Options {
+        unsafe_setup: true,
+        ..Options::default()
+    })?;
+    let client = node.client()?;
+    node.upload(fixture("shuffle")?).await?;
+    let prove = async |input: Value| {
+        let request = serde_json::from_value(json!({"plugin": "shuffle", "input": input}))?;
+        let submitted = client.submit(&request).await?;
+        node.done(&submitted.id).await
+    };
+    let circuit = prove(shuffle([4, 2, 1, 3], None))
+        .await?
+        .circuit
+        .context("no circuit")?;
+
+    for (input, checked, words) in [
+        (shuffle([4, 2, 1, 1], None), false, "'shuffle'"),
+        // These two pass a check without a proof, and fail with the proof's own challenge.
+        (
+            shuffle([4, 2, 1, 3], Some("other_challenge")),
+            true,
+            "the cell is the challenge",
+        ),
+        (shuffle([4, 2, 1, 3], Some("panic")), true, "plugin.trap"),
+    ] {
+        let request = CheckRequest {
+            input: input.clone(),
+            reveal: false,
+        };
+        assert_eq!(client.check(&circuit, &request).await?.satisfied, checked);
+        let refused = format!(
+            "{:?}",
+            prove(input).await.expect_err("the witness is wrong")
+        );
+        assert!(refused.contains(words), "no {words} in {refused}");
+    }
+    prove(shuffle([1, 2, 4, 3], None)).await?;
+    Ok(())
+}
+
+#[test]
+fn the_sandbox_runs_the_ecdsa_circuit_of_halo2_ecc() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    fs::copy(fixture_path("base")?, folder.join("base.wasm"))?;
+    fs::write(folder.join("params.json"), r#"{"work": "ecdsa"}"#)?;
+    fs::write(folder.join("input.json"), r#"{"secret": 3}"#)?;
+    let checked = run(
+        folder,
+        "circuit check base.wasm --params params.json --input input.json",
+    )?;
+    assert_eq!(checked["satisfied"], true);
     Ok(())
 }

@@ -1,12 +1,13 @@
 //! Proofs that contracts on Ethereum verify, made and verified on this machine.
 
+mod proof;
 mod trial;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_ir::CheckedCircuit;
 use aureole_kzg::{
     CONTRACT_BYTES_MAX, Error, Params, ParamsDir, ProofFormat, ProvingKeys, VerifyingKeys, supports,
@@ -55,7 +56,8 @@ pub(super) async fn prove(
     let plugin = recorded.label();
     let params = params_for(&recorded.circuit)?;
     let spinner = progress::spinner(context.output, "computing the witness");
-    let witness = recorded.witness(input).await?;
+    let (first, second) = recorded.first_phase(input).await?;
+    let witness = recorded.complete(first.clone(), &second).await?;
     let names = &recorded.annotations;
     if let Err(broken) = explain(&recorded.circuit, names, &witness, Values::Hidden) {
         spinner.finish_and_clear();
@@ -70,7 +72,8 @@ pub(super) async fn prove(
     let (keygen, keys) = timed(|| ProvingKeys::new(Arc::clone(&circuit), params));
     let keys = keys?;
     spinner.set_message("proving");
-    let (prove, proof) = timed(|| keys.prove(&witness, ProofFormat::Evm));
+    let (prove, proof) = timed(|| proof::prove(&keys, &circuit, &first, &second));
+    let proof = proof.map_err(|problem| anyhow!("{}: {}", problem.code, problem.detail));
     let (proof, keys) = (proof?, keys.verifying());
     spinner.set_message("verifying");
     let public_inputs = &witness.public_inputs;

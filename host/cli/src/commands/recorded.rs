@@ -3,12 +3,14 @@
 //! No code of the plugin runs outside the sandbox, and no native build of it is needed.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, Limits, Witness};
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use aureole_store::{Digest, Secret};
+use aureole_worker::SecondPhase;
 use serde_json::Value;
 
 use super::{Context, read_json};
@@ -90,16 +92,50 @@ impl Recorded {
         format!("{}@{}", self.description.name, self.description.version)
     }
 
-    /// The witness of an input.
+    /// The witness of an input, to be checked. Challenges have the values of their placeholders.
     pub(crate) async fn witness(&self, input: &Value) -> anyhow::Result<Witness> {
+        let (first, plugin) = self.first_phase(input).await?;
+        self.complete(first, &plugin).await
+    }
+
+    /// Adds the second phase for the challenges' placeholders, if the circuit has one.
+    pub(crate) async fn complete(
+        &self,
+        first: Witness,
+        plugin: &SecondPhase,
+    ) -> anyhow::Result<Witness> {
+        let phases = self.circuit.circuit().phases();
+        if !phases.has_second() {
+            return Ok(first);
+        }
+        let challenges = phases.early_placeholders().into_iter();
+        let challenges: Vec<u8> = challenges.flat_map(|value| value.0).collect();
+        let second = decode(&plugin.witness(&challenges).await?)?;
+        Ok(self.circuit.join_phases(&first, &second)?)
+    }
+
+    /// The first phase of an input's witness, and where the second comes from if the circuit has one.
+    pub(crate) async fn first_phase(
+        &self,
+        input: &Value,
+    ) -> anyhow::Result<(Witness, SecondPhase)> {
+        let sandboxes = self.bench.sandboxes.clone();
         let input = Secret::new(input.to_string().into_bytes());
-        let made = self
-            .bench
-            .sandboxes
+        let made = sandboxes
             .witness(&self.component, &self.params, &input)
             .await?;
-        let witness = Witness::decode(made.value.expose()).context("the witness cannot be read")?;
+        let witness = decode(&made.value)?;
         self.circuit.check_witness(&witness)?;
-        Ok(witness)
+        let second = SecondPhase {
+            sandboxes,
+            component: self.component,
+            params: self.params.clone(),
+            input: Arc::new(input),
+        };
+        Ok((witness, second))
     }
+}
+
+fn decode(witness: &Secret) -> anyhow::Result<Witness> {
+    Witness::decode(witness.expose()).context("the witness cannot be read")
 }

@@ -1,14 +1,15 @@
-//! Circuits of halo2-base, as people build them: recorded as plugins, they have the keys of stock halo2-axiom, and
+//! Circuits of halo2-base and halo2-ecc, as people build them: recorded as plugins, they have the keys of stock halo2-axiom, and
 //! proofs verify both ways.
 
 use std::sync::Arc;
 
 use aureole_axiom::{Axiom, from_axiom};
+use aureole_base::Work as Fixture;
 use aureole_ir::{Limits, PublicInput};
 use aureole_kzg::{Params, ProofFormat, ProvingKeys};
 use aureole_prover::check;
 use aureole_sdk::record;
-use halo2_axiom::halo2curves::bn256::Fr;
+use halo2_axiom::halo2curves::bn256::{Fr, G1Affine};
 use halo2_base::{
     AssignedValue, Context,
     gates::{
@@ -17,6 +18,7 @@ use halo2_base::{
     },
     poseidon::hasher::{PoseidonHasher, spec::OptimizedPoseidonSpec},
 };
+use halo2_ecc::{bn254::FpChip, ecc::EccChip};
 
 use crate::stock::Stock;
 
@@ -40,18 +42,22 @@ fn built(work: Work) -> BaseCircuitBuilder<Fr> {
 }
 
 fn compare(work: Work) {
-    let public = *built(work).assigned_instances[0][0].value();
-    let instance = vec![vec![public]];
-    let inputs = vec![PublicInput::new("result", 0, 1)];
+    compare_built(K, || built(work));
+}
+
+fn compare_built(k: u32, built: impl Fn() -> BaseCircuitBuilder<Fr>) {
+    let public = built().assigned_instances.remove(0);
+    let instance = vec![public.iter().map(|cell| *cell.value()).collect::<Vec<_>>()];
+    let inputs = vec![PublicInput::new("result", 0, public.len() as u32)];
     let circuit =
-        record::circuit_over(&Axiom::new(built(work)), aureole_sdk::K::Fixed(K), inputs).unwrap();
-    let values = vec![vec![from_axiom(public)]];
-    let witness = record::witness_over(&Axiom::new(built(work)), &circuit, &values).unwrap();
+        record::circuit_over(&Axiom::new(built()), aureole_sdk::K::Fixed(k), inputs).unwrap();
+    let values = vec![instance[0].iter().copied().map(from_axiom).collect()];
+    let witness = record::witness_over(&Axiom::new(built()), &circuit, &values).unwrap();
     let circuit = Arc::new(circuit.check(&Limits::default()).unwrap());
     check(&circuit, &witness).unwrap();
 
-    let params = Arc::new(Params::make_forgeable(K).unwrap());
-    let stock = Stock::new(params.halo2(), &built(work), true);
+    let params = Arc::new(Params::make_forgeable(k).unwrap());
+    let stock = Stock::new(params.halo2(), &built(), true);
     let keys = ProvingKeys::new(circuit, Arc::clone(&params)).unwrap();
     let verifying = keys.verifying();
     assert_eq!(
@@ -60,7 +66,7 @@ fn compare(work: Work) {
     );
     let ours = keys.prove(&witness, ProofFormat::Halo2).unwrap();
     assert!(stock.verifies(&instance, &ours));
-    let theirs = stock.prove(built(work), &instance).unwrap();
+    let theirs = stock.prove(built(), &instance).unwrap();
     let verified = verifying.verify(&witness.public_inputs, &theirs, ProofFormat::Halo2);
     verified.unwrap();
 }
@@ -118,5 +124,24 @@ fn a_poseidon_hash() {
         hasher.initialize_consts(ctx, chip.gate());
         let message = [1, 2].map(|value| ctx.load_witness(Fr::from(value)));
         hasher.hash_fix_len_array(ctx, chip.gate(), &message)
+    });
+}
+
+#[test]
+fn a_scalar_multiplication() {
+    compare(|ctx, chip| {
+        let coordinates = FpChip::new(chip, 88, 3);
+        let curve = EccChip::new(&coordinates);
+        let point = curve.assign_point(ctx, G1Affine::generator());
+        let scalar = vec![ctx.load_witness(Fr::from(0b1011))];
+        let product = curve.scalar_mult::<G1Affine>(ctx, point, scalar, 4, 2);
+        product.x().limbs()[0]
+    });
+}
+
+#[test]
+fn an_ecdsa_signature() {
+    compare_built(Fixture::K, || {
+        Fixture::Ecdsa.circuit(CircuitBuilderStage::Mock, 7)
     });
 }

@@ -11,6 +11,7 @@ mod conformance;
 mod contract;
 mod degree;
 mod evm;
+mod phases;
 mod random;
 mod record;
 mod refusals;

@@ -25,7 +25,10 @@ pub(crate) fn circuit<C: Circuit<Fr> + 'static>(
     let mut recorded =
         record::circuit_over(&circuit, K::Fixed(k), public_inputs.collect()).unwrap();
     // Plugins always have them combined.
-    recorded.backend = Backend::Halo2Kzg { compress_selectors };
+    recorded.backend = Backend::Halo2Kzg {
+        compress_selectors,
+        phases: recorded.phases(),
+    };
     recorded.check(&Limits::default()).unwrap()
 }
 

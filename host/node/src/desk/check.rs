@@ -11,7 +11,7 @@ use aureole_ledger::Digest;
 use aureole_prover::{Failure, Fault, Values};
 use aureole_store::Secret;
 use aureole_verbs::{Caller, CheckInput};
-use aureole_worker::{Provers, Sandboxes, Unsatisfied};
+use aureole_worker::{Provers, Sandboxes, SecondPhase, Unsatisfied};
 
 use super::{Desk, Handle, blocking, circuits::usable, places::Places, storage};
 
@@ -67,8 +67,13 @@ impl Checker {
             .sandboxes
             .witness_for_prover(&component, &params, &input)
             .await?;
-        drop(input);
-        let mut session = self.provers.open(&circuit).await?;
+        let session = self.provers.open(&circuit).await?;
+        let mut session = session.with_second_phase(SecondPhase {
+            sandboxes: self.sandboxes.clone(),
+            component,
+            params: params.clone(),
+            input: Arc::new(input),
+        });
         // Names cost a second run of the plugin: only a failure needs them.
         match session.check(&witness.value).await? {
             Ok(took) => Ok(Ok(took)),

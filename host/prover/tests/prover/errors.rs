@@ -56,6 +56,7 @@ fn a_circuit_for_another_proof_system_is_not_proved_with_this_one() {
     other.field = Field::Bn254Scalar;
     other.backend = Backend::Halo2Kzg {
         compress_selectors: true,
+        phases: aureole_ir::Phases::ONE,
     };
     let other = other.check(&Limits::default()).unwrap();
     let error = backend().prove(&other, &witness).unwrap_err();

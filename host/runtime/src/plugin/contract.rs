@@ -21,6 +21,7 @@ const PROOF_SYSTEMS: [ProofSystem; 2] = [
     ProofSystem {
         backend: ir::Backend::Halo2Kzg {
             compress_selectors: true,
+            phases: ir::Phases::ONE,
         },
         field: ir::Field::Bn254Scalar,
     },
@@ -158,22 +159,22 @@ impl Functions {
         }
     }
 
+    /// `challenges` has a list for each phase before the one that is asked for.
     pub(super) fn witness(
         &self,
         store: &mut Store<Host>,
         params: &str,
         input: &str,
+        challenges: &[Vec<(u64, u64, u64, u64)>],
     ) -> Result<Result<wit::Witness, PluginError>> {
         match self {
+            // Its circuits have one phase.
             Self::V0_1(plugin) => plugin
                 .aureole_circuit_plugin()
                 .call_witness(store, params, input),
-            // The first phase, and the only one that a circuit has yet.
-            Self::V0_2(plugin) => {
-                plugin
-                    .aureole_circuit0_2_0_plugin()
-                    .call_witness(store, params, input, &[])
-            }
+            Self::V0_2(plugin) => plugin
+                .aureole_circuit0_2_0_plugin()
+                .call_witness(store, params, input, challenges),
         }
     }
 }

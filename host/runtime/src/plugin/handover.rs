@@ -86,7 +86,7 @@ pub(super) fn call(
         Functions::V0_1(_) => instance
             .get_typed_func::<(&str, &str), (Answered,)>(&mut *store, &witness)
             .and_then(|witness| witness.call(&mut *store, (params, input))),
-        // The first phase has no challenges before it.
+        // The first phase: no challenges were drawn before it.
         Functions::V0_2(_) => instance
             .get_typed_func::<(&str, &str, &Challenges), (Answered,)>(&mut *store, &witness)
             .and_then(|witness| witness.call(&mut *store, (params, input, &[]))),

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use aureole_ir::{CheckedCircuit, Witness};
+use aureole_ir::{CheckedCircuit, FieldElement, Witness};
 use aureole_prover::{
     Backend as _, Contract, Error, Halo2Ipa, KeyFacts, ParamsDir, Proof, ThreadPool, Verdict,
     WarmKeys,
@@ -109,6 +109,30 @@ impl Backends {
             let assigned = backend.assign(circuit, witness, pool)?;
             wipe_witness(witness);
             backend.prove_assigned(circuit, assigned, pool)
+        })
+    }
+
+    /// Proves a circuit with challenges; `second` gets them and returns the second phase. Only KZG has such circuits.
+    #[cfg_attr(
+        not(feature = "evm"),
+        expect(unused_variables, reason = "only proofs for Ethereum have phases")
+    )]
+    pub(super) fn prove_in_phases(
+        &self,
+        circuit: &CheckedCircuit,
+        first: &Witness<Received>,
+        second: impl FnOnce(&[FieldElement]) -> Option<Witness> + Send,
+        pool: Option<&ThreadPool>,
+    ) -> Result<Proof, Error> {
+        #[cfg(feature = "evm")]
+        return match &self.kzg {
+            Kzg::Ceremony(kzg) => kzg.prove_in_phases(circuit, first, Box::new(second), pool),
+            Kzg::Unsafe(kzg) => kzg.prove_in_phases(circuit, first, Box::new(second), pool),
+        };
+        #[cfg(not(feature = "evm"))]
+        Err(Error::Backend {
+            found: circuit.circuit().backend.name().to_owned(),
+            expected: "halo2-ipa over pallas-base",
         })
     }
 

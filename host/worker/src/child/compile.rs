@@ -8,7 +8,7 @@ use std::time::Instant;
 use aureole_runtime::Limits;
 use rayon::ThreadPoolBuilder;
 
-use super::process::Replies;
+use super::process::Connection;
 use super::{Service, foreign, micros, plain, take};
 use crate::capacity::cores;
 use crate::frame::Blobs;
@@ -30,7 +30,7 @@ impl Compiler {
 }
 
 impl Service for Compiler {
-    fn handle(&mut self, request: Request, blobs: Blobs, _: &mut Replies) -> (Reply, Blobs) {
+    fn handle(&mut self, request: Request, blobs: Blobs, _: &mut Connection) -> (Reply, Blobs) {
         let Request::Compile = request else {
             return foreign();
         };

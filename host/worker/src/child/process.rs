@@ -26,12 +26,7 @@ const EXIT_PROTOCOL: i32 = 65;
 /// Requests from and replies to the parent.
 pub(super) struct Connection {
     requests: Receiver<(Request, Blobs)>,
-    pub(super) replies: Replies,
-}
-
-/// Where replies go.
-pub(super) struct Replies {
-    pipe: File,
+    replies: File,
 }
 
 // === impl Connection ===
@@ -50,15 +45,24 @@ impl Connection {
             .map_err(|error| format!("the reader thread could not be started: {error}"))?;
         Ok(Self {
             requests,
-            replies: Replies {
-                pipe: File::from(pipe),
-            },
+            replies: File::from(pipe),
         })
     }
 
     /// Waits for the next request. The process exits when there will be none.
     pub(super) fn next(&mut self) -> Option<(Request, Blobs)> {
         self.requests.recv().ok()
+    }
+
+    /// Sends a reply.
+    pub(super) fn send(&mut self, reply: &Reply, blobs: &[&[u8]]) -> Result<(), String> {
+        frame::write(&mut self.replies, reply, blobs)
+            .map_err(|error| format!("a reply could not be sent: {error}"))
+    }
+
+    /// Sends a reply that another one follows. A broken pipe shows at the last one.
+    pub(super) fn notify(&mut self, reply: &Reply) {
+        let _ = self.send(reply, &[]);
     }
 }
 
@@ -112,21 +116,6 @@ fn widen(pipe: &impl std::os::fd::AsFd) {
 
 #[cfg(not(target_os = "linux"))]
 fn widen(_: &impl std::os::fd::AsFd) {}
-
-// === impl Replies ===
-
-impl Replies {
-    /// Sends a reply.
-    pub(super) fn send(&mut self, reply: &Reply, blobs: &[&[u8]]) -> Result<(), String> {
-        frame::write(&mut self.pipe, reply, blobs)
-            .map_err(|error| format!("a reply could not be sent: {error}"))
-    }
-
-    /// Sends a reply that another one follows. A broken pipe shows at the last one.
-    pub(super) fn notify(&mut self, reply: &Reply) {
-        let _ = self.send(reply, &[]);
-    }
-}
 
 /// Applies a child's limits to the process.
 pub(super) fn limit(start: &Start) -> Result<(), String> {

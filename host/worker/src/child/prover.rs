@@ -9,17 +9,20 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use aureole_ir::{Annotations, CheckedCircuit, Circuit, Witness};
-use aureole_prover::{Error, Unsatisfied, check, estimate, explain, proof_work, verifying_bytes};
+use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
+use aureole_prover::{
+    Error, Proof, check, check_drawn, estimate, explain, proof_work, verifying_bytes,
+};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
 use super::backends::Backends;
-use super::process::{Replies, forget_peak, peak_bytes, wipe, wipe_witness};
+use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::recent::Recent;
-use super::{Service, foreign, micros, plain, take};
+use super::witness::{both_phases, judge, receive, unsatisfied_reply};
+use super::{Service, foreign, micros, plain};
 use crate::frame::Blobs;
-use crate::lent::{Loan, Received};
+use crate::lent::Received;
 use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX};
 use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Stage, Usage};
 use crate::problem::{Problem, clean_problem};
@@ -79,9 +82,9 @@ impl Prover {
     }
 
     /// Tells what the work took, and which keys are warm now.
-    fn tell_usage(&self, replies: &mut Replies) {
+    fn tell_usage(&self, parent: &mut Connection) {
         let (warm, warm_bytes) = self.backends.warm();
-        replies.notify(&Reply::Usage(Usage {
+        parent.notify(&Reply::Usage(Usage {
             peak_bytes: peak_bytes(),
             warm,
             warm_bytes,
@@ -92,7 +95,7 @@ impl Prover {
         &mut self,
         request: &Request,
         blobs: Blobs,
-        replies: &mut Replies,
+        parent: &mut Connection,
     ) -> Result<(Reply, Blobs), Reply> {
         match *request {
             Request::Prepare {
@@ -111,7 +114,7 @@ impl Prover {
                     Some(pool) => pool.install(|| self.prepare(&circuit, proving)),
                     None => self.prepare(&circuit, proving),
                 };
-                self.tell_usage(replies);
+                self.tell_usage(parent);
                 reply
             }
             Request::Prove {
@@ -123,15 +126,16 @@ impl Prover {
                 self.check_memory(&circuit, true)?;
                 self.use_threads(threads)?;
                 forget_peak();
-                let mut witness = witness(&circuit, lent.as_ref(), blobs)?;
-                let reply = self.prove(&circuit, &mut witness, replies);
+                let mut witness = receive(&circuit, lent.as_ref(), blobs)?;
+                let reply = self.prove(&circuit, &mut witness, parent);
                 wipe_witness(&mut witness);
-                self.tell_usage(replies);
+                self.tell_usage(parent);
                 reply
             }
             Request::Check { circuit, ref lent } => {
                 let circuit = self.circuit(circuit)?;
-                judge(&circuit, lent.as_ref(), blobs, check)
+                let witness = receive(&circuit, lent.as_ref(), blobs)?;
+                judge(&circuit, witness, parent, check)
             }
             Request::Diagnose {
                 circuit,
@@ -143,12 +147,10 @@ impl Prover {
                 let annotations = blobs.next().unwrap_or_default();
                 let annotations =
                     Annotations::decode(&annotations).map_err(|error| malformed(&error))?;
-                judge(
-                    &circuit,
-                    lent.as_ref(),
-                    blobs.collect(),
-                    |circuit, witness| explain(circuit, &annotations, witness, values),
-                )
+                let witness = receive(&circuit, lent.as_ref(), blobs.collect())?;
+                judge(&circuit, witness, parent, |circuit, witness| {
+                    explain(circuit, &annotations, witness, values)
+                })
             }
             Request::Verify { circuit } => {
                 let circuit = self.circuit(circuit)?;
@@ -161,7 +163,7 @@ impl Prover {
             Request::GenerateParams { k_min, k_max } => {
                 self.backends
                     .made_params()
-                    .generate_missing(k_min..=k_max, |k| replies.notify(&Reply::Params { k }))
+                    .generate_missing(k_min..=k_max, |k| parent.notify(&Reply::Params { k }))
                     .map_err(|error| refusal(&error, During::Keygen))?;
                 Ok(plain(Reply::Done))
             }
@@ -282,6 +284,7 @@ impl Prover {
             key_digest: facts.key_digest.to_string(),
             pinned_sha256: hex::encode(facts.pinned_sha256),
             k: circuit.circuit().k,
+            two_phases: circuit.circuit().phases().has_second(),
             proof_bytes: facts.proof_bytes.try_into().map_err(too_long)?,
             report,
             keygen_micros: micros(start.elapsed()),
@@ -295,23 +298,63 @@ impl Prover {
         &self,
         circuit: &CheckedCircuit,
         witness: &mut Witness<Received>,
-        replies: &mut Replies,
+        parent: &mut Connection,
     ) -> Result<(Reply, Blobs), Reply> {
-        replies.notify(&Reply::Stage(Stage::Check));
-        let start = Instant::now();
-        check(circuit, witness).map_err(unsatisfied_reply)?;
-        let checked = start.elapsed();
-        replies.notify(&Reply::Stage(Stage::Prove));
+        parent.notify(&Reply::Stage(Stage::Check));
         let public_inputs = witness.public_inputs.clone();
-        let pool = self.fewer.as_ref();
-        let proof = self.backends.prove(circuit, witness, pool);
-        let proof = proof.map_err(|error| refusal(&error, During::Proof))?;
+        let (proof, checked) = if circuit.circuit().phases() == Phases::ONE {
+            let start = Instant::now();
+            check(circuit, witness).map_err(unsatisfied_reply)?;
+            let checked = start.elapsed();
+            parent.notify(&Reply::Stage(Stage::Prove));
+            let proof = self.backends.prove(circuit, witness, self.fewer.as_ref());
+            (
+                proof.map_err(|error| refusal(&error, During::Proof))?,
+                checked,
+            )
+        } else {
+            self.prove_in_phases(circuit, witness, parent)?
+        };
         let reply = Reply::Proved {
             check_micros: micros(checked),
             keygen_micros: micros(proof.timings.keys),
             prove_micros: micros(proof.timings.values.saturating_add(proof.timings.prove)),
         };
         Ok((reply, vec![proof.bytes, public_inputs]))
+    }
+
+    /// Proves a circuit with challenges. Its witness is complete only in the middle of the proof, and is checked
+    /// there. Returns the time for the second phase and the check as well.
+    fn prove_in_phases(
+        &self,
+        circuit: &CheckedCircuit,
+        first: &Witness<Received>,
+        parent: &mut Connection,
+    ) -> Result<(Proof, Duration), Reply> {
+        let mut checked = Ok(Duration::ZERO);
+        let second = |drawn: &[FieldElement]| {
+            let start = Instant::now();
+            let mut whole = None;
+            let judged = if circuit.circuit().phases().has_second() {
+                both_phases(circuit, first, drawn, parent).and_then(|joined| {
+                    check_drawn(circuit, whole.insert(joined), drawn).map_err(unsatisfied_reply)
+                })
+            } else {
+                check_drawn(circuit, first, drawn).map_err(unsatisfied_reply)
+            };
+            checked = judged.map(|()| start.elapsed());
+            if checked.is_err() {
+                whole.iter_mut().for_each(wipe_witness);
+                return None;
+            }
+            parent.notify(&Reply::Stage(Stage::Prove));
+            Some(whole.unwrap_or_default())
+        };
+        let proof = (self.backends).prove_in_phases(circuit, first, second, self.fewer.as_ref());
+        let checked = checked?;
+        let mut proof = proof.map_err(|error| refusal(&error, During::Proof))?;
+        proof.timings.prove = proof.timings.prove.saturating_sub(checked);
+        Ok((proof, checked))
     }
 
     fn contract(&self, circuit: &CheckedCircuit) -> Result<(Reply, Blobs), Reply> {
@@ -349,68 +392,18 @@ impl Prover {
 }
 
 impl Service for Prover {
-    fn handle(&mut self, request: Request, blobs: Blobs, replies: &mut Replies) -> (Reply, Blobs) {
-        self.answer(&request, blobs, replies).unwrap_or_else(plain)
+    fn handle(
+        &mut self,
+        request: Request,
+        blobs: Blobs,
+        parent: &mut Connection,
+    ) -> (Reply, Blobs) {
+        self.answer(&request, blobs, parent).unwrap_or_else(plain)
     }
-}
-
-/// Decodes a witness, which came with the request or was lent, and checks that it fits the circuit; copies
-/// of its bytes are wiped.
-fn witness(
-    circuit: &CheckedCircuit,
-    lent: Option<&Loan>,
-    blobs: Blobs,
-) -> Result<Witness<Received>, Reply> {
-    let decoded = match lent {
-        Some(loan) => {
-            let (values, around) = loan.read().map_err(|error| Reply::Failed {
-                detail: format!("the witness in shared memory cannot be read: {error}"),
-            })?;
-            let [before, behind] = take(around)?;
-            let decoded = Witness::decode_around([&before, &behind], values);
-            wipe(vec![before, behind]);
-            decoded
-        }
-        None => {
-            let [bytes] = take(blobs)?;
-            let decoded = Witness::decode(&bytes);
-            wipe(vec![bytes]);
-            decoded.map(|witness| witness.map_values(Received::from))
-        }
-    };
-    let mut witness = decoded.map_err(|error| Reply::Failed {
-        detail: format!("the witness's bytes are malformed: {error}"),
-    })?;
-    if let Err(refusal) = circuit.check_witness(&witness) {
-        wipe_witness(&mut witness);
-        return Err(Reply::Refused(clean_problem(refusal.code, &refusal)));
-    }
-    Ok(witness)
 }
 
 fn malformed(error: &aureole_ir::DecodeError) -> Reply {
     Reply::Refused(clean_problem("ir.malformed", error))
-}
-
-/// Checks a witness in one way or another, and wipes it.
-fn judge(
-    circuit: &CheckedCircuit,
-    lent: Option<&Loan>,
-    blobs: Blobs,
-    check: impl FnOnce(&CheckedCircuit, &Witness<Received>) -> Result<(), Unsatisfied>,
-) -> Result<(Reply, Blobs), Reply> {
-    let mut witness = witness(circuit, lent, blobs)?;
-    let start = Instant::now();
-    let result = check(circuit, &witness);
-    wipe_witness(&mut witness);
-    result.map_err(unsatisfied_reply)?;
-    Ok(plain(Reply::Checked {
-        micros: micros(start.elapsed()),
-    }))
-}
-
-fn unsatisfied_reply(unsatisfied: Unsatisfied) -> Reply {
-    Reply::Unsatisfied(Box::new(unsatisfied))
 }
 
 /// Whether the circuit is to blame or the node. Text of a panic during a proof is not shown: it

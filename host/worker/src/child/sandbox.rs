@@ -7,11 +7,12 @@
 use std::path::Path;
 use std::str;
 
+use aureole_ir::FieldElement;
 use aureole_runtime::{
     Call, CodeCache, Error, Failure, Handed, Limits, LogLevel, Plugin, Sandbox, Taker,
 };
 
-use super::process::{Replies, wipe, wipe_witness};
+use super::process::{Connection, wipe, wipe_witness};
 use super::recent::Recent;
 use super::regions::largest;
 use super::{Service, foreign, micros, plain, take};
@@ -130,10 +131,7 @@ impl Plugins {
                     .and_then(|(params, input)| {
                         plugin
                             .witness_to(params, input, taker(place.clone()))
-                            .map_err(|error| match self.show_panics {
-                                true => failure(&with_panic(error)),
-                                false => failure(&error),
-                            })
+                            .map_err(|error| self.private_failure(error))
                     });
                 drop(reserving);
                 wipe(vec![input]);
@@ -151,13 +149,43 @@ impl Plugins {
                 wipe_witness(&mut call.value.witness);
                 reply
             }
+            Request::SecondPhase { component } => {
+                let [params, input, challenges] = take(blobs)?;
+                let result = self.second_phase(*component, [&params, &input, &challenges]);
+                wipe(vec![input]);
+                result
+            }
             _ => Ok(foreign()),
+        }
+    }
+
+    fn second_phase(
+        &mut self,
+        component: Key,
+        [params, input, challenges]: [&[u8]; 3],
+    ) -> Result<(Reply, Blobs), Reply> {
+        let challenges = challenges.as_chunks::<32>().0.iter().copied();
+        let challenges: Vec<_> = challenges.map(FieldElement).collect();
+        let mut call = self
+            .plugin(component)?
+            .second_phase(text(params, "params")?, text(input, "input")?, &challenges)
+            .map_err(|error| self.private_failure(error))?;
+        let reply = made(&call, call.value.encode(), Privacy::Private);
+        wipe_witness(&mut call.value);
+        Ok(reply)
+    }
+
+    /// The failure of a call that had an input.
+    fn private_failure(&self, error: Failure) -> Reply {
+        match self.show_panics {
+            true => failure(&with_panic(error)),
+            false => failure(&error),
         }
     }
 }
 
 impl Service for Plugins {
-    fn handle(&mut self, request: Request, blobs: Blobs, _: &mut Replies) -> (Reply, Blobs) {
+    fn handle(&mut self, request: Request, blobs: Blobs, _: &mut Connection) -> (Reply, Blobs) {
         self.answer(&request, blobs).unwrap_or_else(plain)
     }
 }

@@ -1,5 +1,6 @@
 //! Runs one attempt. Dropping the future kills the child processes that work for it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::internal::v1::{self, complete_request, lease};
@@ -18,6 +19,7 @@ use super::waits::Waits;
 use crate::error::Error;
 use crate::limits::{PARAMS_BYTES_MAX, REPORT_TIMEOUT, SEALED_BYTES_MAX};
 use crate::message::{Prepared, Stage};
+use crate::phase::SecondPhase;
 use crate::problem::Problem;
 use crate::provers::Session;
 use crate::remote::may_pass;
@@ -211,8 +213,15 @@ async fn prove(
         open(context, key, work),
         context.provers.open(&circuit),
     );
-    let (params, input, session) = (params?, input?, session?);
-    let mut session = session.with_threads(threads);
+    let (params, input, session) = (params?, Arc::new(input?), session?);
+    let mut session = session
+        .with_threads(threads)
+        .with_second_phase(SecondPhase {
+            sandboxes: context.sandboxes.clone(),
+            component,
+            params: params.to_vec(),
+            input: Arc::clone(&input),
+        });
 
     // Keys and witness are made at the same time. Both complete: a refused input must not kill a
     // prover that is making keys for all tasks of the circuit.

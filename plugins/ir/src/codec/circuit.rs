@@ -3,13 +3,25 @@
 use super::{Reader, Writer};
 use crate::{
     Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, DecodeError, Expression,
-    Field, Fill, Gate, Layout, Lookup, PublicInput, Query, Selector, flat,
+    Field, Fill, Gate, Layout, Lookup, Phases, PublicInput, Query, Selector, flat,
 };
 
 pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
     match circuit.backend {
         Backend::Halo2Ipa => w.tag(1),
-        Backend::Halo2Kzg { compress_selectors } => w.tag(if compress_selectors { 3 } else { 2 }),
+        Backend::Halo2Kzg {
+            compress_selectors,
+            phases: Phases::ONE,
+        } => w.tag(2 + u8::from(compress_selectors)),
+        Backend::Halo2Kzg {
+            compress_selectors,
+            phases,
+        } => {
+            w.tag(4 + u8::from(compress_selectors));
+            for list in [phases.columns(), phases.challenges()] {
+                w.records(list.len(), &list);
+            }
+        }
     }
     match circuit.field {
         Field::PallasBase => w.tag(1),
@@ -31,6 +43,11 @@ pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
             1 => Backend::Halo2Ipa,
             tag @ (2 | 3) => Backend::Halo2Kzg {
                 compress_selectors: tag == 3,
+                phases: Phases::ONE,
+            },
+            tag @ (4 | 5) => Backend::Halo2Kzg {
+                compress_selectors: tag == 5,
+                phases: read_phases(r)?,
             },
             other => return Err(tag("backend", other)),
         },
@@ -50,6 +67,14 @@ pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
             })
         })?,
     })
+}
+
+fn read_phases(r: &mut Reader<'_>) -> Result<Phases, DecodeError> {
+    let columns = r.records("the phases of columns", 1)?;
+    let phases = Phases::new(columns, r.records("the phases of challenges", 1)?).ok();
+    phases
+        .filter(|phases| *phases != Phases::ONE && phases.columns() == columns)
+        .ok_or(DecodeError::Phases)
 }
 
 fn write_constraint_system(w: &mut Writer, cs: &ConstraintSystem) {

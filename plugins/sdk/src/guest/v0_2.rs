@@ -3,7 +3,7 @@
 use super::{
     AnyPlugin, Component, Description, convert, described, error, ir, native, report_panics,
 };
-use crate::CircuitField;
+use crate::{CircuitField, phases};
 
 /// What `wit-bindgen` makes of the contract. Types that did not change are those of version 0.1.0.
 #[allow(
@@ -56,13 +56,20 @@ impl<P: AnyPlugin> Guest for Component<P> {
         challenges: Vec<Vec<shared::FieldElement>>,
     ) -> Result<shared::Witness, shared::Error> {
         report_panics();
-        if !challenges.is_empty() {
-            let message = "the circuit has one phase, and the host asks for another";
-            return Err(shared::Error::Internal(message.to_owned()));
-        }
-        native::witness::<P>(&params, &input)
-            .map(convert::witness)
-            .map_err(error)
+        let record = || native::witness::<P>(&params, &input);
+        let witness = match &*challenges {
+            [] => record(),
+            [drawn] => {
+                let drawn = drawn.iter();
+                let drawn = drawn.map(|value| ir::FieldElement::from_limbs((*value).into()));
+                phases::second(&drawn.collect::<Vec<_>>(), record)
+            }
+            _ => {
+                let message = "the host asks for a third phase, and circuits may have two";
+                return Err(shared::Error::Internal(message.to_owned()));
+            }
+        };
+        witness.map(convert::witness).map_err(error)
     }
 }
 
@@ -81,19 +88,17 @@ fn description<F: CircuitField>(description: Description) -> types::Description 
 }
 
 fn circuit(circuit: ir::Circuit) -> types::Circuit {
+    let phases = circuit.phases();
     types::Circuit {
         k: circuit.k,
-        constraint_system: constraint_system(circuit.constraint_system, circuit.backend),
+        constraint_system: constraint_system(circuit.constraint_system, &phases),
         layout: convert::layout(&circuit.layout),
         public_inputs: convert::public_inputs(circuit.public_inputs),
     }
 }
 
-/// zcash's `halo2_proofs` has one phase, no challenges, and tables of fixed columns.
-fn constraint_system(
-    mut cs: ir::ConstraintSystem,
-    backend: ir::Backend,
-) -> types::ConstraintSystem {
+/// zcash's `halo2_proofs` has tables of fixed columns, and always combines selectors.
+fn constraint_system(mut cs: ir::ConstraintSystem, phases: &ir::Phases) -> types::ConstraintSystem {
     let lookups = std::mem::take(&mut cs.lookups).into_iter();
     let lookups = lookups.map(|lookup| types::Lookup {
         inputs: lookup.inputs,
@@ -106,14 +111,13 @@ fn constraint_system(
     let lookups = lookups.collect();
     types::ConstraintSystem {
         fixed_columns: cs.fixed_columns,
-        advice_phases: vec![0; cs.advice_columns as usize],
+        advice_phases: (0..cs.advice_columns as usize)
+            .map(|column| phases.of_column(column))
+            .collect(),
         instance_columns: cs.instance_columns,
-        challenge_phases: Vec::new(),
+        challenge_phases: phases.challenges(),
         simple_selectors: convert::simple_selectors(&cs.selectors),
-        combine_selectors: backend
-            != ir::Backend::Halo2Kzg {
-                compress_selectors: false,
-            },
+        combine_selectors: true,
         advice_queries: convert::queries(cs.advice_queries),
         instance_queries: convert::queries(cs.instance_queries),
         fixed_queries: convert::queries(cs.fixed_queries),
@@ -145,7 +149,10 @@ fn column_node(cs: &mut ir::ConstraintSystem, column: u32) -> ir::NodeIndex {
 
 fn expression(expression: ir::Expression) -> types::Expression {
     match expression {
-        ir::Expression::Constant(value) => types::Expression::Constant(convert::element(value)),
+        ir::Expression::Constant(value) => match ir::Phases::placeholder_of(&value) {
+            Some(challenge) => types::Expression::Challenge(challenge.into()),
+            None => types::Expression::Constant(convert::element(value)),
+        },
         ir::Expression::Selector(index) => types::Expression::Selector(index),
         ir::Expression::Fixed(index) => types::Expression::Fixed(index),
         ir::Expression::Advice(index) => types::Expression::Advice(index),

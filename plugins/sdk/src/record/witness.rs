@@ -15,7 +15,7 @@ use halo2_proofs::{
 
 use super::assignment::{Recorder, known};
 use super::{Handles, RecordError};
-use crate::CircuitField;
+use crate::{CircuitField, phases};
 
 /// Rows beyond which a recorder gives up.
 const ROWS_MAX: usize = 1 << super::K_MAX;
@@ -28,6 +28,8 @@ pub(super) struct Witness<'a, F> {
     instance: &'a [Vec<F>],
     /// Column by column.
     advice: Vec<Values<F>>,
+    /// For each column, whether it belongs to another phase than the one that is recorded.
+    skipped: Vec<bool>,
     unknown: Option<(u32, u64)>,
 }
 
@@ -43,12 +45,15 @@ struct Values<F> {
 // === impl Witness ===
 
 impl<'a, F: CircuitField> Witness<'a, F> {
-    pub(super) fn new(handles: &'a Handles, instance: &'a [Vec<F>]) -> Self {
+    pub(super) fn new(handles: &'a Handles, instance: &'a [Vec<F>], declared: &ir::Phases) -> Self {
         Self {
             handles,
             instance,
             advice: (0..handles.advice_columns())
                 .map(|_| Values::new())
+                .collect(),
+            skipped: (0..handles.advice_columns())
+                .map(|column| declared.of_column(column) != phases::current())
                 .collect(),
             unknown: None,
         }
@@ -159,6 +164,9 @@ impl<F: CircuitField> Recorder<F> for Witness<'_, F> {
             return Err(Error::BoundsFailure);
         }
         let index = self.handles.advice(column)?;
+        if self.skipped.get(index) == Some(&true) {
+            return Ok(());
+        }
         let Some(value) = known(value()) else {
             self.unknown = Some((u32::try_from(index).unwrap_or(u32::MAX), row as u64));
             return Err(Error::Synthesis);

@@ -30,8 +30,8 @@ struct Subject {
 const PARTS: [&str; 5] = ["queue", "witness", "check", "prove", "verify"];
 
 /// One proof of the platform, in milliseconds.
-struct Through {
-    whole: f64,
+pub(crate) struct Through {
+    pub(crate) whole: f64,
     /// As [`PARTS`], then what is none of them: HTTP, commits to disk, the download.
     parts: Vec<f64>,
 }
@@ -39,7 +39,7 @@ struct Through {
 /// Rounds before those that count: keys are made, code is compiled, pages are mapped.
 const WARM_UP: u32 = 2;
 
-const WAIT: Duration = Duration::from_secs(60);
+pub(crate) const WAIT: Duration = Duration::from_secs(60);
 
 pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
     let threads = u32::try_from(std::thread::available_parallelism()?.get())?;
@@ -134,15 +134,7 @@ async fn size<P: Plugin>(client: &Client, subject: &Subject, rounds: u32) -> any
     let (alone, through) = (median(&stock)?, median(&wholes)?);
     let p99 = percentile(&wholes, 99)? / percentile(&stock, 99)?;
     println!("k = {k}: stock {alone:.1} ms, platform {through:.1} ms");
-    let mut parts = serde_json::Map::new();
-    for (index, name) in PARTS.into_iter().chain(["rest"]).enumerate() {
-        let of_each = platform
-            .iter()
-            .filter_map(|through| through.parts.get(index));
-        let part = median(&of_each.copied().collect::<Vec<_>>())?;
-        println!("    {name:<8} {part:>8.1} ms");
-        parts.insert(name.to_owned(), json!(rounded(part)));
-    }
+    let parts = parts(&platform)?;
     Ok(json!({
         "k": k,
         "stock_ms": rounded(alone),
@@ -155,8 +147,20 @@ async fn size<P: Plugin>(client: &Client, subject: &Subject, rounds: u32) -> any
     }))
 }
 
+/// Prints and returns the median of each part of the proofs.
+pub(crate) fn parts(proofs: &[Through]) -> anyhow::Result<serde_json::Map<String, Value>> {
+    let mut parts = serde_json::Map::new();
+    for (index, name) in PARTS.into_iter().chain(["rest"]).enumerate() {
+        let of_each = proofs.iter().filter_map(|through| through.parts.get(index));
+        let part = median(&of_each.copied().collect::<Vec<_>>())?;
+        println!("    {name:<8} {part:>8.1} ms");
+        parts.insert(name.to_owned(), json!(rounded(part)));
+    }
+    Ok(parts)
+}
+
 /// Submits, waits and fetches, as a client does; the clock runs from before to after.
-async fn submitted(
+pub(crate) async fn submitted(
     client: &Client,
     circuit: &str,
     input: &Value,

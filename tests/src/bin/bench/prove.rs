@@ -8,9 +8,6 @@
 //! algorithms known to us, at this machine's measured time for one.
 
 use std::hint::black_box;
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::path::Path;
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
@@ -21,6 +18,7 @@ use aureole_tests::{Native, merkle_input, params_dir};
 use pasta_curves::Fq;
 use serde_json::{Value, json};
 
+use crate::beside::Beside;
 use crate::figures::{median, rounded};
 
 /// Levels of the small tree (k = 10), and of one whose proof takes a second or so on two cores.
@@ -66,7 +64,9 @@ fn size(depth: u32, rounds: u32, multiplication: f64) -> anyhow::Result<Value> {
     let witness = aureole_sdk::native::witness::<Merkle>(&circuit_params.to_string(), &input)?;
     check(&circuit, &witness)?;
     backend.proving(&circuit)?;
-    let mut portable = Portable::start(depth, &folder)?;
+    let mut portable = Beside::start(&[depth.to_string().as_ref(), folder.as_ref()])?;
+    let arithmetic = portable.line()?;
+    ensure!(arithmetic == "portable", "stock halo2 runs on {arithmetic}");
     let (mut ours, mut assembly, mut plain) = (Vec::new(), Vec::new(), Vec::new());
     for round in 0..WARM_UP + rounds {
         let (assigned, instance) = native.assign(&merkle_input())?;
@@ -80,7 +80,7 @@ fn size(depth: u32, rounds: u32, multiplication: f64) -> anyhow::Result<Value> {
             native.verifies(&instance, &proof.bytes),
             "stock halo2 refuses our proof"
         );
-        let alone = portable.prove()?;
+        let alone = portable.time("")?;
         if round >= WARM_UP {
             assembly.push(stock.as_secs_f64() * 1e3);
             ours.push(own.as_secs_f64() * 1e3);
@@ -153,54 +153,4 @@ fn multiplications(shape: &Shape) -> f64 {
     let transform = |points: f64| points / 2.0 * points.log2();
     let transforms = columns * (transform(rows) + transform(extended)) + transform(extended);
     commitments * multiexponentiation + transforms + rows * LADDER
-}
-
-/// Stock halo2 in a process of its own.
-struct Portable {
-    child: Child,
-    input: ChildStdin,
-    output: BufReader<ChildStdout>,
-}
-
-impl Portable {
-    fn start(depth: u32, params: &Path) -> anyhow::Result<Self> {
-        let program = std::env::var_os("AUREOLE_STOCK")
-            .context("AUREOLE_STOCK names no program; `cargo xtask bench prove` builds one")?;
-        let mut child = Command::new(program)
-            .arg(depth.to_string())
-            .arg(params)
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()?;
-        let input = child.stdin.take().context("its input is not a pipe")?;
-        let output = child.stdout.take().context("its output is not a pipe")?;
-        let mut portable = Self {
-            child,
-            input,
-            output: BufReader::new(output),
-        };
-        let backend = portable.line()?;
-        ensure!(backend == "portable", "stock halo2 runs on {backend}");
-        Ok(portable)
-    }
-
-    /// One proof's time in milliseconds.
-    fn prove(&mut self) -> anyhow::Result<f64> {
-        self.input.write_all(b"\n")?;
-        self.line()?.parse().context("it prints milliseconds")
-    }
-
-    fn line(&mut self) -> anyhow::Result<String> {
-        let mut line = String::new();
-        let read = self.output.read_line(&mut line)?;
-        ensure!(read > 0, "stock halo2 ended");
-        Ok(line.trim().to_owned())
-    }
-}
-
-impl Drop for Portable {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
 }

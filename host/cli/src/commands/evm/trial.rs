@@ -6,14 +6,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_ir::{CheckedCircuit, Witness};
+use aureole_ir::{CheckedCircuit, Phases, Witness};
 use aureole_kzg::{
     CONTRACT_BYTES_MAX, Contract, Error, Forgeable, Params, ProofFormat, ProvingKeys,
 };
 use aureole_prover::check;
-use aureole_worker::{Problem, Proved, Unsatisfied, clean_problem};
+use aureole_worker::{Problem, Proved, SecondPhase, Unsatisfied, clean_problem};
 
-use super::{timed, too_large};
+use super::{proof, timed, too_large};
 
 /// The keys of a circuit, and the contract that would verify its proofs.
 #[derive(Debug)]
@@ -45,14 +45,22 @@ impl Trial {
     }
 
     /// Checks a witness, proves and verifies. Returns the proof and the time to verify it.
-    pub(crate) fn prove(&self, witness: &[u8]) -> Result<(Proved, Duration), Problem> {
+    pub(crate) fn prove(
+        &self,
+        witness: &[u8],
+        plugin: &SecondPhase,
+    ) -> Result<(Proved, Duration), Problem> {
         let witness = Witness::decode(witness)
             .map_err(|error| clean_problem("plugin.output_malformed", error))?;
         let keys = self.keys.verifying();
-        let (check, checked) = timed(|| check(keys.circuit(), &witness));
+        let circuit = keys.circuit();
+        let (check, checked) = timed(|| match circuit.circuit().phases() {
+            Phases::ONE => check(circuit, &witness),
+            _ => Ok(()), // during the proof
+        });
         checked.map_err(|broken| Unsatisfied(broken).to_problem())?;
-        let (prove, proof) = timed(|| self.keys.prove(&witness, ProofFormat::Evm));
-        let proof = proof.map_err(problem)?;
+        let (prove, proof) = timed(|| proof::prove(&self.keys, circuit, &witness, plugin));
+        let proof = proof?;
         let public_inputs = witness.public_inputs;
         let (verify, verified) = timed(|| keys.verify(&public_inputs, &proof, ProofFormat::Evm));
         verified.map_err(problem)?;

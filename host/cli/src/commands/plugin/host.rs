@@ -195,7 +195,15 @@ impl Host {
         let (proved, verify) = match &made.keys {
             Keys::Node(_) => self.prove_as_node(made, &params, &witness.value).await?,
             #[cfg(feature = "evm")]
-            Keys::Evm(trial) => trial.prove(witness.value.expose())?,
+            Keys::Evm(trial) => {
+                let plugin = aureole_worker::SecondPhase {
+                    sandboxes: sandboxes.clone(),
+                    component: self.component,
+                    params,
+                    input: input.into(),
+                };
+                trial.prove(witness.value.expose(), &plugin)?
+            }
         };
         Ok(Verified {
             proved,

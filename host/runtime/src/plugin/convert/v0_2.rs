@@ -1,4 +1,4 @@
-//! Circuits of version 0.2.0. What no prover has yet, such as phases, is refused by name.
+//! Circuits of version 0.2.0. What no prover supports, such as a third phase, is refused by name.
 
 use std::collections::BTreeSet;
 
@@ -13,18 +13,26 @@ pub(super) fn circuit(
     circuit: wit::Circuit,
     proof_system: ProofSystem,
 ) -> Result<ir::Circuit, Error> {
-    let combined = circuit.constraint_system.combine_selectors;
+    let system = &circuit.constraint_system;
+    let phases = ir::Phases::new(&system.advice_phases, &system.challenge_phases)
+        .map_err(|refusal| unsupported(refusal.to_string()))?;
+    let name = proof_system.backend.name();
     let backend = match proof_system.backend {
         ir::Backend::Halo2Kzg { .. } => ir::Backend::Halo2Kzg {
-            compress_selectors: combined,
+            compress_selectors: system.combine_selectors,
+            phases,
         },
-        other if combined => other,
-        other => {
-            let name = other.name();
+        _ if phases != ir::Phases::ONE => {
+            return Err(unsupported(format!(
+                "`{name}` has one phase and no challenges"
+            )));
+        }
+        _ if !system.combine_selectors => {
             return Err(unsupported(format!(
                 "`{name}` always combines selectors, and `combine-selectors` is false"
             )));
         }
+        other => other,
     };
     Ok(ir::Circuit {
         backend,
@@ -37,22 +45,11 @@ pub(super) fn circuit(
 }
 
 fn constraint_system(cs: wit::ConstraintSystem) -> Result<ir::ConstraintSystem, Error> {
-    let mut phases = (0_u32..).zip(&cs.advice_phases);
-    if let Some((column, phase)) = phases.find(|(_, phase)| **phase != 0) {
-        return Err(unsupported(format!(
-            "advice column {column} belongs to phase {phase}, and circuits may have phase 0 only"
-        )));
-    }
-    if !cs.challenge_phases.is_empty() {
-        return Err(unsupported(
-            "it draws challenges, and circuits may have none".to_owned(),
-        ));
-    }
     let fixed_queries = queries(cs.fixed_queries);
     let mut expressions: Vec<ir::Expression> = cs
         .expressions
         .into_iter()
-        .map(expression)
+        .map(|node| expression(node, cs.challenge_phases.len()))
         .collect::<Result<_, _>>()?;
     let gates: Vec<ir::Gate> = cs.gates.into_iter().map(gate).collect();
     let tables: BTreeSet<u32> = cs
@@ -133,18 +130,23 @@ fn take_tables(
     }
 }
 
-fn expression(expression: wit::Expression) -> Result<ir::Expression, Error> {
+fn expression(expression: wit::Expression, challenges: usize) -> Result<ir::Expression, Error> {
     Ok(match expression {
         wit::Expression::Constant(value) => ir::Expression::Constant(element(value)),
         wit::Expression::Selector(index) => ir::Expression::Selector(index),
         wit::Expression::Fixed(index) => ir::Expression::Fixed(index),
         wit::Expression::Advice(index) => ir::Expression::Advice(index),
         wit::Expression::Instance(index) => ir::Expression::Instance(index),
-        wit::Expression::Challenge(index) => {
-            return Err(unsupported(format!(
-                "an expression reads challenge {index}, and circuits may have none"
-            )));
-        }
+        wit::Expression::Challenge(index) => match u8::try_from(index) {
+            Ok(index) if usize::from(index) < challenges => {
+                ir::Expression::Constant(ir::Phases::placeholder(index))
+            }
+            _ => {
+                return Err(unsupported(format!(
+                    "an expression reads challenge {index}, and the circuit has {challenges}"
+                )));
+            }
+        },
         wit::Expression::Negated(node) => ir::Expression::Negated(node),
         wit::Expression::Sum((left, right)) => ir::Expression::Sum(left, right),
         wit::Expression::Product((left, right)) => ir::Expression::Product(left, right),
@@ -218,15 +220,16 @@ mod tests {
     #[test]
     fn what_no_prover_has_is_refused_by_name() {
         type Change = fn(&mut wit::ConstraintSystem);
-        let changes: [(Change, &str); 5] = [
+        let changes: [(Change, &str); 6] = [
             (
                 |system| system.advice_phases.push(1),
-                "advice column 1 belongs to phase 1",
+                "`halo2-ipa` has one phase",
             ),
             (
-                |system| system.challenge_phases.push(0),
-                "it draws challenges",
+                |system| system.advice_phases.extend([1, 2]),
+                "advice column 2: it belongs to a third phase",
             ),
+            (|system| system.challenge_phases.push(0), "no challenges"),
             (
                 |system| system.expressions.push(wit::Expression::Challenge(7)),
                 "challenge 7",

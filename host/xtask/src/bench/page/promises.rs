@@ -224,22 +224,22 @@ pub(super) const PROMISES: &[Promise] = &[
     promise(
         "kzg",
         "/ratio",
-        "time of one proof for Ethereum with keys in memory / stock `create_proof` with field arithmetic in assembly",
+        "time from submission to a proof for Ethereum / stock `create_proof` with field arithmetic in assembly",
         Way::Turns,
         Target::AtMost(1.03),
     ),
     promise(
         "kzg",
-        "/over_plain",
-        "the same / stock `create_proof` as it comes",
+        "/prover_ratio",
+        "time of the prover alone, with its check / the same",
         Way::Turns,
-        Target::AtMost(1.03),
+        Target::AtMost(0.8),
     ),
     promise(
         "kzg",
         "/batch_speedup",
         "speed of verifying 64 of these proofs together / one by one",
-        Way::After,
+        Way::Turns,
         Target::AtLeast(8.0),
     ),
     promise(
@@ -247,6 +247,13 @@ pub(super) const PROMISES: &[Promise] = &[
         "/gas",
         "gas for verifying one on Ethereum, estimated",
         Way::Alone,
+        Target::Stated,
+    ),
+    promise(
+        "kzg",
+        "/gas_over_groth16",
+        "the same / the least gas that a Groth16 verifier can take",
+        Way::Derived,
         Target::Stated,
     ),
     promise(

@@ -20,15 +20,9 @@ pub(super) const REASONS: &[(&str, &str, &str)] = &[
     ),
     (
         "kzg",
-        "/ratio",
-        "The assembly needs a processor with ADX, which many virtual machines do not have. The \
-         platform runs there too, so that it does without.",
-    ),
-    (
-        "kzg",
         "/batch_speedup",
-        "One proof takes a few milliseconds. Reading its points and adding them up is most of that, \
-         and remains for each proof of a batch.",
+        "A batch shares the pairing. Stock halo2-axiom still adds up each proof's points and evaluates its \
+         constraints, and we keep the verifier stock.",
     ),
     (
         "replay",

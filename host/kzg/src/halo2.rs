@@ -1,0 +1,216 @@
+//! The calls of halo2-axiom that make keys and proofs and verify them.
+//!
+//! No public function here is generic. So halo2-axiom's generic code is compiled once, in this crate and with its
+//! optimisation, and not again in each crate that uses keys.
+
+use std::sync::Arc;
+
+use aureole_ir::{CheckedCircuit, Phases};
+use halo2_axiom::{
+    halo2curves::bn256::{Bn256, Fr, G1Affine},
+    plonk::{
+        Circuit as _, ConstraintSystem, ProvingKey, VerifyingKey, create_proof,
+        create_proof_from_advice, keygen_pk2, keygen_vk_custom, verify_proof,
+    },
+    poly::{
+        VerificationStrategy,
+        commitment::Params as _,
+        kzg::{
+            commitment::{KZGCommitmentScheme, ParamsKZG},
+            multiopen::VerifierSHPLONK,
+            strategy::AccumulatorStrategy,
+        },
+    },
+    transcript::{
+        Blake2bRead, Blake2bWrite, Challenge255, EncodedChallenge, TranscriptReadBuffer,
+        TranscriptWriterBuffer,
+    },
+};
+use rand_core::OsRng;
+use snark_verifier::{loader::native::NativeLoader, system::halo2::transcript::evm::EvmTranscript};
+
+use crate::{
+    Error, ProofFormat, SecondPhase,
+    keys::{Columns, compresses_selectors},
+    phases::InPhases,
+    rebuild::{Description, Rebuilt, guard, run},
+    scheme::{Committer, Opener, Scheme},
+    values,
+};
+
+/// What a proof is made with.
+#[derive(Clone, Copy)]
+pub(crate) struct Prover<'a> {
+    pub(crate) circuit: &'a CheckedCircuit,
+    pub(crate) params: &'a Committer,
+    pub(crate) key: &'a ProvingKey<G1Affine>,
+}
+
+/// What a proof is verified with.
+#[derive(Clone, Copy)]
+pub(crate) struct Verifier<'a> {
+    pub(crate) circuit: &'a CheckedCircuit,
+    pub(crate) params: &'a ParamsKZG<Bn256>,
+    pub(crate) key: &'a VerifyingKey<G1Affine>,
+}
+
+pub(crate) fn verifying_key(
+    circuit: &CheckedCircuit,
+    params: &ParamsKZG<Bn256>,
+) -> Result<VerifyingKey<G1Affine>, Error> {
+    let (rebuilt, compress) = rebuilt(circuit, params)?;
+    run("keygen_vk", || keygen_vk_custom(params, &rebuilt, compress))
+}
+
+pub(crate) fn proving_key(
+    circuit: &CheckedCircuit,
+    params: &ParamsKZG<Bn256>,
+) -> Result<ProvingKey<G1Affine>, Error> {
+    let (rebuilt, compress) = rebuilt(circuit, params)?;
+    run("keygen_pk", || keygen_pk2(params, &rebuilt, compress))
+}
+
+/// The circuit for halo2-axiom, and whether its selectors are combined.
+fn rebuilt(
+    circuit: &CheckedCircuit,
+    params: &ParamsKZG<Bn256>,
+) -> Result<(Rebuilt<Fr>, bool), Error> {
+    let compress_selectors = compresses_selectors(circuit)?;
+    if circuit.shape().k != params.k() {
+        return Err(Error::ParamsSize {
+            circuit: circuit.shape().k,
+            params: params.k(),
+        });
+    }
+    let description = Arc::new(Description::new(circuit)?);
+    // halo2-axiom caps the degree by an environment variable, 5 without one, and says nothing.
+    let most = guard("configure", || {
+        let mut system = ConstraintSystem::default();
+        Rebuilt::<Fr>::configure_with_params(&mut system, Arc::clone(&description));
+        system.degree()
+    })?;
+    let most = u32::try_from(most).unwrap_or(u32::MAX);
+    let needed = circuit.shape().degree;
+    if most < needed {
+        return Err(Error::MaxDegree {
+            circuit: needed,
+            most,
+        });
+    }
+    Ok((Rebuilt(description), compress_selectors))
+}
+
+// === impl Prover ===
+
+impl Prover<'_> {
+    pub(crate) fn prove(
+        self,
+        columns: Columns,
+        second: SecondPhase<'_>,
+        format: ProofFormat,
+    ) -> Result<Vec<u8>, Error> {
+        match format {
+            ProofFormat::Halo2 => {
+                self.prove_in::<Blake2bWrite<_, _, Challenge255<_>>, _>(columns, second)
+            }
+            ProofFormat::Evm => {
+                self.prove_in::<EvmTranscript<_, NativeLoader, _, _>, _>(columns, second)
+            }
+        }
+    }
+
+    fn prove_in<T, E>(self, columns: Columns, second: SecondPhase<'_>) -> Result<Vec<u8>, Error>
+    where
+        T: TranscriptWriterBuffer<Vec<u8>, G1Affine, E>,
+        E: EncodedChallenge<G1Affine>,
+    {
+        let Columns { advice, instance } = columns;
+        let instance: Vec<&[Fr]> = instance.iter().map(Vec::as_slice).collect();
+        let (params, key) = (self.params, self.key);
+        let mut transcript = T::init(Vec::new());
+        if self.circuit.circuit().phases() == Phases::ONE {
+            run("create_proof", || {
+                create_proof_from_advice::<Scheme, Opener<'_>, _, _, _>(
+                    params,
+                    key,
+                    &instance,
+                    advice,
+                    OsRng,
+                    &mut transcript,
+                )
+            })?;
+        } else {
+            let circuit = InPhases::new(self.circuit, advice, second)?;
+            let proved = run("create_proof", || {
+                create_proof::<Scheme, Opener<'_>, _, _, _, _>(
+                    params,
+                    key,
+                    &[&circuit],
+                    &[&instance],
+                    OsRng,
+                    &mut transcript,
+                )
+            });
+            proved.map_err(|error| circuit.stopped().unwrap_or(error))?;
+        }
+        Ok(transcript.finalize())
+    }
+}
+
+// === impl Verifier ===
+
+impl<'p> Verifier<'p> {
+    /// Returns whether all proofs are valid; their lengths were checked. The equations of their commitments are added
+    /// with random weights.
+    pub(crate) fn verify(
+        self,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Result<(), Error> {
+        if proofs.is_empty() {
+            return Ok(());
+        }
+        let mut sum = AccumulatorStrategy::new(self.params);
+        for (public_inputs, proof) in proofs {
+            let instance = values::instance(self.circuit.circuit(), public_inputs)?;
+            sum = match format {
+                ProofFormat::Halo2 => {
+                    self.read::<Blake2bRead<_, _, Challenge255<_>>, _>(&instance, proof, sum)
+                }
+                ProofFormat::Evm => {
+                    self.read::<EvmTranscript<_, NativeLoader, _, _>, _>(&instance, proof, sum)
+                }
+            }?;
+        }
+        let holds = guard("verify_proof", || {
+            VerificationStrategy::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<'_, Bn256>>::finalize(
+                sum,
+            )
+        })?;
+        holds.then_some(()).ok_or(Error::Invalid)
+    }
+
+    /// Reads a proof, and adds the equation that its commitments must satisfy.
+    fn read<'a, T, E>(
+        self,
+        instance: &[Vec<Fr>],
+        proof: &'a [u8],
+        sum: AccumulatorStrategy<'p, Bn256>,
+    ) -> Result<AccumulatorStrategy<'p, Bn256>, Error>
+    where
+        T: TranscriptReadBuffer<&'a [u8], G1Affine, E>,
+        E: EncodedChallenge<G1Affine>,
+    {
+        let columns: Vec<&[Fr]> = instance.iter().map(Vec::as_slice).collect();
+        let read = guard("verify_proof", || {
+            verify_proof::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<_>, _, _, _>(
+                self.params,
+                self.key,
+                sum,
+                &[&columns],
+                &mut T::init(proof),
+            )
+        })?;
+        read.map_err(|_| Error::Invalid)
+    }
+}

@@ -1,0 +1,96 @@
+//! A witness in the prover process: how it arrives, how its second phase is fetched, and its check.
+
+use std::time::Instant;
+
+use aureole_ir::{CheckedCircuit, FieldElement, Witness};
+use aureole_prover::Unsatisfied;
+
+use super::process::{Connection, wipe, wipe_witness};
+use super::{micros, plain, take};
+use crate::frame::Blobs;
+use crate::lent::{Loan, Received};
+use crate::message::{Reply, Request};
+use crate::problem::clean_problem;
+
+/// Decodes a witness, which came with the request or was lent, and checks that it fits the circuit; copies
+/// of its bytes are wiped.
+pub(super) fn receive(
+    circuit: &CheckedCircuit,
+    lent: Option<&Loan>,
+    blobs: Blobs,
+) -> Result<Witness<Received>, Reply> {
+    let decoded = match lent {
+        Some(loan) => {
+            let (values, around) = loan.read().map_err(|error| Reply::Failed {
+                detail: format!("the witness in shared memory cannot be read: {error}"),
+            })?;
+            let [before, behind] = take(around)?;
+            let decoded = Witness::decode_around([&before, &behind], values);
+            wipe(vec![before, behind]);
+            decoded
+        }
+        None => {
+            let [bytes] = take(blobs)?;
+            let decoded = Witness::decode(&bytes);
+            wipe(vec![bytes]);
+            decoded.map(|witness| witness.map_values(Received::from))
+        }
+    };
+    let mut witness = decoded.map_err(|error| Reply::Failed {
+        detail: format!("the witness's bytes are malformed: {error}"),
+    })?;
+    if let Err(refusal) = circuit.check_witness(&witness) {
+        wipe_witness(&mut witness);
+        return Err(Reply::Refused(clean_problem(refusal.code, &refusal)));
+    }
+    Ok(witness)
+}
+
+/// Asks the parent for the second phase that belongs to these challenges, and joins it with the first.
+pub(super) fn both_phases(
+    circuit: &CheckedCircuit,
+    first: &Witness<Received>,
+    challenges: &[FieldElement],
+    parent: &mut Connection,
+) -> Result<Witness, Reply> {
+    let challenges: Vec<u8> = challenges.iter().flat_map(|value| value.0).collect();
+    let asked = parent.send(&Reply::NeedSecondPhase, &[&challenges]);
+    asked.map_err(|detail| Reply::Failed { detail })?;
+    let blobs = match parent.next() {
+        Some((Request::Resume, blobs)) if !blobs.is_empty() => blobs,
+        _ => {
+            let detail = "the second phase of the witness did not arrive".to_owned();
+            return Err(Reply::Failed { detail });
+        }
+    };
+    let mut second = receive(circuit, None, blobs)?;
+    let joined = circuit.join_phases(first, &second);
+    wipe_witness(&mut second);
+    joined.map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))
+}
+
+/// Checks a witness in one way or another, and wipes it. Challenges have the values of their placeholders.
+pub(super) fn judge(
+    circuit: &CheckedCircuit,
+    mut witness: Witness<Received>,
+    parent: &mut Connection,
+    check: impl FnOnce(&CheckedCircuit, &Witness<Received>) -> Result<(), Unsatisfied>,
+) -> Result<(Reply, Blobs), Reply> {
+    let phases = circuit.circuit().phases();
+    if phases.has_second() {
+        let whole = both_phases(circuit, &witness, &phases.early_placeholders(), parent);
+        wipe_witness(&mut witness);
+        witness = whole?.map_values(Received::from);
+    }
+    let start = Instant::now();
+    let result = check(circuit, &witness);
+    wipe_witness(&mut witness);
+    result.map_err(unsatisfied_reply)?;
+    Ok(plain(Reply::Checked {
+        micros: micros(start.elapsed()),
+    }))
+}
+
+pub(super) fn unsatisfied_reply(unsatisfied: Unsatisfied) -> Reply {
+    Reply::Unsatisfied(Box::new(unsatisfied))
+}

@@ -1,0 +1,294 @@
+//! The use of one prover process for one circuit.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use aureole_prover::{Contract, Values};
+use aureole_store::{BLOB_BYTES_MAX, Digest, Secret};
+
+use super::{Inner, Proved, VERIFICATION, Verdicts};
+use crate::error::Error;
+use crate::frame::Blobs;
+use crate::message::{Key, Prepared, Reply, Request, Stage};
+use crate::phase::SecondPhase;
+use crate::pool::Lease;
+use crate::process::{OnReply, Progress};
+use crate::transit::Witnessed;
+use crate::unsatisfied::Unsatisfied;
+
+const PROOF: &str = "the proof";
+
+/// One process, held for one circuit: its keys are made while the witness is computed elsewhere.
+#[derive(Debug)]
+pub struct Session {
+    lease: Lease,
+    inner: Arc<Inner>,
+    circuit: Digest,
+    /// Threads for the work; 0 is all of the process's.
+    threads: u32,
+    second_phase: Option<SecondPhase>,
+}
+
+// === impl Session ===
+
+impl Session {
+    pub(super) const fn new(lease: Lease, inner: Arc<Inner>, circuit: Digest) -> Self {
+        Self {
+            lease,
+            inner,
+            circuit,
+            threads: 0,
+            second_phase: None,
+        }
+    }
+
+    /// Says where the second phase of the next witnesses comes from, if the circuit has one.
+    #[must_use]
+    pub fn with_second_phase(mut self, second_phase: SecondPhase) -> Self {
+        self.second_phase = Some(second_phase);
+        self
+    }
+
+    /// Makes keys and proofs with fewer threads than the process has; 0 is all of them.
+    #[must_use]
+    pub const fn with_threads(mut self, threads: u32) -> Self {
+        self.threads = threads;
+        self
+    }
+
+    /// Makes the circuit's keys unless they are warm; returns the time that took.
+    ///
+    /// # Errors
+    /// As [`Provers::prepare`], and [`Error::Depot`] if the circuit's bytes are not there.
+    pub async fn warm(&mut self) -> Result<Duration, Error> {
+        let prepared = self.prepare_known(true).await?;
+        Ok(Duration::from_micros(prepared.keygen_micros))
+    }
+
+    /// Checks a witness against the circuit, and proves it if it holds.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] for a witness of another shape, [`Error::Timeout`],
+    /// [`Error::Crashed`] and the other errors of a child process.
+    ///
+    /// # Cancel safety
+    /// Dropping the call kills the process that proves.
+    pub async fn prove<'w>(
+        &mut self,
+        witness: impl Into<Witnessed<'w>>,
+        mut on_stage: impl FnMut(Stage) + Send,
+    ) -> Result<Result<Proved, Unsatisfied>, Error> {
+        let witness = witness.into();
+        let mut on_reply = |progress| {
+            if let Progress::Stage(stage) = progress {
+                on_stage(stage);
+            }
+        };
+        let request = Request::Prove {
+            circuit: self.key(),
+            lent: witness.loan(),
+            threads: self.threads,
+        };
+        let limit = self.inner.config.prove_timeout;
+        let blobs = Vec::from_iter(witness.blob());
+        let (reply, blobs) = self
+            .call(&request, &blobs, PROOF, limit, &mut on_reply)
+            .await?;
+        match (reply, <[Vec<u8>; 2]>::try_from(blobs)) {
+            (
+                Reply::Proved {
+                    check_micros,
+                    keygen_micros,
+                    prove_micros,
+                },
+                Ok(blobs),
+            ) => {
+                let [proof, public_inputs] = blobs;
+                Ok(Ok(Proved {
+                    proof,
+                    public_inputs,
+                    check: Duration::from_micros(check_micros),
+                    keygen: Duration::from_micros(keygen_micros),
+                    prove: Duration::from_micros(prove_micros),
+                    peak_bytes: self.lease.peak_bytes(),
+                }))
+            }
+            (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
+            _ => Err(self.lease.unexpected(PROOF)),
+        }
+    }
+
+    /// Checks a witness against the circuit; returns the time it took.
+    ///
+    /// # Errors
+    /// As [`Session::prove`].
+    pub async fn check<'w>(
+        &mut self,
+        witness: impl Into<Witnessed<'w>>,
+    ) -> Result<Result<Duration, Unsatisfied>, Error> {
+        let witness = witness.into();
+        let request = Request::Check {
+            circuit: self.key(),
+            lent: witness.loan(),
+        };
+        self.judge(&request, &Vec::from_iter(witness.blob())).await
+    }
+
+    /// Checks a witness, and says by name what it breaks: region, row, cells, and what the cells
+    /// hold where `values` says so.
+    ///
+    /// # Errors
+    /// As [`Session::prove`].
+    pub async fn diagnose<'w>(
+        &mut self,
+        annotations: &[u8],
+        witness: impl Into<Witnessed<'w>>,
+        values: Values,
+    ) -> Result<Result<Duration, Unsatisfied>, Error> {
+        let witness = witness.into();
+        let request = Request::Diagnose {
+            circuit: self.key(),
+            lent: witness.loan(),
+            values,
+        };
+        let blobs: Vec<&[u8]> = [annotations].into_iter().chain(witness.blob()).collect();
+        self.judge(&request, &blobs).await
+    }
+
+    async fn judge(
+        &mut self,
+        request: &Request,
+        blobs: &[&[u8]],
+    ) -> Result<Result<Duration, Unsatisfied>, Error> {
+        let during = "the check of the witness";
+        let limit = self.inner.config.prove_timeout;
+        match self
+            .call(request, blobs, during, limit, &mut |_| {})
+            .await?
+        {
+            (Reply::Checked { micros }, _) => Ok(Ok(Duration::from_micros(micros))),
+            (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
+            _ => Err(self.lease.unexpected(during)),
+        }
+    }
+
+    pub(super) async fn contract(&mut self) -> Result<Contract, Error> {
+        let during = "writing the contract";
+        let request = Request::Contract {
+            circuit: self.key(),
+        };
+        let limit = self.inner.config.keygen_timeout;
+        let (reply, blobs) = self.call(&request, &[], during, limit, &mut |_| {}).await?;
+        let contract = match (reply, &*blobs) {
+            (Reply::Made { .. }, [contract]) => serde_json::from_slice(contract).ok(),
+            _ => None,
+        };
+        contract.ok_or_else(|| self.lease.unexpected(during))
+    }
+
+    /// Verifies pairs of public inputs and proof, alternating.
+    pub(super) async fn verify(&mut self, blobs: &[&[u8]]) -> Result<Verdicts, Error> {
+        let request = Request::Verify {
+            circuit: self.key(),
+        };
+        let limit = self.inner.config.verify_timeout;
+        match self
+            .call(&request, blobs, VERIFICATION, limit, &mut |_| {})
+            .await?
+        {
+            (Reply::Verdicts { verdicts, micros }, _) => Ok(Verdicts {
+                verdicts,
+                took: Duration::from_micros(micros),
+            }),
+            _ => Err(self.lease.unexpected(VERIFICATION)),
+        }
+    }
+
+    /// Calls the process, and gives it what it asks for: the circuit, and the second phase of a witness.
+    async fn call(
+        &mut self,
+        request: &Request,
+        blobs: &[&[u8]],
+        during: &'static str,
+        limit: Duration,
+        on_reply: OnReply<'_>,
+    ) -> Result<(Reply, Blobs), Error> {
+        let mut answer = self
+            .lease
+            .call(request, blobs, during, limit, on_reply)
+            .await?;
+        if matches!(answer.0, Reply::NeedCircuit) {
+            let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
+            // A verifier needs no proving key; a proof makes its own.
+            self.prepare(&[&bytes], false).await?;
+            answer = self
+                .lease
+                .call(request, blobs, during, limit, on_reply)
+                .await?;
+        }
+        let ((Reply::NeedSecondPhase, challenges), Some(plugin)) = (&answer, &self.second_phase)
+        else {
+            return Ok(answer);
+        };
+        let second = plugin.witness(&challenges.concat()).await;
+        // The process also hears of a refusal, so that it lives on and keeps its keys.
+        let blobs = Vec::from_iter(second.as_ref().map(Secret::expose));
+        let answer = self
+            .lease
+            .call(&Request::Resume, &blobs, during, limit, on_reply)
+            .await;
+        second.and(answer)
+    }
+
+    /// Makes the keys of the circuit, whose bytes are fetched if the process does not know it.
+    pub(super) async fn prepare_known(&mut self, proving: bool) -> Result<Prepared, Error> {
+        match self.prepare(&[], proving).await {
+            Err(Error::NeedCircuit) => {
+                let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
+                self.prepare(&[&bytes], proving).await
+            }
+            result => result,
+        }
+    }
+
+    pub(super) async fn prepare(
+        &mut self,
+        circuit: &[&[u8]],
+        proving: bool,
+    ) -> Result<Prepared, Error> {
+        let during = "making the keys";
+        let key = self.key();
+        let request = Request::Prepare {
+            circuit: key,
+            proving,
+            threads: self.threads,
+        };
+        let limit = self.inner.config.keygen_timeout;
+        match self
+            .lease
+            .call(&request, circuit, during, limit, &mut |_| {})
+            .await?
+        {
+            (Reply::Prepared(prepared), _) if prepared.circuit_digest == hex::encode(key.0) => {
+                self.lease.has(key);
+                // An input is kept no longer than it is needed.
+                self.second_phase.take_if(|_| !prepared.two_phases);
+                Ok(*prepared)
+            }
+            (Reply::NeedCircuit, _) => {
+                self.lease.lacks(key);
+                Err(Error::NeedCircuit)
+            }
+            _ => Err(self.lease.unexpected(during)),
+        }
+    }
+
+    /// The error for an answer of the wrong kind.
+    pub(super) fn unexpected(&mut self, during: &'static str) -> Error {
+        self.lease.unexpected(during)
+    }
+
+    fn key(&self) -> Key {
+        Key(*self.circuit.as_bytes())
+    }
+}
