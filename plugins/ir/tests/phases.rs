@@ -1,5 +1,9 @@
 //! Phases and challenges: what is refused, their bytes, and witnesses of two phases.
-#![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
+#![allow(
+    clippy::unwrap_used,
+    clippy::panic,
+    reason = "a test stops at the first broken fact"
+)]
 
 mod common;
 
