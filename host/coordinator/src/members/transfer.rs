@@ -67,11 +67,13 @@ impl Group {
         taken
             .metrics(leads, "the successor leads")
             .await
-            .map(|_| ())
             .map_err(|_| MemberError::NotTaken {
                 id: successor,
                 waited: TRANSFER_PATIENCE,
-            })
+            })?;
+        // Raft knows it from the successor's first append, which may still wait for the disk.
+        self.heard_leader();
+        Ok(())
     }
 
     /// Waits until a member has this leader's whole log.
