@@ -125,7 +125,7 @@ fn bytes_after_the_end_are_refused() {
 #[test]
 fn a_number_that_stands_for_no_case_is_refused() {
     for (at, what) in [(16, "backend"), (17, "field")] {
-        for value in [0, 4, 255] {
+        for value in [0, 6, 255] {
             let mut bytes = circuit().encode();
             bytes[at] = value;
             let expected = DecodeError::Tag {

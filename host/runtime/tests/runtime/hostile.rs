@@ -5,6 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use aureole_runtime::{Error, Limits, Sandbox, TrapKind};
+use rustix::time::{ClockId, clock_gettime};
 
 use crate::fixture::{LOG, Load as _, Parts, honest_plugin_works, limits, load, refused, trusted};
 
@@ -42,13 +43,17 @@ fn a_call_has_its_processor_time_however_long_it_waits_for_a_core() {
         };
         Sandbox::new(limits).unwrap().load(&code).unwrap()
     };
-    let alone = plugin_with(Duration::from_secs(600)).circuit("{}");
-    let limit = 3 * alone.unwrap().duration;
+    // By the clock, the call would take longer while other tests run.
+    let processor_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap();
+    let patient = plugin_with(Duration::from_secs(600));
+    let before = processor_time();
+    patient.circuit("{}").unwrap();
+    let limit = 3 * (processor_time() - before);
     let plugin = plugin_with(limit);
     let done = AtomicBool::new(false);
     let cores = thread::available_parallelism().unwrap().get();
     let busy = thread::scope(|scope| {
-        for _ in 0..10 * cores {
+        for _ in 0..16 * cores {
             scope.spawn(|| {
                 while !done.load(Ordering::Relaxed) {
                     std::hint::spin_loop();
