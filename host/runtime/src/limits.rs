@@ -104,7 +104,7 @@ pub struct Limits {
     pub tables: u32,
 
     /// Bytes of linear memory a call may use. Recording a k = 14 circuit of 40 columns takes
-    /// under 100 MiB.
+    /// under 100 MiB, but more than 300 MiB with halo2-base, which keeps several records of each cell.
     pub memory_bytes: u64,
     /// Elements of a table: ours have 364 function pointers, a whole halo2 prover under 3,000.
     pub table_elements: u32,
@@ -158,7 +158,7 @@ impl Default for Limits {
             module_items: 10_000,
             memories: 1,
             tables: 4,
-            memory_bytes: 256 << 20,
+            memory_bytes: 512 << 20,
             table_elements: 20_000,
             core_instances: 32,
             call_time: Duration::from_secs(30),

@@ -5,7 +5,6 @@
 
 use std::any::Any as AnyType;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 
 use aureole_sdk::bn254::Fr;
 use aureole_sdk::ff::Field;
@@ -66,8 +65,8 @@ pub(crate) struct Forward<'a> {
     /// The first thing that went wrong where halo2-axiom has no error.
     wrong: Option<Error>,
     region: u32,
-    /// Which region assigned an advice cell, while there is no witness.
-    taken: BTreeMap<(usize, usize), u32>,
+    /// By column and row, the region that assigned an advice cell, while there is no witness.
+    taken: Vec<Vec<Option<u32>>>,
 }
 
 // === impl Job ===
@@ -208,7 +207,7 @@ impl<'a> Forward<'a> {
             columns,
             wrong: None,
             region: 0,
-            taken: BTreeMap::new(),
+            taken: vec![Vec::new(); columns.advice.len()],
         }
     }
 
@@ -229,7 +228,11 @@ impl<'a> Forward<'a> {
     /// Regions of halo2-axiom all begin in row 0, and one may overwrite another in silence.
     fn take(&mut self, column: usize, row: usize) {
         let region = self.region;
-        let owner = *self.taken.entry((column, row)).or_insert(region);
+        let Some(rows) = self.taken.get_mut(column) else {
+            return;
+        };
+        rows.resize(rows.len().max(row + 1), None);
+        let owner = *rows[row].get_or_insert(region);
         assert!(
             owner == region,
             "two regions assign row {row} of advice column {column}: the second would overwrite the first"

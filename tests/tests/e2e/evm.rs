@@ -231,7 +231,7 @@ async fn a_nodes_prover_asks_the_sandbox_for_the_second_phase_and_checks_it() ->
         .context("no circuit")?;
 
     for (input, checked, words) in [
-        (shuffle([4, 2, 1, 1], None), false, "'shuffle'"),
+        (shuffle([4, 2, 1, 1], None), false, "at shuffle offset"),
         // These two pass a check without a proof, and fail with the proof's own challenge.
         (
             shuffle([4, 2, 1, 3], Some("other_challenge")),
