@@ -10,6 +10,7 @@ use std::{
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_tests::{Node, Options, http, plugin};
+use serde_json::Value;
 
 /// Proves in a loop until told to stop.
 pub(crate) struct Neighbour {
@@ -37,6 +38,28 @@ pub(crate) fn is_unharmed(node: &Node) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Submits an input, and returns the status with the finished task or with its problem.
+///
+/// A request waits 50 s at the most. On a busy machine, a plugin takes longer to use up its processor time.
+pub(crate) fn ended(url: &str, plugin: &str, input: &str) -> anyhow::Result<(u16, Value)> {
+    let answer = http::post_json(url, &format!("/api/v1/tasks/{plugin}?wait=50s"), input)?;
+    let task = answer.json()?;
+    if answer.status != 202 {
+        return Ok((answer.status, task));
+    }
+    let id = task["id"].as_str().context("the task has no id")?;
+    for _ in 0..8 {
+        let task = http::get(url, &format!("/api/v1/tasks/{id}?wait=50s"))?.json()?;
+        if let Some(status) = task["error"]["status"].as_u64() {
+            return Ok((status.try_into()?, task["error"].clone()));
+        }
+        if task["state"] == "done" {
+            return Ok((200, task));
+        }
+    }
+    bail!("task {id} did not end")
+}
+
 // === impl Neighbour ===
 
 impl Neighbour {
@@ -47,10 +70,9 @@ impl Neighbour {
             let mut proofs = 0;
             while proofs == 0 || !told.load(Ordering::Relaxed) {
                 let input = aureole_tests::preimage_input(proofs.into()).to_string();
-                let answer = http::post_json(&url, "/api/v1/tasks/preimage?wait=60s", &input)?;
-                let task = answer.json()?;
-                if answer.status != 200 || task["state"] != "done" {
-                    bail!("the neighbour's proof {proofs}: {} {task}", answer.status);
+                let (status, task) = ended(&url, "preimage", &input)?;
+                if status != 200 || task["state"] != "done" {
+                    bail!("the neighbour's proof {proofs}: {status} {task}");
                 }
                 proofs += 1;
             }

@@ -4,12 +4,10 @@ use aureole_handmade::{ATTACK_INPUT, Attack, Constant, attacks, multiply};
 use aureole_tests::{Node, http};
 use serde_json::{Value, json};
 
-use crate::neighbour::{Neighbour, is_unharmed, node};
+use crate::neighbour::{Neighbour, ended, is_unharmed, node};
 
 fn attacked(node: &Node, attack: &Attack) -> anyhow::Result<(u16, Value)> {
-    let path = format!("/api/v1/tasks/{}?wait=60s", attack.name);
-    let answer = http::post_json(node.url(), &path, ATTACK_INPUT)?;
-    Ok((answer.status, answer.json()?))
+    ended(node.url(), attack.name, ATTACK_INPUT)
 }
 
 #[tokio::test]
