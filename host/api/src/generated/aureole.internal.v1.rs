@@ -4526,7 +4526,7 @@ pub struct Lease {
     #[prost(string, tag = "7")]
     pub traceparent: ::prost::alloc::string::String,
     /// Digest of the ceremony's parameters, with which the worker makes proofs for Ethereum. Empty until
-    /// somebody imports parameters.
+    /// an operator imports parameters.
     #[prost(bytes = "vec", tag = "8")]
     pub ceremony: ::prost::alloc::vec::Vec<u8>,
     #[prost(oneof = "lease::Work", tags = "3, 4, 5")]
