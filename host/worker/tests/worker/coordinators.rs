@@ -59,6 +59,8 @@ struct State {
     threads: AtomicU32,
     /// Who the members are, as heartbeats say.
     members: Mutex<Vec<String>>,
+    /// The warm circuits that heartbeats announced last.
+    warm: watch::Sender<Vec<Vec<u8>>>,
     /// What the server runs on: gone with its connections when it is taken.
     runtime: Mutex<Option<Runtime>>,
 }
@@ -104,6 +106,7 @@ impl Coordinators {
             held: watch::Sender::new(false),
             threads: AtomicU32::default(),
             members: Mutex::default(),
+            warm: watch::Sender::default(),
             runtime: Mutex::new(Some(runtime)),
         };
         let coordinators = Self {
@@ -166,6 +169,15 @@ impl Coordinators {
     /// Names the members in answers to heartbeats.
     pub fn name_members(&self, members: &[SocketAddr]) {
         *self.state.members.lock().unwrap() = members.iter().map(ToString::to_string).collect();
+    }
+
+    /// Waits until a heartbeat has announced warm circuits. A worker announces a change once, and that
+    /// heartbeat may come before or after the result of the attempt that caused it.
+    pub async fn warm(&self) -> Vec<Vec<u8>> {
+        let mut warm = self.state.warm.subscribe();
+        let announced = timeout(PATIENCE, warm.wait_for(|warm| !warm.is_empty())).await;
+        let announced = announced.expect("the worker announces them in time");
+        announced.unwrap().clone()
     }
 
     /// Answers no heartbeat from now on.
@@ -313,15 +325,6 @@ impl Heard {
         }
     }
 
-    /// Waits for a heartbeat that announces something warm.
-    pub async fn warm(&mut self) -> v1::WarmCircuits {
-        self.wait(|said| match said {
-            Said::Heartbeat(beat) => beat.warm.filter(|warm| !warm.circuits.is_empty()),
-            _ => None,
-        })
-        .await
-    }
-
     pub async fn join(&mut self) -> v1::JoinRequest {
         self.wait(|said| {
             if let Said::Join(join) = said {
@@ -412,7 +415,11 @@ impl Workers for Service {
             std::future::pending::<()>().await;
             unreachable!();
         }
-        this.hear(Said::Heartbeat(request.into_inner()));
+        let beat = request.into_inner();
+        if let Some(warm) = &beat.warm {
+            this.state.warm.send_replace(warm.circuits.clone());
+        }
+        this.hear(Said::Heartbeat(beat));
         let lost = this.state.lost.lock().unwrap().clone();
         let coordinators = this.state.members.lock().unwrap().clone();
         Ok(Response::new(v1::HeartbeatReply { lost, coordinators }))

@@ -64,10 +64,19 @@ async fn an_input_becomes_a_proof_that_verifies_elsewhere() {
     let mut scene = Scene::new("prove", 1).await;
     let inspected = scene.inspect().await;
     scene.prove_more(1, "{}", &inspected).await;
-    for stage in [v1::Stage::Witness, v1::Stage::Check, v1::Stage::Prove] {
-        scene.heard.stage(stage).await;
-    }
-    let done = scene.heard.completion().await;
+    // The result does not wait for the reports of stages, so it may overtake them.
+    let mut stages = vec![v1::Stage::Prove, v1::Stage::Check, v1::Stage::Witness];
+    let mut done = None;
+    let all = |said| {
+        match said {
+            Said::Progress(progress) => _ = stages.pop_if(|next| *next == progress.stage()),
+            Said::Complete(request) => done = Some(request),
+            Said::Fail(request) => panic!("{request:?}"),
+            _ => {}
+        }
+        done.take_if(|_| stages.is_empty())
+    };
+    let done = scene.heard.wait(all).await;
     assert_eq!(done.attempt, Some(attempt(1)));
     let Some(Outcome::Proved(proved)) = done.result else {
         panic!("{done:?}")
