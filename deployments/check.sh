@@ -5,10 +5,10 @@
 #                                        terraform; default: all
 #   deployments/check.sh bootstrap       what `aureole cluster init` writes is what the pods mount; AUREOLE_BIN
 #
-# A tool that is missing is named with where it comes from, and the check fails: nothing is skipped in
-# silence. AUREOLE_TF_PLUGINS names a folder of Terraform providers, for a machine without a registry; a
-# provider that cannot be had is a missing tool.
-# Ends with 0 if all passed, 1 if something is wrong, 2 if a tool is missing.
+# If a tool is missing, the check fails and says where to get it. Nothing is skipped
+# silently. AUREOLE_TF_PLUGINS names a folder of Terraform providers, for a machine without a registry; a
+# provider that is unavailable counts as a missing tool.
+# Exit status: 0 if all checks passed, 1 if a check failed, 2 if a tool is missing.
 set -uo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -117,7 +117,7 @@ workflows() {
         check "workflows: actionlint" actionlint ../.github/workflows/*.yaml
     fi
     have zizmor || return
-    # Among much else that each action is pinned by its commit. It asks nobody.
+    # Checks, among other things, that each action is pinned to a commit. Runs offline.
     check "workflows: zizmor" zizmor --offline --no-progress ../.github
 }
 
@@ -191,12 +191,12 @@ helm_() {
         --set tokens.roleClaim=/realm/role --set traces.perMille=0"
     compare "names resolved elsewhere" "--set dns.namespaces={openshift-dns} --set dns.networks={10.0.0.10/32} \
         --set dns.ports={5353}"
-    compare "a way in from outside" "--set gateway.ingress.enabled=true --set gateway.ingress.host=proofs.example \
+    compare "an ingress" "--set gateway.ingress.enabled=true --set gateway.ingress.host=proofs.example \
         --set gateway.ingress.tlsSecret=proofs --set gateway.clientNamespaces={traefik} --set gateway.serviceAnnotations.a=b"
     compare "more configuration" "--set coordinator.config.archive.buffer_tasks=50000 \
         --set coordinator.config.archive\\\\.keep_states.failed=30d --set gateway.config.access.key_rate=100 \
         --set gateway.config.http.idle_ms=90000 --set worker.config.worker.slots=2 --set worker.config.log.filter=debug"
-    # What people say of their pods, for all of them and for one component.
+    # Custom pod settings, for all of them and for one component.
     compare "pods of a shared cluster" "--set services.own=true --set serviceAccount.create=true \
         --set pods.imagePullSecrets[0].name=registry --set pods.priorityClassName=steady --set pods.nodeSelector.pool=a \
         --set pods.tolerations[0].operator=Exists --set pods.labels.team=proofs --set pods.annotations.team=proofs \
@@ -209,7 +209,7 @@ helm_() {
         check "helm: every pod has ${said%%:*}" test "$(grep -cF "$said" "$work/with-values.yaml")" -ge 5
     done
     check "helm: a component's own values count" grep -qF 'priorityClassName: "spare"' "$work/with-values.yaml"
-    check "helm: a change of the configuration makes the pods anew" \
+    check "helm: a change of the configuration restarts the pods" \
         refused grep -qF "$(grep -m 1 checksum/config "$work/alone.yaml")" "$work/with-values.yaml"
 }
 
@@ -261,7 +261,7 @@ bootstrap() {
 }
 
 # no_provider: whether `terraform init` failed because it cannot have its provider, and why, in its words. A
-# version that nobody has is a mistake in the files.
+# version that does not exist is a mistake in the files.
 no_provider() {
     local said
     said=$(tr -d '│╷╵' < "$work/said" | tr -s ' \n' ' ')
@@ -314,7 +314,7 @@ for group in "$@"; do
         helm) helm_ ;;
         terraform) terraform_ ;;
         bootstrap) bootstrap ;;
-        *) echo "$group is no group; see the head of $0" >&2; exit 2 ;;
+        *) echo "unknown group '$group'; see the comment at the top of $0" >&2; exit 2 ;;
     esac
 done
 [ "$missing" -eq 0 ] || exit 2

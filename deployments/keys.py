@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Reads the configurations that are given to processes as the processes would, as far as keys go.
+"""Checks that node configurations use only known keys.
 
     deployments/keys.py RENDERED.yaml     config maps of what kustomize or helm rendered
     deployments/keys.py FILE.toml ...
 
-Each must be TOML, and each of its keys must stand in the file of configs/ for its roles, where the tests
+Each must be TOML, and each of its keys must appear in the file in configs/ for its roles, where the tests
 of the node compare them with the code. A file that has a password in an address, or the hash of a key
-in place of a file with it, is refused: a config map is no secret. Ends with 1 if something is wrong.
+in place of a file with it, is refused: a config map is not secret. Exits with 1 if a check fails.
 Needs PyYAML.
 """
 
@@ -58,14 +58,14 @@ def wrong(name: str, text: str) -> Iterator[str]:
         return
     known = set().union(*(documented(role) for role in roles))
     for key in sorted(set(keys_of(config)) - known):
-        yield f"{name}: {key} is documented for none of {', '.join(roles)}"
+        yield f"{name}: {key} is not a documented key for the roles {', '.join(roles)}"
     for table, schemes in (("archive", ("postgres", "postgresql")), ("cache", ("redis", "rediss"))):
         url = config.get(table, {}).get("url")
         if url is None:
             continue
         match = re.fullmatch(r"([a-z]+)://(?:([^@/]*)@)?([^@/?]+)(/[^?]*)?(\?.*)?", url)
         if not match or match[1] not in schemes:
-            yield f"{name}: {table}.url is no address of {' or '.join(schemes)}"
+            yield f"{name}: {table}.url must use the scheme {' or '.join(schemes)}"
         elif ":" in (match[2] or ""):
             yield f"{name}: {table}.url has a password"
         elif "password_file" not in config[table]:
@@ -74,7 +74,7 @@ def wrong(name: str, text: str) -> Iterator[str]:
     if "gateway" in roles and "bootstrap_key_file" not in access:
         yield f"{name}: a gateway without access.bootstrap_key_file"
     if "bootstrap_key" in access:
-        yield f"{name}: access.bootstrap_key stands in the configuration; name a file"
+        yield f"{name}: access.bootstrap_key is in the configuration; use access.bootstrap_key_file"
 
 
 def configurations(path: str) -> Iterator[tuple[str, str]]:

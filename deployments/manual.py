@@ -5,7 +5,7 @@
 - Each alert names its row in the table of symptoms.
 - Each error code whose advice is to ask the operator has a row there, and no page names a code that does not exist.
 
-Prints what is wrong, and ends with 1 if something is.
+Prints each problem, and exits with 1 if there is any.
 """
 
 import pathlib
@@ -42,7 +42,7 @@ def broken(page: pathlib.Path) -> list[str]:
         if HERE not in (*page.parents, *target.parents, target):
             continue
         if not target.exists() or (anchor and anchor not in anchors(target)):
-            found.append(f"{page.relative_to(ROOT)}: {link} leads nowhere")
+            found.append(f"{page.relative_to(ROOT)}: broken link {link}")
     return found
 
 

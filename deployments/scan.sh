@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Looks for misconfiguration with checkov: the image, what kustomize renders, Terraform, the workflows. Says until
-# when AWS supports the Kubernetes that Terraform takes, and fails two months before.
+# Looks for misconfiguration with checkov: the image, what kustomize renders, Terraform, the workflows. Also prints
+# when AWS ends support for the Kubernetes version in Terraform, and fails from two months before that day.
 #
 #   deployments/scan.sh
 #
-# What is skipped is skipped here, each with its reason.
+# All skipped checks are listed below, each with its reason.
 set -euo pipefail
 
 cd "$(dirname "$0")"
@@ -21,7 +21,7 @@ version = re.search(r'"kubernetes_version".*?default *= "([0-9.]+)"', variables,
 ends = datetime.date.fromisoformat(json.loads((module / "support.json").read_text(encoding="utf-8"))[version])
 print(f"EKS: standard support of Kubernetes {version} ends on {ends}")
 if ends - datetime.date.today() < datetime.timedelta(days=60):
-    sys.exit(f"take a later version: kubernetes_version in {module}/variables.tf, and its last day in support.json")
+    sys.exit(f"upgrade Kubernetes: set kubernetes_version in {module}/variables.tf, and its last day in support.json")
 END
 
 skips=(

@@ -1,6 +1,6 @@
 # A whole cluster on one machine: three coordinators, two gateways, two workers, PostgreSQL for history,
-# Redis for what the gateways count together. With the profile `watch` Prometheus and Grafana for figures, a
-# collector and Jaeger for traces; with the profile `logs` also Loki for log lines.
+# Redis for shared rate limits. The profile `watch` adds Prometheus and Grafana for metrics, and a
+# collector and Jaeger for traces. The profile `logs` also adds Loki for logs.
 #
 #   docker build -f deployments/containers/Dockerfile -t aureole .
 #   docker compose -f deployments/compose/compose.yaml up --detach --wait
@@ -52,7 +52,7 @@ x-serves-rest: &serves-rest
     start_period: 60s
 
 x-proves: &proves
-  # Ready once a leader has let it in. On the port of its figures, the only one that it opens.
+  # Ready once the worker has joined a leader. Uses the metrics port, the worker's only port.
   healthcheck:
     test:
       - CMD
@@ -105,7 +105,7 @@ services:
     <<: *coordinator
     volumes: ["coordinator-3:/var/lib/aureole"]
 
-  # The public doors. They listen on the loopback interface unless told otherwise.
+  # The gateways. By default they listen on the loopback interface.
   gateway-1: &gateway
     <<: [*process, *serves-rest]
     depends_on: *founded
@@ -125,7 +125,7 @@ services:
     <<: *worker
     volumes: ["worker-2:/var/lib/aureole"]
 
-  # History: finished tasks that the ledger has forgotten. A cluster goes on while it is away.
+  # The archive of finished tasks. The cluster keeps working while it is down.
   postgres:
     image: ${AUREOLE_POSTGRES_IMAGE:-postgres:17-bookworm}
     depends_on: *founded
@@ -169,14 +169,14 @@ services:
     restart: unless-stopped
     volumes: ["cache-secret:/run/cache:ro"]
     healthcheck:
-      # It answers: without a password with a refusal, which is an answer.
+      # Without a password Redis replies with an error, which still shows that it is up.
       test: [CMD, redis-cli, ping]
       interval: 5s
       timeout: 5s
       retries: 6
       start_period: 30s
 
-  # Figures and alerts of all processes, at http://127.0.0.1:9090.
+  # Metrics and alerts of all processes, at http://127.0.0.1:9090.
   prometheus:
     image: ${AUREOLE_PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
     profiles: [watch]

@@ -1,14 +1,14 @@
 #!/bin/sh
-# Founds the cluster of compose.yaml, once: the authority in the volume `authority`, and in each
-# process's own volume its certificate, its configuration and its passwords. The processes log JSON. Runs as
-# root and gives each volume to the user of the process.
+# Creates the cluster of compose.yaml on the first run. Puts the CA into the volume `authority`, and each
+# process's certificate, configuration and passwords into that process's volume. The processes log JSON.
+# Runs as root, and makes each process's user the owner of its volume.
 #
-#   docker compose run --rm init                      what `up` runs first
-#   docker compose run --rm init renew PROCESS...     new certificates, such as of gateway-1, worker-1 or admin
-#   docker compose run --rm init refill PROCESS       fills the empty volume of a process that lost it
-#   docker compose run --rm init first-key            another first key of the administrator, for everybody
+#   docker compose run --rm init                      `up` runs this first
+#   docker compose run --rm init renew PROCESS...     renews certificates, such as of gateway-1, worker-1 or admin
+#   docker compose run --rm init refill PROCESS       fills the empty volume of a process that lost its data
+#   docker compose run --rm init first-key            replaces the administrator's first key on all nodes
 #
-# The processes use what the last three made from their next start on.
+# The last three take effect when the processes restart.
 set -eu
 
 dir=/cluster
@@ -18,7 +18,7 @@ home=/var/lib/aureole
 
 refuse() { echo "$1" >&2; exit 1; }
 
-# fresh FILE: a password, for the process that reads it.
+# fresh FILE: writes a random password that only the file's owner can read.
 fresh() { (umask 077 && head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \n' > "$1"); }
 
 # told FILE TABLE LINE...: writes lines into a table that the file has already.
@@ -32,7 +32,7 @@ told() {
 # owned PROCESS...: gives the volumes to the user of the processes.
 owned() { for process in "$@"; do chown -R 10001:10001 "$dir/$process"; done; }
 
-# role PROCESS: what its certificate says that it is.
+# role PROCESS: prints the role for the process's certificate.
 role() {
     case $1 in
         coordinator-[123] | gateway-[12] | worker-[12]) echo "${1%-*}" ;;
@@ -50,10 +50,10 @@ certificate() {
     owned "$1"
 }
 
-# refill PROCESS: what a sibling has, under its own name. A coordinator waits to be added.
+# refill PROCESS: copies the files of another process of the same role. A coordinator then waits to be added.
 refill() {
     role=$(role "$1")
-    [ "$role" != admin ] || refuse "the administrator's volume has the only copy of the first key: see first-key"
+    [ "$role" != admin ] || refuse "cannot refill admin: its volume had the only copy of the first key; see first-key"
     [ -z "$(ls -A "$dir/$1")" ] || refuse "the volume of $1 is not empty"
     for sibling in "$role-1" "$role-2"; do
         [ "$sibling" = "$1" ] || break
@@ -79,7 +79,7 @@ first_key() {
         sed -i "s|^bootstrap_key = .*|bootstrap_key = \"$hash\"|" "$dir/coordinator-$number/node.toml"
     done
     owned admin gateway-1 gateway-2 coordinator-1 coordinator-2 coordinator-3
-    echo "start coordinators and gateways again, one after the other: from then on each takes the new key"
+    echo "restart the coordinators and gateways one at a time: each accepts the new key after its restart"
 }
 
 if [ $# -gt 0 ]; then
@@ -88,18 +88,18 @@ if [ $# -gt 0 ]; then
     shift
     case $verb in
         renew) for process in "$@"; do certificate "$process"; done ;;
-        refill) refill "${1:?which process}" ;;
+        refill) refill "${1:?name the process to refill}" ;;
         first-key) first_key ;;
         *) refuse "unknown command '$verb': use renew, refill or first-key" ;;
     esac
     exit 0
 fi
 if [ -e "$dir/complete" ]; then
-    echo "the cluster was founded before"
+    echo "the cluster already exists"
     exit 0
 fi
 if [ -e "$dir/ca.key" ]; then
-    refuse "the founding was interrupted: remove the volumes with 'docker compose down --volumes'"
+    refuse "the creation of the cluster was interrupted: remove the volumes with 'docker compose down --volumes'"
 fi
 
 aureole cluster init --dir "$dir" --coordinators "$coordinators" --http "$http,$http,$http" --workers 2

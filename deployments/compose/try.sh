@@ -1,19 +1,19 @@
 #!/usr/bin/env bash
-# Brings the cluster of compose.yaml up, proves, kills the coordinator that leads, proves again, starts
-# it again, proves once more through the other gateway, and takes everything down, volumes included.
+# Smoke test of compose.yaml. Starts the cluster, proves, kills the leader, proves again, restarts the killed
+# coordinator, proves through the other gateway, and removes everything, volumes included.
 #
 #   deployments/compose/try.sh [--backup] [--mend] [--figures] [--watch]
 #
-#   --backup   then also copies all coordinators and PostgreSQL as the manual says, proves something more,
-#              empties every volume of them, puts the copy back, and finds the tasks and a proof of then
-#   --mend     runs the manual's commands for new certificates, another first key of the administrator and
-#              a coordinator that lost its volume
-#   --figures  brings Prometheus of the profile watch up too, and asks it for its targets and the alerts
-#   --watch    brings the profiles watch and logs up whole, and also asks Grafana for the dashboards, Jaeger
-#              for a trace and Loki for a line; takes their images
+#   --backup   also backs up all coordinators and PostgreSQL as the manual says, proves more, empties their
+#              volumes, restores the backup, and checks the tasks and a proof from before the backup
+#   --mend     runs the manual's commands to renew certificates, to replace the administrator's first key and
+#              to repair a coordinator that lost its volume
+#   --figures  also starts Prometheus of the profile watch, and checks its targets and alerts
+#   --watch    starts the whole profiles watch and logs, and also checks for the dashboards in Grafana, a trace
+#              in Jaeger and a log line in Loki; needs their images
 #
 # Needs the image (AUREOLE_IMAGE, default aureole), jq, and what test-services.sh needs. The project is
-# named aureole-try, so that a cluster that stands beside it keeps its volumes.
+# named aureole-try, so that another cluster on this machine keeps its volumes.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -25,7 +25,7 @@ for argument in "$@"; do
         --mend) mend=yes ;;
         --figures) figures=yes ;;
         --watch) figures=yes watch=yes ;;
-        *) echo "'$argument' is no option; see the head of $0" >&2; exit 2 ;;
+        *) echo "unknown option '$argument'; see the comment at the top of $0" >&2; exit 2 ;;
     esac
 done
 export AUREOLE_LISTEN=${AUREOLE_LISTEN:-127.0.0.1:18080}
@@ -160,7 +160,7 @@ collected() {
 }
 
 watched() {
-    # curl reads it from a file: the list of processes shows no password.
+    # curl reads the password from a file, so that it does not appear in the process list.
     (umask 077 && printf 'user = "admin:%s"\n' \
         "$("${compose[@]}" --profile watch exec --no-TTY grafana cat /run/grafana/password)" > "$work/grafana")
     told "Grafana lists the dashboards" listed
@@ -187,13 +187,13 @@ mended() {
     local old
     old=$(certificate)
     handbook 'compose run --rm init renew'
-    [ "$(certificate)" != "$old" ] || { echo "FAIL the certificate is the old one" >&2; exit 1; }
-    echo "ok   gateways and workers go on with new certificates"
+    [ "$(certificate)" != "$old" ] || { echo "FAIL the certificate was not renewed" >&2; exit 1; }
+    echo "ok   gateways and workers work with new certificates"
     handbook 'compose run --rm init first-key'
-    ! cmp --silent "$work/admin.key" "$key" || { echo "FAIL the first key is the old one" >&2; exit 1; }
+    ! cmp --silent "$work/admin.key" "$key" || { echo "FAIL the first key was not replaced" >&2; exit 1; }
     mv "$work/admin.key" "$key"
     try | tail -n 1
-    echo "ok   the administrator goes on with another first key"
+    echo "ok   the administrator's new first key works"
     handbook 'compose rm --stop --force coordinator-2 init'
     told "a coordinator that lost its volume is added again" handbook 'compose run --rm admin add 2'
     "${compose[@]}" --progress quiet up --detach --no-deps --wait --wait-timeout 300 coordinator-2
@@ -209,11 +209,11 @@ fi
 "${compose[@]}" --progress quiet run --rm --no-TTY --entrypoint cat admin /admin/admin.key > "$key"
 try
 lost=$(leader 1)
-echo "coordinator-$lost leads, and is killed"
+echo "killing the leader, coordinator-$lost"
 "${compose[@]}" --progress quiet kill "coordinator-$lost"
 try
 other=$((lost % 3 + 1))
-echo "coordinator-$(leader "$other") leads now"
+echo "coordinator-$(leader "$other") is the new leader"
 "${compose[@]}" --progress quiet start "coordinator-$lost"
 for _ in $(seq 60); do
     "${compose[@]}" ps "coordinator-$lost" --format json | jq --exit-status '.Health == "healthy"' > /dev/null && break

@@ -20,7 +20,7 @@ COPY target/release/aureole /aureole
 FROM ${BINARY} AS binary
 
 FROM debian:bookworm-slim
-# The world's authorities: what PostgreSQL, Redis and receivers of webhooks show is checked with them.
+# Public CA certificates, to verify PostgreSQL, Redis and webhook receivers.
 # hadolint ignore=DL3008
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
 # The only folder it writes to; a volume mounted here takes over its owner.

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Compares what two commands rendered, object by object: `same.py KUSTOMIZED.yaml TEMPLATED.yaml`.
 
-Prints each difference with its place and ends with 1 if there is one. How the two make pods anew after a change
-of the configuration is no difference: by a hash in the config map's name, and by an annotation. Needs PyYAML.
+Prints each difference with its path and exits with 1 if there is one. Ignores how the two restart pods after a
+configuration change: kustomize by a hash in the config map's name, Helm by an annotation. Needs PyYAML.
 """
 
 import difflib

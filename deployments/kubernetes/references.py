@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks in rendered objects what no schema does: that they fit together.
+"""Checks that rendered objects are consistent with each other, which no schema does.
 
     deployments/kubernetes/references.py RENDERED.yaml [BUILT-IN.yaml]
 
@@ -14,7 +14,7 @@
 - What Kubernetes refuses to change in a stateful set is as it was released, so that every upgrade applies.
 
 Writes the objects of Kubernetes' own kinds to the second file, for a validator that knows no others, and refuses
-other kinds, except those that it knows. Ends with 1 if something is wrong. Needs PyYAML.
+other kinds, except those that it knows. Exits with 1 if a check fails. Needs PyYAML.
 """
 
 import re
@@ -97,10 +97,10 @@ def unwatched(name: str, pod: Item) -> Iterator[str]:
             if not probe:
                 yield f"{name}: container {container['name']} has no {kind}"
             elif "httpGet" in probe and probe["httpGet"]["port"] not in known:
-                yield f"{name}: the {kind} asks the port {probe['httpGet']['port']}, which is not there"
+                yield f"{name}: the {kind} uses the port {probe['httpGet']['port']}, which does not exist"
         for kind in ("startupProbe", "livenessProbe"):
             if container.get(kind, {}).get("httpGet", {}).get("port") == "http":
-                yield f"{name}: the {kind} asks the port of clients: when they have every connection, the pod is killed"
+                yield f"{name}: the {kind} uses the API port: if clients hold every connection, the pod is killed"
 
 
 def cut_off(objects: list[Item]) -> Iterator[str]:
@@ -115,7 +115,7 @@ def cut_off(objects: list[Item]) -> Iterator[str]:
             for table, usual in SERVERS.items():
                 url = config.get(table, {}).get("url")
                 if url and (urlsplit(url).port or usual) not in open_ports:
-                    yield f"{name}: no policy lets out to the port of {table}.url"
+                    yield f"{name}: no network policy allows egress to the port of {table}.url"
 
 
 def unresolved(name: str, pod: Item, objects: list[Item]) -> Iterator[str]:
@@ -132,7 +132,7 @@ def unresolved(name: str, pod: Item, objects: list[Item]) -> Iterator[str]:
                 ways["addresses" if "ipBlock" in peer else "pods"] |= protocols
     for way, protocols in ways.items():
         if protocols != {"TCP", "UDP"}:
-            yield f"{name}: no policy lets it ask {way} for names, by TCP and UDP"
+            yield f"{name}: no network policy allows DNS to {way} over TCP and UDP"
 
 
 def stale(name: str, pod: Item) -> Iterator[str]:
@@ -140,7 +140,7 @@ def stale(name: str, pod: Item) -> Iterator[str]:
     maps = [volume["configMap"]["name"] for volume in pod["spec"]["volumes"] if "configMap" in volume]
     hashed = all(re.fullmatch(r"aureole-[a-z0-9]{10}", each) for each in maps)
     if maps and not hashed and "checksum/config" not in pod["metadata"].get("annotations", {}):
-        yield f"{name}: a change of its configuration does not make its pods anew"
+        yield f"{name}: a change of its configuration does not restart its pods"
 
 
 def gathered(name: str, pod: Item) -> Iterator[str]:
@@ -150,7 +150,7 @@ def gathered(name: str, pod: Item) -> Iterator[str]:
     rules = [(rule["topologyKey"], rule["maxSkew"], rule["whenUnsatisfiable"])
              for rule in pod["spec"].get("topologySpreadConstraints", [])]
     if ("topology.kubernetes.io/zone", 1, "DoNotSchedule") not in rules:
-        yield f"{name}: all may stand in one zone, and be lost with it"
+        yield f"{name}: all pods may run in one zone and fail with it"
 
 
 def cores(quantity: str | float) -> float:
@@ -164,7 +164,7 @@ def misjudged(scaler: Item, pod: Item) -> Iterator[str]:
     [container] = pod["spec"]["containers"]
     limit = container["resources"]["limits"].get("cpu")
     if not limit:
-        yield "HorizontalPodAutoscaler/aureole-worker: one busy worker counts as several: it has no limit of processors"
+        yield "HorizontalPodAutoscaler/aureole-worker: one busy worker counts as several: it has no CPU limit"
         return
     busy = 100 * cores(limit) / cores(container["resources"]["requests"]["cpu"])
     for metric in scaler["spec"]["metrics"]:
@@ -194,18 +194,18 @@ def wrong_pod(name: str, pod: Item, objects: list[Item]) -> Iterator[str]:
         yield from gathered(name, pod)
     if of in SERVES_STRANGERS and not all(
             container.get("lifecycle", {}).get("preStop") for container in pod["spec"]["containers"]):
-        yield f"{name}: takes no more connections while its service still leads to it"
+        yield f"{name}: stops accepting connections while its service still routes to it"
     others = OTHERS_MACHINES.get(of)
     if others and strays(pod, others):
-        yield f"{name}: may stand on machines with the label aureole-machines={others}"
+        yield f"{name}: may run on machines with the label aureole-machines={others}"
     if not any(selects(policy["spec"]["podSelector"], labels)
                and {"Ingress", "Egress"} == set(policy["spec"]["policyTypes"])
                for policy in objects if policy["kind"] == "NetworkPolicy"):
-        yield f"{name}: no policy closes it"
+        yield f"{name}: no network policy isolates it"
     if of not in ("aureole-postgres", "aureole-redis") and not any(
             selects(budget["spec"]["selector"], labels)
             for budget in objects if budget["kind"] == "PodDisruptionBudget"):
-        yield f"{name}: no budget keeps it"
+        yield f"{name}: no disruption budget covers it"
 
 
 def wrong_object(item: Item, pods: dict[str, Item]) -> Iterator[str]:
@@ -234,9 +234,9 @@ def wrong_object(item: Item, pods: dict[str, Item]) -> Iterator[str]:
         always = spec.get("unhealthyPodEvictionPolicy") == "AlwaysAllow"
         kept = item["metadata"]["name"] in KEPT_UNREADY
         if always and kept:
-            yield f"{name}: lets go of pods that are not ready, and a majority may need them"
+            yield f"{name}: allows evicting pods that are not ready, and a majority may need them"
         if not always and not kept:
-            yield f"{name}: a pod that is not ready can keep its machine from being emptied"
+            yield f"{name}: a pod that is not ready can block draining its machine"
     elif kind == "Service":
         for port in spec["ports"]:
             if not all(port["targetPort"] in ports_of(pod) for pod in meant):

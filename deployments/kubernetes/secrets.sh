@@ -8,11 +8,10 @@
 #   (umask 077; mkdir -p D/services; openssl rand -hex 32 > D/services/archive.password; openssl rand -hex 32 > D/services/cache.password)
 #   deployments/kubernetes/secrets.sh D NAMESPACE | kubectl apply -f -
 #
-# Servers that exist have their passwords: write those into the two files, and into D/services/archive.ca.pem
-# the authority of PostgreSQL's certificate. `cache.password` may be missing where there is no Redis, both
-# where there is no PostgreSQL either.
+# For existing servers, write their passwords into the two files, and the CA of PostgreSQL's certificate into
+# D/services/archive.ca.pem. Without Redis, omit `cache.password`. Without PostgreSQL and Redis, omit both.
 #
-# The authority's key, D/ca.key, is not among them: keep it, and keep it away from the cluster.
+# The CA key, D/ca.key, is not in any secret. Store it safely, outside the cluster.
 set -euo pipefail
 
 if [ $# -ne 2 ]; then
@@ -27,7 +26,7 @@ secret() { kubectl create secret generic "$1" --namespace "$namespace" --dry-run
 identity() {
     local file
     for file in ca.pem node.pem node.key; do
-        [ -r "$2/$file" ] || { echo "$2/$file is missing: make it as the head of this script says" >&2; exit 1; }
+        [ -r "$2/$file" ] || { echo "$2/$file is missing: create it as described at the top of this script" >&2; exit 1; }
         files+=("--from-file=$1$file=$2/$file")
     done
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the pods of the overlay dev as containers (try.py), with secrets made as the manual says, has them
-# prove, and takes everything down. So the rendered arguments, users, mounts and configurations work together
-# with the image; probes, policies and scaling take a Kubernetes.
+# Runs the pods of the dev overlay as containers (try.py), with secrets made as the manual says, makes proofs,
+# and removes everything. This shows that the rendered arguments, users, mounts and configurations work
+# with the image. Testing probes, policies and scaling needs a real Kubernetes.
 #
 #   deployments/kubernetes/try.sh
 #
@@ -49,7 +49,7 @@ ln -s "$root/deployments" "$work/deployments"
     -e "s|secrets.sh D aureole |secrets.sh $work/D aureole-dev |" > "$work/commands"
 (cd "$work" && PATH=$work/bin:$PATH bash -euo pipefail commands)
 
-# The pods' users read what they mount; nobody else gets as far as this folder.
+# The pods' users read what they mount; other users cannot reach this folder.
 umask 022
 {
     kubectl kustomize "$here/dev"

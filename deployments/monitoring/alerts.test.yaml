@@ -1,4 +1,4 @@
-# Each alert once where it fires and once where it is silent. `promtool test rules alerts.test.yaml`.
+# Tests each alert twice: firing and silent. Run `promtool test rules alerts.test.yaml`.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
@@ -32,7 +32,7 @@ tests:
       - {series: 'aureole_health_check{instance="c1", check="receipts"}', values: "1x60"}
       - {series: 'aureole_health_check{instance="c1", check="depot"}', values: "1x60"}
       - {series: 'aureole_health_check{instance="c1", check="cache"}', values: "1x60"}
-      # At zero seconds of the test's clock: a certificate of a year.
+      # The test's clock starts at zero, so this certificate is valid for a year.
       - {series: 'aureole_certificate_expiry_timestamp_seconds{instance="c1", role="internal"}', values: "31536000x60"}
       - {series: 'aureole_clock_difference_seconds{instance="c1"}', values: "0.2x60"}
       - {series: 'aureole_disk_free_bytes{instance="c1"}', values: "9e9x60"}
@@ -56,7 +56,7 @@ tests:
       - {alertname: AureoleArchiveBufferFull, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleArchiveUnknown, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleReceiptsBehind, eval_time: 55m, exp_alerts: []}
-      # For minutes a member lacks what it missed while it was away.
+      # After an outage, a member needs minutes to catch up.
       - {alertname: AureoleBlobsMissing, eval_time: 25m, exp_alerts: []}
       - {alertname: AureoleBlobsMissing, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleBlobsRotten, eval_time: 55m, exp_alerts: []}
@@ -79,7 +79,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: "aureole", instance: "c1", severity: "page"}
             exp_annotations:
-              summary: "c1 does not answer"
+              summary: "c1 is unreachable: Prometheus cannot scrape it"
               runbook: "deployments/manual/symptoms.md#aureoleaway"
   - name: nothing is collected
     interval: 1m
@@ -92,7 +92,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "page"}
             exp_annotations:
-              summary: "Prometheus finds no process of the cluster"
+              summary: "Prometheus has no metrics from any node of the cluster"
               runbook: "deployments/manual/symptoms.md#aureolenothingcollected"
   - name: nobody leads
     interval: 1m
@@ -106,7 +106,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "page"}
             exp_annotations:
-              summary: "the cluster has no leader and accepts nothing"
+              summary: "the cluster has no leader and cannot serve requests"
               runbook: "deployments/manual/symptoms.md#aureolenoleader"
   - name: one election after the other
     interval: 1m
@@ -145,7 +145,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "g1", severity: "page"}
             exp_annotations:
-              summary: "g1 is not ready: its /health/ready says why"
+              summary: "g1 is not ready: see its /health/ready for the reason"
               runbook: "deployments/manual/symptoms.md#aureolenotready"
   - name: tasks wait and no worker takes any, those that are joined drain or are in quarantine
     interval: 1m
@@ -160,7 +160,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "page"}
             exp_annotations:
-              summary: "tasks wait, and no worker takes any"
+              summary: "tasks are queued, but no worker is available"
               runbook: "deployments/manual/symptoms.md#aureolenoworkers"
   - name: a queue of an hour for each of two slots
     interval: 1m
@@ -175,7 +175,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
-              summary: "the queued tasks will take 1h 0m 0s with the present workers"
+              summary: "the queued tasks will take 1h 0m 0s with the current workers"
               runbook: "deployments/manual/symptoms.md#aureolequeuelong"
   - name: a task that nobody takes
     interval: 1m
@@ -227,7 +227,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
-              summary: "50% of all attempts at tasks are lost and repeated"
+              summary: "50% of task attempts are lost and retried"
               runbook: "deployments/manual/symptoms.md#aureoleattemptslost"
   - name: the archive is away
     interval: 1m
@@ -240,7 +240,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
-              summary: "PostgreSQL is 20m 0s behind with finished tasks"
+              summary: "PostgreSQL is 20m 0s behind in archiving finished tasks"
               runbook: "deployments/manual/symptoms.md#aureolearchivebehind"
   - name: the buffer of finished tasks fills
     interval: 1m
@@ -268,7 +268,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "c2", severity: "ticket"}
             exp_annotations:
-              summary: "c2 lacks entries of the log of proofs"
+              summary: "c2 is missing entries of the log of proofs"
               runbook: "deployments/manual/symptoms.md#aureolereceiptsbehind"
   - name: a member that does not get what it lacks
     interval: 1m
@@ -281,7 +281,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "c2", severity: "ticket"}
             exp_annotations:
-              summary: "c2 lacks 12 components, inputs or proofs"
+              summary: "c2 is missing 12 components, inputs or proofs"
               runbook: "deployments/manual/symptoms.md#aureoleblobsmissing"
   - name: a disk on which blobs rot
     interval: 1m
@@ -324,7 +324,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "c1", check: "depot", severity: "page"}
             exp_annotations:
-              summary: "c1 stores no more data, or its disk does not answer"
+              summary: "c1 cannot store more data, or its disk is unresponsive"
               runbook: "deployments/manual/symptoms.md#aureoledepotrefuses"
   - name: a database that is not the one that history is in
     interval: 1m
@@ -338,7 +338,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: "page"}
             exp_annotations:
-              summary: "the database is not the one with this cluster's history, or is an older copy"
+              summary: "the archive database does not match this cluster: wrong database or an older copy"
               runbook: "deployments/manual/symptoms.md#aureolearchiveunknown"
   - name: a gateway without its cache
     interval: 1m
@@ -352,7 +352,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "g1", check: "cache", severity: "ticket"}
             exp_annotations:
-              summary: "g1 does not reach Redis"
+              summary: "g1 cannot reach Redis"
               runbook: "deployments/manual/symptoms.md#aureolecacheaway"
   - name: a certificate with less than thirty days left
     interval: 1m
@@ -393,7 +393,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "c1", severity: "page"}
             exp_annotations:
-              summary: "c1 stores no more data: 512MiB are free"
+              summary: "c1 cannot store more data: 512MiB are free"
               runbook: "deployments/manual/symptoms.md#aureolediskfull"
   - name: a disk that is full within a day
     interval: 1m

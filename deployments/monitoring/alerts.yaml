@@ -1,6 +1,6 @@
-# The alerts. ../manual/symptoms.md says what to do for each; alerts.test.yaml tests when each fires.
+# Alerting rules. ../manual/symptoms.md has a runbook for each; alerts.test.yaml tests when each fires.
 #
-# severity: "page" means that work or safety is lost soon; "ticket" can wait for the day.
+# severity: "page" means that work or safety is at risk soon; "ticket" can wait for working hours.
 groups:
   - name: aureole
     rules:
@@ -9,21 +9,21 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is unreachable: Prometheus cannot scrape it"
           runbook: "deployments/manual/symptoms.md#aureoleaway"
       - alert: AureoleNothingCollected
         expr: absent(aureole_build_info)
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "Prometheus finds no process of the cluster"
+          summary: "Prometheus has no metrics from any node of the cluster"
           runbook: "deployments/manual/symptoms.md#aureolenothingcollected"
       - alert: AureoleNoLeader
         expr: max(aureole_raft_is_leader) < 1
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "the cluster has no leader and accepts nothing"
+          summary: "the cluster has no leader and cannot serve requests"
           runbook: "deployments/manual/symptoms.md#aureolenoleader"
       - alert: AureoleElections
         expr: max(changes(aureole_raft_term[15m])) > 3
@@ -43,21 +43,21 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} is not ready: its /health/ready says why"
+          summary: "{{ $labels.instance }} is not ready: see its /health/ready for the reason"
           runbook: "deployments/manual/symptoms.md#aureolenotready"
       - alert: AureoleNoWorkers
         expr: max(aureole_workers_available) < 1 and on() sum(aureole_queue_tasks) > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "tasks wait, and no worker takes any"
+          summary: "tasks are queued, but no worker is available"
           runbook: "deployments/manual/symptoms.md#aureolenoworkers"
       - alert: AureoleQueueLong
         expr: sum(aureole_queue_seconds) / clamp_min(sum(aureole_worker_joined_slots), 1) > 600
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "the queued tasks will take {{ $value | humanizeDuration }} with the present workers"
+          summary: "the queued tasks will take {{ $value | humanizeDuration }} with the current workers"
           runbook: "deployments/manual/symptoms.md#aureolequeuelong"
       - alert: AureoleTaskOld
         expr: max by (tenant) (aureole_queue_oldest_age_seconds) > 1800
@@ -86,14 +86,14 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of all attempts at tasks are lost and repeated"
+          summary: "{{ $value | humanizePercentage }} of task attempts are lost and retried"
           runbook: "deployments/manual/symptoms.md#aureoleattemptslost"
       - alert: AureoleArchiveBehind
         expr: max(aureole_archive_lag_seconds) > 600
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "PostgreSQL is {{ $value | humanizeDuration }} behind with finished tasks"
+          summary: "PostgreSQL is {{ $value | humanizeDuration }} behind in archiving finished tasks"
           runbook: "deployments/manual/symptoms.md#aureolearchivebehind"
       - alert: AureoleArchiveBufferFull
         expr: max(aureole_archive_waiting_tasks) / max(aureole_archive_waiting_tasks_max) > 0.8
@@ -108,21 +108,21 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "the database is not the one with this cluster's history, or is an older copy"
+          summary: "the archive database does not match this cluster: wrong database or an older copy"
           runbook: "deployments/manual/symptoms.md#aureolearchiveunknown"
       - alert: AureoleReceiptsBehind
         expr: aureole_receipts_stored < on() group_left() (max(aureole_receipts_total) - 1000)
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} lacks entries of the log of proofs"
+          summary: "{{ $labels.instance }} is missing entries of the log of proofs"
           runbook: "deployments/manual/symptoms.md#aureolereceiptsbehind"
       - alert: AureoleBlobsMissing
         expr: aureole_blobs_missing > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} lacks {{ $value }} components, inputs or proofs"
+          summary: "{{ $labels.instance }} is missing {{ $value }} components, inputs or proofs"
           runbook: "deployments/manual/symptoms.md#aureoleblobsmissing"
       - alert: AureoleBlobsRotten
         expr: increase(aureole_blobs_rotten_total[1d]) > 0
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: "the disk of {{ $labels.instance }} returned damaged data"
           runbook: "deployments/manual/symptoms.md#aureoleblobsrotten"
-      # Gateways report these two checks of the leader too: only a coordinator's own report names it.
+      # Gateways also report these two checks of the leader. Only a coordinator's own report identifies it.
       - alert: AureoleReceiptsDamaged
         expr: aureole_health_check{check="receipts"} == 0 and on(instance) aureole_raft_is_leader
         for: 5m
@@ -143,14 +143,14 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} stores no more data, or its disk does not answer"
+          summary: "{{ $labels.instance }} cannot store more data, or its disk is unresponsive"
           runbook: "deployments/manual/symptoms.md#aureoledepotrefuses"
       - alert: AureoleCacheAway
         expr: aureole_health_check{check="cache"} == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not reach Redis"
+          summary: "{{ $labels.instance }} cannot reach Redis"
           runbook: "deployments/manual/symptoms.md#aureolecacheaway"
       - alert: AureoleCertificateExpires
         expr: aureole_certificate_expiry_timestamp_seconds - time() < 30 * 86400
@@ -172,7 +172,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} stores no more data: {{ $value | humanize1024 }}B are free"
+          summary: "{{ $labels.instance }} cannot store more data: {{ $value | humanize1024 }}B are free"
           runbook: "deployments/manual/symptoms.md#aureolediskfull"
       - alert: AureoleDiskFilling
         expr: predict_linear(aureole_disk_free_bytes[6h], 86400) < aureole_disk_reserve_bytes

@@ -1,31 +1,30 @@
 #!/usr/bin/env bash
-# Backs up a cluster: the folders of all its coordinators, while none of them runs on, and the history in
+# Backs up a cluster: the folders of all its coordinators, while they are stopped or paused, and the archive in
 # PostgreSQL, if there is one.
 #
 #   deployments/scripts/backup.sh [HOW] OUT FOLDER...      such as OUT target/services/coordinator-{1,2,3}
-#   deployments/scripts/backup.sh --part [HOW] OUT FOLDER  one machine's share: do the same on each, keep all
+#   deployments/scripts/backup.sh --part [HOW] OUT FOLDER  one machine's part: run it on each, keep all parts
 #
-# With --without-inputs before OUT the keys of inputs are left out: no private input can ever be read from
-# OUT, and when it is put back the tasks that had not ended fail with task.input_lost, to be sent again.
+# --without-inputs (before OUT) omits the keys of private inputs, so that no input can ever be read from OUT.
+# After a restore, unfinished tasks then fail with task.input_lost and must be submitted again.
 #
-# A FOLDER may be NAME=FOLDER, where folders of several coordinators have one name. HOW is one of
+# If two folders have the same name, give a FOLDER as NAME=FOLDER. HOW is one of
 #
-#   (nothing)   the coordinators are stopped; a folder in use is refused
-#   --running   those that run are paused (SIGSTOP) for as long as the copy takes, all before the first
-#               is read: what is copied is then what the loss of power would have left, which a cluster
-#               is made to survive. Linux only; not with --part: no machine may go on before the others
-#               are copied
-#   --paused    you have paused all of them, as by `docker compose pause`
+#   (nothing)   you have stopped the coordinators; a folder in use is refused
+#   --running   pauses all running coordinators (SIGSTOP) before it reads the first, until the copy is done.
+#               The copy equals the state after a power cut, which a cluster survives. Linux only.
+#               Not with --part: no coordinator may resume before all are copied
+#   --paused    you have paused all of them, for example with `docker compose pause`
 #
-# AUREOLE_ARCHIVE_URL            PostgreSQL, postgres://USER@HOST:PORT/DATABASE; default: no history is copied
+# AUREOLE_ARCHIVE_URL            PostgreSQL, postgres://USER@HOST:PORT/DATABASE; default: the archive is not copied
 # AUREOLE_ARCHIVE_PASSWORD_FILE  the file with its password
 #
 # OUT must not exist. It gets a file for each folder, archive.dump, and SHA256SUMS. It holds the keys of the
-# cluster, of its log, and of inputs whose tasks had not ended. Compiled code and parameters are left out: they are
-# made again. Ends with 0 when all is on disk, with 1 if not, with 2 if something is
-# lacking or refused.
+# cluster, of its log, and of the inputs of unfinished tasks. Compiled code and parameters are omitted, because
+# nodes rebuild them. Exit status: 0 when the backup is on disk, 1 on failure, 2 if a prerequisite is missing
+# or an argument is refused.
 set -euo pipefail
-# Else the time of day has a comma where people write numbers with one, and the pause is told wrong.
+# In some locales EPOCHREALTIME has a decimal comma, which would make the reported pause wrong.
 export LC_ALL=C
 
 refuse() { echo "$1" >&2; exit 2; }
@@ -37,13 +36,13 @@ while [ $# -gt 0 ]; do
         --part) part=yes ;;
         --running | --paused) how=${1#--} ;;
         --without-inputs) left_out+=(--exclude='./vault/keys/*' --exclude='./vault/tmp/*') ;;
-        --*) refuse "unknown option '$1'; see the head of $0" ;;
+        --*) refuse "unknown option '$1'; see the comment at the top of $0" ;;
         *) break ;;
     esac
     shift
 done
 [ $# -ge 2 ] || refuse "usage: $0 [--part] [--running | --paused] [--without-inputs] OUT FOLDER..."
-[ "$part$how" != yesrunning ] || refuse "--running is for coordinators of one machine: with --part, stop all first"
+[ "$part$how" != yesrunning ] || refuse "--running cannot be combined with --part: stop all coordinators first"
 out=$1
 shift
 for tool in tar flock sha256sum; do
@@ -65,10 +64,10 @@ for given in "$@"; do
     if [ "$part" = no ] && [ -r "$folder/node.toml" ]; then
         members=$(awk '/^\[/ { here = $0 == "[cluster.members]" } here && / = / { n++ } END { print n + 0 }' "$folder/node.toml")
         [ "$members" -le $# ] \
-            || refuse "$folder belongs to $members coordinators, and $# were named: copy all of them, or use --part on each machine"
+            || refuse "$folder belongs to a cluster of $members coordinators, but $# folders were given: give all of them, or use --part on each machine"
     fi
 done
-[ "$(printf '%s\n' "${names[@]}" | sort -u | wc -l)" -eq $# ] || refuse "two folders have the same name: name one of them NAME=FOLDER"
+[ "$(printf '%s\n' "${names[@]}" | sort -u | wc -l)" -eq $# ] || refuse "two folders have the same name: give one of them as NAME=FOLDER"
 
 umask 077
 mkdir -p "$(dirname "$out")"
@@ -81,14 +80,14 @@ go_on() {
 trap 'go_on; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 
-# holder FOLDER: the process whose folder it is: the one that holds the lock.
+# holder FOLDER: prints the id of the process that holds the folder's lock.
 holder() {
     local pid inode
     inode=$(stat --format %i "$1/depot/lock")
     while read -r _ kind _ _ pid file _; do
         [ "$kind ${file##*:}" = "FLOCK $inode" ] || continue
-        # An inode's number is of one file system only. A process that serves closes files while they
-        # are listed; that one of them is gone says nothing of the others.
+        # Inode numbers are unique only within a file system, so check the path too. A running process may
+        # close files while they are listed, so ignore errors of readlink.
         if { readlink "/proc/$pid/fd/"* 2> /dev/null || true; } | grep -xF "$1/depot/lock" > /dev/null; then
             echo "$pid"
             return
@@ -109,7 +108,7 @@ stands() {
 since=$EPOCHREALTIME
 for folder in "${folders[@]}"; do
     [ "$how" != paused ] || break
-    # Held until the end, as a coordinator holds it: none starts while its folder is read.
+    # Hold the coordinator's lock until the end, so that it cannot start while its folder is read.
     exec {lock}< "$folder/depot/lock"
     ! flock --nonblock "$lock" || continue
     [ "$how" = running ] || refuse "$folder is in use: stop its coordinator first, or use --running"
@@ -132,7 +131,7 @@ if [ ${#paused[@]} -gt 0 ]; then
     go_on
 fi
 if [ -n "${AUREOLE_ARCHIVE_URL:-}" ]; then
-    # After the coordinators were copied: what their ledgers had forgotten by then is in it.
+    # Dump after copying the coordinators, so that the dump has every task that their ledgers had dropped.
     [ -z "${AUREOLE_ARCHIVE_PASSWORD_FILE:-}" ] || PGPASSWORD=$(cat "$AUREOLE_ARCHIVE_PASSWORD_FILE")
     [ -z "${PGPASSWORD:-}" ] || export PGPASSWORD
     pg_dump --dbname "$AUREOLE_ARCHIVE_URL" --format custom --no-owner --no-privileges --file "$work/archive.dump"

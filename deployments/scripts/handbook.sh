@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Prints a block of the manual's commands, for tests that run them.
+# Prints a code block of the manual, for tests that run its commands.
 #
 #   deployments/scripts/handbook.sh BEGINNING [SED-ARGUMENT...]
 #
-# It is the block whose first line begins so, of all pages in ../manual. sed replaces the manual's examples.
-# Ends with 1 if no block begins so, or several do.
+# Searches all pages in ../manual for the block whose first line starts with BEGINNING. The sed arguments
+# replace the manual's example values. Exits with 1 unless exactly one block matches.
 set -euo pipefail
 
 awk -v wanted="$1" '
@@ -13,4 +13,4 @@ awk -v wanted="$1" '
     first { shown = index($0, wanted) == 1; found += shown; first = 0 }
     inside && shown
     END { exit found != 1 }' "$(dirname "$0")"/../manual/*.md | sed -e '' "${@:2}" \
-    || { echo "the manual has no block, or several, that begin with '$1'" >&2; exit 1; }
+    || { echo "expected exactly one code block in the manual that begins with '$1'" >&2; exit 1; }

@@ -1,17 +1,16 @@
 #!/usr/bin/env bash
-# Puts back what backup.sh copied: the folders of all coordinators, and the history in PostgreSQL.
+# Restores a backup made by backup.sh: the folders of all coordinators, and the archive in PostgreSQL.
 #
-#   deployments/scripts/restore.sh BACKUP PARENT     makes PARENT/coordinator-1 and its siblings
-#   deployments/scripts/restore.sh --part BACKUP PARENT   one machine's share; do the same on each
+#   deployments/scripts/restore.sh BACKUP PARENT          creates PARENT/coordinator-1 and the others
+#   deployments/scripts/restore.sh --part BACKUP PARENT   one machine's part; run it on each
 #
-# AUREOLE_ARCHIVE_URL, AUREOLE_ARCHIVE_PASSWORD_FILE   as for backup.sh; needed if BACKUP has a history
-# AUREOLE_CACHE_URL, AUREOLE_CACHE_PASSWORD_FILE       Redis, if there is one: it forgets the finished tasks that
-#                                                      gateways have read, which BACKUP may not have
+# AUREOLE_ARCHIVE_URL, AUREOLE_ARCHIVE_PASSWORD_FILE   as for backup.sh; required if BACKUP includes the archive
+# AUREOLE_CACHE_URL, AUREOLE_CACHE_PASSWORD_FILE       Redis, if there is one. Its cached finished tasks are
+#                                                      deleted, because BACKUP may not have them
 #
-# A folder that exists is refused unless it is empty, as a new volume is: move it away first. All
-# coordinators go back to the backup, none alone: one that is older than the others has forgotten what it
-# voted for. What PostgreSQL has of the platform is replaced, in one transaction. Ends with 0 when all is
-# there, with 1 if not, with 2 if it is refused.
+# An existing folder must be empty, like a new volume: otherwise move it away first. Always restore all
+# coordinators together: a coordinator restored alone has forgotten its votes. The platform's data in PostgreSQL
+# is replaced in one transaction. Exit status: 0 when all is restored, 1 on failure, 2 if the restore is refused.
 set -euo pipefail
 
 refuse() { echo "$1" >&2; exit 2; }
@@ -27,11 +26,11 @@ for tool in tar sha256sum; do
     command -v "$tool" > /dev/null || refuse "$tool is missing: install it with the system's package manager"
 done
 [ -r "$backup/SHA256SUMS" ] || refuse "$backup is not a backup: SHA256SUMS is missing"
-(cd "$backup" && sha256sum --check --strict --quiet SHA256SUMS) || refuse "$backup is damaged: nothing was put back"
+(cd "$backup" && sha256sum --check --strict --quiet SHA256SUMS) || refuse "$backup is damaged: nothing was restored"
 
 shopt -s nullglob
 files=("$backup"/*.tar)
-[ ${#files[@]} -gt 0 ] || refuse "$backup has no coordinator"
+[ ${#files[@]} -gt 0 ] || refuse "$backup contains no coordinator folder"
 for file in "${files[@]}"; do
     name=$(basename "$file" .tar)
     grep -qF "  $name.tar" "$backup/SHA256SUMS" || refuse "$name.tar is not in SHA256SUMS"
@@ -40,7 +39,7 @@ for file in "${files[@]}"; do
     fi
 done
 if [ -e "$backup/archive.dump" ]; then
-    [ -n "${AUREOLE_ARCHIVE_URL:-}" ] || refuse "the backup has a history: set AUREOLE_ARCHIVE_URL to where it goes"
+    [ -n "${AUREOLE_ARCHIVE_URL:-}" ] || refuse "the backup includes the archive: set AUREOLE_ARCHIVE_URL to the database to restore it into"
     command -v pg_restore > /dev/null || refuse "pg_restore is missing: install PostgreSQL's client"
     [ -z "${AUREOLE_ARCHIVE_PASSWORD_FILE:-}" ] || PGPASSWORD=$(cat "$AUREOLE_ARCHIVE_PASSWORD_FILE")
     [ -z "${PGPASSWORD:-}" ] || export PGPASSWORD
@@ -51,7 +50,7 @@ if [ -n "${AUREOLE_CACHE_URL:-}" ]; then
     [ -z "${AUREOLE_CACHE_PASSWORD_FILE:-}" ] || REDISCLI_AUTH=$(cat "$AUREOLE_CACHE_PASSWORD_FILE")
     [ -z "${REDISCLI_AUTH:-}" ] || export REDISCLI_AUTH
     redis-cli -u "$AUREOLE_CACHE_URL" --no-auth-warning PING 2> /dev/null | grep -qx PONG \
-        || refuse "Redis at AUREOLE_CACHE_URL does not answer: start it, or unset AUREOLE_CACHE_URL and start the gateways a minute after this"
+        || refuse "Redis at AUREOLE_CACHE_URL does not answer: start it, or unset AUREOLE_CACHE_URL and start the gateways a minute after the restore"
 fi
 
 umask 077
@@ -71,7 +70,7 @@ if [ -e "$backup/archive.dump" ]; then
     # History first: a ledger that is newer than its history would miss tasks; the other way is harmless.
     pg_restore --dbname "$AUREOLE_ARCHIVE_URL" --clean --if-exists --no-owner --no-privileges \
         --exit-on-error --single-transaction "$backup/archive.dump"
-    echo "archive: put back"
+    echo "archive: restored"
 fi
 if [ -n "${AUREOLE_CACHE_URL:-}" ]; then
     # Other clusters may have the same server: all keys of this one begin with its prefix.
@@ -79,7 +78,7 @@ if [ -n "${AUREOLE_CACHE_URL:-}" ]; then
         '/^\[/ { here = $0 == "[cache]" } here && /^prefix *= *"/ { print $2; exit }')
     redis-cli -u "$AUREOLE_CACHE_URL" --no-auth-warning --scan --pattern "${prefix:-aureole}:document:*" \
         | xargs --no-run-if-empty --max-args 1000 redis-cli -u "$AUREOLE_CACHE_URL" --no-auth-warning UNLINK > /dev/null
-    echo "cache: emptied of finished tasks"
+    echo "cache: removed the cached finished tasks"
 fi
 for file in "${files[@]}"; do
     name=$(basename "$file" .tar)
@@ -89,6 +88,6 @@ for file in "${files[@]}"; do
     else
         mv --no-target-directory "$work/$name" "$parent/$name"
     fi
-    echo "$name: put back to $parent/$name"
+    echo "$name: restored to $parent/$name"
 done
 sync

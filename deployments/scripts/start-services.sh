@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Starts a cluster of real processes on this machine: three coordinators that also serve the REST API,
-# a gateway, two workers, all with certificates. Started again, it goes on with the data it had.
+# a gateway and two workers, all with certificates. A second run reuses the existing data.
 #
 #   deployments/scripts/start-services.sh
 #
 # AUREOLE_BIN        the binary (default: target/release/aureole, else target/debug/aureole)
-# AUREOLE_SERVICES   folder of everything (default: target/services)
-# AUREOLE_PORT       the gateway's port (default 8080), when the cluster is founded; the twelve after it are
-#                    taken too: three for the coordinators' REST API, three internal ones, and six where
+# AUREOLE_SERVICES   folder for data, configuration and logs (default: target/services)
+# AUREOLE_PORT       the gateway's port (default 8080), read on the first run. The next twelve ports are
+#                    used too: three for the coordinators' REST API, three internal ones, and six where
 #                    coordinator-1, -2, -3, gateway-1, worker-1 and worker-2 answer /metrics
-# AUREOLE_ARCHIVE_URL, AUREOLE_ARCHIVE_PASSWORD_FILE   PostgreSQL for history, when the cluster is founded
+# AUREOLE_ARCHIVE_URL, AUREOLE_ARCHIVE_PASSWORD_FILE   PostgreSQL for the archive, read on the first run
 # AUREOLE_CACHE_URL, AUREOLE_CACHE_PASSWORD_FILE       Redis, likewise
 set -euo pipefail
 
@@ -24,7 +24,7 @@ done
 command -v curl > /dev/null || { echo "curl is missing: install it with the system's package manager" >&2; exit 2; }
 
 ours() {
-    # A process id may have gone to somebody else since.
+    # Another process may have reused the id.
     kill -0 "$1" 2> /dev/null && ps -o args= -p "$1" | grep -qF -- "--config $dir/"
 }
 
@@ -39,7 +39,7 @@ told() {
 
 if [ ! -e "$dir/founded" ]; then
     if [ -e "$dir/ca.key" ]; then
-        echo "the founding in $dir was interrupted: remove that folder" >&2
+        echo "the creation of the cluster in $dir was interrupted: remove that folder and run this again" >&2
         exit 1
     fi
     http="127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2)),127.0.0.1:$((port + 3))"
@@ -66,7 +66,7 @@ TOML
     touch "$dir/founded"
 fi
 port=$(cat "$dir/port")
-# curl reads the header from a file: the list of processes shows no key.
+# curl reads the header from a file, so that the key does not appear in the process list.
 (umask 077 && echo "authorization: Bearer $(cat "$dir/admin/admin.key")" > "$dir/admin/curl.header")
 
 metrics=$((port + 6))
@@ -74,7 +74,7 @@ for process in coordinator-1 coordinator-2 coordinator-3 gateway-1 worker-1 work
     home=$dir/$process
     metrics=$((metrics + 1))
     if [ -e "$home/pid" ] && ours "$(cat "$home/pid")"; then
-        echo "$process runs already"
+        echo "$process is already running"
         continue
     fi
     setsid nohup "$bin" serve --config "$home/node.toml" --params-dir "$dir/params" \

@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# Stops what start-services.sh started. Running proofs are finished or handed back; the data stays.
+# Stops the processes that start-services.sh started. Running proofs finish or return to the queue. Data is kept.
 #
 #   deployments/scripts/stop-services.sh [PROCESS...]   only these, such as coordinator-1
-#   deployments/scripts/stop-services.sh --remove       all, and the data, certificates and keys too
+#   deployments/scripts/stop-services.sh --remove       stops all, and deletes the data, certificates and keys
 #
 # AUREOLE_SERVICES   the folder that start-services.sh was given (default: target/services)
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
 dir=${AUREOLE_SERVICES:-$root/target/services}
-[ -e "$dir/founded" ] || { echo "$dir holds no cluster of start-services.sh" >&2; exit 2; }
+[ -e "$dir/founded" ] || { echo "$dir contains no cluster created by start-services.sh" >&2; exit 2; }
 
 ours() {
-    # A process id may have gone to somebody else since.
+    # Another process may have reused the id.
     kill -0 "$1" 2> /dev/null && ps -o args= -p "$1" | grep -qF -- "--config $dir/"
 }
 
@@ -20,13 +20,13 @@ killed=0 remove=no
 if [ "${1:-}" = --remove ]; then
     remove=yes
     shift
-    # It takes the whole folder, the authority's key too.
-    [ $# -eq 0 ] || { echo "--remove takes the data of all, not of $* alone: nothing was done" >&2; exit 2; }
+    # This deletes the whole folder, including the CA key.
+    [ $# -eq 0 ] || { echo "--remove deletes the data of all processes and cannot be limited to $*: nothing was done" >&2; exit 2; }
 fi
 for process in "$@"; do
     [ -d "$dir/$process" ] || { echo "$dir has no process '$process': nothing was done" >&2; exit 2; }
 done
-# Workers first, so that what they hand back is taken; then the door; then the coordinators.
+# Stop workers first, so that they can return their tasks; then the gateway; then the coordinators.
 [ $# -gt 0 ] || set -- worker-1 worker-2 gateway-1 coordinator-1 coordinator-2 coordinator-3
 for process in "$@"; do
     file=$dir/$process/pid
@@ -46,7 +46,7 @@ for process in "$@"; do
             echo "$process stopped"
         fi
     else
-        echo "$process did not run"
+        echo "$process was not running"
     fi
     rm -f "$file"
 done

@@ -5,13 +5,13 @@
 #   AUREOLE_KEY=aur_... deployments/scripts/test-services.sh [URL]
 #
 # URL               default: $AUREOLE_URL, else http://127.0.0.1:8080
-# AUREOLE_KEY       a key whose role is admin or author: it uploads and proves
-# AUREOLE_KEY_FILE  a file with it, in its place; default: where start-services.sh leaves the first key
+# AUREOLE_KEY       an API key with the role admin or author, to upload and prove
+# AUREOLE_KEY_FILE  a file with the key, instead of AUREOLE_KEY; default: where start-services.sh leaves the first key
 # AUREOLE_PLUGIN    the first-party plugin merkle; default: target/plugins/merkle.wasm, which
 #                   `cargo xtask plugins` makes
 #
-# It uploads the plugin, proves, and has the proof verified. Ends with 0 if all ten passed, with 1 if not,
-# with 2 if it lacks something.
+# It uploads the plugin, proves, and has the proof verified. Exit status: 0 if all ten checks passed,
+# 1 if not, 2 if a tool, the key or the plugin is missing.
 set -euo pipefail
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -19,7 +19,7 @@ url=${1:-${AUREOLE_URL:-http://127.0.0.1:8080}}
 plugin=${AUREOLE_PLUGIN:-$root/target/plugins/merkle.wasm}
 key_file=${AUREOLE_KEY_FILE:-${AUREOLE_SERVICES:-$root/target/services}/admin/admin.key}
 api=$url/api/v1
-# A proxy that somebody has is for other machines: for this one it would find nobody, and read the key.
+# Bypass any HTTP proxy for loopback addresses: the proxy could not reach them, and it would see the key.
 others=${no_proxy:-${NO_PROXY:-}}
 [ "$others" = '*' ] || export no_proxy="$others,localhost,127.0.0.1,::1"
 leaf0=0x1234567890abcdef1234567890abcdef1234567890abcdef1234567890abcdef
@@ -40,7 +40,7 @@ fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# curl reads the header from a file: the list of processes shows no key.
+# curl reads the header from a file, so that the key does not appear in the process list.
 (umask 077 && echo "authorization: Bearer $key" > "$work/header")
 passed=0 number=0
 
@@ -48,7 +48,7 @@ passed=0 number=0
 request() {
     local name=$1
     shift
-    # Status 000 when nobody answers: a check that fails, not this script.
+    # Without a response the status is 000: the check fails, and the script continues.
     curl --silent --max-time 90 --header "@$work/header" --output "$work/$name" --write-out '%{http_code}' "$@" || true
 }
 

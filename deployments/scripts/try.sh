@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Founds a cluster of processes in a folder of its own, proves, bears load, loses a coordinator's process, backs up
-# while it runs, loses every folder, puts them back, and finds what was proved before. Then does what the
-# manual says to do when something is to be renewed or was lost, by its own words: a certificate, the
-# administrator's first key, a coordinator more and one less, a coordinator's disk. Takes everything down.
+# Smoke test of the scripts and the manual. Creates a cluster of processes in a temporary folder, proves, runs a
+# load test and stops a coordinator. Backs up the running cluster, deletes every coordinator's folder, restores
+# them and checks the earlier proofs. Then runs the manual's commands to renew a certificate, replace the
+# administrator's first key, add and remove a coordinator, and replace a coordinator's disk. Removes everything.
 #
 #   deployments/scripts/try.sh
 #
 # AUREOLE_BIN, AUREOLE_PLUGIN and AUREOLE_ARCHIVE_*, AUREOLE_CACHE_* as for start-services.sh and
-# test-services.sh; AUREOLE_PORT (default 18180), which takes fourteen more. Needs jq and openssl. What is in
-# the database is replaced.
+# test-services.sh. Uses AUREOLE_PORT (default 18180) and the next fourteen ports. Needs jq and openssl.
+# The contents of the database are replaced.
 set -euo pipefail
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -21,7 +21,7 @@ export AUREOLE_BIN
 work=$(mktemp -d)
 export AUREOLE_SERVICES=$work/services AUREOLE_PORT=${AUREOLE_PORT:-18180}
 url=http://127.0.0.1:$AUREOLE_PORT
-# Nobody listens there: whatever asks this machine by a proxy fails.
+# Nothing listens at this address, so any local request that goes through the proxy fails.
 export http_proxy=http://127.0.0.1:9
 unset no_proxy NO_PROXY
 folders=("$AUREOLE_SERVICES"/coordinator-{1,2,3})
@@ -34,14 +34,14 @@ export PATH=$work/bin:$PATH
 export AUREOLE_COORDINATOR=127.0.0.1:$((AUREOLE_PORT + 4)) AUREOLE_ADMIN=$AUREOLE_SERVICES/admin
 
 down() {
-    # The first is none of its own.
+    # stop-services.sh stops coordinator-4 only when it is named.
     "$here/stop-services.sh" coordinator-4 > /dev/null 2>&1 || true
     "$here/stop-services.sh" > /dev/null 2>&1 || true
     rm -rf "$work"
 }
 trap down EXIT
 
-# said WHAT COMMAND...: it must refuse.
+# refused WHAT COMMAND...: the command must fail.
 refused() {
     local what=$1
     shift
@@ -60,7 +60,7 @@ finished() {
         [ "$(ask 'tasks?limit=100' | jq '[.tasks[] | select(.state == "queued" or .state == "running")] | length')" != 0 ] || return 0
         sleep 0.5
     done
-    echo "FAIL tasks do not end" >&2
+    echo "FAIL tasks did not finish in time" >&2
     exit 1
 }
 
@@ -87,7 +87,7 @@ does() {
     exit 1
 }
 
-# answer PORT KEY: the status with which a gateway answers who has that key.
+# answer PORT KEY: the status with which a gateway answers a request with that key.
 answer() {
     printf 'authorization: Bearer %s\n' "$2" \
         | curl --noproxy '*' --silent --max-time 30 --output /dev/null --write-out '%{http_code}' --header @- "http://127.0.0.1:$1/api/v1/me"
@@ -104,13 +104,13 @@ mended() {
     old=$(sha256sum "$AUREOLE_SERVICES/gateway-1/tls/node.pem")
     does "a certificate is renewed" handbook 'aureole cluster certificate --dir D --role gateway --name gateway-1'
     [ "$(sha256sum "$AUREOLE_SERVICES/gateway-1/tls/node.pem")" != "$old" ] \
-        || { echo "FAIL the certificate is the old one" >&2; exit 1; }
+        || { echo "FAIL the certificate was not renewed" >&2; exit 1; }
 
     old=$(cat "$AUREOLE_SERVICES/admin/admin.key")
     does "another first key is made" handbook '(umask 077; aureole --output json admin bootstrap-key'
-    does "everybody is told of it" handbook 'sed -i "s|^bootstrap_key = '
+    does "all nodes are given the new key" handbook 'sed -i "s|^bootstrap_key = '
     for port in "$AUREOLE_PORT" $((AUREOLE_PORT + 1)) $((AUREOLE_PORT + 2)) $((AUREOLE_PORT + 3)); do
-        does "port $port takes it, and the old one no longer" takes_the_new "$port" "$old"
+        does "port $port accepts the new key and refuses the old one" takes_the_new "$port" "$old"
     done
 
     does "a fourth coordinator is made" handbook 'mkdir D/coordinator-4' \
@@ -119,8 +119,8 @@ mended() {
         --listen "127.0.0.1:$((AUREOLE_PORT + 13))" >> "$fourth/log" 2>&1 < /dev/null &
     echo $! > "$fourth/pid"
     does "it is added, and removed again" handbook 'aureole cluster add 4' -e "s|d:7400|$internal|g"
-    grep -q '^  4 .*voter' "$work/said" || { echo "FAIL it had no vote: $(cat "$work/said")" >&2; exit 1; }
-    does "three vote again" voters '. == [1, 2, 3]'
+    grep -q '^  4 .*voter' "$work/said" || { echo "FAIL coordinator 4 did not become a voter: $(cat "$work/said")" >&2; exit 1; }
+    does "there are three voters again" voters '. == [1, 2, 3]'
 
     # What `cluster init` made of it is left.
     "$here/stop-services.sh" coordinator-2 > /dev/null
@@ -129,7 +129,7 @@ mended() {
     does "a coordinator that lost its disk is removed" handbook 'aureole cluster remove 2'
     "$here/start-services.sh" > /dev/null
     does "it is added again" handbook 'aureole cluster add 2' -e "s|b:7400|127.0.0.1:$((AUREOLE_PORT + 5))|"
-    does "three vote again" voters '. == [1, 2, 3]'
+    does "there are three voters again" voters '. == [1, 2, 3]'
     "$here/test-services.sh" "$url" | tail -n 1
 }
 
@@ -138,9 +138,9 @@ mended() {
 # As where numbers have a comma, if this machine knows how that is.
 localedef --inputfile de_DE --charmap UTF-8 "$work/de_DE.UTF-8" > /dev/null 2>&1 || true
 LOCPATH=$work LC_ALL=de_DE.UTF-8 "$here/load-test.sh" "$url" --count 20
-refused "a load on another machine" "$here/load-test.sh" http://192.0.2.1:8080 --count 1
-refused "to remove one process's data by what removes all" "$here/stop-services.sh" --remove coordinator-2
-refused "to stop what there is not" "$here/stop-services.sh" coordinator-2 --remove
+refused "a load test of another machine" "$here/load-test.sh" http://192.0.2.1:8080 --count 1
+refused "--remove with the name of a process" "$here/stop-services.sh" --remove coordinator-2
+refused "stopping an unknown process" "$here/stop-services.sh" coordinator-2 --remove
 "$here/stop-services.sh" coordinator-2
 "$here/test-services.sh" "$url" | tail -n 1
 "$here/start-services.sh" > /dev/null
@@ -148,14 +148,14 @@ finished
 ask 'tasks?limit=100' | jq --sort-keys '[.tasks[] | {id, state, plugin, circuit}] | sort_by(.id)' > "$work/before"
 task=$(ask 'tasks?limit=100' | jq --raw-output '[.tasks[] | select(.kind == "prove" and .state == "done")][0].id')
 digest=$(ask "tasks/$task/proof" | sha256sum)
-refused "a copy of folders in use" "$here/backup.sh" "$work/backup" "${folders[@]}"
-refused "a copy of two of three" "$here/backup.sh" --running "$work/backup" "${folders[@]:0:2}"
+refused "a backup of folders in use" "$here/backup.sh" "$work/backup" "${folders[@]}"
+refused "a backup of only two of three coordinators" "$here/backup.sh" --running "$work/backup" "${folders[@]:0:2}"
 "$here/backup.sh" --running "$work/backup" "${folders[@]}"
 "$here/test-services.sh" "$url" | tail -n 1
 
 "$here/stop-services.sh" > /dev/null
 "$here/backup.sh" "$work/stopped" "${folders[@]}"
-refused "to put back over what is there" "$here/restore.sh" "$work/backup" "$AUREOLE_SERVICES"
+refused "a restore over existing folders" "$here/restore.sh" "$work/backup" "$AUREOLE_SERVICES"
 rm -rf "${folders[@]}"
 if [ -n "${AUREOLE_ARCHIVE_URL:-}" ]; then
     PGPASSWORD=$(cat "${AUREOLE_ARCHIVE_PASSWORD_FILE:-/dev/null}") \

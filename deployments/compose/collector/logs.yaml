@@ -7,7 +7,7 @@ receivers:
     operators:
       - type: json_parser
         timestamp: {parse_from: attributes.time, layout_type: gotime, layout: "2006-01-02T15:04:05.999999999Z07:00"}
-      # The tag is the container's name: others' containers are none of ours.
+      # The tag is the container's name: ignore the containers of other projects.
       - type: filter
         expr: 'attributes.attrs == nil or not (attributes.attrs.tag startsWith "aureole-")'
       - {type: move, from: attributes.log, to: body}

@@ -24,7 +24,7 @@ spec:
   # The founders wait for each other.
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
-  # A member that is back follows the leader for a while before the next one goes.
+  # A restarted member gets time to follow the leader before the next one restarts.
   minReadySeconds: 15
   selector: {matchLabels: *labels}
   template:
@@ -48,7 +48,7 @@ spec:
             nodeSelectorTerms:
               - matchExpressions: [{key: aureole-machines, operator: NotIn, values: [workers]}]
         podAntiAffinity:
-          # Two on one machine would be lost together.
+          # At most one coordinator per machine: two would fail together.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: *labels}

@@ -1,4 +1,4 @@
-# The public door: stateless, relays to the coordinator that leads.
+# The gateways: stateless, they relay API requests to the leader.
 apiVersion: v1
 kind: Service
 metadata:
@@ -82,7 +82,7 @@ spec:
           configMap: {name: aureole}
         - name: tls
           secret: {secretName: aureole-gateway, defaultMode: 0440}
-        # Of the services a gateway sees the cache alone.
+        # A gateway gets only the cache's password.
         - name: services
           secret:
             secretName: aureole-services
@@ -112,6 +112,6 @@ metadata:
   labels: &labels {app.kubernetes.io/name: aureole, app.kubernetes.io/component: gateway}
 spec:
   maxUnavailable: 1
-  # A pod that is not ready serves no request: it must not keep a machine from being emptied.
+  # A pod that is not ready serves no request: it must not block draining a machine.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: *labels}

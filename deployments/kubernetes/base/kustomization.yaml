@@ -1,4 +1,4 @@
-# The platform without figures of any one environment; dev, staging and prod beside it have those.
+# The platform without environment-specific values; dev, staging and prod beside it have those.
 # The secrets are made by ../secrets.sh.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

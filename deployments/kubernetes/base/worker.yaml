@@ -36,7 +36,7 @@ spec:
           args: [serve, --config, /etc/aureole/worker.toml]
           ports:
             - {name: metrics, containerPort: 9464}
-          # On the port of its figures, the only one that it opens. Ready is a worker that a leader has let in.
+          # Probes use the metrics port, the worker's only port. A worker is ready once it has joined a leader.
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 5, failureThreshold: 36}
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /health/ready, port: metrics}, periodSeconds: 5, timeoutSeconds: 5}
@@ -75,7 +75,7 @@ spec:
   minReplicas: 2
   maxReplicas: 8
   behavior:
-    # Keys that are warm go with a worker.
+    # Removing a worker loses the proving keys in its memory.
     scaleDown: {stabilizationWindowSeconds: 300}
   metrics:
     - type: Resource
@@ -89,6 +89,6 @@ metadata:
 spec:
   # What they prove is proved again elsewhere: only the throughput is at stake.
   maxUnavailable: 25%
-  # One that is not ready proves nothing: it must not keep a machine from being emptied.
+  # One that is not ready proves nothing: it must not block draining a machine.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: *labels}

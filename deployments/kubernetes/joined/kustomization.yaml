@@ -1,5 +1,5 @@
 # For a cluster that was founded: a coordinator whose claim was lost comes back empty and waits for
-# `aureole cluster add`, where aureole-coordinator-0 would end. Name it in an overlay's `components`. A
+# `aureole cluster add`; otherwise aureole-coordinator-0 would exit. List it in an overlay's `components`. A
 # coordinator with data ignores it. The index counts the quotes before the value, as in ../places.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

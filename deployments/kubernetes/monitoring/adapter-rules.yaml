@@ -1,5 +1,5 @@
 # For the chart prometheus-adapter, as values: the measure that the workers' autoscaler reads. The
-# coordinator that leads knows the queue; the highest of what all say is its figure.
+# leader alone knows the queue, so the maximum over all coordinators is its value.
 rules:
   default: false
   external:

@@ -14,7 +14,7 @@ spec:
   podMetricsEndpoints:
     - {port: metrics, path: /metrics, interval: 15s, scrapeTimeout: 10s}
 ---
-# From where it may.
+# Allows Prometheus to reach that port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -11,7 +11,7 @@ patches:
     patch: |-
       - op: add
         path: /spec/metrics/-
-        # As many workers as bring a queue of this long to an end in a minute.
+        # Enough workers to finish the queued work in a minute.
         value:
           type: External
           external:

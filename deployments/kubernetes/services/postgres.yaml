@@ -1,4 +1,4 @@
-# History: finished tasks that the ledger has forgotten.
+# The archive of finished tasks.
 apiVersion: v1
 kind: Service
 metadata:

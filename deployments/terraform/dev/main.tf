@@ -21,7 +21,7 @@ provider "aws" {
 }
 
 variable "region" {
-  description = "Region of everything."
+  description = "AWS region of all resources."
   type        = string
 }
 
@@ -32,7 +32,7 @@ variable "kubernetes_version" {
 }
 
 variable "admin_cidrs" {
-  description = "Networks from which administrators reach the Kubernetes API; none keeps it inside the network."
+  description = "Networks from which administrators reach the Kubernetes API; if empty, the API is private."
   type        = list(string)
   default     = []
 }

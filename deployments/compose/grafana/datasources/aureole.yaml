@@ -1,4 +1,4 @@
-# Where Grafana looks: figures, traces, and with the profile `logs` the lines.
+# Grafana's data sources: metrics, traces and, with the profile `logs`, logs.
 apiVersion: 1
 datasources:
   - {name: Prometheus, uid: prometheus, type: prometheus, access: proxy, url: "http://prometheus:9090", isDefault: true}

@@ -201,7 +201,7 @@ listen = "0.0.0.0:9464"
 {{- $lines := "" }}
 {{- range $key, $value := $keys }}
 {{- if regexMatch (printf "(?m)^%s = " $key) $of }}
-{{- fail (printf "%s.config: the chart sets %s.%s itself; see its values" $.component $table $key) }}
+{{- fail (printf "%s.config: the chart sets %s.%s itself; use the chart's value for it instead" $.component $table $key) }}
 {{- end }}
 {{- $lines = printf "%s%s = %s\n" $lines $key (toRawJson $value) }}
 {{- end }}

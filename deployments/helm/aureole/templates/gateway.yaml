@@ -73,7 +73,7 @@ spec:
         - name: tls
           secret: {secretName: aureole-gateway, defaultMode: 0440}
         {{- if include "aureole.cache.url" . }}
-        # Of the services a gateway sees the cache alone.
+        # A gateway gets only the cache's password.
         - name: services
           secret:
             secretName: aureole-services
@@ -106,7 +106,7 @@ metadata:
   labels: {{ include "aureole.labels" "gateway" }}
 spec:
   maxUnavailable: 1
-  # A pod that is not ready serves no request: it must not keep a machine from being emptied.
+  # A pod that is not ready serves no request: it must not block draining a machine.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {{ include "aureole.labels" "gateway" }}}
 {{- with .Values.gateway.ingress }}

@@ -120,7 +120,7 @@ spec:
 {{- end }}
 {{- if .Values.webhooks.enabled }}
 ---
-# The leader sends the ends of tasks to their receivers; any coordinator may lead.
+# The leader delivers webhooks; any coordinator may lead.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

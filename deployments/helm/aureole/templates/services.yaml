@@ -1,5 +1,5 @@
 {{- if .Values.services.own }}
-# History: finished tasks that the ledger has forgotten.
+# The archive of finished tasks.
 apiVersion: v1
 kind: Service
 metadata:

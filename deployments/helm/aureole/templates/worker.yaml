@@ -27,7 +27,7 @@ spec:
           {{- include "aureole.env" (dict "root" $ "component" "worker") | nindent 10 }}
           ports:
             - {name: metrics, containerPort: 9464}
-          # On the port of its figures, the only one that it opens. Ready is a worker that a leader has let in.
+          # Probes use the metrics port, the worker's only port. A worker is ready once it has joined a leader.
           startupProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 5, failureThreshold: 36}
           livenessProbe: {httpGet: {path: /health/live, port: metrics}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /health/ready, port: metrics}, periodSeconds: 5, timeoutSeconds: 5}
@@ -61,7 +61,7 @@ spec:
   minReplicas: {{ .Values.worker.minReplicas }}
   maxReplicas: {{ .Values.worker.maxReplicas }}
   behavior:
-    # Keys that are warm go with a worker.
+    # Removing a worker loses the proving keys in its memory.
     scaleDown: {stabilizationWindowSeconds: 300}
   metrics:
     - type: Resource
@@ -71,7 +71,7 @@ spec:
       {{- $request := include "aureole.millicores" $resources.requests.cpu }}
       resource: {name: cpu, target: {type: Utilization, averageUtilization: {{ div (mul 70 $limit) $request }}}}
     {{- if .Values.monitoring.enabled }}
-    # As many workers as bring a queue of this long to an end in that time.
+    # Enough workers to finish the queued work within this time.
     - type: External
       external:
         metric: {name: aureole_queue_seconds}
@@ -87,6 +87,6 @@ metadata:
 spec:
   # What they prove is proved again elsewhere: only the throughput is at stake.
   maxUnavailable: 25%
-  # One that is not ready proves nothing: it must not keep a machine from being emptied.
+  # One that is not ready proves nothing: it must not block draining a machine.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector: {matchLabels: {{ include "aureole.labels" "worker" }}}

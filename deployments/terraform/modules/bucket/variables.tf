@@ -4,12 +4,12 @@ variable "name" {
 
   validation {
     condition     = can(regex("^[a-z0-9][a-z0-9-]{1,35}$", var.name))
-    error_message = "name must be 2 to 36 lower-case letters, digits and hyphens: it begins the bucket's."
+    error_message = "name must be 2 to 36 lower-case letters, digits and hyphens: it is the prefix of the bucket's name."
   }
 }
 
 variable "noncurrent_days" {
-  description = "Days that what was replaced or deleted can still be had."
+  description = "Days for which replaced or deleted objects can be recovered."
   type        = number
   default     = 90
 

@@ -1,4 +1,4 @@
-# Redis for what gateways count together. All of it may be lost at any time, so nothing is backed up.
+# Redis for the gateways' shared rate limits. All of it may be lost at any time, so nothing is backed up.
 
 resource "aws_kms_key" "this" {
   description         = "Cache of ${var.name}"

@@ -4,22 +4,22 @@ variable "name" {
 
   validation {
     condition     = length(var.name) <= 34
-    error_message = "name must have at most 34 characters: with -cache it is the group's, which has 40."
+    error_message = "name must have at most 34 characters: with the suffix -cache it names the replication group, which allows 40."
   }
 }
 
 variable "vpc_id" {
-  description = "The network it stands in."
+  description = "Id of the VPC."
   type        = string
 }
 
 variable "subnet_ids" {
-  description = "Private subnets, one a zone."
+  description = "Private subnets, one per zone."
   type        = list(string)
 }
 
 variable "client_cidr" {
-  description = "Addresses from which it is reached."
+  description = "CIDR range of the clients that may connect."
   type        = string
 
   validation {
@@ -46,7 +46,7 @@ variable "node_type" {
 }
 
 variable "nodes" {
-  description = "Machines; with more than one another takes over."
+  description = "Number of nodes. More than one enables automatic failover."
   type        = number
   default     = 2
 

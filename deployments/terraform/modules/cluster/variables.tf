@@ -11,7 +11,7 @@ variable "kubernetes_version" {
 }
 
 variable "subnet_ids" {
-  description = "Private subnets, one a zone."
+  description = "Private subnets, one per zone."
   type        = list(string)
 
   validation {
@@ -21,7 +21,7 @@ variable "subnet_ids" {
 }
 
 variable "admin_cidrs" {
-  description = "Networks from which administrators reach the Kubernetes API; none keeps it inside the network."
+  description = "Networks from which administrators reach the Kubernetes API; if empty, the API is private."
   type        = list(string)
   default     = []
 

@@ -1,5 +1,5 @@
 output "url" {
-  description = "What archive.url is to be."
+  description = "The value for archive.url."
   value       = "postgres://aureole@${aws_db_instance.this.address}:5432/aureole?sslmode=verify-full&sslrootcert=/run/aureole/services/archive.ca.pem"
 }
 

@@ -4,12 +4,12 @@ variable "name" {
 }
 
 variable "vpc_id" {
-  description = "The network it stands in."
+  description = "Id of the VPC."
   type        = string
 }
 
 variable "subnet_ids" {
-  description = "Private subnets, one a zone."
+  description = "Private subnets, one per zone."
   type        = list(string)
 
   validation {
@@ -19,7 +19,7 @@ variable "subnet_ids" {
 }
 
 variable "client_cidr" {
-  description = "Addresses from which it is reached."
+  description = "CIDR range of the clients that may connect."
   type        = string
 
   validation {
@@ -29,7 +29,7 @@ variable "client_cidr" {
 }
 
 variable "engine_version" {
-  description = "Version of PostgreSQL; the major one alone follows its minor ones."
+  description = "Version of PostgreSQL. Give only the major version to get minor upgrades."
   type        = string
   default     = "17"
 }
@@ -41,7 +41,7 @@ variable "instance_class" {
 }
 
 variable "storage_gib" {
-  description = "Its disk at first, in GiB; it grows to four times that."
+  description = "Initial disk size in GiB. It can grow to four times that."
   type        = number
   default     = 20
 
@@ -52,13 +52,13 @@ variable "storage_gib" {
 }
 
 variable "standby" {
-  description = "Whether there is a synchronous one in another zone."
+  description = "Whether to run a synchronous standby in another zone."
   type        = bool
   default     = true
 }
 
 variable "backup_days" {
-  description = "Days that its backups are kept, 1 to 35; to each moment of them it can be put back."
+  description = "Days of backups for point-in-time recovery, 1 to 35."
   type        = number
   default     = 14
 
@@ -69,7 +69,7 @@ variable "backup_days" {
 }
 
 variable "protect" {
-  description = "Whether it refuses to be destroyed, and leaves a snapshot when it is all the same."
+  description = "Whether to enable deletion protection and take a final snapshot on deletion."
   type        = bool
   default     = true
 }

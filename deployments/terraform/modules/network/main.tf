@@ -6,7 +6,7 @@ data "aws_availability_zones" "available" {
 
 locals {
   zones = slice(data.aws_availability_zones.available.names, 0, var.zones)
-  # One way out for all zones, or one each: then the loss of a zone cuts off no other zone.
+  # One NAT gateway for all zones, or one each: then the loss of a zone cuts off no other zone.
   gateways = var.gateway_per_zone ? var.zones : 1
 }
 

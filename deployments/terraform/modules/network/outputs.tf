@@ -4,16 +4,16 @@ output "vpc_id" {
 }
 
 output "private_subnet_ids" {
-  description = "Subnets for machines, one a zone."
+  description = "Subnets for machines, one per zone."
   value       = aws_subnet.private[*].id
 }
 
 output "public_subnet_ids" {
-  description = "Subnets for load balancers, one a zone."
+  description = "Subnets for load balancers, one per zone."
   value       = aws_subnet.public[*].id
 }
 
 output "cidr" {
-  description = "Its addresses."
+  description = "CIDR range of the network."
   value       = aws_vpc.this.cidr_block
 }

@@ -1,5 +1,5 @@
 variable "name" {
-  description = "Name of everything here."
+  description = "Name for all resources of this module."
   type        = string
 }
 
@@ -26,7 +26,7 @@ variable "zones" {
 }
 
 variable "gateway_per_zone" {
-  description = "Whether each zone has its own way out."
+  description = "Whether each zone has its own NAT gateway."
   type        = bool
   default     = true
 }
