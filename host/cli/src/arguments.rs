@@ -20,7 +20,7 @@ mod task;
 mod webhook;
 
 pub(crate) use admin::{Admin, Key, KeyRole, Quotas, Tenant};
-pub(crate) use cluster::{Cluster, JoinToken, Role, Serve, Way};
+pub(crate) use cluster::{Cluster, JoinToken, Role, Serve, CoordinatorAccess};
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
 pub(crate) use task::{List, Moment, Order, Submit, Task};
@@ -78,7 +78,7 @@ pub(crate) enum Output {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    // A comment here would take the place of all that these say of themselves.
+    // No doc comment here: it would replace the help text of each command's own struct.
     Dev(Dev),
     Serve(Serve),
     Migrate(Migrate),
@@ -163,7 +163,8 @@ pub(crate) struct Dev {
     /// Start a new node without the first-party plugins. Later starts do not add them either
     #[arg(long, env = "AUREOLE_NO_PLUGINS", value_parser = FalseyValueParser::new())]
     pub(crate) no_plugins: bool,
-    /// Prove for Ethereum without a ceremony's parameters. This is for trials: anybody can forge such proofs
+    /// Prove for Ethereum without a ceremony's parameters. For testing only: such proofs can be
+    /// forged
     #[cfg(feature = "evm")]
     #[arg(long, conflicts_with = "nodes")]
     pub(crate) unsafe_setup: bool,
@@ -188,7 +189,7 @@ pub(crate) struct Migrate {
     pub(crate) data_dir: Option<PathBuf>,
 }
 
-/// What overrides a configuration file.
+/// Flags that override the configuration file.
 #[derive(Debug, Args)]
 pub(crate) struct Settings {
     /// Configuration file; the flags below override it
@@ -260,7 +261,7 @@ pub(crate) enum Circuit {
         #[arg(long)]
         reveal: bool,
     },
-    // A comment here would take the place of what it says of itself.
+    // No doc comment here: it would replace the help text of the command's own struct.
     #[cfg(feature = "evm")]
     Contract(crate::commands::circuit::contract::Contract),
 }

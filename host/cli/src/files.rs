@@ -68,7 +68,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> anyhow::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    //! The same file, however it was saved.
+    //! Tests that a file reads the same in every supported encoding.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::fs;

@@ -31,7 +31,7 @@ pub(crate) enum Admin {
         /// Only acts before this number
         #[arg(long, value_name = "NUMBER")]
         before: Option<u64>,
-        /// How many at most
+        /// Maximum number of entries
         #[arg(long, value_name = "N", default_value_t = 50)]
         limit: u32,
     },
@@ -125,12 +125,12 @@ pub(crate) enum Key {
 /// The role of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum KeyRole {
-    /// Does everything, and manages tenants and keys.
+    /// May do everything, including managing tenants and keys.
     Admin,
     /// Publishes plugins, and uses them.
     Author,
     /// Uses plugins.
     Submitter,
-    /// Reads what its tenant has and did.
+    /// Reads its tenant's resources and history.
     Auditor,
 }

@@ -96,7 +96,7 @@ pub(crate) enum Cluster {
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
-        way: Way,
+        access: CoordinatorAccess,
     },
     /// Show whether the connected archive has the cluster's history
     ///
@@ -107,7 +107,7 @@ pub(crate) enum Cluster {
         #[arg(long)]
         accept: bool,
         #[command(flatten)]
-        way: Way,
+        access: CoordinatorAccess,
     },
     /// Show the cluster's members, the leader, and which members are behind
     Status {
@@ -115,7 +115,7 @@ pub(crate) enum Cluster {
         #[arg(long)]
         local: bool,
         #[command(flatten)]
-        way: Way,
+        access: CoordinatorAccess,
     },
     /// Add a running coordinator without data, or change the address of a member
     Add {
@@ -124,21 +124,21 @@ pub(crate) enum Cluster {
         /// Its internal address
         address: String,
         #[command(flatten)]
-        way: Way,
+        access: CoordinatorAccess,
     },
     /// Remove a coordinator, running or not
     Remove {
         /// Its id
         id: u64,
         #[command(flatten)]
-        way: Way,
+        access: CoordinatorAccess,
     },
     /// Hand leadership to a coordinator
     TransferLeader {
         /// Its id
         id: u64,
         #[command(flatten)]
-        way: Way,
+        access: CoordinatorAccess,
     },
 }
 
@@ -179,11 +179,11 @@ pub(super) fn duration(text: &str) -> Result<Duration, String> {
 
 /// How to reach a coordinator. The command line overrides the environment.
 #[derive(Debug)]
-pub(crate) enum Way {
+pub(crate) enum CoordinatorAccess {
     /// On a coordinator's own machine, through its configuration file.
-    Beside(PathBuf),
+    Config(PathBuf),
     /// At an address: with the admin's certificate, or unencrypted on the loopback interface.
-    To {
+    Address {
         coordinator: String,
         admin: Option<PathBuf>,
     },
@@ -191,7 +191,7 @@ pub(crate) enum Way {
 
 /// The flags that say how to reach a coordinator.
 #[derive(Debug, Args)]
-struct WayFlags {
+struct CoordinatorFlags {
     /// Internal address of any coordinator. Of several, separated by commas, the first that answers
     /// is used
     #[arg(
@@ -210,20 +210,20 @@ struct WayFlags {
     config: Option<PathBuf>,
 }
 
-// === impl Way ===
+// === impl CoordinatorAccess ===
 
-impl FromArgMatches for Way {
+impl FromArgMatches for CoordinatorAccess {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let flags = WayFlags::from_arg_matches(matches)?;
+        let flags = CoordinatorFlags::from_arg_matches(matches)?;
         let Some(config) = flags.config else {
-            return Ok(Self::To {
+            return Ok(Self::Address {
                 coordinator: flags.coordinator.unwrap_or_default(),
                 admin: flags.admin,
             });
         };
         let typed = |flag: &&str| matches.value_source(flag) == Some(ValueSource::CommandLine);
         match ["coordinator", "admin"].iter().find(|flag| typed(flag)) {
-            None => Ok(Self::Beside(config)),
+            None => Ok(Self::Config(config)),
             Some(flag) => Err(clap::Error::raw(
                 ErrorKind::ArgumentConflict,
                 format!("--config already says how to reach the coordinator: leave --{flag} out\n"),
@@ -237,12 +237,12 @@ impl FromArgMatches for Way {
     }
 }
 
-impl Args for Way {
+impl Args for CoordinatorAccess {
     fn augment_args(command: clap::Command) -> clap::Command {
-        WayFlags::augment_args(command)
+        CoordinatorFlags::augment_args(command)
     }
 
     fn augment_args_for_update(command: clap::Command) -> clap::Command {
-        WayFlags::augment_args_for_update(command)
+        CoordinatorFlags::augment_args_for_update(command)
     }
 }

@@ -15,8 +15,8 @@ use clap::{CommandFactory as _, Parser as _};
 use super::Arguments;
 use super::cluster::duration;
 
-/// The words of a command that a shell would hand over: without what follows a comment, a pipe or a
-/// redirection. A variable stands for some text.
+/// Splits a command into words as a shell would, up to a comment, pipe or redirection. A variable
+/// is replaced with placeholder text.
 fn words(line: &str) -> Vec<String> {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words = Vec::new();
@@ -59,7 +59,7 @@ fn every_command_of_the_handbook_and_the_guides_parses() {
             let Err(error) = Arguments::try_parse_from(words(command)) else {
                 continue;
             };
-            // What an operator sets once, by a variable, is not repeated on each line.
+            // The manual does not repeat flags that an operator sets once in the environment.
             let is_set_elsewhere = error.kind() == ErrorKind::MissingRequiredArgument
                 && error.to_string().contains("--coordinator");
             assert!(is_set_elsewhere, "{}: {command}\n{error}", page.display());
@@ -68,7 +68,7 @@ fn every_command_of_the_handbook_and_the_guides_parses() {
     assert!(count > 20, "only {count} commands were found");
 }
 
-/// The spans of time that the help of a command, and of those below it, gives as examples.
+/// The example durations in the help of a command and its subcommands.
 fn spans(command: &clap::Command) -> Vec<String> {
     let is_span = |word: &&str| {
         let unit = word.trim_start_matches(|c: char| c.is_ascii_digit());

@@ -110,13 +110,13 @@ pub(crate) struct List {
     /// Order of the list
     #[arg(long, value_enum, default_value_t = Order::Newest)]
     pub(crate) sort: Order,
-    /// The most tasks to show
+    /// Maximum number of tasks to show
     #[arg(long, value_name = "N", default_value_t = 20)]
     pub(crate) limit: u32,
     /// Show all matching tasks
     #[arg(long, conflicts_with = "limit")]
     pub(crate) all: bool,
-    /// Continue an earlier list; its end shows the value to give here
+    /// Continue an earlier list, with the value printed at its end
     #[arg(long, value_name = "CURSOR")]
     pub(crate) before: Option<String>,
 }

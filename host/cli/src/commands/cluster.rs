@@ -13,7 +13,7 @@ use aureole_node::{
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::{Cluster, JoinToken, Way};
+use crate::arguments::{Cluster, JoinToken, CoordinatorAccess};
 use crate::print;
 
 /// Runs a verb.
@@ -48,18 +48,18 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
         Cluster::Token(JoinToken::New { dir, role, ttl }) => {
             return token(context, &dir, &role, ttl);
         }
-        Cluster::Gc { dry_run, way } => {
-            let collection = operator(&way).await?.collect(dry_run).await?;
+        Cluster::Gc { dry_run, access } => {
+            let collection = operator(&access).await?.collect(dry_run).await?;
             return print::result(context.output, &collection, collected);
         }
-        Cluster::Archive { accept, way } => {
-            let archive = operator(&way).await?.archive(accept).await?;
+        Cluster::Archive { accept, access } => {
+            let archive = operator(&access).await?.archive(accept).await?;
             return print::result(context.output, &archive, archive_told);
         }
-        Cluster::Status { local, way } => operator(&way).await?.status(local).await?,
-        Cluster::Add { id, address, way } => operator(&way).await?.add(id, &address).await?,
-        Cluster::Remove { id, way } => operator(&way).await?.remove(id).await?,
-        Cluster::TransferLeader { id, way } => operator(&way).await?.transfer(id).await?,
+        Cluster::Status { local, access } => operator(&access).await?.status(local).await?,
+        Cluster::Add { id, address, access } => operator(&access).await?.add(id, &address).await?,
+        Cluster::Remove { id, access } => operator(&access).await?.remove(id).await?,
+        Cluster::TransferLeader { id, access } => operator(&access).await?.transfer(id).await?,
     };
     print::result(context.output, &standing, show)
 }
@@ -167,11 +167,11 @@ fn archive_told(archive: &ArchiveStanding) {
     ));
 }
 
-/// The way to a coordinator that answers; of several, separated by commas, the first.
-async fn operator(way: &Way) -> anyhow::Result<Operator> {
-    let (coordinator, admin) = match way {
-        Way::Beside(file) => return Ok(Operator::beside(&Config::load(file)?)?),
-        Way::To { coordinator, admin } => (coordinator, admin),
+/// Connects to the first coordinator that answers, of a list separated by commas.
+async fn operator(access: &CoordinatorAccess) -> anyhow::Result<Operator> {
+    let (coordinator, admin) = match access {
+        CoordinatorAccess::Config(file) => return Ok(Operator::beside(&Config::load(file)?)?),
+        CoordinatorAccess::Address { coordinator, admin } => (coordinator, admin),
     };
     let transport = match admin {
         Some(folder) => Transport::Tls(Arc::new(Identity::load(folder, Role::Admin)?)),

@@ -170,7 +170,8 @@ pub(super) fn verify(
 pub(super) fn too_large(code_bytes: u64) -> String {
     format!(
         "the contract for this circuit would have about {code_bytes} bytes of code, and Ethereum \
-         takes {CONTRACT_BYTES_MAX}: give the circuit fewer columns, lookups or constraints"
+         takes at most {CONTRACT_BYTES_MAX}: give the circuit fewer columns, lookups or \
+         constraints"
     )
 }
 

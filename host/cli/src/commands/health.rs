@@ -19,7 +19,7 @@ pub(crate) async fn run(context: &Context) -> anyhow::Result<ExitCode> {
     let client = context.client()?;
     let health = timeout(PATIENCE, ask(&client)).await.map_err(|_| {
         anyhow!(
-            "{} did not answer within {} s: the process or its disk stands still",
+            "{} did not answer within {} s: the process or its disk is stalled",
             context.url,
             PATIENCE.as_secs()
         )

@@ -44,7 +44,7 @@ pub(crate) async fn run(
         ..Limits::default()
     };
     let circuit = Circuit::decode(&circuit_bytes)
-        .context("the plugin's circuit does not read")?
+        .context("the plugin's circuit cannot be read")?
         .check(&limits)
         .context("the plugin's circuit is refused")?;
     if Chain::of(circuit.circuit()).is_some() {

@@ -167,7 +167,7 @@ pub(super) fn configure(
 
 #[cfg(test)]
 mod tests {
-    //! What a file and flags say together.
+    //! Tests of combining the configuration file with flags.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use anyhow::bail;

@@ -1,4 +1,4 @@
-//! `aureole verify`: bundles against their own circuits, with no node and no network; or on a node.
+//! `aureole verify`: verifies bundles offline against their own circuits, or on a node.
 
 mod on_node;
 
@@ -21,9 +21,9 @@ use crate::bundle::Bundle;
 use crate::workbench::params_dir;
 use crate::{print, progress};
 
-/// What is said of a bundle.
+/// The result of verifying a bundle.
 #[derive(Debug, Serialize)]
-struct Judged {
+struct BundleVerdict {
     valid: bool,
     revoked: Option<Revocation>,
     reason: Option<String>,
@@ -60,7 +60,7 @@ pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<E
     show(context, options, &judged)
 }
 
-fn show(context: &Context, options: &Verify, judged: &[Judged]) -> anyhow::Result<ExitCode> {
+fn show(context: &Context, options: &Verify, judged: &[BundleVerdict]) -> anyhow::Result<ExitCode> {
     let valid = judged.iter().all(|one| one.valid);
     if let [one] = judged {
         print::result(context.output, one, in_full)?;
@@ -78,7 +78,7 @@ fn show(context: &Context, options: &Verify, judged: &[Judged]) -> anyhow::Resul
     })
 }
 
-fn in_full(judged: &Judged) {
+fn in_full(judged: &BundleVerdict) {
     if !judged.valid {
         let reason = judged.reason.as_deref().unwrap_or_default();
         print::line(format_args!("NOT valid: {reason}"));
@@ -91,7 +91,7 @@ fn in_full(judged: &Judged) {
     }
 }
 
-fn in_short(dir: &Path, judged: &Judged) {
+fn in_short(dir: &Path, judged: &BundleVerdict) {
     let dir = dir.display();
     match judged.valid {
         true => print::line(format_args!("valid  {dir}")),
@@ -112,7 +112,7 @@ fn check_key(key: &str, wanted: Option<&str>) -> anyhow::Result<()> {
 }
 
 /// Verifies on this machine.
-fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Result<Judged> {
+fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Result<BundleVerdict> {
     let circuit = Circuit::decode(&bundle.circuit).context("circuit.bin is not a circuit")?;
     // The user chose the bundle, so only what the prover itself cannot do is refused.
     let limits = Limits {
@@ -152,7 +152,7 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
     };
     spinner.finish_and_clear();
     let reason = fault.or_else(|| manifest.revoked.as_ref().map(revocation));
-    Ok(Judged {
+    Ok(BundleVerdict {
         valid: reason.is_none(),
         revoked: manifest.revoked,
         reason,

@@ -31,7 +31,7 @@ const START_PATIENCE: Duration = Duration::from_secs(120);
 const STOP_PATIENCE: Duration = Duration::from_secs(40);
 
 /// A cluster's files.
-struct Laid {
+struct ClusterFiles {
     /// The configuration of each process, the coordinators' first.
     configs: Vec<PathBuf>,
     /// The coordinators' internal addresses.
@@ -114,7 +114,7 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
 }
 
 /// Makes a new cluster.
-fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Result<Laid> {
+fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Result<ClusterFiles> {
     let addresses = free_addresses(2 * nodes as usize)?;
     let (internal, http) = addresses.split_at(nodes as usize);
     let plan = Plan {
@@ -126,7 +126,7 @@ fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Resu
         params_dir: Some(params),
     };
     let founded = found(folder, &plan)?;
-    Ok(Laid {
+    Ok(ClusterFiles {
         configs: [founded.coordinators, founded.workers].concat(),
         internal: plan.coordinators,
         admin: founded.admin,
@@ -134,7 +134,7 @@ fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Resu
 }
 
 /// Finds the cluster that an earlier call made: it goes on with its data, at its addresses.
-fn laid_before(folder: &Path, nodes: u32, workers: u32) -> anyhow::Result<Laid> {
+fn laid_before(folder: &Path, nodes: u32, workers: u32) -> anyhow::Result<ClusterFiles> {
     let configs = |role: &str| -> Vec<PathBuf> {
         let files = (1_u32..).map(|number| folder.join(format!("{role}-{number}/node.toml")));
         files.take_while(|file| file.exists()).collect()
@@ -155,7 +155,7 @@ fn laid_before(folder: &Path, nodes: u32, workers: u32) -> anyhow::Result<Laid> 
         let own = own.and_then(|id| cluster.members.get(&id).cloned());
         internal.push(own.with_context(|| format!("{} has no address", file.display()))?);
     }
-    Ok(Laid {
+    Ok(ClusterFiles {
         configs: [coordinators, proving].concat(),
         internal,
         admin: folder.join("admin"),
@@ -173,7 +173,7 @@ fn free_addresses(count: usize) -> anyhow::Result<Vec<SocketAddr>> {
     let free: Vec<_> = free.take(count).collect();
     ensure!(
         free.len() == count,
-        "{count} ports on {} are not free",
+        "could not find {count} free ports on {}",
         Ipv4Addr::LOCALHOST
     );
     Ok(free)
@@ -233,7 +233,7 @@ fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Pa
     })
 }
 
-fn tell(context: &Context, folder: &Path, laid: &Laid, parts: &[Part]) -> anyhow::Result<()> {
+fn tell(context: &Context, folder: &Path, laid: &ClusterFiles, parts: &[Part]) -> anyhow::Result<()> {
     let internal = |index: usize| laid.internal.get(index);
     let described = parts.iter().enumerate().map(|(index, part)| {
         json!({

@@ -1,4 +1,4 @@
-//! `aureole plugin build`: the component that nodes take, the same bytes from every folder.
+//! `aureole plugin build`: builds a plugin's component. The bytes do not depend on the folder.
 
 use std::path::{Path, PathBuf};
 
@@ -56,7 +56,7 @@ pub(super) fn run(context: &Context, options: &Build) -> anyhow::Result<()> {
 
 /// Says where a component is and what it is called.
 pub(super) fn show(context: &Context, component: &Component, path: &Path) -> anyhow::Result<()> {
-    let path = std::path::absolute(path).context("the current folder is gone")?;
+    let path = std::path::absolute(path).context("the current folder cannot be accessed")?;
     let (bytes, sha256) = (component.bytes.len(), component.sha256());
     let document = json!({
         "package": component.package,

@@ -1,4 +1,4 @@
-//! `aureole plugin check`: everything that a node would say of a component on upload.
+//! `aureole plugin check`: runs on this machine the checks that a node runs on upload.
 
 use std::process::ExitCode;
 
@@ -10,7 +10,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::host::{Answer, Host, Keys, Made, Schemas, nondeterministic};
+use super::host::{Answer, Host, Keys, KeyedCircuit, Schemas, nondeterministic};
 use super::source::Source;
 use crate::commands::{Context, read_json};
 use crate::{print, progress};
@@ -123,8 +123,8 @@ pub(super) async fn steps(
                 code: "lint.wide_integer",
                 item: format!("{document}{place}"),
                 detail:
-                    "JSON numbers end at 64 bits, so a u128 or i128 takes no larger one: make it \
-                         an `aureole_sdk::Decimal`, which is a string of digits there"
+                    "JSON numbers end at 64 bits, so this u128 or i128 cannot receive larger \
+                     values: use `aureole_sdk::Decimal`, which also accepts a string of digits"
                         .to_owned(),
             });
         }
@@ -222,7 +222,7 @@ fn scanned(report: &ScanReport) -> String {
     )
 }
 
-fn recorded(made: &Made) -> String {
+fn recorded(made: &KeyedCircuit) -> String {
     let shape = made.circuit.shape();
     let inputs: Vec<String> = made
         .circuit
@@ -382,7 +382,7 @@ impl Findings {
 
 #[cfg(test)]
 mod tests {
-    //! What the list says. The steps themselves are told in `tests/tests/kit`.
+    //! Tests of the printed report. The checks themselves are tested in `tests/tests/kit`.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -1,10 +1,10 @@
-//! Where a plugin's crate finds the SDK: in its folder `.aureole-sdk`, which this program writes, or
-//! which has links to an Aureole checkout where the author names one.
+//! Provides the SDK in a plugin crate's `.aureole-sdk` folder: a copy written by this program, or
+//! links to an Aureole checkout that the author names.
 //!
-//! The SDK is not on crates.io yet. A path in `Cargo.toml` would be one of this machine, and cargo
-//! puts the absolute path of a package outside the workspace into the names of its symbols, so
-//! that two people's components of the same source would differ. So the SDK stands inside the
-//! crate's folder, at the same place for everybody.
+//! The SDK is not on crates.io yet, and a path to it in `Cargo.toml` would differ between machines.
+//! Cargo puts the absolute path of a package outside the workspace into symbol names, so the same
+//! source would give different components. Therefore the SDK is always at the same path inside the
+//! crate.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -31,7 +31,7 @@ pub(super) fn find(given: &Path) -> anyhow::Result<PathBuf> {
         .find(|folder| folder.join(MARK).is_file())
         .with_context(|| {
             format!(
-                "{} is no Aureole checkout: it has no {MARK}",
+                "{} is not an Aureole checkout: it has no {MARK}",
                 given.display()
             )
         })?;
@@ -66,7 +66,7 @@ pub(super) fn put(folder: &Path, checkout: Option<&Path>) -> anyhow::Result<()> 
     };
     ensure!(
         !place.exists(),
-        "{} is no link: remove it, and links to the checkout take its place",
+        "{} is not a link: remove it, so that it can be replaced with links to the checkout",
         place.display()
     );
     sdk::link(&place, checkout, &package(folder)?)
@@ -75,7 +75,7 @@ pub(super) fn put(folder: &Path, checkout: Option<&Path>) -> anyhow::Result<()> 
 fn manifest(folder: &Path) -> anyhow::Result<String> {
     fs::read_to_string(folder.join("Cargo.toml")).with_context(|| {
         format!(
-            "{} is no crate: could not read its Cargo.toml",
+            "{} is not a crate: could not read its Cargo.toml",
             folder.display()
         )
     })
@@ -96,7 +96,7 @@ fn package(folder: &Path) -> anyhow::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    //! Which folders are checkouts, and what becomes of links and folders in the SDK's place.
+    //! Tests of recognising a checkout, and of existing links and folders at the SDK's path.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -115,7 +115,7 @@ mod tests {
     fn a_folder_that_is_no_checkout_is_named() {
         let folder = tempfile::tempdir().unwrap();
         let error = find(folder.path()).unwrap_err();
-        assert!(error.to_string().contains("no Aureole checkout"), "{error}");
+        assert!(error.to_string().contains("not an Aureole checkout"), "{error}");
     }
 
     #[test]
@@ -159,6 +159,6 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir(folder.path().join(PLACE)).unwrap();
         let error = put(folder.path(), Some(Path::new("/nowhere"))).unwrap_err();
-        assert!(error.to_string().contains("is no link"), "{error}");
+        assert!(error.to_string().contains("is not a link"), "{error}");
     }
 }

@@ -1,4 +1,4 @@
-//! `aureole plugin encode`: a component of a module that another toolchain than cargo made.
+//! `aureole plugin encode`: turns a core module from a toolchain other than cargo into a component.
 
 use std::fs;
 use std::path::PathBuf;
@@ -32,7 +32,7 @@ pub(super) fn run(context: &Context, options: &Encode) -> anyhow::Result<()> {
     let bytes = fs::read(module).with_context(|| format!("could not read {shown}"))?;
     ensure!(
         bytes.starts_with(b"\0asm\x01\0\0\0"),
-        "{shown} is no core WebAssembly module"
+        "{shown} is not a core WebAssembly module"
     );
     let name = module.file_stem().unwrap_or_default().to_string_lossy();
     let component = Component::from_module(&name, bytes)?;

@@ -1,7 +1,7 @@
-//! The author's examples: inputs, and what should become of them.
+//! The author's examples: inputs and their expected results.
 //!
-//! They stand in `examples/*.json` and `aureole-tests.json` of the crate, one or a list of them a
-//! file:
+//! They are in the crate's `examples/*.json` and `aureole-tests.json`. A file has one example or a
+//! list:
 //!
 //! ```json
 //! {"name": "three factors of 30", "params": {"factors": 3}, "input": {"factors": [2, 3, 5]},
@@ -9,7 +9,7 @@
 //! ```
 //!
 //! `expect` is `"proves"`, `{"proves": {NAME: ELEMENT or [ELEMENT…]}}` with public inputs, or
-//! `{"refused": {"code": CODE, "path": POINTER}}`, the path by choice.
+//! `{"refused": {"code": CODE, "path": POINTER}}`. The path is optional.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -68,7 +68,7 @@ pub(super) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
         for (at, example) in list.into_iter().enumerate() {
             examples.push(
                 Example::deserialize(example)
-                    .with_context(|| format!("{shown}: example {at} is none"))?,
+                    .with_context(|| format!("{shown}: example {at} is malformed"))?,
             );
         }
     }
@@ -125,7 +125,7 @@ impl TryFrom<Value> for Expectation {
             }
             Some((word, refused)) if word == "refused" => {
                 let Refused { code, path } = Refused::deserialize(refused)
-                    .context("`refused` takes a `code` and, by choice, a `path`")?;
+                    .context("`refused` takes a `code` and an optional `path`")?;
                 Ok(Self::Refused { code, path })
             }
             _ => bail!(
@@ -149,7 +149,7 @@ impl Elements {
 
 #[cfg(test)]
 mod tests {
-    //! Which files are examples.
+    //! Tests of finding the example files.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -1,4 +1,5 @@
-//! `aureole plugin fuzz`: changes a witness cell by cell and reports what no constraint notices.
+//! `aureole plugin fuzz`: changes a witness cell by cell and reports changes that no constraint
+//! detects.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -276,7 +277,7 @@ fn show(answer: &Answer) {
     }
     if answer.unseen > 0 {
         print::line(format_args!(
-            "{} values were not reached in the time: more --time reaches them",
+            "{} values were not reached within the time limit: raise --time",
             answer.unseen
         ));
     }

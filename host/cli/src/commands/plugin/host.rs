@@ -1,7 +1,8 @@
-//! What a node does with a plugin, on this machine: scan, compile, describe, record, prove, verify.
+//! Runs a node's steps for a plugin on this machine: scan, compile, describe, record, prove,
+//! verify.
 //!
-//! The same sandbox, prover and verifier as a node's, in child processes and with a node's default
-//! limits but for k, which operators choose. What a node would refuse is refused here, with the same
+//! It uses a node's sandbox, prover and verifier in child processes, with the default limits except
+//! for k, which operators choose. A plugin that a node would refuse is refused here with the same
 //! code.
 
 use std::time::{Duration, Instant};
@@ -38,7 +39,7 @@ pub(super) struct Schemas {
 
 /// A circuit with its keys.
 #[derive(Debug)]
-pub(super) struct Made {
+pub(super) struct KeyedCircuit {
     pub(super) params: Value,
     pub(super) circuit: CheckedCircuit,
     pub(super) bytes: Vec<u8>,
@@ -114,7 +115,7 @@ impl Host {
     }
 
     /// Records a circuit, checks it and makes its keys.
-    pub(super) async fn make(&self, params: Value) -> Answer<Made> {
+    pub(super) async fn make(&self, params: Value) -> Answer<KeyedCircuit> {
         let bytes = self.record(&params).await?;
         let circuit = self.check_circuit(&bytes)?;
         let start = Instant::now();
@@ -129,7 +130,7 @@ impl Host {
         let took = start.elapsed();
         let put = self.bench.depot.put(bytes.clone()).await;
         let digest = put.map_err(|error| refused(error.into()))?;
-        Ok(Made {
+        Ok(KeyedCircuit {
             params,
             circuit,
             bytes,
@@ -150,7 +151,8 @@ impl Host {
         let raised = (self.k_max.saturating_add(1)..=K_MAX).contains(&circuit.k);
         circuit.check(&limits).map_err(|refusal| {
             let hint = if raised {
-                "; operators raise it with `k_max` in [limits], and --k-max says so here"
+                "; operators raise it with `k_max` in [limits]; to check for such a node, use \
+                 --k-max"
             } else {
                 ""
             };
@@ -160,7 +162,7 @@ impl Host {
 
     /// Looks for constraints that no input can satisfy: gates and lookups that are enabled on rows without a
     /// region.
-    pub(super) async fn check_provable(&self, made: &Made) -> Answer<()> {
+    pub(super) async fn check_provable(&self, made: &KeyedCircuit) -> Answer<()> {
         let params = made.params.to_string().into_bytes();
         let names = self.bench.sandboxes.annotate(&self.component, &params);
         let names = names.await.map_err(refused)?.value;
@@ -177,7 +179,7 @@ impl Host {
     }
 
     /// Proves an input and verifies the proof.
-    pub(super) async fn prove(&self, made: &Made, input: &Value) -> Answer<Verified> {
+    pub(super) async fn prove(&self, made: &KeyedCircuit, input: &Value) -> Answer<Verified> {
         let params = made.params.to_string().into_bytes();
         let input = Secret::new(input.to_string().into_bytes());
         let sandboxes = &self.bench.sandboxes;
@@ -215,7 +217,7 @@ impl Host {
     /// Proves and verifies, each in a process of its own. Returns the time to verify, too.
     async fn prove_as_node(
         &self,
-        made: &Made,
+        made: &KeyedCircuit,
         params: &[u8],
         witness: &Secret,
     ) -> Answer<(Proved, Duration)> {
@@ -287,8 +289,8 @@ fn check(schema: &Schema, document: &Value, code: &str) -> Answer<()> {
 /// Two answers to the same question that differ: two nodes would disagree about this plugin.
 pub(super) fn nondeterministic(what: &str) -> Problem {
     let detail = format!(
-        "two calls with the same arguments gave different {what}; nothing in a plugin may depend \
-         on anything but its arguments"
+        "two calls with the same arguments gave different {what}; a plugin's results must depend \
+         only on its arguments"
     );
     Problem::new("plugin.nondeterministic", detail)
 }

@@ -1,4 +1,4 @@
-//! `aureole plugin inspect`: what a circuit is made of, and what it costs.
+//! `aureole plugin inspect`: shows a circuit's structure and cost.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -151,7 +151,7 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
             keygen_seconds: keygen.as_secs_f64(),
             prove_seconds: speed.proof(&shape).as_secs_f64(),
             basis: format!(
-                "the key's time {}; a proof's derived: {}",
+                "key time {}; proof time derived: {}",
                 if prepared.is_some() {
                     "measured"
                 } else {

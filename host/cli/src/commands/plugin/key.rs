@@ -49,7 +49,7 @@ pub(super) fn run(context: &Context, verb: &Key) -> anyhow::Result<()> {
         print::line(format_args!("public key  {public}"));
         if matches!(verb, Key::New { .. }) {
             print::line(format_args!(
-                "secret key  {}: keep it, nobody can make it again",
+                "secret key  {}: keep it safe, it cannot be recovered",
                 file.display()
             ));
             print::line(format_args!(
@@ -71,7 +71,7 @@ pub(super) fn sign(file: &Path, digest: &[u8; 32]) -> anyhow::Result<ComponentSi
 
 fn make(file: &Path) -> anyhow::Result<SigningKey> {
     let mut secret = Zeroizing::new([0_u8; 32]);
-    getrandom::fill(&mut *secret).context("the system gives no randomness")?;
+    getrandom::fill(&mut *secret).context("the system returned no random bytes for a key")?;
     let shown = file.display();
     let mut created = fs::OpenOptions::new()
         .write(true)
@@ -97,21 +97,24 @@ fn read(file: &Path) -> anyhow::Result<SigningKey> {
         .mode();
     ensure!(
         mode & 0o077 == 0,
-        "others may read the secret key {shown}: `chmod 600 {shown}`, or make a new one if they did"
+        "other users can read the secret key {shown}: run `chmod 600 {shown}`, or make a new key \
+         if it may have been read"
     );
     let mut secret = Zeroizing::new([0_u8; 32]);
     text.trim()
         .strip_prefix(PREFIX)
         .and_then(|digits| hex::decode_to_slice(digits, &mut *secret).ok())
         .with_context(|| {
-            format!("{shown} is no key: {PREFIX} and 64 hex digits, as `aureole plugin key new` writes it")
+            format!("{shown} is not a key: expected {PREFIX} and 64 hex digits, as `aureole plugin key \
+             new` writes it")
         })?;
     Ok(SigningKey::from_bytes(&secret))
 }
 
 #[cfg(test)]
 mod tests {
-    //! Keys are written once, for their owner alone, and sign what nodes verify.
+    //! Tests that a key is never overwritten, is readable only by its owner, and makes signatures
+    //! that nodes verify.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -163,7 +166,7 @@ mod tests {
             fs::write(&file, text).unwrap();
             fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
             assert!(
-                read(&file).unwrap_err().to_string().contains("is no key"),
+                read(&file).unwrap_err().to_string().contains("is not a key"),
                 "{text}"
             );
         }

@@ -1,4 +1,5 @@
-//! `aureole plugin new`: a crate that compiles, passes its tests and proves at once.
+//! `aureole plugin new`: creates a plugin crate that compiles, passes its tests and proves without
+//! changes.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -202,7 +203,7 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
                 "{name} is in {shown}; the circuit is in src/circuit.rs"
             ));
             print::line(format_args!("  cd {shown}"));
-            print::line("  aureole plugin check   # what a node would say of it");
+            print::line("  aureole plugin check   # what a node checks on upload");
             print::line("  aureole plugin test    # proves the inputs of examples/");
             if let Some(root) = &claimed_by {
                 let folder = std::path::absolute(&folder).unwrap_or_else(|_| folder.clone());
@@ -273,20 +274,20 @@ fn check_name(name: &str) -> anyhow::Result<()> {
         || name.ends_with('-')
     {
         bail!(
-            "`{}` cannot be a plugin's name: 1 to {NAME_MAX} lower-case letters, digits and \
-             dashes, a letter first and no dash last",
+            "`{}` cannot be a plugin's name: use 1 to {NAME_MAX} lower-case letters, digits and \
+             dashes; start with a letter and do not end with a dash",
             name.escape_debug()
         );
     }
     if TAKEN.contains(&name) || name.starts_with("halo2-") {
-        bail!("`{name}` cannot be a crate's name: it is Rust's own or that of a dependency");
+        bail!("`{name}` cannot be a crate's name: it is reserved by Rust or used by a dependency");
     }
     Ok(())
 }
 
 #[cfg(test)]
 mod tests {
-    //! Which names are refused. What becomes of the crate is told in `tests/tests/kit`.
+    //! Tests of refused names. The generated crate is tested in `tests/tests/kit`.
 
     use super::{FILES, FOR_EVM, check_name, for_evm};
 

@@ -1,4 +1,4 @@
-//! `aureole plugin prove`: one proof with a crate's component, with no node.
+//! `aureole plugin prove`: makes one proof with a crate's component, without a node.
 
 use std::path::PathBuf;
 
@@ -47,7 +47,7 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         (Some(name), _) => {
             let folder = source
                 .folder()
-                .context("examples stand in a crate's folder")?;
+                .context("--example needs a crate's folder, not a component file")?;
             let mut examples = examples::read(folder)?;
             let Some(at) = examples.iter().position(|example| example.name == *name) else {
                 let names: Vec<String> = examples.into_iter().map(|example| example.name).collect();

@@ -85,7 +85,7 @@ pub(super) async fn send(
         );
     }
     print::result(context.output, &plugin, |plugin| {
-        let known = if new { "" } else { " (it was here already)" };
+        let known = if new { "" } else { " (already uploaded)" };
         print::line(format_args!("{}{known}", plugin.label()));
         print::plugin(&aureole_client::rest::Plugin {
             params_schema: None,

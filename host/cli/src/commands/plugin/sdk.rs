@@ -1,5 +1,5 @@
-//! The SDK that this program carries, as it stood in the repository that the program was built
-//! from: an author with a released program needs no checkout.
+//! The copy of the SDK that is embedded in this program at build time, so that an author with a
+//! released program needs no checkout.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -82,7 +82,7 @@ fn workspace(manifest: &str, plugin: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    //! What is carried. That plugins are built with it is told in `tests/tests/kit`.
+    //! Tests of the embedded files. Building plugins with them is tested in `tests/tests/kit`.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::super::checkout::MARK;

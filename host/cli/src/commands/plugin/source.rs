@@ -1,4 +1,4 @@
-//! What the commands for authors work on: a component's file, or a crate, which is built first.
+//! The input of the commands for authors: a component file, or a crate, which is built first.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -77,7 +77,7 @@ pub(super) fn build(
     let package = for_evm.as_ref().unwrap_or(package);
     let built = workspace.build(std::slice::from_ref(package), locked)?;
     let Ok([component]) = <[Component; 1]>::try_from(built) else {
-        bail!("cargo built something else than {}", package.name);
+        bail!("cargo did not build {}", package.name);
     };
     // No answer means that no program was built here yet.
     if workspace.planners_differ(package).unwrap_or(false) {

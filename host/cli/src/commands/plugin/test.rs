@@ -1,4 +1,4 @@
-//! `aureole plugin test`: the author's examples in the real sandbox, prover and verifier.
+//! `aureole plugin test`: runs the author's examples in the real sandbox, prover and verifier.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::check::{Findings, steps};
 use super::examples::{self, Elements, Example, Expectation};
-use super::host::{Answer, Host, Made, Schemas};
+use super::host::{Answer, Host, KeyedCircuit, Schemas};
 use super::source::Source;
 use crate::bundle::named_public_inputs;
 use crate::commands::Context;
@@ -58,7 +58,7 @@ struct Bench {
     host: Host,
     schemas: Schemas,
     default_params: Option<Value>,
-    circuits: BTreeMap<String, Made>,
+    circuits: BTreeMap<String, KeyedCircuit>,
 }
 
 /// Runs all examples and prints what became of them.
@@ -222,7 +222,7 @@ fn refused(problem: &Problem) -> String {
 
 #[cfg(test)]
 mod tests {
-    //! The verdicts, each way an example can disappoint.
+    //! Tests of each way in which an example can fail.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -154,7 +154,7 @@ fn split(lines: Vec<Line>) -> Vec<Vec<Line>> {
 
 #[cfg(test)]
 mod tests {
-    //! Files of tasks, cut and refused.
+    //! Tests of splitting and refusing batch files.
 
     use super::{BATCH_BYTES_MAX, read, split};
 

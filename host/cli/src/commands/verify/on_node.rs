@@ -1,7 +1,7 @@
-//! Bundles verified by a node, under the keys that it has.
+//! Verifies bundles on a node, with the node's own keys.
 //!
-//! A bundle names its circuit by digest, a node by id: the node's circuit is looked up by what the
-//! bundle says of its plugin, or what the caller says, and must have the bundle's very bytes.
+//! A bundle names its circuit by digest, a node by id. So the node's circuit is looked up by the
+//! bundle's plugin name or by `--circuit`. Its bytes must equal those in the bundle.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use aureole_client::rest::{
 use aureole_receipts::Digest;
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
-use super::{Judged, check_key};
+use super::{BundleVerdict, check_key};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Manifest};
 use crate::commands::{Context, circuit};
@@ -28,7 +28,7 @@ pub(super) async fn judge(
     context: &Context,
     options: &Verify,
     bundles: Vec<Bundle>,
-) -> anyhow::Result<Vec<Judged>> {
+) -> anyhow::Result<Vec<BundleVerdict>> {
     let client = context.client()?;
     let mut circuits: BTreeMap<String, Circuit> = BTreeMap::new();
     let (mut claims, mut known) = (Claims::new(), Vec::new());
@@ -62,8 +62,8 @@ pub(super) async fn judge(
     let judged = known.into_iter().enumerate();
     let judged = judged.map(|(place, (plugin, manifest))| {
         let verdict = verdicts.get(&place);
-        let verdict = verdict.context("the node gave fewer verdicts than it was asked for")?;
-        Ok(Judged {
+        let verdict = verdict.context("the node returned fewer verdicts than proofs were sent")?;
+        Ok(BundleVerdict {
             valid: verdict.valid,
             revoked: verdict.revoked.clone(),
             reason: verdict.reason.clone(),

@@ -1,7 +1,7 @@
 //! The circuit: the product of private numbers equals a public one.
 //!
-//! Nothing in this file knows of Aureole. It could be proved with stock halo2, and its verifying
-//! key is the same either way.
+//! This file does not depend on Aureole. The circuit could be proved with stock halo2, and its
+//! verifying key is the same either way.
 //!
 //! ```text
 //!   row   running            factor   step

@@ -13,7 +13,7 @@ use crate::circuit::ProductCircuit;
 #[derive(Clone, Copy, Debug)]
 pub struct ProductPlugin;
 
-/// Chooses the circuit: each value of these is one circuit with one key.
+/// Chooses the circuit: each set of parameters has its own circuit and key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Params {
@@ -22,7 +22,7 @@ pub struct Params {
     pub factors: u32,
 }
 
-/// What one proof is made from. Private: it leaves the sandbox as a witness only.
+/// The private input of one proof. It leaves the sandbox only as a witness.
 #[derive(Clone, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Input {
@@ -78,8 +78,9 @@ impl Plugin for ProductPlugin {
             let message = format!("must have {wanted} numbers");
             return Err(Problem::new("/factors", message));
         }
-        // Such a check spares callers a useless proof. It guards nothing: whoever computes a
-        // witness by other means does not run it. What a proof must mean stands in the circuit.
+        // This check only spares callers a useless proof. It is not a constraint: a prover that
+        // computes its witness another way skips it. Everything a proof must guarantee belongs in
+        // the circuit.
         if let Some(at) = input.factors.iter().position(|factor| *factor == 0) {
             return Err(Problem::new(format!("/factors/{at}"), "must not be zero"));
         }
@@ -89,5 +90,5 @@ impl Plugin for ProductPlugin {
     }
 }
 
-// The component's exports; on any other target this is nothing, and the crate a plain library.
+// The component's exports; on other targets this emits nothing, and the crate is a plain library.
 aureole_sdk::export!(ProductPlugin);
