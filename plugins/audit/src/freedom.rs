@@ -2,14 +2,14 @@
 //! constraint.
 //!
 //! Around a good witness the constraints are linear: their derivatives with respect to every
-//! cell form a matrix over the field. Cells joined by copies are one unknown; cells equal to a
-//! fixed one are none. Unknowns minus the matrix's rank is the number of independent directions,
-//! and the author can predict it: one for every field element that an honest prover chooses
-//! freely, none for what comes from a small set (bits, range-checked words, rows of a table) and
-//! none for what is computed. More directions than predicted are a hole.
+//! cell form a matrix over the field. Cells joined by copies count as one unknown; cells equal to a
+//! fixed cell do not count. Unknowns minus the matrix's rank is the number of independent
+//! directions, and the author can predict it: one for every field element that an honest prover
+//! chooses freely, and zero for computed values or values from a small set (bits, range-checked
+//! words, rows of a table). More directions than predicted indicate a soundness hole.
 //!
-//! Public inputs move too. Were they held, they could hide a hole: a value witnessed twice may
-//! be fixed twice by two public results, each from its own copy.
+//! Public inputs move too. Holding them constant could hide a hole: a value witnessed twice may be
+//! fixed twice by two public results, each from its own copy.
 
 mod matrix;
 mod table;

@@ -1,7 +1,7 @@
-//! Changes one value of a good witness at a time and asks halo2's mock prover to notice.
+//! Changes one value of a good witness at a time and checks that halo2's mock prover detects it.
 //!
-//! The circuit is untouched: a floor planner around its own one adds 1 to the cell in question
-//! on its way into the proof system. So any circuit can be tested, gadgets included.
+//! The circuit is untouched: a wrapper around its floor planner adds 1 to the chosen cell as it is
+//! assigned. So any circuit can be tested, gadgets included.
 
 use std::{cell::RefCell, marker::PhantomData};
 

@@ -1,7 +1,7 @@
 //! Circuits that were written for `halo2-axiom` or `halo2-base`, as plugins.
 //!
-//! [`Axiom`] wraps such a circuit, which is then one of zcash's `halo2_proofs` for the SDK, for `MockProver` and
-//! for everything else that takes circuits over [`Fr`](aureole_sdk::bn254::Fr):
+//! [`Axiom`] wraps such a circuit, and presents it as a circuit of zcash's `halo2_proofs` to the
+//! SDK, `MockProver` and other code that takes circuits over [`Fr`](aureole_sdk::bn254::Fr):
 //!
 //! ```text
 //! impl Plugin<Fr> for Votes {
@@ -12,9 +12,9 @@
 //! aureole_sdk::export!(Over<Votes, Fr>);
 //! ```
 //!
-//! Its constraint system is made again with the same columns, queries and order, and what it assigns is handed on
-//! call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped circuit with combined
-//! selectors (`keygen_vk_custom` with `true`).
+//! Its constraint system is rebuilt with the same columns, queries and order, and its assignments
+//! are forwarded call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped
+//! circuit with combined selectors (`keygen_vk_custom` with `true`).
 
 mod randomness;
 mod rows;

@@ -1,4 +1,4 @@
-//! What a circuit gets when it asks the system for random bytes in the sandbox, which has none.
+//! Handles a circuit's requests for random bytes: the sandbox has no source of randomness.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -1,7 +1,8 @@
-//! What a wrapped circuit assigns, handed on call by call.
+//! Forwards the assignments of a wrapped circuit, call by call.
 //!
-//! `halo2_proofs` lets a floor planner write cells directly, but the planner does not know the circuit's type, and
-//! the circuit not the planner's. So the circuit leaves its work as a [`Job`] for [`Planner`], which does it.
+//! `halo2_proofs` lets a floor planner write cells directly, but the planner does not know the
+//! circuit's type, nor does the circuit know the planner's. So the circuit stores its work as a
+//! [`Job`], which [`Planner`] runs.
 
 use std::any::Any as AnyType;
 use std::cell::RefCell;

@@ -1,4 +1,4 @@
-//! The constraint system of a wrapped circuit, made again for `halo2_proofs`.
+//! Rebuilds the constraint system of a wrapped circuit for `halo2_proofs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

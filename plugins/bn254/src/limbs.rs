@@ -1,8 +1,8 @@
 //! Arithmetic on four limbs of 64 bits, least significant first, modulo BN254's scalar field.
 //!
-//! Products are in Montgomery form: `multiply(a, b)` is `a * b / 2^256`. All of it takes the same time
-//! whatever the values are. The sandbox has instructions for 128-bit products and sums, which these become.
-//! Sums of 128 bits that cannot overflow say `wrapping`, because plugins are built with overflow checks.
+//! Products are in Montgomery form: `multiply(a, b)` is `a * b / 2^256`. All operations take
+//! constant time. They compile to the sandbox's instructions for 128-bit products and sums. 128-bit
+//! sums that cannot overflow use `wrapping`, because plugins are built with overflow checks.
 
 /// An integer below 2^256.
 pub(super) type Limbs = [u64; 4];

@@ -1,4 +1,4 @@
-//! Names that make a failed constraint readable; no part of the circuit or its digest.
+//! Names that make a failed constraint readable. They are not part of the circuit or its digest.
 
 use crate::Column;
 

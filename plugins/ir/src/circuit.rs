@@ -31,7 +31,7 @@ pub struct PublicInput {
     pub rows: u32,
 }
 
-/// A circuit as recorded; anybody may have made it. See [`Circuit::check`].
+/// A circuit as recorded. It is untrusted until [`Circuit::check`] accepts it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Circuit {
     /// The proof system.

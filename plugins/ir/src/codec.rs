@@ -3,7 +3,7 @@
 //! An encoding starts with 16 bytes that say what it is and in which version. Numbers are
 //! little-endian and of fixed width, lists and texts carry their length first. Decoding accepts
 //! exactly what encoding makes, never panics, and allocates no more than a small multiple of the
-//! bytes it was given. It says nothing about whether the value makes sense.
+//! bytes it was given. It does not validate the decoded value.
 
 use sha2::{Digest, Sha256};
 
@@ -48,7 +48,7 @@ pub enum DecodeError {
         bytes: u64,
     },
     /// A number that stands for one of several cases stands for none.
-    #[error("{value} is no {what}")]
+    #[error("{value} is not a valid {what}")]
     Tag {
         /// The kind of case.
         what: &'static str,
@@ -65,7 +65,7 @@ pub enum DecodeError {
         what: &'static str,
     },
     /// Flat records do not fill their bytes.
-    #[error("{what} take {bytes} bytes, which is no multiple of {record}")]
+    #[error("{what} take {bytes} bytes, which is not a multiple of {record}")]
     Ragged {
         /// The records.
         what: &'static str,

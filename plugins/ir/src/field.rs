@@ -1,4 +1,4 @@
-//! Field elements as canonical bytes. Arithmetic is the prover's business, not ours.
+//! Field elements as canonical bytes. The arithmetic is in the prover.
 
 use std::fmt;
 

@@ -1,7 +1,7 @@
-//! What is large as flat bytes: the form in which it crosses the sandbox's border.
+//! Large values as flat bytes: the form in which they leave the sandbox.
 //!
-//! Little-endian and without padding. Reading checks lengths only; order, ranges and canonical
-//! field elements are [`Circuit::check`](crate::Circuit::check)'s business.
+//! Little-endian and without padding. Reading checks only lengths.
+//! [`Circuit::check`](crate::Circuit::check) checks order, ranges and canonical field elements.
 
 use crate::{Copy, DecodeError, Denominator, FieldElement, FixedCell, SelectorRow};
 

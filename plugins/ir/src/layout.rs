@@ -1,4 +1,5 @@
-//! What stands in the rows whatever the input: fixed cells, selector activations and copies.
+//! The part of the rows that does not depend on the input: fixed cells, selector activations and
+//! copies.
 
 use crate::FieldElement;
 

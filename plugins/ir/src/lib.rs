@@ -1,10 +1,10 @@
 //! A halo2 circuit as data, independent of the author who wrote it and the prover that uses it.
 //!
 //! [`Circuit`] holds the constraint system, the fixed layout and the public inputs' names;
-//! [`Witness`] the values of one proof. Both have canonical bytes. [`Circuit::check`] turns a
-//! description that anybody may have made into a [`CheckedCircuit`], the only form that a prover
-//! takes. Nothing here computes with field elements, reads a clock or does IO, so the crate
-//! builds for the sandbox and natively alike.
+//! [`Witness`] the values of one proof. Both have canonical bytes. [`Circuit::check`] turns an
+//! untrusted description into a [`CheckedCircuit`], the only form that a prover takes. Nothing here
+//! computes with field elements, reads a clock or does IO, so the crate builds for the sandbox and
+//! natively alike.
 
 mod annotations;
 mod circuit;

@@ -1,7 +1,7 @@
 //! How large a circuit may be, each number with its reason.
 //!
-//! All limits refuse; none waits. They are checked before a number from a plugin is used for an
-//! allocation, a loop or a recursion in halo2.
+//! A circuit that exceeds a limit is refused. The limits are checked before a number from a plugin
+//! is used for an allocation, a loop or a recursion in halo2.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,8 +1,8 @@
-//! What is odd about a circuit that keeps every rule: accepted, and worth a second look.
+//! Lints: warnings about a valid circuit that probably has a mistake.
 //!
-//! A lint is a guess about what the author meant, made from the circuit alone and without
-//! computing with field elements. It refuses nothing, and a circuit without lints is not
-//! sound for that: `aureole plugin fuzz` looks at a witness too.
+//! A lint is a heuristic. It looks only at the circuit and does no field arithmetic. It refuses
+//! nothing, and a circuit without lints may still be unsound: `aureole plugin fuzz` also looks at a
+//! witness.
 
 use serde::Serialize;
 
@@ -96,8 +96,8 @@ fn gates(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
             "lint.gate_never_on",
             item,
             "selectors, or the fixed columns that it is multiplied by, are zero in every row: it \
-             constrains nothing, which is as it should be for a gadget's gate that this circuit does \
-             not use",
+             constrains nothing, which is normal for a gadget's gate that this circuit does not \
+             use",
         ));
     }
     lints

@@ -1,4 +1,4 @@
-//! From a description that anybody may have made to one that a prover may use.
+//! Validates an untrusted circuit, so that a prover may use it.
 //!
 //! Every number is checked before it is used. No check recurses, and none does more work than a
 //! small multiple of the description's own size, which the limits bound first.

@@ -9,8 +9,8 @@
 //!   parent i     0    node          hash          alone?        parent      -> node of the next height
 //! ```
 //!
-//! What it promises: the maker of a proof knew an index up to the last one, and siblings that lead from the leaf at
-//! that index to the root.
+//! The statement: the prover knew an index up to the last one, and siblings that lead from the leaf
+//! at that index to the root.
 //!
 //! - A node is alone, and handed up as it is, if it has the last index of its height and that is even. The
 //!   circuit decides this itself, so a node between leaf and root cannot pass for a leaf.

@@ -1,8 +1,8 @@
 //! The tree outside a circuit.
 //!
-//! In a LeanIMT a node with two children is their hash. A node with a left child only, which stands at the right
-//! edge of the tree, has that child's value: nothing is hashed with zeros, and a tree is as deep as its leaves ask
-//! for. The tree of one leaf has that leaf as its root.
+//! In a LeanIMT a node with two children is their hash. A node with a left child only, which is at
+//! the right edge of the tree, has that child's value: nothing is hashed with zeros, and a tree is
+//! as deep as its leaves require. The tree of one leaf has that leaf as its root.
 
 use aureole_sdk::bn254::{Fr, poseidon};
 

@@ -1,4 +1,4 @@
-//! The circuit: a leaf of 32 bytes stands in a tree with a public root.
+//! The circuit: a leaf of 32 bytes is in a tree with a public root.
 //!
 //! ```text
 //!   region    row   state 0        state 1        state 2
@@ -11,15 +11,15 @@
 //!   hash      H2(left, right)                                         -> node, next step
 //! ```
 //!
-//! What it promises: the maker of a proof knew 32 bytes, an index below 2^depth, and siblings
-//! that lead from the leaf at that index to the root, as `tree.rs` defines it.
+//! The statement: the prover knew 32 bytes, an index below 2^depth, and siblings that lead from the
+//! leaf at that index to the root, as `tree.rs` defines it.
 //!
 //! - Both halves are below 2^128: running sums of 64 two-bit words that end in zero. So the pair
 //!   is 32 bytes and nothing else, and any 32 bytes are a pair.
 //! - The index bit of a step has no cell of its own: it is `z - 2 z'` for two cells of one
-//!   running sum, constrained to be boolean. The sum begins with the index (public by choice)
-//!   and ends in the constant zero, so no other bits fit, and order cannot be changed without
-//!   changing the index. (`CondSwapChip` would witness a bit that nothing ties to an index.)
+//!   running sum, constrained to be boolean. The sum begins with the index (optionally public) and
+//!   ends in the constant zero, so no other bits fit, and order cannot be changed without changing
+//!   the index. (`CondSwapChip` would witness a bit that nothing ties to an index.)
 //! - A sibling is free, which is what a path is. Everything else is copied from where it was
 //!   first witnessed.
 //!

@@ -1,4 +1,4 @@
-//! First-party plugin `merkle`: a leaf of 32 bytes stands in a Merkle tree.
+//! First-party plugin `merkle`: a leaf of 32 bytes is in a Merkle tree.
 //!
 //! - [`MerkleCircuit`] is the circuit, an ordinary `halo2_proofs` one.
 //! - [`Merkle`] is the plugin around it.

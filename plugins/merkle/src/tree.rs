@@ -12,7 +12,7 @@
 //!   `H2(empty, empty)` as everywhere. No leaf with the node 0 can be found: that would be a
 //!   preimage of H3.
 //! - Leaves fill the tree from the left; a leaf's index is its position; bit `i` of the index
-//!   says on which side the path's node stands at height `i` (1: right).
+//!   says on which side the path's node is at height `i` (1: right).
 
 use ff::{Field, PrimeField};
 use halo2_gadgets::poseidon::primitives::{self as poseidon, ConstantLength, P128Pow5T3};

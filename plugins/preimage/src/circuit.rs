@@ -1,16 +1,15 @@
 //! The circuit: Poseidon of two private field elements equals one public one.
 //!
-//! It is an ordinary `halo2_proofs` circuit. Nothing in this file knows of Aureole: it could be
-//! proved with stock halo2, and its verifying key is the same either way.
+//! It is an ordinary `halo2_proofs` circuit. This file does not depend on Aureole: the circuit
+//! could be proved with stock halo2, and its verifying key is the same either way.
 //!
 //! ```text
 //!   advice      message ----> pad and add ----> 36 rows of rounds ----> digest
 //!   instance                                                            digest   (row 0)
 //! ```
 //!
-//! What it promises: a proof exists only if its maker knew a message with that digest. Every
-//! advice cell is tied down by a gate or a copy; `tests/circuit.rs` changes each of them in
-//! turn and expects a refusal.
+//! The statement: the prover knew a message with that digest. Every advice cell is tied down by a
+//! gate or a copy; `tests/circuit.rs` changes each of them in turn and expects a refusal.
 
 use std::fmt;
 

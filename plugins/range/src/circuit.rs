@@ -11,10 +11,10 @@
 //!
 //! below that one Poseidon hash of `value` and `blinding`, copied from the cells above.
 //!
-//! What it promises, for width `b`: `value - lo` and `hi - value` are both integers in
-//! `[0, 2^b)`. All arithmetic is modulo the field's p, about 2^254, and b is at most 128, so for
-//! bounds below 2^128 this is `lo <= value <= hi` over the integers. `lo` and `hi` are public:
-//! who verifies must look at them. Bounds near p act as negative numbers.
+//! The statement, for width `b`: `value - lo` and `hi - value` are both integers in `[0, 2^b)`. All
+//! arithmetic is modulo the field's p, about 2^254, and b is at most 128, so for bounds below 2^128
+//! this is `lo <= value <= hi` over the integers. `lo` and `hi` are public: the verifier must check
+//! them. Bounds near p act as negative numbers.
 //!
 //! No table: words of two bits are checked by a degree-5 gate, below the degree 6 that Poseidon
 //! sets anyway. So 32 bits fit in 2^6 rows and 128 bits in 2^7.

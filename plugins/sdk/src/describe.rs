@@ -1,4 +1,4 @@
-//! What a plugin says of itself, from the constants and types of its trait.
+//! Builds a plugin's description from the constants and types of its trait.
 
 use schemars::{JsonSchema, SchemaGenerator};
 

@@ -1,4 +1,4 @@
-//! The macro that makes a plugin of a crate.
+//! The macro that exports a crate's plugin.
 
 /// Exports a [`Plugin`](crate::Plugin) as a component of the contract in `wit/`.
 ///

@@ -1,4 +1,4 @@
-//! JSON into an author's types; a problem names its place and never shows a value.
+//! Parses JSON into an author's types. An error names the JSON pointer and never shows a value.
 
 use serde::de::DeserializeOwned;
 use serde_path_to_error::{Path, Segment};

@@ -1,6 +1,6 @@
 //! A plugin's calls as the platform makes them, without the sandbox: for tests and for authors.
 //!
-//! The sandbox runs these very functions.
+//! The sandbox runs the same functions.
 
 use aureole_ir as ir;
 use ff::PrimeField;
@@ -44,7 +44,7 @@ pub enum Error {
     },
     /// A public input stands in a column that the circuit does not have.
     #[error(
-        "the public input `{name}` stands in instance column {column}, and the circuit has {columns}"
+        "the public input `{name}` is in instance column {column}, and the circuit has {columns}"
     )]
     NoInstanceColumn {
         /// Its name.
@@ -64,9 +64,9 @@ pub enum Error {
     },
     /// Recorded a second time, the circuit is another one.
     #[error(
-        "the circuit's layout changes from call to call, so no proof fits its key: it may follow the \
-         order of a `HashMap` or `HashSet`, or a value that outlives the circuit; take a `BTreeMap` or a \
-         `Vec`"
+        "the circuit's layout changes from call to call, so no proof fits its key: it may follow \
+         the order of a `HashMap` or `HashSet`, or a value that outlives the circuit; use a \
+         `BTreeMap` or a `Vec`"
     )]
     ChangingCircuit,
     /// The circuit breaks a rule.

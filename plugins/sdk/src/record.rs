@@ -1,7 +1,7 @@
-//! Records any halo2 circuit: what it is, what a proof's witness is, what its regions are called.
-//! The functions that end in `_over` take circuits over any field, the others those over `Fp`.
+//! Records any halo2 circuit: its structure, a proof's witness, and the names of its regions. The
+//! functions that end in `_over` take circuits over any field, the others those over `Fp`.
 //!
-//! The circuit meets the same calls as under stock halo2 (`keygen_vk` for [`circuit`],
+//! The circuit receives the same calls as under stock halo2 (`keygen_vk` for [`circuit`],
 //! `create_proof` for [`witness`], `MockProver` for [`annotations`]), so what is recorded is what
 //! halo2 itself would have made of it.
 
@@ -97,7 +97,7 @@ pub enum RecordError {
         expected: u64,
     },
     /// halo2's debug form is not what this crate was written for.
-    #[error("the constraint system's debug form cannot be read; another halo2_proofs than 0.4?")]
+    #[error("the constraint system's debug form cannot be read; check that halo2_proofs has version 0.4")]
     Debug(#[from] ParseError),
 }
 

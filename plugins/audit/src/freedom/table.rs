@@ -1,4 +1,4 @@
-//! The filled-in circuit: values of every cell, cells that are one by copying, and the value and
+//! The filled-in circuit: the value of every cell, the classes of copied cells, and the value and
 //! derivatives of an expression on a row.
 
 use std::collections::{BTreeMap, BTreeSet};

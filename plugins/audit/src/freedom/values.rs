@@ -1,4 +1,4 @@
-//! The cells' values, column by column, out of a circuit's layout and a witness.
+//! Collects the cells' values, column by column, from a circuit's layout and a witness.
 
 use aureole_ir::{Circuit, FieldElement, Witness};
 use aureole_sdk::CircuitField;

@@ -1,5 +1,4 @@
-//! What can be said of expressions without their values: which are zero, which vary, and which
-//! cells a gate computes.
+//! Static analysis of expressions: which are zero, which vary, and which cells a gate computes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,8 +18,8 @@ pub(super) struct Nodes {
     list: Vec<Expression>,
 }
 
-/// A query whose cell is determined by the others of a constraint, where one of the selectors is
-/// on; everywhere, where there are none.
+/// A query whose cell is determined by a constraint's other cells, on rows where one of the
+/// selectors is on. Without selectors, on every row.
 pub(super) struct Computed {
     pub(super) query: Query,
     pub(super) selectors: Vec<u32>,
@@ -104,9 +103,10 @@ impl Nodes {
             .collect()
     }
 
-    /// The advice queries that a constraint determines: those that it has once, added and not
-    /// multiplied with anything that varies. Where there is none and it relates several, any may be the
-    /// one: a quotient or a sum of points. Where a lookup has several columns, all it reads.
+    /// The advice queries that a constraint determines: those that occur once, added and not
+    /// multiplied by anything that varies. If no query qualifies and the constraint relates
+    /// several, each may be the result, as in a quotient or a sum of points. For a lookup with
+    /// several columns: all queries that it reads.
     pub(super) fn computed(&self, cs: &ConstraintSystem) -> Vec<Computed> {
         let mut computed = Vec::new();
         for constraint in cs.gates.iter().flat_map(|gate| &gate.constraints) {

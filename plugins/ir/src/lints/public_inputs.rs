@@ -1,13 +1,13 @@
-//! Public inputs that nothing binds, and those that repeat a value which nobody computed.
+//! Finds public inputs that are unconstrained, or that expose a cell which no gate computes.
 
 use std::collections::BTreeSet;
 
 use super::{Lint, Nodes, expressions::Computed};
 use crate::{CheckedCircuit, Circuit, ColumnKind, SelectorRow};
 
-/// What is looked at for one public input: copies, and constraints that may compute a cell. 65,536:
-/// sixteen for each cell of the longest, and all 64 inputs together take under a second. Whoever copies
-/// more often is left alone.
+/// The most copies and constraints that are examined for one public input. 65,536 is sixteen for
+/// each cell of the longest input, and all 64 inputs together take under a second. An input that
+/// needs more gets no lint.
 const STEPS_MAX: usize = 1 << 16;
 
 /// A cell under equality constraints: position in the permutation, and row.
@@ -67,9 +67,8 @@ pub(super) fn lints(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
             lints.push(Lint::new(
                 "lint.public_input_free",
                 item(),
-                "it repeats a cell that no gate computes from others: whoever verifies a proof \
-                 reads a value of the input as it was given, which is right for what is meant to \
-                 be public and wrong for a secret",
+                "it repeats a cell that no gate computes from others, so every verifier sees \
+                 this input value unchanged: make sure that it is not a secret",
             ));
         }
     }

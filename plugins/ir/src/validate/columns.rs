@@ -107,7 +107,7 @@ pub(super) fn queries(cs: &ConstraintSystem, rows: &Rows, limits: &Limits) -> Re
                 return Err(Refusal::new(
                     refusal::COLUMN,
                     item(),
-                    format!("rotation {} stands in the list already", query.rotation),
+                    format!("rotation {} is already in the list", query.rotation),
                 ));
             }
         }
@@ -132,7 +132,7 @@ pub(super) fn permutation(cs: &ConstraintSystem) -> Result<(), Refusal> {
             return Err(Refusal::new(
                 refusal::COLUMN,
                 item(),
-                "the column stands in the permutation already",
+                "the column is already in the permutation",
             ));
         }
         let current = Query {
@@ -154,7 +154,7 @@ pub(super) fn permutation(cs: &ConstraintSystem) -> Result<(), Refusal> {
             return Err(Refusal::new(
                 refusal::COLUMN,
                 item(),
-                "the column stands in the list already",
+                "the column is already in the list",
             ));
         }
         let fixed = Column {

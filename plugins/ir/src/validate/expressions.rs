@@ -134,7 +134,7 @@ fn node(
                 return Err(Refusal::new(
                     refusal::SELECTOR,
                     item(),
-                    "a simple selector stands in a sum; halo2 may combine it with others, so it \
+                    "a simple selector is used in a sum; halo2 may combine it with others, so it \
                      may only be a factor: use a complex selector",
                 ));
             }
@@ -146,7 +146,7 @@ fn node(
                 return Err(Refusal::new(
                     refusal::SELECTOR,
                     item(),
-                    "two simple selectors stand in one product: use complex selectors",
+                    "two simple selectors are used in one product: use complex selectors",
                 ));
             }
             Ok(left.with(right, left.degree.saturating_add(right.degree)))
@@ -223,7 +223,7 @@ fn lookups(
             return Err(Refusal::new(
                 refusal::LOOKUP,
                 item(),
-                format!("{inputs} inputs and {table} table columns: as many of each are needed"),
+                format!("{inputs} inputs and {table} table columns: the numbers must be equal"),
             ));
         }
         if inputs > limits.lookup_columns_max {
@@ -242,7 +242,7 @@ fn lookups(
                 return Err(Refusal::new(
                     refusal::SELECTOR,
                     item(),
-                    "a simple selector stands in a lookup: use a complex selector",
+                    "a simple selector is used in a lookup: use a complex selector",
                 ));
             }
             input_degree = input_degree.max(node.degree);

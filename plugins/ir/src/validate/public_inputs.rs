@@ -52,7 +52,7 @@ pub(super) fn check(circuit: &Circuit, rows: &Rows, limits: &Limits) -> Result<V
             return Err(Refusal::new(
                 refusal::PUBLIC_INPUTS,
                 item(),
-                "it takes no row; one is the least",
+                "it has no rows; at least one is needed",
             ));
         }
         total += u64::from(input.rows);

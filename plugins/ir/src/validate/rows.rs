@@ -109,7 +109,7 @@ pub(super) fn domain(
             "columns in extended form",
             format!(
                 "{columns} columns of 2^{extended_k} points take {extended_bytes} bytes, above \
-                 the limit of {}; a smaller k or degree or fewer columns would do",
+                 the limit of {}; use a smaller k, a lower degree or fewer columns",
                 limits.extended_bytes_max
             ),
         ));

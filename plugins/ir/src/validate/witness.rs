@@ -1,5 +1,5 @@
-//! A witness against its circuit: shape and canonical values. Whether it satisfies the circuit
-//! is the prover's business. Messages name places, never values.
+//! Validates a witness's shape and canonical values against its circuit. The prover checks whether
+//! it satisfies the constraints. Messages name cells, never their values.
 
 use super::count;
 use crate::refusal::{self, Refusal};

@@ -1,4 +1,5 @@
-//! Our types as the contract's: records where it is small, flat bytes where it is large.
+//! Converts our types to those of the WIT contract: records for small values, flat bytes for large
+//! ones.
 
 use super::{Description, Problem, ir, types};
 

@@ -1,5 +1,5 @@
-//! The one `Assignment` of this crate: what halo2 calls while it lays a circuit out, without the
-//! type parameters, and with nothing to do where a recorder does not care.
+//! This crate's only `Assignment`, which halo2 calls while it lays out a circuit. It forwards the
+//! calls to a recorder without type parameters; calls that a recorder does not need do nothing.
 
 use ff::Field;
 use halo2_proofs::{
@@ -31,7 +31,7 @@ pub(super) trait Recorder<F: Field> {
     ) {
     }
 
-    /// Unknown to whoever has no instance.
+    /// Unknown by default, for recorders without instance values.
     fn instance(&self, _column: Column<Instance>, _row: usize) -> Result<Value<F>, Error> {
         Ok(Value::unknown())
     }

@@ -1,8 +1,8 @@
-//! A constraint system out of its `Debug` form.
+//! Parses a constraint system from its `Debug` form.
 //!
-//! halo2 keeps the fields to itself, but derives `Debug`, and hashes that very form into every
-//! verifying key: it cannot drift without every key in the ecosystem changing. Fields that are
-//! not needed are passed over by name, and the figures halo2 does tell are compared.
+//! halo2 keeps the fields private but derives `Debug`, and hashes that form into every verifying
+//! key. So the form cannot change without changing every key. Fields that are not needed are
+//! skipped by name, and the result is compared with the counts that halo2 does expose.
 
 use std::collections::HashMap;
 

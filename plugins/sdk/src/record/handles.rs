@@ -1,8 +1,8 @@
 //! Column and selector handles by index, and back.
 //!
-//! halo2 keeps a handle's index to itself. Handles are equal by index, so a scratch constraint
-//! system yields the same ones, and they are ordered, so a binary search among ten or so finds
-//! the index: nothing is hashed or formatted for a cell.
+//! halo2 keeps a handle's index private. Handles are equal by index, so a scratch constraint system
+//! yields the same ones, and they are ordered, so a binary search among ten or so finds the index:
+//! nothing is hashed or formatted for a cell.
 
 use std::collections::HashMap;
 

@@ -137,7 +137,7 @@ impl<F: CircuitField> Recorder<F> for Layout<'_, F> {
         row: usize,
         _: impl FnOnce() -> Value<Assigned<F>>,
     ) -> Result<(), Error> {
-        // The value is not asked for: there is none.
+        // Does not evaluate the value: there is no witness here.
         self.row(row).map(|_| ())
     }
 

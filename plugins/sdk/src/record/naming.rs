@@ -1,5 +1,5 @@
-//! The recorder of what the author calls one advice cell. It runs when the cell has no value, and on a
-//! circuit without a witness: names that a witness went into are never made.
+//! Records the author's name for one advice cell. It runs when that cell has no value, and on a
+//! circuit without a witness, so a name never contains witness data.
 
 use ff::Field;
 use halo2_proofs::{

@@ -1,11 +1,11 @@
 //! The recorder of a witness: what `create_proof` keeps.
 //!
-//! It runs once a proof. A cell costs a binary search among the columns and one store; values
-//! become bytes at the end, in one pass.
+//! It runs once for each proof. A cell costs a binary search among the columns and one store;
+//! values become bytes at the end, in one pass.
 //!
-//! A sandbox's memory only grows: what was taken once counts until the call has ended. So values stand
-//! in blocks that never move, without room for the denominators that few of them have, and a witness
-//! takes twice its bytes here: the blocks, and the result.
+//! A sandbox's memory only grows: every allocation counts until the call ends. So values are stored
+//! in blocks that never move, without room for the denominators that few of them have, and a
+//! witness takes twice its bytes here: the blocks, and the result.
 
 use aureole_ir as ir;
 use halo2_proofs::{
@@ -38,7 +38,8 @@ struct Values<F> {
     /// Numerators; all blocks but the last are full.
     blocks: Vec<Vec<F>>,
     rows: usize,
-    /// By row, in the order of assignment: the last of a row counts, and may be that there is none.
+    /// By row, in the order of assignment. The last entry for a row wins; it may say that the row
+    /// has no denominator.
     denominators: Vec<(u32, Option<F>)>,
 }
 

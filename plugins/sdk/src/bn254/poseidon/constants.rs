@@ -1,5 +1,5 @@
-//! The constants of circomlib's Poseidon for a state of three elements: canonical integers in hex, and what the
-//! compiler makes of them. Computing them takes a sandbox half a second.
+//! The constants of circomlib's Poseidon for a state of three elements: canonical integers in hex,
+//! converted at compile time. Computing them in the sandbox would take half a second.
 
 use super::super::Fr;
 use super::WIDTH;
