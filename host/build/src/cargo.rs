@@ -1,4 +1,4 @@
-//! Cargo and rustc, without what their caller's environment would change in a build.
+//! Runs cargo and rustc without the environment variables that would change a build.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -45,7 +45,7 @@ fn is_scrubbed(name: &OsString) -> bool {
     starts(&SCRUBBED) && !starts(&KEPT)
 }
 
-/// Runs a program with its output shown to whoever waits for it.
+/// Runs a program and shows its output to the user.
 pub(crate) fn shown(command: &mut Command, program: &'static str) -> Result<(), Error> {
     let status = command
         .status()
@@ -94,7 +94,7 @@ fn title(command: &Command) -> String {
 
 #[cfg(test)]
 mod tests {
-    //! What a build sees of its caller.
+    //! Tests of which environment variables reach a build.
 
     use super::is_scrubbed;
 

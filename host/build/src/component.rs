@@ -112,7 +112,7 @@ fn encode(module: &[u8]) -> Result<Vec<u8>, Cause> {
 
 #[cfg(test)]
 mod tests {
-    //! What becomes of modules that are no plugins.
+    //! Tests of modules that are not plugins.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -1,4 +1,4 @@
-//! What can go wrong between a crate and its component.
+//! Errors of building a component from a crate.
 
 use std::io;
 use std::path::PathBuf;
@@ -32,7 +32,7 @@ pub enum Error {
         detail: String,
     },
     /// A program of the toolchain answered something else than it should.
-    #[error("`{command}` answered what cannot be read: {detail}")]
+    #[error("the output of `{command}` cannot be read: {detail}")]
     Answer {
         /// What was run.
         command: &'static str,

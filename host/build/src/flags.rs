@@ -1,4 +1,4 @@
-//! What guests are compiled with.
+//! The compiler flags for plugins.
 
 use std::path::{Path, PathBuf};
 
@@ -85,7 +85,7 @@ fn cargo_home() -> Result<PathBuf, Error> {
 
 #[cfg(test)]
 mod tests {
-    //! What reaches a compiler.
+    //! Tests of the flags that reach the compiler.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{line, rustflags};

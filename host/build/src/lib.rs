@@ -1,4 +1,4 @@
-//! From a plugin's crate to the component that a node takes.
+//! Builds a plugin's crate into a component that nodes accept.
 //!
 //! ```text
 //! crate ── cargo, wasm32-unknown-unknown ──▸ module ── wit-component ──▸ Component: bytes, digest
@@ -6,12 +6,12 @@
 //!          own profile, remapped paths
 //! ```
 //!
-//! Of a module in another language `Component::from_module` makes a component as well.
+//! `Component::from_module` makes a component from a module written in another language.
 //!
 //! The bytes depend on the sources, the lock file and the toolchain only: not on the folder, the
-//! user, the environment or cargo's configuration files. So the source of a plugin
-//! shows, by its digest, that a node runs just that. `aureole plugin build` and
-//! `cargo xtask plugins` both build with this.
+//! user, the environment or cargo's configuration files. So rebuilding a plugin and comparing
+//! digests shows that a node runs exactly that source. `aureole plugin build` and `cargo xtask
+//! plugins` both build with this.
 
 mod cargo;
 mod component;

@@ -1,10 +1,10 @@
 //! `cargo xtask plugins`: builds the plugins of this repository, as an author builds one of theirs.
 //!
 //! A plugin is a package of a folder (`plugins/`, or `tests/fixtures/` for those that tests need)
-//! with a `cdylib`; there is no list to forget one in. One plugin is in C: its module is committed,
+//! with a `cdylib`, so no list has to be maintained. One plugin is in C: its module is committed,
 //! because not every machine has a compiler for it, and compiled again where there is one.
 //!
-//! A program of its own, because what it needs would be compiled before every other task.
+//! This is a separate program, so that other xtask commands need not compile its dependencies.
 
 use std::fmt;
 use std::fs;

@@ -43,7 +43,7 @@ impl Workspace {
 
 #[cfg(test)]
 mod tests {
-    //! Cargo decides which features a build has, so these ask a real one.
+    //! These tests run the real cargo, because it decides which features a build has.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::fs;

@@ -1,4 +1,4 @@
-//! Mends code that the compiler gets wrong: the upper half of 128-bit arithmetic.
+//! Repairs a miscompilation of the upper half of 128-bit arithmetic.
 //!
 //! Plugins are compiled with instructions such as `i64.mul_wide_u`, which have two results; field arithmetic is
 //! several times slower without them. LLVM 22, which Rust 1.95 has, sometimes reads the second result too early:
@@ -11,9 +11,9 @@
 //! ```
 //!
 //! So `(x >> 64) as u64 ^ x as u64 >> 3` of a `u128`, or a checked product of two `i64`, came out wrong in the
-//! sandbox alone. (Reported as <https://github.com/llvm/llvm-project/issues/199910>.) Such a read is told apart from
-//! right code: two values that are needed at the same time never share a local. Each one is repeated where the
-//! value is there; a module without one stays as it is.
+//! sandbox alone. (Reported as <https://github.com/llvm/llvm-project/issues/199910>.) Such a read
+//! can be recognised, because in correct code two live values never share a local. Each such read
+//! is repeated once the value is available. A module without such reads is unchanged.
 
 use wasm_encoder::{Encode as _, Instruction, ValType};
 use wasmparser::{
@@ -178,7 +178,8 @@ impl Spare {
 
 #[cfg(test)]
 mod tests {
-    //! What is repeated. That plugins compute what native code does is told in `host/runtime/tests`.
+    //! Tests of which reads are repeated. `host/runtime/tests` checks that plugins compute the same
+    //! as native code.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::mend;

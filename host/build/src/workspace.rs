@@ -142,10 +142,10 @@ impl Workspace {
         &self.components_dir
     }
 
-    /// The plugins that stand in a folder or below it, by name.
+    /// The plugins in a folder or below it, by name.
     ///
     /// # Errors
-    /// [`Error::NoPlugin`] when there is none.
+    /// [`Error::NoPlugin`] if the folder has no plugin.
     pub fn plugins_in(&self, folder: &Path) -> Result<Vec<Package>, Error> {
         let absolute = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
         let canonical = absolute.canonicalize().unwrap_or(absolute);
@@ -304,7 +304,7 @@ impl Package {
 
 #[cfg(test)]
 mod tests {
-    //! Which packages are plugins.
+    //! Tests of which packages count as plugins.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

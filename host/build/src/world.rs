@@ -1,4 +1,5 @@
-//! The plugins' world, for modules that do not carry it: those of other languages than Rust.
+//! The plugins' WIT world, for modules that do not embed it: those written in other languages than
+//! Rust.
 
 use wasmparser::{Parser, Payload};
 use wit_component::{StringEncoding, embed_component_metadata};
@@ -30,7 +31,7 @@ const VERSIONS: [Version; 2] = [
     },
 ];
 
-/// Appends the section that says which world a module implements, where there is none.
+/// Appends the section that names a module's world, if it is missing.
 pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
     if names_world(module) {
         return Ok(());
@@ -105,7 +106,7 @@ fn sized(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
 
 #[cfg(test)]
 mod tests {
-    //! Which modules say what they are.
+    //! Tests of which modules declare their world.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -570,7 +570,7 @@ def verify_webhook(secret, headers, body, tolerance=300.0, now=None):
     key = base64.b64decode(secret[len("whsec_") :])
     signed = message.encode() + b"." + stamp.encode() + b"." + body
     expected = "v1," + base64.b64encode(hmac.new(key, signed, hashlib.sha256).digest()).decode()
-    # As bytes: of texts only plain ones can be compared so, and anybody can send others.
+    # Compare bytes: compare_digest accepts only ASCII strings, and a sender can send any text.
     if not any(hmac.compare_digest(expected.encode(), given.encode()) for given in signatures):
         raise ValueError("the signature is invalid for this secret")
     return json.loads(body)
@@ -605,7 +605,7 @@ def _refusal(refusal):
         problem = None
     if not isinstance(problem, dict):
         message = "status %d, and the answer does not come from an Aureole node" % refusal.code
-        # Something between answered: not worth another try unless it says so by its status.
+        # A proxy answered instead of the node: retry only if its status is a temporary one.
         return AureoleError(message, None, refusal.code, None, retry_after)
     message = problem.get("detail") or problem.get("title") or "status %d" % refusal.code
     code = problem.get("code")

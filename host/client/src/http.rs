@@ -372,7 +372,8 @@ impl Answer {
 
 #[cfg(test)]
 mod tests {
-    //! Whose requests no proxy is asked to carry, and who is shown the key of a node's folder.
+    //! Tests of which requests bypass a proxy, and which hosts may receive the key from a node's
+    //! folder.
 
     use super::is_loopback;
 

@@ -102,7 +102,7 @@ impl Parser {
 
 #[cfg(test)]
 mod tests {
-    //! Streams cut at every place.
+    //! Tests of streams split at every position.
 
     use super::{EVENT_MAX, Parser, ServerEvent};
 

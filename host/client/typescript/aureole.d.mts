@@ -64,7 +64,7 @@ export interface ContractCost {
   calldata_bytes: number;
   gas: number;
   params_digest: string;
-  /** Whether anybody can forge proofs: the node was started with `--unsafe-setup`. */
+  /** Whether proofs can be forged: the node was started with `--unsafe-setup`. */
   forgeable: boolean;
 }
 

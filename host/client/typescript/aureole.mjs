@@ -11,7 +11,7 @@
 const ANSWER_MAX = 256 * 1024 * 1024;
 /** The longest wait of one request, because proxies close connections after a minute. Longer waits take several. */
 const WAIT_MAX = 50_000;
-/** How long a call may take that works before it answers. */
+/** The timeout of calls that do long work before they answer. */
 const WORK_MAX = 60_000;
 const POLL = 20_000;
 const EVENT_MAX = 1024 * 1024;
@@ -211,7 +211,7 @@ export class Aureole {
         for await (const { event, id, data } of this.#stream(path, last, end, signal)) {
           const told = JSON.parse(data);
           if (event === "problem") throw new AureoleError(told.detail, { ...told, problem: told });
-          // The node stops, or this reader was too slow: it comes again.
+          // The node is stopping, or this reader was too slow: reconnect.
           if (event !== "task") break;
           [last, turn] = [id, 0];
           yield told;
@@ -505,7 +505,7 @@ export class Aureole {
 
   async #open(method, place, fields, body, timeout, limit, signal, use) {
     if (this.#key !== undefined) fields.authorization = `Bearer ${this.#key}`;
-    // A browser's own is no method of this object, and refuses to be called as one.
+    // A browser's `fetch` throws if it is called as a method of this object.
     const fetch = this.#fetch;
     let answer;
     let bytes;
@@ -533,10 +533,10 @@ export class Aureole {
 /**
  * Checks the signature of a webhook event and returns the event. `headers` is a `Headers`, or an object of a request's
  * fields, such as Node's; `body` its bytes or text as they came. The caller ignores an event whose
- * `webhook-id` it has had.
+ * `webhook-id` it has already seen.
  */
 export async function verifyWebhook(secret, headers, body, { tolerance = 300_000, now = Date.now() } = {}) {
-  // Of the others some can stand in no `Headers`, such as HTTP/2's `:path`.
+  // Some other fields are invalid in a `Headers`, such as HTTP/2's `:path`.
   const given = headers[Symbol.iterator] ? [...headers] : Object.entries(headers);
   const fields = new Headers(given.filter(([name]) => /^webhook-/i.test(name)));
   const id = fields.get("webhook-id");
@@ -595,7 +595,7 @@ function written(value, path = "") {
   return `{${given.map(([name, field]) => `${JSON.stringify(name)}:${field}`)}}`;
 }
 
-/** A body as it comes. Not every browser goes through a stream by itself. */
+/** The chunks of a body. Not every browser can iterate over a stream. */
 async function* parts(body) {
   if (!body) return;
   const reader = body.getReader();

@@ -1,7 +1,7 @@
-//! The numbers of this room, each with its reason.
+//! The limits of this crate, each with its reason.
 
 /// Characters of a formula, and of each of its parts. A Poseidon round has under a thousand; a
-/// longer text is read by nobody, so a part of it becomes `(...)`.
+/// longer text is unreadable, so a part of it becomes `(...)`.
 pub(crate) const FORMULA_CHARS_MAX: usize = 2000;
 
 /// Nodes of one expression that is written out: with the limit above, 40 MB of text at the worst.

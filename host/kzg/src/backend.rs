@@ -44,7 +44,7 @@ pub trait ParamsSource: fmt::Debug + Send + Sync {
     fn get(&self, k: u32) -> Result<Arc<Params<Self::Origin>>, crate::Error>;
 }
 
-/// Parameters whose secret everybody knows: for trials, without a ceremony's file.
+/// Parameters with a publicly known secret: for testing without a ceremony's file.
 #[derive(Debug, Default)]
 pub struct UnsafeSetup(Mutex<BTreeMap<u32, Arc<Params<Forgeable>>>>);
 

@@ -1,8 +1,8 @@
-//! The public parameters: powers of a secret that has to be lost.
+//! The public parameters: powers of a secret that must be destroyed.
 //!
 //! They come from a ceremony, and a user brings the file: a `.ptau` file as snarkjs has them, or one in
-//! halo2's own form. The secret would allow forged proofs, so [`Params`] can only be had from a known
-//! ceremony's file. Parameters that this process made itself are of another type,
+//! halo2's own form. The secret would allow forged proofs, so [`Params`] can only be loaded from a
+//! known ceremony's file. Parameters that this process made itself are of another type,
 //! `Params<Forgeable>`, and so is every key made with them.
 
 mod dir;
@@ -59,8 +59,8 @@ pub trait Origin: Copy + fmt::Debug + Send + Sync {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ParamsDigest(pub [u8; 32]);
 
-/// Draws the same each time.
-struct Known;
+/// Returns the same bytes each time.
+struct FixedRng;
 
 /// The powers of a secret, in both groups.
 struct Powers {
@@ -116,14 +116,14 @@ impl Params {
 }
 
 impl Params<Forgeable> {
-    /// Makes parameters whose secret everybody knows. They are the same each time, so other processes need
-    /// not be told them, and proofs made with them are recognized by their digest.
+    /// Makes parameters with a publicly known secret. They are the same each time, so other
+    /// processes can make them too, and proofs made with them are recognized by their digest.
     ///
     /// # Errors
     /// [`Error::K`].
     pub fn make_forgeable(k: u32) -> Result<Self, Error> {
         check_k(k)?;
-        Ok(Self::new(ParamsKZG::setup(k, Known), Forgeable))
+        Ok(Self::new(ParamsKZG::setup(k, FixedRng), Forgeable))
     }
 }
 
@@ -236,9 +236,9 @@ fn at(action: &'static str) -> impl FnOnce(io::Error) -> ParamsFault {
     move |source| ParamsFault::Io { action, source }
 }
 
-// === impl Known ===
+// === impl FixedRng ===
 
-impl RngCore for Known {
+impl RngCore for FixedRng {
     fn next_u32(&mut self) -> u32 {
         7
     }

@@ -1,4 +1,4 @@
-//! The author's circuit again, as a native `plonk::Circuit`, over whichever field it has.
+//! Rebuilds the author's circuit as a native `plonk::Circuit`, generic over the field.
 //!
 //! halo2-axiom hands a circuit's parameters to its `configure`, so the description travels there. All its
 //! regions start at the first row, so one of them writes each recorded cell where it was.

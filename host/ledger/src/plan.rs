@@ -1,5 +1,5 @@
-//! What the leader should do now: [`plan`]. It decides, [`State::apply`](crate::State::apply)
-//! decides again: a plan made on an old state is refused, never wrong.
+//! [`plan`] decides what the leader should do now. [`State::apply`](crate::State::apply) checks
+//! each decision again, so a plan made on an old state is refused and does no harm.
 //!
 //! - Tenants share by weight (`commands/shares.rs`): one that submits many tasks delays another
 //!   tenant's first task by the end of one running task at most.
@@ -15,7 +15,8 @@
 //! - A straggler near its deadline gets a second attempt on another worker, from slots that no other
 //!   task needs.
 //!
-//! A plan costs what it does: the queue is read from its heads, workers and tenants once each.
+//! The cost of planning grows with the plan, not the queue: only the heads of the queues are read,
+//! and each worker and tenant once.
 
 use crate::commands::{ExpireLease, ExpireTask, LeaseTask, RefuseTask, ReserveWorker};
 use crate::fair::{Candidate, FairQueue};

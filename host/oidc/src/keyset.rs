@@ -104,7 +104,7 @@ fn algorithms(parameters: &AlgorithmParameters) -> Option<Vec<Algorithm>> {
 
 #[cfg(test)]
 mod tests {
-    //! Of a set only those keys count that could have signed a token for us.
+    //! Tests that only keys which could have signed a token for us are selected.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};

@@ -1,8 +1,8 @@
 //! Checks tokens of an identity provider and reads their claims.
 //!
 //! An [`Issuer`] follows [`Rules`] from the configuration: it finds the provider's keys by OpenID
-//! Connect Discovery, and checks a token's signature, issuer, audience and times. What tenant and role
-//! a [`Bearer`] has is for others to decide.
+//! Connect Discovery, and checks a token's signature, issuer, audience and times. The caller maps a
+//! [`Bearer`] to a tenant and role.
 
 mod fetch;
 mod issuer;

@@ -51,7 +51,7 @@ pub struct ContractCost {
     pub gas: u64,
     /// SHA-256 of the public parameters, in hex.
     pub params_digest: String,
-    /// The parameters' secret is known: anybody can forge proofs.
+    /// The parameters' secret is known: proofs can be forged.
     pub forgeable: bool,
 }
 

@@ -44,7 +44,7 @@ pub struct Failure {
 pub struct Cell {
     /// Which.
     #[serde(flatten)]
-    pub place: Place,
+    pub place: CellLocation,
     /// How it is called in a formula: `a0`, `f1`, `i0`, with `[+1]` for the row below.
     pub name: String,
     /// What it holds. Absent unless values were asked for.
@@ -103,9 +103,9 @@ pub enum Fault {
     /// Two cells that must be equal are not.
     Copy {
         /// One cell.
-        left: Place,
+        left: CellLocation,
         /// The other.
-        right: Place,
+        right: CellLocation,
     },
     /// The witness cannot be looked at: its shape is wrong.
     Malformed {
@@ -118,7 +118,7 @@ pub enum Fault {
 
 /// A cell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Place {
+pub struct CellLocation {
     /// `advice`, `fixed` or `instance`.
     pub kind: String,
     /// Index of the column among those of its kind.
@@ -164,7 +164,7 @@ impl Unsatisfied {
 // === impl Cell ===
 
 impl Cell {
-    pub(crate) fn new(place: Place, rotation: i32, value: Option<CellValue>) -> Self {
+    pub(crate) fn new(place: CellLocation, rotation: i32, value: Option<CellValue>) -> Self {
         let kind = place.kind.chars().next().unwrap_or('?');
         let column = place.column;
         let name = match rotation {
@@ -287,9 +287,9 @@ impl fmt::Display for Fault {
     }
 }
 
-// === impl Place ===
+// === impl CellLocation ===
 
-impl Place {
+impl CellLocation {
     pub(crate) fn new(column: Column, row: u32, public_input: Option<String>) -> Self {
         let kind = match column.kind {
             ColumnKind::Advice => "advice",
@@ -305,7 +305,7 @@ impl Place {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for CellLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(name) = &self.public_input {
             write!(f, "public input '{name}' (")?;

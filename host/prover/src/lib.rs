@@ -10,15 +10,15 @@
 //!                    diagnose ──▶ Vec<Failure>          exact lengths ──▶ Verdict
 //! ```
 //!
-//! [`Halo2Ipa`] is the door: it is synchronous, shared by reference between threads, and keeps
-//! its keys within a byte budget. What it promises:
+//! [`Halo2Ipa`] is the entry point: it is synchronous, shared by reference between threads, and
+//! keeps its keys within a byte budget. What it promises:
 //!
 //! - The verifying key equals, byte for byte in its pinned form, the one that stock halo2 makes
 //!   of the author's own circuit, so proofs are exchangeable with native code.
 //! - Proofs and public inputs have one exact length, checked before anything is verified.
 //! - Blinding is the operating system's randomness; nothing here takes a seed.
 //! - A panic inside halo2 is an error, never an unwinding caller; no failure shows a value unless
-//!   [`explain`] was told so.
+//!   [`explain`] was asked to include values.
 //!
 //! It never opens a socket and touches no file but the public parameters in [`ParamsDir`].
 
@@ -51,7 +51,7 @@ pub use check::{
 };
 pub use error::Error;
 pub use estimate::{Estimate, estimate, verifying_bytes};
-pub use failure::{Cell, CellValue, Failure, Fault, Place, RegionRow, Unsatisfied, Values};
+pub use failure::{Cell, CellValue, Failure, Fault, CellLocation, RegionRow, Unsatisfied, Values};
 pub use halo2_ipa::{Assigned, Halo2Ipa};
 pub use keys::{CRATES, KEY_DOMAIN, KeyDigest, ProvingKeys, VerifyingKeys};
 pub use limits::{BATCH_MAX, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, K_MAX};

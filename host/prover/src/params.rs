@@ -103,7 +103,7 @@ impl ParamsDir {
             && ordinates.is_news()
             && let Err(error) = self.write(&path, &ordinates.to_bytes())
         {
-            tracing::debug!(k, %error, "the points' second coordinates are not kept");
+            tracing::debug!(k, %error, "could not store the points' y coordinates");
         }
         params
     }
@@ -160,7 +160,7 @@ impl ParamsDir {
         // Processes that start together share the directory: the second finds what the first has made.
         let turn = fs::File::open(&self.dir).map_err(at("open", &self.dir))?;
         if let Err(error) = turn.lock() {
-            tracing::debug!(%error, "no locks here: several may make the same parameters");
+            tracing::debug!(%error, "file locks are not available; several processes may generate the same parameters");
         }
         let mut generated = 0_u32;
         for k in range {

@@ -3,10 +3,10 @@
 //! A proof of 2^k rows costs what every proof of that size costs (the opening argument, the
 //! blinding polynomials, threads that start and wait), and one multiexponentiation for each column
 //! and piece that its circuit commits to. Both are timed here: the first by stock halo2's proof of
-//! the least circuit there is, the second alone; the circuit's number of commitments is counted
+//! the smallest possible circuit, the second alone; the circuit's number of commitments is counted
 //! from its shape. Above [`MEASURED_K_MAX`] times grow with the rows.
 //!
-//! The test `speed` holds this against real proofs.
+//! The test `speed` compares this with real proofs.
 
 use std::time::{Duration, Instant};
 

@@ -3,7 +3,7 @@
 //! Loading compiled code is running it, so every file carries a MAC under a secret that never
 //! leaves the node's own folder (mode 0600). It covers the component's digest, the engine's
 //! compatibility hash and the code: a flipped bit, a file of another component, another build or
-//! another node is no hit, is removed, and is compiled again.
+//! another node is a cache miss: the file is removed and the component compiled again.
 //!
 //! ```text
 //! DIR/secret                         32 random bytes

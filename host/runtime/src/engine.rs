@@ -20,8 +20,8 @@ use crate::{
     text,
 };
 
-/// Frames kept of a trap's backtrace. Nobody sees them: that there are any tells a failing host
-/// call from a failing result.
+/// Frames kept of a trap's backtrace. They are never shown; their presence distinguishes a failing
+/// host call from a failing result.
 const BACKTRACE_FRAMES: usize = 4;
 
 /// Compiles a component to machine code for this machine and this build.
@@ -108,7 +108,7 @@ fn shared() -> Config {
         .memory_may_move(false)
         // Two workers must record the same circuit, whatever bits their processors give a NaN.
         .cranelift_nan_canonicalization(true)
-        // Nobody debugs a plugin through the host; this halves the artifacts.
+        // Plugins are not debugged through the host; this halves the artifacts.
         .generate_address_map(false)
         .native_unwind_info(false)
         .wasm_backtrace_max_frames(NonZeroUsize::new(BACKTRACE_FRAMES));

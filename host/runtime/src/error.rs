@@ -1,7 +1,7 @@
-//! What a call can come to, each with a stable code.
+//! Errors of plugin calls, each with a stable code.
 //!
-//! No variant carries bytes of a plugin that were not made fit to be shown, and none of a call
-//! with private inputs carries what the plugin wrote to its log.
+//! Text from a plugin is sanitised before it enters an error. Errors of calls with private inputs
+//! never contain the plugin's log.
 
 use std::time::Duration;
 
@@ -99,7 +99,7 @@ pub enum Error {
         limit: u64,
     },
     /// A byte list in the result is not a whole number of entries.
-    #[error("the plugin's `{item}` has {bytes} bytes, which is no multiple of {unit}")]
+    #[error("the plugin's `{item}` has {bytes} bytes, which is not a multiple of {unit}")]
     OutputMalformed {
         /// Which list.
         item: &'static str,
@@ -250,8 +250,8 @@ impl std::fmt::Display for TrapKind {
             Self::Unreachable => "unreachable code was reached (a panic)",
             Self::MemoryOutOfBounds => "memory access out of bounds",
             Self::TableOutOfBounds => "table access out of bounds",
-            Self::IndirectCallToNull => "indirect call of nothing",
-            Self::BadSignature => "indirect call of another type",
+            Self::IndirectCallToNull => "indirect call to a null entry",
+            Self::BadSignature => "indirect call with a wrong signature",
             Self::DivisionByZero => "division by zero",
             Self::IntegerOverflow => "integer overflow",
             Self::BadConversion => "number does not fit its new type",

@@ -1,4 +1,4 @@
-//! Component bytes to a circuit and a witness, inside hard limits.
+//! Runs a plugin's component within hard limits, to get its circuit and witnesses.
 //!
 //! ```text
 //! bytes ── scan ──▸ compile ──▸ CodeCache::put ──▸ Trusted ── Sandbox::load ──▸ Plugin
@@ -8,8 +8,8 @@
 //! ```
 //!
 //! A plugin can neither read, reach, stall nor crash anything: it has no imports but our log,
-//! every resource is capped, and traps and timeouts are typed. What comes out of a call is
-//! converted, not believed: `aureole_ir` checks it.
+//! every resource is capped, and traps and timeouts are typed. The result of a call is only
+//! converted and stays untrusted: `aureole_ir` checks it.
 //!
 //! [`compile`] and [`Plugin`]'s calls block; they belong in a child process with CPU and memory
 //! limits of its own, because no limit in here covers the compiler.

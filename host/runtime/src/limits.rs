@@ -1,8 +1,8 @@
-//! Every number the runtime refuses at, each with the reason for it.
+//! The limits of the runtime, each with its reason.
 //!
 //! Scan limits bound what Cranelift may be given: compile time and memory are superlinear in
 //! some of them, and neither fuel nor epochs bound a compilation. Run limits bound one call.
-//! All of them refuse; only [`Limits::slots`] makes a caller wait.
+//! Exceeding a limit is an error; only [`Limits::slots`] makes a caller wait.
 
 use std::time::Duration;
 

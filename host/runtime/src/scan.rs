@@ -1,9 +1,9 @@
-//! A look at a component's bytes before the compiler sees them.
+//! Checks a component's bytes before they reach the compiler.
 //!
 //! Nothing here executes, compiles or instantiates: `wasmparser` only. Two passes: a census
 //! that counts and refuses at the limits, then full validation with exactly the features the
-//! engine has. A component that passes both is well formed, of our world by name, and cheap
-//! enough to be given to Cranelift in a child process.
+//! engine has. A component that passes both is well formed, has the imports and exports of our
+//! world by name, and is cheap enough to be given to Cranelift in a child process.
 
 mod census;
 mod error;

@@ -1,4 +1,4 @@
-//! Plugin text made fit to be shown: bounded, one line, without control or direction characters.
+//! Sanitises text from a plugin: bounded, one line, without control or direction characters.
 
 use crate::limits::TEXT_BYTES;
 

@@ -8,7 +8,7 @@
 //!               that gave wrong bytes is named in the log
 //! ```
 //!
-//! How parts travel is the holders' business; nothing here knows a network.
+//! The holders implement the transport; this module has no network code.
 
 use std::fmt;
 use std::sync::Arc;
@@ -67,9 +67,9 @@ type Shared = Arc<dyn Holder>;
 /// [`DepotError::TooLarge`] if the blob has more than `max` bytes.
 pub async fn pull(digest: &Digest, max: u64, holders: &[Shared]) -> Result<Bytes, DepotError> {
     let max = max.min(BLOB_BYTES_MAX);
-    let mut troubles = Troubles::default();
+    let mut failures = HolderFailures::default();
     for (place, holder) in holders.iter().enumerate() {
-        let Some(first) = troubles.ask(holder, digest, 0).await else {
+        let Some(first) = failures.ask(holder, digest, 0).await else {
             continue;
         };
         if first.total > max {
@@ -91,12 +91,12 @@ pub async fn pull(digest: &Digest, max: u64, holders: &[Shared]) -> Result<Bytes
             Ok(_) => {
                 tracing::error!(%digest, holder = holder.name(),
                     "a node returned wrong bytes for a blob");
-                troubles.add(holder, "it returned bytes with another digest");
+                failures.add(holder, "it returned bytes with another digest");
             }
-            Err(trouble) => troubles.add(holder, &trouble.reason),
+            Err(trouble) => failures.add(holder, &trouble.reason),
         }
     }
-    Err(troubles.into_error(digest))
+    Err(failures.into_error(digest))
 }
 
 /// Gets the parts behind the first and puts all together.
@@ -143,14 +143,14 @@ async fn part(
     Err(HolderError { reason })
 }
 
-/// What kept holders from helping.
+/// The reasons why holders failed to return a part.
 #[derive(Debug, Default)]
-struct Troubles(Vec<String>);
+struct HolderFailures(Vec<String>);
 
-// === impl Troubles ===
+// === impl HolderFailures ===
 
-impl Troubles {
-    /// Asks for the part at an offset and keeps in mind what went wrong.
+impl HolderFailures {
+    /// Asks for the part at an offset and records a failure.
     async fn ask(&mut self, holder: &Shared, digest: &Digest, offset: u64) -> Option<Part> {
         match holder.part(digest, offset, PART_BYTES).await {
             Ok(Some(part)) if part.bytes.len() as u64 == PART_BYTES.min(part.total) => Some(part),

@@ -6,10 +6,10 @@
 //! its own leaves ── rebuild ──▸ every tile anew, where there is no other member
 //! ```
 //!
-//! What counts is what the `frontier` says: it is replaced last, so a crash leaves the log as long as
-//! it was or as long as it became. Tiles beyond it are remains and are written again. Leaves that are
-//! only waiting when the process dies are appended again when the node replays its log, which it
-//! gives up only after [`TileLog::settle`].
+//! The `frontier` file defines the log's size. It is replaced last, so after a crash the log has
+//! either its old or its new size. Tiles beyond it are leftovers and are written again. Leaves that
+//! are only waiting when the process dies are appended again when the node replays its log, which
+//! it purges only after [`TileLog::settle`].
 
 mod error;
 mod folder;

@@ -48,7 +48,7 @@ fn is_code(value: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    //! A stranger's values do not grow what is counted.
+    //! Tests that values from outside cannot grow the number of series beyond the limit.
 
     use super::Capped;
 

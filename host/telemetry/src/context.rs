@@ -131,7 +131,7 @@ fn parse(text: &str) -> Option<SpanContext> {
 
 #[cfg(test)]
 mod tests {
-    //! What is no traceparent is nobody's place.
+    //! Tests that a malformed traceparent gives no context.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{adopt, parse, traceparent, write};

@@ -84,7 +84,7 @@ pub struct Installed {
 /// else starts.
 ///
 /// # Errors
-/// [`InstallError`]: a filter that does not parse, an address that is none, or a second call.
+/// [`InstallError`]: a filter that does not parse, an invalid address, or a second call.
 pub fn install(log: &LogOptions, traces: Option<&TraceOptions>) -> Result<Installed, InstallError> {
     let filter = EnvFilter::try_new(&log.filter).map_err(|source| InstallError::Filter {
         filter: log.filter.clone(),
@@ -228,7 +228,7 @@ impl fmt::Debug for Installed {
 
 #[cfg(test)]
 mod tests {
-    //! What a line has of its spans.
+    //! Tests of which span fields appear in a log line.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::io::Write;

@@ -4,8 +4,8 @@
 //! sampler (IO: the public REST API) ─▶ Frame ─▶ App (state; keys) ─▶ view (pure) ─▶ terminal (IO)
 //! ```
 //!
-//! [`Sampler`] asks an administrator's questions by [`aureole_client`] and nothing else; a [`Frame`]
-//! is plain data, and what is drawn of it depends on it and on the keys that were pressed alone.
+//! [`Sampler`] only calls the administrator's routes through [`aureole_client`]. A [`Frame`] is
+//! plain data. The screen depends only on the frame and the keys that were pressed.
 
 mod app;
 mod frame;

@@ -121,7 +121,7 @@ fn meaning(event: &Event) -> Option<Key> {
 
 #[cfg(test)]
 mod tests {
-    //! Keys, and a place where there is no terminal.
+    //! Tests of the keys, and of running without a terminal.
 
     use ratatui::termion::event::parse_event;
 

@@ -1,4 +1,4 @@
-//! What verbs answer: documents, which travel as JSON, and bytes.
+//! The answers of verbs: documents, which are sent as JSON, and bytes.
 
 use aureole_ledger::Digest;
 use bytes::Bytes;

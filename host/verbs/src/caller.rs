@@ -1,4 +1,4 @@
-//! On whose account a verb is performed: a caller, with its tenant, role and credential, or a gateway.
+//! Who performs a verb: a caller, with its tenant, role and credential, or a gateway.
 
 use std::fmt;
 

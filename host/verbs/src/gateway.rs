@@ -1,4 +1,4 @@
-//! What a gateway asks the leader on its own account, before it knows a caller.
+//! Verbs that a gateway sends to the leader for itself, before it has identified a caller.
 
 use aureole_api::rest::Check;
 use aureole_ledger::CeremonyParams;

@@ -1,4 +1,5 @@
-//! API keys as text: what a caller sends, what is shown once, and what is written down instead.
+//! API keys as text: the key, which is shown once and sent by callers, and its hash, which is
+//! stored.
 //!
 //! ```text
 //! aur_0123456789abcdef_<40 hex digits>    the key: its public part, then its secret
@@ -140,7 +141,7 @@ impl FromStr for KeyHash {
 
 #[cfg(test)]
 mod tests {
-    //! A key reads back, differs from every other, and shows its secret nowhere by itself.
+    //! Tests that a key parses back, is unique, and never prints its secret by accident.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{ApiKey, KeyHash};

@@ -1,4 +1,4 @@
-//! Tenants, their API keys, and what was done by whom.
+//! Tenants, their API keys, and the trail of administrative acts.
 
 use aureole_api::rest::{
     AuditTrail, Key, KeyList, Me, NewKey, Overview, Role, Tenant, TenantList, TenantRequest, Usage,

@@ -1,5 +1,6 @@
 //! The form of a verb between a gateway and the leader: JSON without spaces, `{"name":arguments}`, or `"name"` where
-//! there are no arguments. A verb of a group stands in the group: its name `group.name` is `{"group":{"name":...}}`.
+//! there are no arguments. A verb of a group is nested in the group: its name `group.name` is
+//! `{"group":{"name":...}}`.
 
 use aureole_api::{Problem, codes};
 use futures::future::BoxFuture;

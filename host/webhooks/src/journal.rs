@@ -180,7 +180,7 @@ impl Journal {
 
 #[cfg(test)]
 mod tests {
-    //! What is remembered, and for how long.
+    //! Tests of which attempts are kept, and for how long.
 
     use super::*;
 

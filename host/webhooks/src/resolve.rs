@@ -90,7 +90,7 @@ impl Resolve for SystemResolver {
 
 #[cfg(test)]
 mod tests {
-    //! Look-ups that nobody waits for any more.
+    //! Tests of look-ups whose caller has given up.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::future::Future as _;

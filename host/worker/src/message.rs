@@ -209,7 +209,7 @@ pub enum Setup {
     /// Those of a known ceremony, which must be there.
     #[default]
     Ceremony,
-    /// Those whose secret everybody knows: anybody can forge such proofs. For trials.
+    /// Parameters with a publicly known secret, so proofs can be forged. For testing.
     Unsafe,
 }
 

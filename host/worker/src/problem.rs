@@ -1,4 +1,4 @@
-//! Problems from text of unknown origin, such as a plugin's words.
+//! Makes problems from untrusted text, such as a plugin's messages.
 
 use std::fmt;
 

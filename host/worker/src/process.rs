@@ -273,7 +273,7 @@ fn yield_to_others(child: &Child, nice: i32) {
     let lowered = getpriority_process(None)
         .and_then(|own| setpriority_process(Some(pid), own.saturating_add(nice).min(NICE_MOST)));
     if let Err(error) = lowered {
-        tracing::debug!(%error, "a child's priority stays as it is");
+        tracing::debug!(%error, "could not lower a child process's priority");
     }
 }
 

@@ -58,13 +58,13 @@ struct Inner {
     config: RemoteConfig,
     cache: Cache,
     connect: Arc<dyn Connect>,
-    homes: Mutex<Homes>,
+    homes: Mutex<CoordinatorClients>,
     /// Only one download of a blob at a time; a second caller finds it in the cache.
     pulls: Mutex<BTreeMap<Digest, Weak<tokio::sync::Mutex<()>>>>,
 }
 
 #[derive(Default)]
-struct Homes {
+struct CoordinatorClients {
     /// Addresses to ask first.
     preferred: Vec<String>,
     made: BTreeMap<String, Home>,
@@ -260,7 +260,7 @@ impl fmt::Debug for RemoteBlobs {
 // === impl Inner ===
 
 impl Inner {
-    fn homes(&self) -> std::sync::MutexGuard<'_, Homes> {
+    fn homes(&self) -> std::sync::MutexGuard<'_, CoordinatorClients> {
         self.homes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -274,7 +274,7 @@ impl Inner {
     /// The coordinators, the likeliest first.
     fn in_order(&self) -> Vec<Home> {
         let mut homes = self.homes();
-        let Homes { preferred, made } = &mut *homes;
+        let CoordinatorClients { preferred, made } = &mut *homes;
         let mut addresses: Vec<&String> = Vec::new();
         for address in preferred.iter().chain(&self.config.coordinators) {
             if !addresses.contains(&address) {

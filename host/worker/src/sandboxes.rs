@@ -89,7 +89,7 @@ struct Code(CodeCache);
 
 /// A result, and the time the plugin took for it.
 #[derive(Debug)]
-pub struct Made<T> {
+pub struct Timed<T> {
     /// The result.
     pub value: T,
     /// Wall time inside the plugin.
@@ -238,7 +238,7 @@ impl Sandboxes {
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
-    pub async fn describe(&self, component: &Digest) -> Result<Made<Description>, Error> {
+    pub async fn describe(&self, component: &Digest) -> Result<Timed<Description>, Error> {
         let during = "describing the plugin";
         let key = Key(*component.as_bytes());
         let request = Request::Describe { component: key };
@@ -250,7 +250,7 @@ impl Sandboxes {
                 micros,
             } => {
                 show(component, &log);
-                Ok(Made {
+                Ok(Timed {
                     value: *description,
                     took: Duration::from_micros(micros),
                 })
@@ -268,7 +268,7 @@ impl Sandboxes {
         &self,
         component: &Digest,
         params: &[u8],
-    ) -> Result<Made<Vec<u8>>, Error> {
+    ) -> Result<Timed<Vec<u8>>, Error> {
         let first = self.circuit(component, params).await?;
         let second = self.circuit(component, params).await?;
         agreed(first, &second)
@@ -278,7 +278,7 @@ impl Sandboxes {
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
-    pub async fn circuit(&self, component: &Digest, params: &[u8]) -> Result<Made<Vec<u8>>, Error> {
+    pub async fn circuit(&self, component: &Digest, params: &[u8]) -> Result<Timed<Vec<u8>>, Error> {
         let request = Request::Circuit {
             component: Key(*component.as_bytes()),
         };
@@ -294,7 +294,7 @@ impl Sandboxes {
         &self,
         component: &Digest,
         params: &[u8],
-    ) -> Result<Made<Vec<u8>>, Error> {
+    ) -> Result<Timed<Vec<u8>>, Error> {
         let request = Request::Annotate {
             component: Key(*component.as_bytes()),
         };
@@ -306,7 +306,7 @@ impl Sandboxes {
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
-    pub async fn regions(&self, component: &Digest, params: &[u8]) -> Result<Made<Vec<u8>>, Error> {
+    pub async fn regions(&self, component: &Digest, params: &[u8]) -> Result<Timed<Vec<u8>>, Error> {
         let request = Request::Regions {
             component: Key(*component.as_bytes()),
         };
@@ -326,14 +326,14 @@ impl Sandboxes {
         component: &Digest,
         params: &[u8],
         input: &Secret,
-    ) -> Result<Made<Secret>, Error> {
+    ) -> Result<Timed<Secret>, Error> {
         let request = Request::Witness {
             component: Key(*component.as_bytes()),
             place: None,
         };
         let blobs = [params, input.expose()];
         let made = self.make(component, &request, &blobs, WITNESS).await?;
-        Ok(Made {
+        Ok(Timed {
             value: Secret::new(made.value),
             took: made.took,
         })
@@ -351,7 +351,7 @@ impl Sandboxes {
         component: &Digest,
         params: &[u8],
         input: &Secret,
-    ) -> Result<Made<Transit>, Error> {
+    ) -> Result<Timed<Transit>, Error> {
         // Without memory to lend it comes through the pipe.
         let memory = Memory::new().ok();
         let request = Request::Witness {
@@ -373,7 +373,7 @@ impl Sandboxes {
             }
             _ => return Err(called.lease.unexpected(WITNESS)),
         };
-        Ok(Made {
+        Ok(Timed {
             value: Transit(held),
             took: Duration::from_micros(micros),
         })
@@ -405,12 +405,12 @@ impl Sandboxes {
         request: &Request,
         blobs: &[&[u8]],
         during: &'static str,
-    ) -> Result<Made<Vec<u8>>, Error> {
+    ) -> Result<Timed<Vec<u8>>, Error> {
         let (mut called, reply, blobs) = self.call(component, request, blobs, during).await?;
         match (reply, <[Vec<u8>; 1]>::try_from(blobs)) {
             (Reply::Made { log, micros }, Ok([value])) => {
                 show(component, &log);
-                Ok(Made {
+                Ok(Timed {
                     value,
                     took: Duration::from_micros(micros),
                 })
@@ -452,12 +452,12 @@ impl Sandboxes {
 }
 
 /// One recording of two that are equal, with the time of both.
-fn agreed(first: Made<Vec<u8>>, second: &Made<Vec<u8>>) -> Result<Made<Vec<u8>>, Error> {
+fn agreed(first: Timed<Vec<u8>>, second: &Timed<Vec<u8>>) -> Result<Timed<Vec<u8>>, Error> {
     if first.value == second.value {
         let took = first.took + second.took;
-        return Ok(Made { took, ..first });
+        return Ok(Timed { took, ..first });
     }
-    let digest = |made: &Made<Vec<u8>>| Digest::of(&made.value);
+    let digest = |made: &Timed<Vec<u8>>| Digest::of(&made.value);
     let detail = format!(
         "two calls with the same parameters returned different circuits: {} and {}",
         digest(&first),
@@ -493,12 +493,12 @@ impl std::fmt::Debug for Code {
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
-    //! No plugin can change its mind in a sandbox, so the comparison is tested on its own.
+    //! A plugin in a sandbox is deterministic, so the comparison is tested on its own.
 
     use super::*;
 
-    fn made(value: &[u8]) -> Made<Vec<u8>> {
-        Made {
+    fn made(value: &[u8]) -> Timed<Vec<u8>> {
+        Timed {
             value: value.to_vec(),
             took: Duration::from_millis(1),
         }

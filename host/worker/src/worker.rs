@@ -92,17 +92,17 @@ struct Context {
     caller: Arc<Caller>,
 }
 
-/// What a worker does at a moment. Cheap to clone.
+/// A read-only view of a worker's current state. Cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Lookout {
+pub struct WorkerMonitor {
     running: Arc<Running>,
     route: Arc<Route>,
     slots: u32,
 }
 
-// === impl Lookout ===
+// === impl WorkerMonitor ===
 
-impl Lookout {
+impl WorkerMonitor {
     /// How many attempts run now.
     #[must_use]
     pub fn running(&self) -> usize {
@@ -232,8 +232,8 @@ impl Worker {
 
     /// Returns a handle for observing the worker. It does not keep the worker running.
     #[must_use]
-    pub fn lookout(&self) -> Lookout {
-        Lookout {
+    pub fn monitor(&self) -> WorkerMonitor {
+        WorkerMonitor {
             running: Arc::clone(&self.context.running),
             route: Arc::clone(&self.context.route),
             slots: self.context.config.slots,
@@ -391,7 +391,7 @@ fn name(work: &lease::Work) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    //! The coordinators are told at once, and again whenever the leader changes.
+    //! Tests that the coordinators are notified at once, and again whenever the leader changes.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Route, tell_homes};

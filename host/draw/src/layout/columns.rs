@@ -37,7 +37,7 @@ pub(super) struct Slot {
     pub(super) x: f64,
     pub(super) width: f64,
     name: String,
-    /// A word for whoever points at it.
+    /// The column's tooltip text.
     note: &'static str,
     copied: bool,
 }

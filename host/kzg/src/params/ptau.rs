@@ -1,8 +1,8 @@
 //! snarkjs' `.ptau` files: a header, then numbered sections, each with its length before it.
 //!
 //! Section 1 names the field and the power, section 2 has the powers of the secret in the first group,
-//! section 3 in the second. The rest serves other proof systems. Coordinates stand as halo2curves holds
-//! them in memory.
+//! section 3 in the second. The rest serves other proof systems. Coordinates are in halo2curves'
+//! in-memory form.
 
 use std::io::{Read, Seek, SeekFrom};
 

@@ -151,7 +151,8 @@ fn half(digest: &Digest) -> Half {
 
 #[cfg(test)]
 mod tests {
-    //! Whose keys go when there are too many. What a key means is told in `tests/ledger/tasks.rs`.
+    //! Tests of which tenant's keys are evicted when there are too many. Idempotency itself is
+    //! tested in `tests/ledger/tasks.rs`.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

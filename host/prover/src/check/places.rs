@@ -3,7 +3,7 @@
 use aureole_ir::{Circuit, Column, ColumnKind, ConstraintSystem, NodeIndex, Region};
 
 use super::{cells::Cells, program, program::Outcome};
-use crate::{Cell, CellValue, Place, RegionRow, Values, limits::FAILURE_CELLS_MAX, values::Field};
+use crate::{Cell, CellValue, CellLocation, RegionRow, Values, limits::FAILURE_CELLS_MAX, values::Field};
 
 /// A cell that was read.
 #[derive(Clone, Copy)]
@@ -58,7 +58,7 @@ pub(super) fn describe<F: Field>(
             row,
             rotation,
         } = *reading;
-        let place = Place::new(column, row, public_input(circuit, column, row));
+        let place = CellLocation::new(column, row, public_input(circuit, column, row));
         // The last rows of an advice column hold nothing until a proof blinds them.
         let held = match column.kind {
             ColumnKind::Advice => cells.advice(column.index, row),

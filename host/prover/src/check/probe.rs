@@ -12,8 +12,8 @@
 //! Public inputs and fixed cells stay as they are, and so does every cell copied from one. What a
 //! change breaks is found by evaluating the constraints that read it and no other, so a circuit
 //! of ten thousand cells takes seconds. Values are taken from all over the table, so that a probe
-//! whose time is over has seen something of every region. It looks around one witness: silence is
-//! no proof.
+//! that runs out of time has sampled every region. It examines only one witness, so the absence of
+//! findings does not prove soundness.
 
 mod classes;
 mod effort;
@@ -27,11 +27,11 @@ pub(super) use self::classes::Spot;
 pub use self::effort::Effort;
 use self::{
     classes::{Class, Classes},
-    units::{Sight, Units},
+    units::{UnitRow, Units},
 };
 use super::{cells::Cells, explain, over_field, places};
 use crate::{
-    Cell, Error, Place, RegionRow, Unsatisfied, Values,
+    Cell, Error, CellLocation, RegionRow, Unsatisfied, Values,
     limits::{FINDINGS_MAX, PROBE_PARTNERS_MAX},
     values::Field,
 };
@@ -220,11 +220,11 @@ impl<F: Field> Scene<'_, F> {
             probed.pinned += 1;
             return;
         }
-        let sights = self.units.sights(&class.spots, noise);
+        let unit_rows = self.units.unit_rows(&class.spots, noise);
         let Some(value) = class.spots.first().map(|spot| cells.spot(*spot)) else {
             return;
         };
-        if sights.is_empty() {
+        if unit_rows.is_empty() {
             if value == F::ZERO {
                 probed.padding += class
                     .spots
@@ -246,13 +246,13 @@ impl<F: Field> Scene<'_, F> {
             }
             probed.changes += 1;
             cells.put(&class.spots, changed);
-            let broken = self.units.broken(&sights, cells);
+            let broken = self.units.broken(&unit_rows, cells);
             let found = match broken {
-                None => Some(self.finding(FindingKind::Free, &[class], words, &sights)),
+                None => Some(self.finding(FindingKind::Free, &[class], words, &unit_rows)),
                 Some(broken) if index < REPAIRED_CHANGES => self
-                    .repair(class, &sights, broken, cells, noise)
+                    .repair(class, &unit_rows, broken, cells, noise)
                     .map(|other| {
-                        self.finding(FindingKind::Together, &[class, other], words, &sights)
+                        self.finding(FindingKind::Together, &[class, other], words, &unit_rows)
                     }),
                 Some(_) => None,
             };
@@ -268,8 +268,8 @@ impl<F: Field> Scene<'_, F> {
     fn repair(
         &self,
         class: &Class,
-        sights: &[Sight],
-        broken: Sight,
+        unit_rows: &[UnitRow],
+        broken: UnitRow,
         cells: &mut Cells<F>,
         noise: &mut Cells<F>,
     ) -> Option<&Class> {
@@ -287,8 +287,8 @@ impl<F: Field> Scene<'_, F> {
             let repaired = self.units.solve(broken, &other.spots, value, cells);
             let holds = repaired.is_some_and(|repaired| {
                 cells.put(&other.spots, repaired);
-                let also = self.units.sights(&other.spots, noise);
-                self.units.broken(sights, cells).is_none()
+                let also = self.units.unit_rows(&other.spots, noise);
+                self.units.broken(unit_rows, cells).is_none()
                     && self.units.broken(&also, cells).is_none()
             });
             cells.put(&other.spots, value);
@@ -304,7 +304,7 @@ impl<F: Field> Scene<'_, F> {
         kind: FindingKind,
         classes: &[&Class],
         change: &str,
-        sights: &[Sight],
+        unit_rows: &[UnitRow],
     ) -> Finding {
         let cells = classes
             .iter()
@@ -312,7 +312,7 @@ impl<F: Field> Scene<'_, F> {
             .map(|spot| {
                 let column = spot.column();
                 FoundCell {
-                    cell: Cell::new(Place::new(column, spot.row, None), 0, None),
+                    cell: Cell::new(CellLocation::new(column, spot.row, None), 0, None),
                     region: self.region(column, spot.row),
                 }
             });
@@ -320,7 +320,7 @@ impl<F: Field> Scene<'_, F> {
             kind,
             cells: cells.collect(),
             change: change.to_owned(),
-            readers: self.units.names(self.circuit.circuit(), sights),
+            readers: self.units.names(self.circuit.circuit(), unit_rows),
         }
     }
 

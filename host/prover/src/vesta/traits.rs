@@ -1,4 +1,4 @@
-//! The traits by which halo2 knows a curve, and their operators.
+//! The traits and operators that halo2 requires of a curve.
 
 use std::{
     fmt,

@@ -1,4 +1,4 @@
-//! Which of our errors an error of wasmtime's is.
+//! Maps wasmtime's errors to ours.
 
 use thiserror::Error;
 use wasmtime::{Trap, WasmBacktrace};

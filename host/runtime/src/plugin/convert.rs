@@ -1,8 +1,7 @@
 //! From the contract's types to the IR's, in bulk.
 //!
-//! Only shapes are checked here: a byte list must be a whole number of entries. What the numbers
-//! mean is for `aureole_ir` to check. It knows nothing of regions, whose names are made fit to be shown
-//! here.
+//! Only shapes are checked here: a byte list must be a whole number of entries. `aureole_ir`
+//! validates the numbers. It does not check regions, so their names are sanitised here.
 
 use aureole_ir as ir;
 

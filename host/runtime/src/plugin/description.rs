@@ -1,4 +1,4 @@
-//! What a plugin says of itself, and what of it is acceptable.
+//! A plugin's description of itself, and its validation.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -1,14 +1,14 @@
-//! A witness's values, given away where the plugin left them.
+//! Passes a witness's values to the caller directly from the plugin's memory.
 //!
-//! wasmtime copies a list into a `Vec`, and has the plugin free its own before the caller sees either.
-//! Of a large witness that is as much memory again, each page of it new. Here the values are offered while
-//! the answer is read, when they still stand in the plugin's memory: who takes them writes them where they
-//! are wanted.
+//! wasmtime copies a list into a `Vec`, and has the plugin free its own copy before the caller sees
+//! either. For a large witness that doubles the memory, all of it in new pages. Here the values are
+//! offered while the result is read and they are still in the plugin's memory. The receiver writes
+//! them straight to their destination.
 //!
-//! wasmtime has no public way to that. A `WasmList` is what it lends of a list, but every call has the
-//! plugin free its answer before it returns, and an allocator writes into what is free. The two traits below
-//! are the ones that its derive macros implement; what they change from version to version shows when this is
-//! compiled.
+//! wasmtime has no public API for that. A `WasmList` borrows a list, but every call has the plugin
+//! free its result before it returns, and an allocator writes into freed memory. The two traits
+//! below are the ones that wasmtime's derive macros implement. If they change in a new version,
+//! this file fails to compile.
 #![expect(unsafe_code, reason = "a type of the contract that reads itself")]
 #![allow(
     unreachable_pub,

@@ -1,4 +1,4 @@
-//! What a call can touch of the host: its limits and its log.
+//! The host state of a call: its limits and its log.
 
 use serde::{Deserialize, Serialize};
 use wasmtime::ResourceLimiter;

@@ -1,4 +1,4 @@
-//! Counts what stands in a component and refuses at the caps, before anything is validated.
+//! Counts the items of a component and enforces the limits, before anything is validated.
 //!
 //! Counts are compared before what they count is read, so a short file that claims a lot costs
 //! nothing.

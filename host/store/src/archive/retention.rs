@@ -71,7 +71,7 @@ impl Retention {
 
 #[cfg(test)]
 mod tests {
-    //! Which entry counts for which task.
+    //! Tests of which retention rule applies to which task.
 
     use super::*;
 

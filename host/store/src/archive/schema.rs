@@ -198,7 +198,7 @@ fn close(closed: Result<(), sqlx::Error>) -> Result<(), ArchiveError> {
 
 #[cfg(test)]
 mod tests {
-    //! No file of `migrations/` is forgotten.
+    //! Tests that every file of `migrations/` is listed.
 
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 

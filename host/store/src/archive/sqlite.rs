@@ -204,7 +204,7 @@ fn failed(action: &'static str, source: sqlx::Error) -> ArchiveError {
 
 #[cfg(test)]
 mod tests {
-    //! What a page reads.
+    //! Tests of what the query for a page reads.
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
     use super::*;

@@ -65,7 +65,7 @@ impl Cache {
     /// Takes `cost` from a name's bucket, if it is there.
     ///
     /// # Errors
-    /// [`CacheError`]: the limit is not known; whoever asked counts on its own.
+    /// [`CacheError`]: the limit is not known; the caller falls back to counting locally.
     pub async fn take(
         &self,
         name: &str,

@@ -42,7 +42,7 @@ impl Cache {
     /// Takes a lock for a while; `None` if another has it.
     ///
     /// # Errors
-    /// [`CacheError`]: it is not known whether somebody has it.
+    /// [`CacheError`]: the state of the lock is unknown.
     pub async fn lock(&self, name: &str, hold: Duration) -> Result<Option<Lock>, CacheError> {
         let action = "take a lock";
         let mut token = [0; 16];

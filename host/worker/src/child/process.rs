@@ -148,7 +148,7 @@ pub(super) fn forget_peak() {
     /// What `proc_pid_clear_refs(5)` takes for the peak.
     const PEAK: &str = "5";
     if let Err(error) = std::fs::write("/proc/self/clear_refs", PEAK) {
-        tracing::debug!(%error, "the peak of memory is not measured anew");
+        tracing::debug!(%error, "could not reset the peak memory measurement");
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) fn largest(annotations: &Annotations) -> Vec<RegionUse> {
 
 #[cfg(test)]
 mod tests {
-    //! What is kept is bounded, whatever a plugin names.
+    //! Tests that the summary is bounded, however many names a plugin makes.
 
     use aureole_ir::Region;
 

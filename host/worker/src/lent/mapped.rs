@@ -55,7 +55,7 @@ impl Drop for Mapped {
     fn drop(&mut self) {
         let bytes = std::mem::take(&mut self.bytes);
         let (start, length) = (bytes.as_ptr().cast_mut().cast(), bytes.len());
-        // SAFETY: these are the pages that `new` mapped, and nobody has a reference to them any more.
+        // SAFETY: these are the pages that `new` mapped, and no reference to them is left.
         let unmapped = unsafe { munmap(start, length) };
         if let Err(error) = unmapped {
             tracing::warn!(%error, "the memory of a witness could not be released");

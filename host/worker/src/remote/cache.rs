@@ -78,7 +78,7 @@ impl Cache {
             Err(error @ DepotError::TooLarge { .. }) => Err(error),
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
-                    "a cached blob is of no use");
+                    "a cached blob is unusable");
                 drop(error);
                 self.remove(digest).await?;
                 Ok(None)
@@ -104,7 +104,7 @@ impl Cache {
             Ok(_) => self.index().insert(*digest, length),
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
-                    "a blob is not cached");
+                    "could not cache a blob");
             }
         }
     }

@@ -191,7 +191,7 @@ async fn regions(context: &Context, component: &Digest, params: &[u8]) -> serde_
     match context.sandboxes.regions(component, params).await {
         Ok(named) => serde_json::from_slice(&named.value).unwrap_or_default(),
         Err(error) => {
-            tracing::debug!(%component, %error, "a circuit's regions stay without names");
+            tracing::debug!(%component, %error, "could not get the names of a circuit's regions");
             serde_json::Value::Null
         }
     }

@@ -154,7 +154,7 @@ impl Beats {
 
 #[cfg(test)]
 mod tests {
-    //! A stop waits for no resolver.
+    //! Tests that stopping does not wait for a DNS look-up.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::sync::{Mutex, mpsc};

@@ -1,7 +1,7 @@
 //! Finds the leader, joins it, and handles the assignments from its Join stream.
 //!
-//! In each round, the worker asks one coordinator after another until one is next that it has asked.
-//! Pauses between rounds grow. When a long-lived stream ends, a new round begins at once,
+//! In each round, the worker asks one coordinator after another until it would ask one a second
+//! time. Pauses between rounds grow. When a long-lived stream ends, a new round begins at once,
 //! because the others soon know the new leader.
 
 use std::collections::BTreeSet;
@@ -97,7 +97,7 @@ async fn round(
                         "another process uses this worker's id; give each worker its own id"
                     );
                 }
-                tracing::debug!(address, %status, "a coordinator does not take this worker");
+                tracing::debug!(address, %status, "a coordinator refused this worker");
                 last = status;
             }
         }

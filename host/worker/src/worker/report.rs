@@ -79,7 +79,7 @@ impl Reporter {
             stage: stage.to_proto().into(),
         };
         if self.stages.try_send(request).is_err() {
-            tracing::debug!(task = %key.task, stage = stage.name(), "a stage was not told");
+            tracing::debug!(task = %key.task, stage = stage.name(), "could not report a stage");
         }
     }
 
@@ -277,8 +277,8 @@ async fn tell_stages(
         };
         match told {
             Ok(Ok(_)) => {}
-            Ok(Err(status)) => tracing::debug!(%status, "a stage was not told"),
-            Err(_) => tracing::debug!("telling a stage was not answered"),
+            Ok(Err(status)) => tracing::debug!(%status, "could not report a stage"),
+            Err(_) => tracing::debug!("the report of a stage was not answered"),
         }
     }
 }

@@ -18,7 +18,7 @@ use crate::{
 
 /// A constraint or lookup on a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Sight {
+pub(super) struct UnitRow {
     unit: usize,
     row: u32,
 }
@@ -36,10 +36,10 @@ struct Unit<F> {
     queries: Vec<(u32, i32)>,
     /// The only rows on which it can be on.
     simple: Option<u32>,
-    what: What,
+    kind: UnitKind,
 }
 
-enum What {
+enum UnitKind {
     Constraint {
         gate: usize,
         constraint: usize,
@@ -80,7 +80,7 @@ impl<F: Field> Units<F> {
                     program: Program::compile(system, root)?,
                     queries: advice(&root),
                     simple,
-                    what: What::Constraint { gate, constraint },
+                    kind: UnitKind::Constraint { gate, constraint },
                 });
             }
         }
@@ -89,7 +89,7 @@ impl<F: Field> Units<F> {
                 program: Program::compile(system, lookup.inputs.iter().copied())?,
                 queries: advice(&lookup.inputs),
                 simple: None,
-                what: What::Lookup {
+                kind: UnitKind::Lookup {
                     index,
                     table: super::super::table(cells, lookup),
                 },
@@ -107,16 +107,16 @@ impl<F: Field> Units<F> {
     }
 
     /// The constraints and lookups that depend on any of some cells, whatever the others hold.
-    pub(super) fn sights(&self, spots: &[Spot], noise: &mut Cells<F>) -> Vec<Sight> {
-        let mut sights = Vec::new();
+    pub(super) fn unit_rows(&self, spots: &[Spot], noise: &mut Cells<F>) -> Vec<UnitRow> {
+        let mut unit_rows = Vec::new();
         for spot in spots {
             for (index, rotation) in self.readers.get(spot.column as usize).into_iter().flatten() {
                 let row = noise.rotate(spot.row, rotation.saturating_neg());
                 let Some(unit) = self.units.get(*index) else {
                     continue;
                 };
-                let sight = Sight { unit: *index, row };
-                if !unit.can_be_on(noise, row) || sights.contains(&sight) {
+                let unit_row = UnitRow { unit: *index, row };
+                if !unit.can_be_on(noise, row) || unit_rows.contains(&unit_row) {
                     continue;
                 }
                 noise.poison(Some((spot.column, spot.row)));
@@ -128,33 +128,33 @@ impl<F: Field> Units<F> {
                     .any(|o| matches!(o, Outcome::Poison));
                 noise.poison(None);
                 if seen {
-                    sights.push(sight);
+                    unit_rows.push(unit_row);
                 }
             }
         }
-        sights
+        unit_rows
     }
 
     /// The first that does not hold.
-    pub(super) fn broken(&self, sights: &[Sight], cells: &Cells<F>) -> Option<Sight> {
-        sights
+    pub(super) fn broken(&self, unit_rows: &[UnitRow], cells: &Cells<F>) -> Option<UnitRow> {
+        unit_rows
             .iter()
             .copied()
-            .find(|sight| !self.holds(*sight, cells))
+            .find(|unit_row| !self.holds(*unit_row, cells))
     }
 
-    fn holds(&self, sight: Sight, cells: &Cells<F>) -> bool {
-        let Some(unit) = self.units.get(sight.unit) else {
+    fn holds(&self, unit_row: UnitRow, cells: &Cells<F>) -> bool {
+        let Some(unit) = self.units.get(unit_row.unit) else {
             return true;
         };
         let mut scratch = unit.program.scratch();
-        unit.program.run(cells, sight.row, &mut scratch);
+        unit.program.run(cells, unit_row.row, &mut scratch);
         let mut outcomes = unit.program.outcomes(&scratch);
-        match &unit.what {
-            What::Constraint { .. } => {
+        match &unit.kind {
+            UnitKind::Constraint { .. } => {
                 outcomes.all(|outcome| matches!(outcome, Outcome::Value(value) if value == F::ZERO))
             }
-            What::Lookup { table, .. } => {
+            UnitKind::Lookup { table, .. } => {
                 let tuple = outcomes.filter_map(|outcome| match outcome {
                     Outcome::Value(value) => Some(value.to_repr()),
                     Outcome::Poison => None,
@@ -165,13 +165,13 @@ impl<F: Field> Units<F> {
     }
 
     /// The advice cells that a constraint or lookup reads, usable ones only.
-    pub(super) fn reads(&self, sight: Sight, cells: &Cells<F>) -> Vec<Spot> {
+    pub(super) fn reads(&self, unit_row: UnitRow, cells: &Cells<F>) -> Vec<Spot> {
         let queries = self
             .units
-            .get(sight.unit)
+            .get(unit_row.unit)
             .map_or(&[][..], |unit| &unit.queries);
         let spots = queries.iter().map(|(column, rotation)| Spot {
-            row: cells.rotate(sight.row, *rotation),
+            row: cells.rotate(unit_row.row, *rotation),
             column: *column,
         });
         let mut spots: Vec<Spot> = spots.filter(|spot| spot.row < cells.usable()).collect();
@@ -184,19 +184,19 @@ impl<F: Field> Units<F> {
     /// linearly. A broken lookup has no such value.
     pub(super) fn solve(
         &self,
-        sight: Sight,
+        unit_row: UnitRow,
         spots: &[Spot],
         value: F,
         cells: &mut Cells<F>,
     ) -> Option<F> {
-        let unit = self.units.get(sight.unit)?;
-        if !matches!(unit.what, What::Constraint { .. }) {
+        let unit = self.units.get(unit_row.unit)?;
+        if !matches!(unit.kind, UnitKind::Constraint { .. }) {
             return None;
         }
         let mut at = |value: F| {
             cells.put(spots, value);
             let mut scratch = unit.program.scratch();
-            unit.program.run(cells, sight.row, &mut scratch);
+            unit.program.run(cells, unit_row.row, &mut scratch);
             match unit.program.outcomes(&scratch).next() {
                 Some(Outcome::Value(value)) => Some(value),
                 _ => None,
@@ -214,9 +214,9 @@ impl<F: Field> Units<F> {
     }
 
     /// Names of constraints and lookups, each once.
-    pub(super) fn names(&self, circuit: &Circuit, sights: &[Sight]) -> Vec<String> {
+    pub(super) fn names(&self, circuit: &Circuit, unit_rows: &[UnitRow]) -> Vec<String> {
         let mut names: Vec<String> = Vec::new();
-        let units = sights.iter().filter_map(|sight| self.units.get(sight.unit));
+        let units = unit_rows.iter().filter_map(|unit_row| self.units.get(unit_row.unit));
         for name in units.map(|unit| unit.name(circuit)) {
             if !names.contains(&name) && names.len() < FINDING_READERS_MAX {
                 names.push(name);
@@ -230,17 +230,17 @@ impl<F: Field> Units<F> {
 
 impl<F: Field> Unit<F> {
     fn can_be_on(&self, cells: &Cells<F>, row: u32) -> bool {
-        match (&self.what, self.simple) {
-            (What::Lookup { .. }, _) => row < cells.usable(),
+        match (&self.kind, self.simple) {
+            (UnitKind::Lookup { .. }, _) => row < cells.usable(),
             (_, Some(selector)) => cells.selector(selector, row) == F::ONE,
             (_, None) => true,
         }
     }
 
     fn name(&self, circuit: &Circuit) -> String {
-        match &self.what {
-            What::Lookup { index, .. } => format!("lookup {index}"),
-            What::Constraint { gate, constraint } => {
+        match &self.kind {
+            UnitKind::Lookup { index, .. } => format!("lookup {index}"),
+            UnitKind::Constraint { gate, constraint } => {
                 let of = circuit.constraint_system.gates.get(*gate);
                 let gate_name = of.map_or("", |gate| &gate.name);
                 let name = of

@@ -1,4 +1,5 @@
-//! Circuits of version 0.2.0. What no prover supports, such as a third phase, is refused by name.
+//! Circuits of version 0.2.0. A feature that no prover supports, such as a third phase, is refused
+//! with an error that names it.
 
 use std::collections::BTreeSet;
 
@@ -160,7 +161,8 @@ fn unsupported(detail: String) -> Error {
 
 #[cfg(test)]
 mod tests {
-    //! Circuits that no prover takes are refused by name, the others are those of version 0.1.0.
+    //! Tests that unsupported circuits are refused with the reason, and that the others convert as
+    //! in version 0.1.0.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::super::wit::{Gate, Layout, Query};
