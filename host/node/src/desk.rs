@@ -1,7 +1,7 @@
-//! The desk: what the gateway asks of a node, answered from the ledger, the depot and the archive.
+//! The desk: carries out the API's operations, using the ledger, the depot and the archive.
 //!
-//! It checks what can be checked without running a plugin, makes bytes durable, proposes commands
-//! and shows what came of them. It decides nothing that the ledger decides.
+//! It checks what it can without running a plugin, stores bytes durably, proposes commands and
+//! returns their results. It leaves the ledger's decisions to the ledger.
 
 pub(crate) mod admin;
 mod change;
@@ -13,7 +13,7 @@ mod idempotency;
 mod intake;
 mod named_key;
 mod overview;
-mod places;
+mod permits;
 mod plugins;
 mod proofs;
 mod receipts;
@@ -45,26 +45,29 @@ use aureole_verbs::{Asker, Caller, Perform, Verb};
 use aureole_webhooks::Courier;
 
 use crate::documents::Documents;
-use crate::history::{History, Unknown};
+use crate::history::{History, UnusableArchive};
 use crate::schema::Schema;
 use crate::secret::Secret;
 use crate::signers::Signers;
 
-/// Compiled schemas kept; a hundred plugins with a parameter and an input schema each.
+/// Size of the cache of compiled schemas: a hundred plugins with a parameter and an input schema
+/// each.
 const SCHEMAS_KEPT_MAX: usize = 200;
 
-/// Performs the gateway's verbs; one per node. Clones are the same desk.
+/// Carries out the gateway's verbs. A node has one desk, and clones share it.
 #[derive(Clone)]
 pub(crate) struct Desk(Arc<Parts>);
 
-/// What the desk does for a verb. [`Perform`] calls it, and returns the boxed future that trait objects need.
+/// The desk's handler for one verb. [`Perform`] calls it and boxes the future, as trait objects
+/// require.
 ///
-/// With `async_trait` here, rustc would prove for every function anew that the whole desk is `Send`.
+/// With `async_trait` here, rustc would prove again for every function that the whole desk is
+/// `Send`.
 pub(crate) trait Handle<V: Verb<By>, By: Asker = Caller> {
     fn handle(&self, by: &By, verb: V) -> impl Future<Output = Result<V::Answer, Problem>> + Send;
 }
 
-/// Everything that a desk works with.
+/// The state that all clones of a desk share.
 pub(crate) struct Parts {
     pub(crate) depot: SharedBlobs,
     pub(crate) keys: KeyRing,
@@ -72,26 +75,26 @@ pub(crate) struct Parts {
     pub(crate) coordinator: Coordinator,
     verifications: verdicts::Verifications,
     notary: Notary,
-    /// This member's own disk.
+    /// The depot on this member's own disk.
     pub(crate) disk: Depot,
-    /// What its upkeep has found there.
+    /// What upkeep has found on that disk.
     pub(crate) upkeep: tokio::sync::watch::Receiver<Upkeep>,
     secret: Secret,
     signers: Signers,
     checker: check::Checker,
     documents: Documents,
     intake: Arc<intake::Intake>,
-    /// Sends events; not set where webhooks are off.
+    /// Sends webhook events. Unset if webhooks are off.
     courier: OnceLock<Courier>,
-    /// Submissions that are being made, by the id their task will have.
+    /// A lock for each submission in progress, by the id that its task will have.
     submitting: Mutex<BTreeMap<TaskId, Arc<tokio::sync::Mutex<()>>>>,
-    /// Held by each change of a document while it is made; see `change`.
+    /// Held while a resource is being changed; see `change`.
     changes: tokio::sync::RwLock<()>,
-    /// Compiled schemas by the digest of the description they stand in and their name there.
+    /// Compiled schemas, by the digest of the plugin's description and the schema's name in it.
     schemas: Mutex<BTreeMap<(Digest, &'static str), Schema>>,
 }
 
-/// What a desk reads from and writes to.
+/// The stores that a desk reads and writes.
 pub(crate) struct Stores {
     pub(crate) depot: SharedBlobs,
     pub(crate) disk: Depot,
@@ -157,7 +160,7 @@ impl Desk {
         Arc::downgrade(&self.0)
     }
 
-    /// The desk again, unless it is closed.
+    /// Returns the desk, unless it has been dropped.
     pub(crate) fn upgrade(desk: &Weak<Parts>) -> Option<Self> {
         desk.upgrade().map(Self)
     }
@@ -174,8 +177,8 @@ impl Desk {
         }
     }
 
-    /// A failure to store what was sent. A leader with a full disk hands leadership to another member,
-    /// which gets the next request.
+    /// Converts a failed write into a problem. If the disk is full, this leader also hands
+    /// leadership to another member, which gets the next request.
     fn not_stored(&self, error: &(dyn Error + 'static), what: &str) -> Problem {
         let problem = storage(error, what);
         if problem.code() == codes::node::DISK_FULL.code {
@@ -185,7 +188,7 @@ impl Desk {
         problem
     }
 
-    /// A schema of a plugin's description, compiled once.
+    /// Returns a schema from a plugin's description. Compiled schemas are cached.
     async fn schema(&self, description: &Digest, name: &'static str) -> Result<Schema, Problem> {
         let key = (*description, name);
         let kept = || self.schemas.lock().unwrap_or_else(PoisonError::into_inner);
@@ -225,29 +228,29 @@ impl fmt::Debug for Desk {
     }
 }
 
-/// Runs what would hold up an async thread on one of its own.
+/// Runs blocking work off the async threads.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
     tokio::task::spawn_blocking(work).await.map_err(|error| {
         tracing::error!(%error, "a blocking task ended without a result");
-        Problem::new(codes::node::INTERNAL, "the request could not be worked on")
+        Problem::new(codes::node::INTERNAL, "the request failed with an internal error")
     })
 }
 
-/// A command without an outcome as a caller sees it.
+/// Converts a failed proposal into a problem for the caller.
 fn not_committed(error: &ProposeError) -> Problem {
     match error {
         ProposeError::Level { .. } => Problem::new(codes::node::UPGRADING, error.to_string()),
-        _ => Problem::new(codes::node::NO_LEADER, "the ledger takes no commands now"),
+        _ => Problem::new(codes::node::NO_LEADER, "the cluster cannot accept changes at the moment"),
     }
 }
 
-/// A refusal of the ledger as a caller sees it.
+/// Converts a refusal by the ledger into a problem for the caller.
 fn refused(refusal: &Refusal) -> Problem {
     match refusal {
         Refusal::PluginRejected { problem, .. } | Refusal::CircuitRejected { problem, .. } => {
-            domain(problem)
+            api_problem(problem)
         }
         Refusal::Quota { retry_ms, .. } => {
             let seconds = u32::try_from(retry_ms.div_ceil(1000)).unwrap_or(u32::MAX);
@@ -257,8 +260,8 @@ fn refused(refusal: &Refusal) -> Problem {
     }
 }
 
-/// A problem of the ledger as a caller sees it.
-fn domain(problem: &aureole_ledger::Problem) -> Problem {
+/// Converts a problem stored in the ledger into the API's form.
+fn api_problem(problem: &aureole_ledger::Problem) -> Problem {
     let shown = Problem::named(&problem.code, &problem.detail);
     match &problem.path {
         Some(path) => shown.at(path),
@@ -266,8 +269,8 @@ fn domain(problem: &aureole_ledger::Problem) -> Problem {
     }
 }
 
-/// A failure of the depot or the archive: named for the operator in the log, for the caller as a
-/// class only: a full disk, no majority, an archive that is away, or else.
+/// Logs a failure of the depot or the archive in full. The caller learns only its class: full disk,
+/// no majority, archive down, or another storage error.
 fn storage(error: &(dyn Error + 'static), what: &str) -> Problem {
     tracing::error!(error, "{what}");
     let of_depot = error.downcast_ref().map(DepotError::code);
@@ -282,15 +285,15 @@ fn storage(error: &(dyn Error + 'static), what: &str) -> Problem {
     }
 }
 
-/// Why history cannot tell of a task, as a caller sees it: another archive in the place of the cluster's is
-/// one that is away.
-fn no_history(unknown: &Unknown) -> Problem {
+/// Converts a failed history lookup into a problem. To the caller, a wrong archive looks like an
+/// archive that is down.
+fn no_history(unknown: &UnusableArchive) -> Problem {
     match unknown {
-        Unknown::Archive(error) => storage(error, "the archive cannot be read"),
-        // The archivist has logged it once, and health tells it.
+        UnusableArchive::Archive(error) => storage(error, "the archive cannot be read"),
+        // The archivist has logged this once, and the health check reports it.
         other => {
-            tracing::debug!(why = %other, "history was not asked");
-            let detail = "the archive that history is in is not at hand";
+            tracing::debug!(why = %other, "skipped the lookup in the archive");
+            let detail = "the archive with this cluster's history is unavailable";
             Problem::new(codes::node::ARCHIVE, detail)
         }
     }

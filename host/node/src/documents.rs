@@ -1,7 +1,6 @@
-//! Small JSON documents of the depot (descriptions, parameters, reports), parsed once.
+//! A cache of parsed JSON documents from the depot: descriptions, parameters and reports.
 //!
-//! A blob never changes under its digest, so a parsed one can be kept for as long as there is
-//! room.
+//! Blobs never change, so an entry stays valid for as long as there is room for it.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,13 +10,13 @@ use aureole_ledger::Digest;
 use aureole_store::SharedBlobs;
 use serde_json::Value;
 
-/// Documents kept parsed: the descriptions, default parameters and reports of some eighty plugins.
+/// Size of the cache: the descriptions, default parameters and reports of about eighty plugins.
 const KEPT_MAX: usize = 256;
 
-/// Largest document: two schemas of 64 KiB each, with escapes, and what stands around them.
+/// Largest document: two schemas of 64 KiB each, with escapes, plus the other fields.
 pub(crate) const DOCUMENT_BYTES_MAX: u64 = 1 << 20;
 
-/// Reads documents.
+/// Reads and caches documents.
 #[derive(Debug)]
 pub(crate) struct Documents {
     depot: SharedBlobs,
@@ -47,7 +46,7 @@ impl Documents {
             serde_json::from_slice(&bytes)
                 .map(Arc::new)
                 .map_err(|error| {
-                    tracing::error!(%digest, %error, "a document is no JSON");
+                    tracing::error!(%digest, %error, "a stored document is not valid JSON");
                     Problem::new(codes::node::STORAGE, "a stored document is damaged")
                 })?;
         let mut kept = self.kept();

@@ -1,13 +1,14 @@
-//! Where finished tasks go, and what is done while they cannot go there.
+//! Where finished tasks are archived, and what happens while the archive is unavailable.
 //!
 //! | group | archive | the ledger holds | when it is full |
 //! |---|---|---|---|
-//! | of one | SQLite below the data directory, or PostgreSQL | what ended in the last hour, at most `ledger_tasks` | submissions are refused until the archive answers |
+//! | one coordinator | SQLite below the data directory, or PostgreSQL | tasks that ended in the last hour, at most `ledger_tasks` | submissions are refused until the archive answers |
 //! | larger, with PostgreSQL | PostgreSQL, written by the leader | likewise | likewise |
 //! | larger, without | none | the newest `buffer_tasks` | the oldest are forgotten |
 //!
-//! A group of one with a file as its archive takes no other member, because that could not read the file.
-//! An archive that is not the one the ledger knows counts as one that does not answer (`known`).
+//! A single coordinator with a SQLite archive accepts no further member, because that member could
+//! not read the file. An archive other than the one recorded in the ledger is treated as
+//! unavailable (see `known`).
 
 mod known;
 
@@ -18,11 +19,11 @@ use aureole_coordinator::Coordinator;
 use aureole_ledger::TaskId;
 use aureole_store::{ArchivePlace, ArchivedTask, Cache, Retention, SharedArchive, open_archive};
 
-pub(crate) use self::known::{AcceptedRoots, ArchiveRoots, Unknown, missing, recognise};
+pub(crate) use self::known::{AcceptedRoots, ArchiveRoots, UnusableArchive, missing, recognise};
 use crate::config::Config;
 use crate::node::StartError;
 
-/// History as this process knows it; clones share it.
+/// This process's access to the history of finished tasks. Clones share it.
 #[derive(Clone, Debug)]
 pub(crate) struct History(Arc<Parts>);
 
@@ -69,28 +70,29 @@ impl History {
         self.0.archive.as_ref()
     }
 
-    /// The archive that a group of so many members archives to.
+    /// Returns the archive, if a group of this size can use it.
     pub(crate) fn archive_of(&self, members: usize) -> Option<&SharedArchive> {
         self.archive().filter(|_| self.0.shared || members == 1)
     }
 
-    /// Returns a task that the ledger does not have. `None` is certain: only a process with the cluster's
-    /// archive can say that there is no such task.
+    /// Looks up a task that is not in the ledger. `None` is definite: it is never based on a wrong
+    /// or missing archive.
     ///
     /// # Errors
-    /// [`Unknown`]: that archive cannot be asked.
+    /// [`UnusableArchive`] if the cluster's archive cannot be queried.
     pub(crate) async fn task(
         &self,
         coordinator: &Coordinator,
         id: TaskId,
-    ) -> Result<Option<ArchivedTask>, Unknown> {
+    ) -> Result<Option<ArchivedTask>, UnusableArchive> {
         let Some(archive) = self.archive() else {
             return missing(coordinator).map_or(Ok(None), Err);
         };
         let found = archive.task(id).await?;
         if found.is_none() {
-            // Afterwards: a database that was exchanged meanwhile is found out. It is one more row to read for a
-            // task that is not there, and remembering the last answer would believe that database for a while.
+            // Check after the read, to detect a database that was swapped meanwhile. This costs one
+            // more row for each missing task. Caching the check would trust a swapped database for
+            // a while.
             recognise(coordinator, archive).await?;
         }
         Ok(found)
@@ -101,39 +103,40 @@ impl History {
         &self.0.retention
     }
 
-    /// What keeps two members from sweeping at once.
+    /// The cache, whose lock keeps two members from sweeping at once.
     pub(crate) fn cache(&self) -> Option<&Cache> {
         self.0.cache.as_ref()
     }
 
-    /// Finished tasks that stay in the ledger for a while.
+    /// How many finished tasks normally stay in the ledger for a while.
     pub(crate) fn ledger_tasks(&self) -> u64 {
         self.0.ledger_tasks
     }
 
-    /// Finished tasks that the ledger holds at the most.
+    /// The most finished tasks that the ledger may hold.
     pub(crate) fn buffer_tasks(&self) -> u64 {
         self.0.buffer_tasks
     }
 
-    /// Whether finished tasks wait for an archive: that of this coordinator, or the one that the ledger knows
-    /// and this coordinator was not given. Without either the oldest are forgotten.
+    /// Whether finished tasks wait for an archive: this coordinator's, or one that the ledger
+    /// records but this coordinator is not configured with. Without either, the oldest tasks are
+    /// dropped.
     fn waits(&self, members: usize, known: bool) -> bool {
         known || self.archive_of(members).is_some()
     }
 
-    /// Refuses a submission while the most finished tasks that may wait for the archive do so. A group that
-    /// never had an archive forgets the oldest tasks instead.
+    /// Refuses a submission while the buffer of tasks waiting for the archive is full. A group that
+    /// never had an archive drops the oldest tasks instead.
     pub(crate) fn admit(&self, finished: u64, members: usize, known: bool) -> Result<(), Problem> {
         if !self.waits(members, known) || finished < self.0.buffer_tasks {
             return Ok(());
         }
         let detail =
-            format!("{finished} finished tasks wait for the archive, which does not take them");
+            format!("{finished} finished tasks wait for the archive, which is not accepting them; try again later");
         Err(Problem::new(codes::node::ARCHIVE_BEHIND, detail))
     }
 
-    /// Whether a tenth of the room for finished tasks is left at the most.
+    /// Whether the buffer of tasks waiting for the archive is at least 90% full.
     pub(crate) fn is_nearly_full(&self, finished: u64, members: usize, known: bool) -> bool {
         self.waits(members, known) && finished >= self.0.buffer_tasks - self.0.buffer_tasks / 10
     }
@@ -147,7 +150,7 @@ impl History {
 
 #[cfg(test)]
 mod tests {
-    //! When submissions are refused, and which archive is whose.
+    //! When submissions are refused, and which archive a group uses.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_ledger::commands::MarkArchive;
@@ -177,9 +180,9 @@ mod tests {
         assert_eq!(problem.status(), 503);
         assert!(problem.retry_seconds().is_some());
         assert!(!history.is_nearly_full(89, 1, true) && history.is_nearly_full(90, 1, true));
-        // Before the ledger knows the archive, too.
+        // Also before the ledger has recorded the archive.
         assert!(history.admit(100, 1, false).is_err());
-        // Those of a larger group do not wait for a file of one: the oldest are forgotten.
+        // A larger group cannot use one member's file, so it drops the oldest tasks.
         history.admit(100, 3, false).unwrap();
         assert!(!history.is_nearly_full(90, 3, false));
         assert!(history.archive_of(1).is_some());
@@ -197,7 +200,8 @@ mod tests {
         let history = history(member).await;
         history.admit(u64::MAX, 3, false).unwrap();
         assert!(!history.is_nearly_full(u64::MAX, 3, false));
-        // Where history is in an archive that only this coordinator lacks, nothing is forgotten for new tasks.
+        // If the cluster has an archive that only this coordinator lacks, it refuses rather than
+        // drops tasks.
         let problem = history.admit(u64::MAX, 3, true).unwrap_err();
         assert!(problem.is(codes::node::ARCHIVE_BEHIND), "{problem}");
         assert!(history.is_nearly_full(u64::MAX, 3, true));
@@ -214,7 +218,7 @@ mod tests {
         )
         .await;
         let id = TaskId::from_bytes([7; 16]);
-        // History is in no archive yet.
+        // The ledger records no archive yet.
         assert_eq!(own.task(coordinator, id).await.unwrap(), None);
         assert_eq!(none.task(coordinator, id).await.unwrap(), None);
         let mark = ArchiveMark {
@@ -225,11 +229,11 @@ mod tests {
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
         let another = own.task(coordinator, id).await;
         assert!(
-            matches!(another, Err(Unknown::Another { .. })),
+            matches!(another, Err(UnusableArchive::Another { .. })),
             "{another:?}"
         );
         let absent = none.task(coordinator, id).await;
-        assert!(matches!(absent, Err(Unknown::Missing { .. })), "{absent:?}");
+        assert!(matches!(absent, Err(UnusableArchive::Missing { .. })), "{absent:?}");
         own.close().await;
     }
 

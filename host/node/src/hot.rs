@@ -1,9 +1,9 @@
-//! Finished tasks in the cache: what one gateway has read, every gateway finds there.
+//! Caches finished tasks in Redis, where all gateways share them.
 //!
-//! A finished task never changes, so a document of it is as good as the leader's answer, and is served
-//! also while there is no leader. It stands under the credential that read it, so nobody finds in the
-//! cache what the leader would not have shown them, and is shown only while that is let in (see
-//! `relay::auth_cache`). It holds what the API shows: never an input.
+//! A finished task never changes, so a cached copy is as good as the leader's answer, and is served
+//! even while there is no leader. Each entry is keyed by the credential that read it, so a caller
+//! gets only what the leader has shown it. It is served only while that credential is valid (see
+//! `relay::auth_cache`). An entry holds the API's document, never an input.
 
 use std::any::Any;
 use std::error::Error;
@@ -16,37 +16,37 @@ use aureole_verbs::{Blob, Caller, GetProof, GetTask, Verb};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// How long a document stays: whoever waits for a task reads it several times in the seconds after its
-/// end, and history that was removed is shown no longer than this.
+/// How long an entry lives. A client that waits for a task reads it several times in the seconds
+/// after it ends. A task deleted from history stays visible for at most this long.
 const KEEP: Duration = Duration::from_secs(60);
 
 /// Reads and fills the cache, if there is one.
 #[derive(Clone, Debug)]
-pub(crate) struct Hot(Option<Cache>);
+pub(crate) struct TaskCache(Option<Cache>);
 
-// === impl Hot ===
+// === impl TaskCache ===
 
-impl Hot {
+impl TaskCache {
     pub(crate) fn new(cache: Option<Cache>) -> Self {
         Self(cache)
     }
 
-    /// Whether the answer to a verb may be here.
+    /// Whether answers to this verb are cached.
     pub(crate) fn may_have<V: Verb>(_: &V) -> bool {
         [<GetTask as Verb>::NAME, <GetProof as Verb>::NAME].contains(&V::NAME)
     }
 
-    /// What a verb answers, as this caller has read it a moment ago.
+    /// Returns the cached answer to a verb, if this caller read it recently.
     pub(crate) async fn answer<V: Verb>(&self, caller: &Caller, verb: &V) -> Option<V::Answer> {
         let verb: &(dyn Any + Send + Sync) = verb;
         if let Some(GetTask { task, .. }) = verb.downcast_ref() {
-            return same(self.task(caller, *task).await?);
+            return cast(self.task(caller, *task).await?);
         }
         let GetProof { task } = verb.downcast_ref()?;
-        same(self.proof(caller, *task).await?)
+        cast(self.proof(caller, *task).await?)
     }
 
-    /// The task that a verb answered, if it is worth keeping.
+    /// Returns the task in an answer to `GetTask`, the only answer that is stored.
     pub(crate) fn whole_task<V: Verb>(answer: &V::Answer) -> Option<&rest::Task> {
         let answer: &dyn Any = answer;
         answer
@@ -54,32 +54,33 @@ impl Hot {
             .filter(|_| V::NAME == <GetTask as Verb>::NAME)
     }
 
-    /// A finished task, as this caller has read it a moment ago.
+    /// Returns a finished task that this caller read recently.
     async fn task(&self, caller: &Caller, id: TaskId) -> Option<rest::Task> {
         let cache = self.0.as_ref()?;
         match cache.document(&name(caller, id)).await {
             Ok(document) => serde_json::from_slice(&document?).ok(),
             Err(error) => {
                 let error: &dyn Error = &error;
-                tracing::debug!(error, "the cache was not read");
+                tracing::debug!(error, "cannot read from the cache");
                 None
             }
         }
     }
 
-    /// A done task's proof, if its task is there.
+    /// Returns the proof of a cached task.
     async fn proof(&self, caller: &Caller, id: TaskId) -> Option<Blob> {
         let proof = self.task(caller, id).await?.proof?;
         let bytes = STANDARD.decode(proof.base64?).ok()?;
         let digest = proof.digest.parse().ok()?;
-        // Whoever may write to the cache cannot make up a proof's bytes, only a whole document.
+        // Check the digest: an attacker who can write to the cache must then forge the whole
+        // document, not just the bytes.
         (Digest::of(&bytes) == digest).then(|| Blob {
             digest,
             bytes: bytes.into(),
         })
     }
 
-    /// Puts a task there, if it is finished. Nobody waits for that.
+    /// Caches a task in the background, if it is finished.
     pub(crate) fn keep(&self, caller: &Caller, task: &rest::Task) {
         let (Some(cache), true) = (&self.0, task.state.is_final()) else {
             return;
@@ -91,26 +92,26 @@ impl Hot {
         tokio::spawn(async move {
             if let Err(error) = cache.put_document(&name, &document, KEEP).await {
                 let error: &dyn Error = &error;
-                tracing::debug!(error, "the cache takes no document");
+                tracing::debug!(error, "cannot write to the cache");
             }
         });
     }
 
-    /// Whether the cache answers; nothing if there is none.
+    /// Pings the cache. `None` if no cache is configured.
     pub(crate) async fn state(&self) -> Option<Result<(), String>> {
         let cache = self.0.as_ref()?;
         Some(cache.ping().await.map_err(|error| error.to_string()))
     }
 }
 
-/// A value as the type that it has.
-fn same<T: 'static, U: 'static>(value: T) -> Option<U> {
+/// Casts a value to `U`. `None` unless `T` and `U` are the same type.
+fn cast<T: 'static, U: 'static>(value: T) -> Option<U> {
     let mut value = Some(value);
     let value: &mut dyn Any = &mut value;
     value.downcast_mut::<Option<U>>()?.take()
 }
 
-/// The version stands in front: a document of another build may have another form.
+/// Builds the cache key. It starts with the version, because another build may use another format.
 fn name(caller: &Caller, id: TaskId) -> String {
     let version = env!("CARGO_PKG_VERSION");
     let (tenant, role, credential) = (&caller.tenant, caller.role, &caller.credential);

@@ -1,19 +1,19 @@
-//! Randomness enters the ledger here, as the ids in commands.
+//! Random ids. They enter the ledger as fields of commands.
 
 use aureole_ledger::TaskId;
 
 /// A fresh task id from the operating system's randomness.
 ///
 /// # Errors
-/// When the operating system has none to give.
+/// If the operating system's random generator fails.
 pub(crate) fn task_id() -> Result<TaskId, getrandom::Error> {
     random().map(TaskId::from_bytes)
 }
 
-/// What nobody else has.
+/// Returns 16 random bytes, for a unique id.
 ///
 /// # Errors
-/// When the operating system has none to give.
+/// If the operating system's random generator fails.
 pub(crate) fn random() -> Result<[u8; 16], getrandom::Error> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes)?;

@@ -1,6 +1,6 @@
 //! The internal gRPC between this node's worker and its coordinator, on in-memory connections.
 //!
-//! The same messages travel as between machines; no port is opened, so nobody else can join.
+//! The messages are the same as between machines. No port is opened, so no other process can join.
 
 use std::io;
 
@@ -20,7 +20,7 @@ const PIPE_BYTES: usize = 64 << 10;
 /// Connections that wait to be accepted: the worker has two, and others when it reconnects.
 const PENDING_MAX: usize = 8;
 
-/// The near end: makes connections to the served router.
+/// The client side: opens connections to the router.
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
     dial: mpsc::Sender<io::Result<DuplexStream>>,
@@ -29,7 +29,7 @@ pub(crate) struct Link {
 // === impl Link ===
 
 impl Link {
-    /// Serves a router to this link's connections, until told to stop.
+    /// Serves a router on this link's connections until `stop` is cancelled.
     pub(crate) fn serve(router: Router, stop: CancellationToken) -> (Self, JoinHandle<()>) {
         let (dial, accepted) = mpsc::channel(PENDING_MAX);
         let served = tokio::spawn(async move {

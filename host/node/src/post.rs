@@ -1,7 +1,7 @@
-//! The post office: what the ledger wants told, as the courier takes it.
+//! Connects the ledger's pending webhook events to the courier, which sends them.
 //!
-//! Only the leader delivers. An event is made from the task's record each time it is sent, so nothing
-//! of it is stored twice; it names what became of the task and never holds an input.
+//! Only the leader delivers. An event is rebuilt from the task's record for each attempt, so
+//! nothing is stored twice. It reports the task's outcome and never contains an input.
 
 use std::sync::Weak;
 
@@ -23,8 +23,9 @@ use crate::desk::{Desk, Parts};
 /// Separates the ids of events from every other use of SHA-256 here.
 const EVENT_DOMAIN: &[u8] = b"aureole webhook event v1";
 
-/// What of a task an event holds. An error's detail may quote what failed, so only its code is told.
-const TOLD: [&str; 10] = [
+/// The fields of a task that an event includes. Of an error it includes only the code and status,
+/// because the detail may quote the failing values.
+const EVENT_FIELDS: [&str; 10] = [
     "id",
     "state",
     "plugin",
@@ -37,16 +38,16 @@ const TOLD: [&str; 10] = [
     "proof",
 ];
 
-/// The ledger's events, for the courier.
-pub(crate) struct PostOffice {
+/// Gives the courier the ledger's pending events, and records the results.
+pub(crate) struct LedgerOutbox {
     coordinator: Coordinator,
-    /// The desk has the courier, which has this.
+    /// Weak, to avoid a cycle: the desk holds the courier, which holds this outbox.
     desk: Weak<Parts>,
 }
 
-// === impl PostOffice ===
+// === impl LedgerOutbox ===
 
-impl PostOffice {
+impl LedgerOutbox {
     pub(crate) fn new(coordinator: Coordinator, desk: &Desk) -> Self {
         Self {
             coordinator,
@@ -56,7 +57,7 @@ impl PostOffice {
 }
 
 #[async_trait]
-impl Outbox for PostOffice {
+impl Outbox for LedgerOutbox {
     fn pending(&self) -> Option<Vec<Endpoint>> {
         let endpoints = |state: &aureole_ledger::State| {
             let pending = state.pending_events(limits::LOOKAHEAD);
@@ -68,7 +69,8 @@ impl Outbox for PostOffice {
             };
             pending.map(endpoint).collect()
         };
-        // Not from the election on: facts that are behind have as pending what was delivered long ago.
+        // Being elected is not enough: until the new leader has caught up, its ledger may list
+        // delivered events as pending.
         let presides = self.coordinator.presides();
         presides.then(|| self.coordinator.read(endpoints))
     }
@@ -101,7 +103,7 @@ impl Outbox for PostOffice {
         let tenant = self
             .coordinator
             .read(|state| Some(state.webhook(&webhook)?.tenant.clone()));
-        // Ended meanwhile, and what was to be delivered with it.
+        // The webhook was deleted meanwhile, and its deliveries with it.
         let Some(tenant) = tenant else { return Ok(()) };
         let command = ChangeWebhook {
             webhook,
@@ -145,7 +147,7 @@ impl Outbox for PostOffice {
     }
 }
 
-/// Delivers until told to stop.
+/// Delivers events until `stop` is cancelled.
 pub(crate) async fn run(coordinator: Coordinator, courier: Courier, stop: CancellationToken) {
     let delivering = courier.run(stop.clone());
     let queued = || coordinator.read(aureole_ledger::State::queued_events);
@@ -156,8 +158,8 @@ pub(crate) async fn run(coordinator: Coordinator, courier: Courier, stop: Cancel
     }
 }
 
-/// Wakes the courier when an event was queued, and not for what only waits: with one receiver that is
-/// away something always does. Hints come at most every [`limits::HINTS_APART`].
+/// Wakes the courier when a new event is queued, at most once every [`limits::HINTS_APART`]. Events
+/// that are merely pending do not wake it: while one receiver is down, there always are some.
 async fn hint(mut changes: Receiver<Event>, queued: impl Fn() -> u64, wake: impl Fn()) {
     let mut known = None;
     loop {
@@ -168,20 +170,21 @@ async fn hint(mut changes: Receiver<Event>, queued: impl Fn() -> u64, wake: impl
         }
         match changes.recv().await {
             Ok(_) | Err(RecvError::Lagged(_)) => {}
-            // The courier looks by itself, too.
+            // The courier also polls on its own.
             Err(RecvError::Closed) => return std::future::pending().await,
         }
     }
 }
 
-/// The name of an event over all attempts: a receiver that has had it ignores it.
+/// Returns an event's id. It is the same in every attempt, so that a receiver can ignore
+/// duplicates.
 pub(crate) fn event_id(webhook: &WebhookId, task: &TaskId) -> String {
     let digest = Digest::of(&[EVENT_DOMAIN, webhook.as_bytes(), task.as_bytes()].concat());
     let digits = digest.to_string();
     format!("evt_{}", digits.get(..32).unwrap_or(&digits))
 }
 
-/// What a receiver reads of a task's end; `None` while it has not ended.
+/// Builds the event for a finished task. `None` if the task has not finished.
 pub(crate) fn event_of(task: &rest::Task, public_inputs: bool) -> Option<rest::Event> {
     let kind = match task.state {
         rest::TaskState::Done => rest::EventKind::Done,
@@ -193,7 +196,7 @@ pub(crate) fn event_of(task: &rest::Task, public_inputs: bool) -> Option<rest::E
         return None;
     };
     let mut data = Map::new();
-    for name in TOLD {
+    for name in EVENT_FIELDS {
         data.extend(whole.remove(name).map(|value| (name.to_owned(), value)));
     }
     if let Some(proof) = data.get_mut("proof").and_then(Value::as_object_mut) {
@@ -201,8 +204,8 @@ pub(crate) fn event_of(task: &rest::Task, public_inputs: bool) -> Option<rest::E
         proof.remove("calldata");
     }
     if public_inputs {
-        let told = whole.remove("public_inputs");
-        data.extend(told.map(|value| ("public_inputs".to_owned(), value)));
+        let inputs = whole.remove("public_inputs");
+        data.extend(inputs.map(|value| ("public_inputs".to_owned(), value)));
     }
     if let Some(problem) = &task.error {
         let error = serde_json::json!({"code": problem.code(), "status": problem.status()});
@@ -228,7 +231,7 @@ pub(crate) fn test_event(webhook: &WebhookId, now: Millis) -> rest::Event {
 
 #[cfg(test)]
 mod tests {
-    //! What an event holds, and what it never does.
+    //! What an event contains and what it leaves out.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::sync::Arc;
@@ -245,23 +248,24 @@ mod tests {
     async fn a_leader_delivers_only_while_its_facts_are_those_of_its_reign() {
         let alone = Alone::new().await;
         let coordinator = &alone.coordinator;
-        let office = PostOffice {
+        let outbox = LedgerOutbox {
             coordinator: coordinator.clone(),
             desk: Weak::new(),
         };
         let presides = async {
-            while office.pending().is_none() {
+            while outbox.pending().is_none() {
                 tokio::task::yield_now().await;
             }
         };
         let presided = tokio::time::timeout(Duration::from_secs(20), presides).await;
         assert!(presided.is_ok(), "it never delivers");
-        // The first step of a shutdown ends the reign; Raft ends with a later one, and leads until then.
+        // The first step of a shutdown ends `presides`. Raft stops later, and reports this member
+        // as leader until then.
         let mut stopping = Box::pin(coordinator.shutdown());
         let mut context = Context::from_waker(Waker::noop());
         assert!(stopping.as_mut().poll(&mut context).is_pending());
         assert!(coordinator.is_leading());
-        assert_eq!(office.pending(), None);
+        assert_eq!(outbox.pending(), None);
         stopping.await;
     }
 
@@ -277,7 +281,7 @@ mod tests {
             move || wakes.send(()).unwrap(),
         ));
         woken.recv().await.unwrap();
-        // Five events wait for a receiver that is away, and tasks go on changing.
+        // Five events wait for a receiver that is down, while tasks keep changing.
         for _ in 0..1000 {
             let _ = changes.send(Event::Replaced);
             tokio::task::yield_now().await;

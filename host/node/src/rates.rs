@@ -1,7 +1,7 @@
-//! Rates of requests that all gateways count together, where they share a cache.
+//! Rate limits that all gateways share through the cache.
 //!
-//! While the cache does not answer, each gateway counts on its own: nobody is refused, and nobody
-//! passes without being counted, because a server is gone.
+//! While the cache is down, each gateway counts requests on its own. So an outage neither refuses
+//! callers nor lifts their limits.
 
 use std::error::Error;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use aureole_gateway::{Caller, Limiter, MemoryLimiter, Rates};
 use aureole_store::{Admission, Cache, CacheError, RateLimit};
 
-/// Counts in the cache, or in memory while that is away.
+/// Counts requests in the cache, or in memory while the cache is down.
 pub(crate) struct SharedLimiter {
     cache: Cache,
     rates: Rates,
@@ -66,7 +66,7 @@ impl Limiter for SharedLimiter {
 
 #[cfg(test)]
 mod tests {
-    //! A cache that is away lets callers through, and counts them here.
+    //! While the cache is down, the gateway still serves callers and limits them locally.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::num::NonZeroU32;
@@ -98,7 +98,7 @@ mod tests {
         for _ in 0..20 {
             refused += u32::from(limiter.admit(&loud).await.is_err());
         }
-        assert!(refused > 0, "nobody counted");
+        assert!(refused > 0, "requests were not limited");
         assert_eq!(limiter.admit(&caller("quiet")).await, Ok(()));
     }
 }

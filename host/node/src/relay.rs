@@ -1,4 +1,4 @@
-//! The relay: the gateway's verbs, performed by the desk of the coordinator that leads.
+//! The relay: sends the gateway's verbs to the leader's desk.
 //!
 //! ```text
 //!            this member leads:    linearizable? ──▸ its desk
@@ -6,15 +6,17 @@
 //!            another member leads: Desk.Call, Desk.Upload, Desk.Fetch ──▸ linearizable? ──▸ its desk
 //! ```
 //!
-//! Every answer comes from a leader that a majority confirmed after the request came in, so no answer is stale;
-//! without a majority the answer is `node.no_leader`. Every verb may be performed twice and counts once:
-//! registrations and cancels by their nature, a submission because the gateway gives the task its id before the
-//! first try. So when a leader is lost under a request, the request goes to the next one, and a long wait goes on
-//! there. Whatever is cut, there is an answer in time: see `patience`.
+//! Every answer comes from a leader that a majority confirmed after the request arrived, so it is
+//! never stale. Without a majority the answer is `node.no_leader`.
+//!
+//! Every verb is idempotent: registrations and cancels by nature, a submission because the gateway
+//! chooses the task's id before the first try. So if the leader is lost during a request, the relay
+//! retries at the next leader, and a long wait continues there. The caller gets an answer in time
+//! even if the network fails: see `retries`.
 
 mod auth_cache;
-mod patience;
-mod pulse;
+mod retries;
+mod probe;
 mod remote;
 mod service;
 #[cfg(test)]
@@ -34,28 +36,28 @@ use aureole_gateway::Platform;
 use aureole_verbs::{Asker, Caller, Gateway, KeepParams, KeyHash, Perform, Verb};
 
 pub(crate) use auth_cache::AuthCache;
-pub(crate) use pulse::Heard;
+pub(crate) use probe::LeaderReport;
 pub(crate) use service::DeskService;
 pub(crate) use tokens::Tokens;
 
-use self::patience::{Tries, Wait};
-use self::pulse::Pulse;
+use self::retries::{Retries, Wait};
+use self::probe::LeaderProbe;
 use self::remote::Remote;
 use crate::desk::Desk;
 use crate::health;
-use crate::hot::Hot;
+use crate::hot::TaskCache;
 use crate::tls::Transport;
 
-/// Why a try brought no answer.
+/// Why one try failed.
 #[derive(Debug)]
-pub(crate) enum Lost {
-    /// The leader refused. Another leader would, too.
+pub(crate) enum RelayError {
+    /// The leader refused the request, as any other leader would.
     Problem(Problem),
-    /// No leader was reached, or leadership went while the verb ran.
-    Leader(String),
+    /// No leader was reached, or the leader changed while the verb ran.
+    NoLeader(String),
 }
 
-/// The desk of this process and the member it stands at.
+/// The desk and the coordinator of this process.
 #[derive(Clone)]
 pub(crate) struct Local {
     pub(crate) desk: Desk,
@@ -64,47 +66,48 @@ pub(crate) struct Local {
     pub(crate) member: u64,
 }
 
-/// Has the gateway's verbs performed at the leader.
+/// Sends the gateway's verbs to the leader.
 pub(crate) struct Relay {
     local: Option<Local>,
     remote: Remote,
-    pulse: Pulse,
-    hot: Hot,
+    probe: LeaderProbe,
+    task_cache: TaskCache,
     auth_cache: AuthCache,
 }
 
 // === impl Relay ===
 
 impl Relay {
-    /// A relay beside a coordinator: the way to the leader is what that member knows.
-    pub(crate) fn beside(
+    /// Creates a relay for a process that has a coordinator, which knows the leader.
+    pub(crate) fn with_coordinator(
         local: Local,
         transport: Transport,
-        hot: Hot,
+        task_cache: TaskCache,
         auth_cache: AuthCache,
     ) -> Self {
         let remote = Remote::new(transport, LeaderSearch::new(Vec::new()));
         Self {
             local: Some(local),
             remote,
-            pulse: Pulse::default(),
-            hot,
+            probe: LeaderProbe::default(),
+            task_cache,
             auth_cache,
         }
     }
 
-    /// A relay on its own: it asks the coordinators that it is told of.
-    pub(crate) fn apart(
+    /// Creates a relay for a process without a coordinator. It searches for the leader at these
+    /// addresses.
+    pub(crate) fn standalone(
         coordinators: Vec<String>,
         transport: Transport,
-        hot: Hot,
+        task_cache: TaskCache,
         auth_cache: AuthCache,
     ) -> Self {
         Self {
             local: None,
             remote: Remote::new(transport, LeaderSearch::new(coordinators)),
-            pulse: Pulse::default(),
-            hot,
+            probe: LeaderProbe::default(),
+            task_cache,
             auth_cache,
         }
     }
@@ -114,12 +117,12 @@ impl Relay {
         self.local.as_ref()
     }
 
-    /// Tells the leader of a ceremony's parameters.
+    /// Reports a ceremony's parameters to the leader.
     pub(crate) async fn tell_leader(&self, verb: KeepParams) -> Result<(), Problem> {
         self.at_leader(&Gateway, verb).await
     }
 
-    /// Has a verb performed at the leader, again where that is lost, until patience ends.
+    /// Performs a verb at the leader. If the leader is lost, retries until the deadline.
     async fn at_leader<V: Verb<By>, By: Asker>(
         &self,
         by: &By,
@@ -130,35 +133,35 @@ impl Relay {
     {
         let asked = verb.wait().copied();
         let wait = Wait::new(asked.unwrap_or_default());
-        let mut tries = Tries::new(asked.unwrap_or(V::TAKES));
+        let mut retries = Retries::new(asked.unwrap_or(V::TAKES));
         loop {
             let mut again = verb.clone();
             if let Some(left) = again.wait() {
                 *left = wait.left();
             }
-            let lost = match self.once(by, again, tries.begin()).await {
+            let lost = match self.once(by, again, retries.begin()).await {
                 Ok(answer) => return Ok(answer),
-                Err(Lost::Problem(problem)) if !problem.is(codes::node::NO_LEADER) => {
+                Err(RelayError::Problem(problem)) if !problem.is(codes::node::NO_LEADER) => {
                     return Err(problem);
                 }
-                Err(Lost::Problem(problem)) => problem.detail().to_owned(),
-                Err(Lost::Leader(reason)) => reason,
+                Err(RelayError::Problem(problem)) => problem.detail().to_owned(),
+                Err(RelayError::NoLeader(reason)) => reason,
             };
             tracing::debug!(reason = lost, "no answer from a leader");
-            if !tries.pause().await {
+            if !retries.pause().await {
                 tracing::warn!(reason = lost, "a request found no leader in time");
-                return Err(no_leader(tries.took()));
+                return Err(no_leader(retries.took()));
             }
         }
     }
 
-    /// Has a verb performed by the leader of this moment.
+    /// Tries a verb once, at the current leader.
     async fn once<V: Verb<By>, By: Asker>(
         &self,
         by: &By,
         verb: V,
         left: Duration,
-    ) -> Result<V::Answer, Lost>
+    ) -> Result<V::Answer, RelayError>
     where
         Desk: Perform<V, By>,
     {
@@ -169,7 +172,7 @@ impl Relay {
         let mut leader = local.coordinator.leader();
         let Some(leads) = leader.now() else {
             let reason = "the cluster has no leader at the moment";
-            return Err(Lost::Leader(reason.to_owned()));
+            return Err(RelayError::NoLeader(reason.to_owned()));
         };
         let id = leads.id;
         let work = async {
@@ -178,9 +181,9 @@ impl Relay {
                 return self.remote.perform(address, by, &verb, left).await;
             }
             let done = tokio::time::timeout(left, local.perform(by, verb)).await;
-            done.unwrap_or_else(|_| Err(Lost::Leader("no answer in time".to_owned())))
+            done.unwrap_or_else(|_| Err(RelayError::NoLeader("no answer in time".to_owned())))
         };
-        // The answer of a member that leads no more may never come.
+        // A former leader may never answer, so stop waiting when the leader changes.
         let another = async {
             drop(
                 leader
@@ -191,7 +194,7 @@ impl Relay {
         tokio::select! {
             biased;
             answer = work => answer,
-            () = another => Err(Lost::Leader("another member leads now".to_owned())),
+            () = another => Err(RelayError::NoLeader("the leader changed".to_owned())),
         }
     }
 }
@@ -202,16 +205,16 @@ where
     Desk: Perform<V>,
 {
     async fn perform(&self, caller: &Caller, verb: V) -> Result<V::Answer, Problem> {
-        if Hot::may_have(&verb)
-            && self.is_let_in(caller)
-            && let Some(answer) = self.hot.answer(caller, &verb).await
+        if TaskCache::may_have(&verb)
+            && self.may_use_cache(caller)
+            && let Some(answer) = self.task_cache.answer(caller, &verb).await
         {
             return Ok(answer);
         }
         let answer = self.at_leader(caller, verb).await?;
-        if let Some(task) = Hot::whole_task::<V>(&answer) {
-            self.was_let_in(caller);
-            self.hot.keep(caller, task);
+        if let Some(task) = TaskCache::whole_task::<V>(&answer) {
+            self.note_accepted(caller);
+            self.task_cache.keep(caller, task);
         }
         Ok(answer)
     }
@@ -220,16 +223,16 @@ where
 #[async_trait]
 impl Platform for Relay {
     async fn authenticate(&self, key: &KeyHash, client: IpAddr) -> Result<Option<Caller>, Problem> {
-        self.let_in(key, client).await
+        self.caller_of_key(key, client).await
     }
 
     async fn authenticate_token(&self, token: &str) -> Result<Option<Caller>, Problem> {
-        self.let_in_by_token(token).await
+        self.caller_of_token(token).await
     }
 
     async fn health(&self) -> rest::Health {
-        let heard = self.heard().await;
-        health::of(self.local(), &heard, self.hot.state().await).await
+        let leader_report = self.leader_report().await;
+        health::of(self.local(), &leader_report, self.task_cache.state().await).await
     }
 }
 
@@ -243,24 +246,24 @@ impl fmt::Debug for Relay {
 
 impl Local {
     /// Performs a verb here, if this member leads.
-    async fn perform<V: Verb<By>, By: Asker>(&self, by: &By, verb: V) -> Result<V::Answer, Lost>
+    async fn perform<V: Verb<By>, By: Asker>(&self, by: &By, verb: V) -> Result<V::Answer, RelayError>
     where
         Desk: Perform<V, By>,
     {
         self.confirm().await?;
         if let Some(caller) = by.caller() {
-            self.desk.recognise(caller).map_err(Lost::Problem)?;
+            self.desk.recheck_caller(caller).map_err(RelayError::Problem)?;
         }
         let done = aureole_verbs::perform(&self.desk, by, verb).await;
-        done.map_err(Lost::Problem)
+        done.map_err(RelayError::Problem)
     }
 
-    /// Makes sure that this member leads and has applied all that was committed before.
-    async fn confirm(&self) -> Result<(), Lost> {
+    /// Confirms that this member is the leader and has applied everything committed so far.
+    async fn confirm(&self) -> Result<(), RelayError> {
         self.coordinator
             .linearizable()
             .await
-            .map_err(|error| Lost::Leader(error.to_string()))
+            .map_err(|error| RelayError::NoLeader(error.to_string()))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Checks a JSON document against a plugin's own schema, before any of the plugin's code runs.
 //!
-//! The schema comes from an untrusted plugin: it is compiled without network or file references,
-//! patterns run on an engine with linear time, and the words of a refusal never hold the value.
+//! The schema comes from an untrusted plugin, so it may not refer to the network or to files, and
+//! its patterns run on a linear-time engine. An error message never contains the rejected value.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ const PATTERN_BYTES_MAX: usize = 1 << 20;
 #[derive(Clone, Debug)]
 pub struct Schema {
     validator: Arc<Validator>,
-    /// What it was compiled from: a refusal says which forms would do.
+    /// The schema's JSON, for listing the allowed forms in an error message.
     source: Arc<Value>,
 }
 
@@ -25,7 +25,7 @@ pub struct Schema {
 pub struct Mismatch {
     /// JSON pointer into the document.
     pub path: String,
-    /// What the schema wants there.
+    /// What the schema expects there.
     pub message: String,
 }
 
@@ -67,14 +67,14 @@ impl Schema {
         })
     }
 
-    /// What would do where the schema has alternatives.
+    /// Lists the allowed forms where the schema has alternatives.
     fn alternatives(&self, path: &str) -> Option<String> {
         let forms = self.source.pointer(path)?.as_array()?;
         let forms: Vec<String> = forms.iter().map(|form| self.form(form)).collect();
         Some(format!("expected {}", forms.join(", or ")))
     }
 
-    /// An alternative in words.
+    /// Describes one alternative in words.
     fn form(&self, form: &Value) -> String {
         let reference = form["$ref"].as_str().and_then(|at| at.strip_prefix('#'));
         let form = reference

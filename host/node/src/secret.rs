@@ -1,4 +1,4 @@
-//! The node's own secret: digests made with it tell nobody what they were made from.
+//! The node's secret. It keys digests (HMAC), so that they do not reveal their input.
 
 use std::fs;
 use std::io;
@@ -14,10 +14,10 @@ pub(crate) struct Secret([u8; 32]);
 // === impl Secret ===
 
 impl Secret {
-    /// Reads the secret, or makes it.
+    /// Reads the secret, or creates it if the file is missing.
     ///
     /// # Errors
-    /// When the file cannot be read or written, or has another length.
+    /// If the file cannot be read or written, or has the wrong length.
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         match Self::read(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Self::create(path),
@@ -25,10 +25,10 @@ impl Secret {
         }
     }
 
-    /// Reads a secret that was made before.
+    /// Reads an existing secret.
     ///
     /// # Errors
-    /// When the file cannot be read, or has another length.
+    /// If the file cannot be read or has the wrong length.
     pub(crate) fn read(path: &Path) -> io::Result<Self> {
         fs::read(path)?
             .try_into()
@@ -47,7 +47,7 @@ impl Secret {
         use std::os::unix::fs::OpenOptionsExt as _;
         let mut bytes = [0; 32];
         getrandom::fill(&mut bytes).map_err(io::Error::other)?;
-        // Written aside and renamed, so that a crash leaves no half a secret.
+        // Write a temporary file and rename it, so that a crash cannot leave a partial secret.
         let aside = path.with_extension("new");
         let mut file = fs::OpenOptions::new()
             .write(true)
@@ -61,9 +61,10 @@ impl Secret {
         Ok(Self(bytes))
     }
 
-    /// A digest of parts under the secret, separated by purpose and by the parts' lengths.
+    /// Computes the HMAC of a purpose and some parts, each prefixed with its length.
     pub(crate) fn digest(&self, purpose: &str, parts: &[&[u8]]) -> Digest {
-        // Any length is a key for HMAC (RFC 2104); the constructor is fallible for other MACs.
+        // HMAC pads keys to a block (RFC 2104). Padding here avoids the constructor for slices,
+        // which is fallible for the sake of other MACs.
         let mut block = [0; 64];
         block[..32].copy_from_slice(&self.0);
         let mut mac = Hmac::<Sha256>::new(&block.into());

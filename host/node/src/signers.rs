@@ -1,4 +1,4 @@
-//! Who may publish: signatures of components, verified before anything is registered.
+//! Verifies publishers' signatures on components, before anything is registered.
 
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
@@ -7,10 +7,10 @@ use ed25519_dalek::{Signature, VerifyingKey};
 
 use crate::config::{ConfigError, Plugins};
 
-/// What a node asks of a component's signature.
+/// A node's policy for signatures on components.
 #[derive(Clone, Debug)]
 pub(crate) struct Signers {
-    /// Empty: every valid signature is as good as another.
+    /// If empty, any valid signature is accepted.
     trusted: Vec<VerifyingKey>,
     required: bool,
 }
@@ -21,7 +21,8 @@ impl Signers {
     /// Reads the configuration.
     ///
     /// # Errors
-    /// [`ConfigError::Signer`] names the entry that is no key; [`ConfigError::NoSigners`].
+    /// [`ConfigError::Signer`] if an entry is not a valid key. [`ConfigError::NoSigners`] if
+    /// signatures are required but no signer is trusted.
     pub(crate) fn new(plugins: &Plugins) -> Result<Self, ConfigError> {
         let key = |value: &String| {
             read_key(value).ok_or_else(|| ConfigError::Signer {
@@ -42,7 +43,7 @@ impl Signers {
         })
     }
 
-    /// Says whether a component may be registered, and who signed it.
+    /// Checks that a component may be registered, and returns its signer.
     ///
     /// # Errors
     /// `plugin.unsigned`, `plugin.signature` or `plugin.signer_untrusted`.
@@ -67,7 +68,7 @@ impl Signers {
                 key.verify_strict(&message, &signature).is_ok()
             });
         let Some(key) = key else {
-            let detail = format!("the signature is not of component {component} by {signer}");
+            let detail = format!("invalid signature of component {component} by {signer}");
             return Err(Problem::new(codes::plugin::SIGNATURE, detail));
         };
         if !self.trusted.is_empty() && !self.trusted.contains(&key) {
@@ -86,7 +87,7 @@ fn read_key(text: &str) -> Option<VerifyingKey> {
 
 #[cfg(test)]
 mod tests {
-    //! Who is admitted, and each way of being refused.
+    //! Which signatures are accepted, and each kind of refusal.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -1,4 +1,4 @@
-//! Verification in a child process that proves nothing: no proof is judged by its maker.
+//! Verifies proofs in child processes that never prove, so that no process checks its own proof.
 
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
@@ -16,7 +16,7 @@ pub(crate) struct ChildVerifier {
 // === impl ChildVerifier ===
 
 impl ChildVerifier {
-    /// Takes children that no worker proves in.
+    /// `provers` must not be shared with a worker.
     pub(crate) fn new(provers: Provers) -> Self {
         Self {
             provers,
@@ -58,7 +58,7 @@ impl Verifier for ChildVerifier {
         let digest = key
             .key_digest
             .parse()
-            .map_err(|_| failed("a key without digest".to_owned()))?;
+            .map_err(|_| failed("the verifying key's digest is malformed".to_owned()))?;
         Ok(CircuitKey {
             digest,
             proof_bytes: key.proof_bytes,

@@ -1,4 +1,4 @@
-//! Callers, tenants, keys and the trail: what the ledger knows of them, and what is changed there.
+//! Operations on tenants, API keys and the audit trail, and the check of callers' keys.
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
@@ -60,14 +60,14 @@ impl Handle<PutTenant> for Desk {
             change,
             only_if,
         } = put;
-        let _turn = self.turn(&only_if, async { self.tenant(&tenant) }).await?;
+        let _guard = self.lock_for_change(&only_if, async { self.tenant(&tenant) }).await?;
         if let Some(weight) = change.weight
             && !(1..=WEIGHT_MAX).contains(&weight)
         {
-            let detail = format!("{weight} is no weight: 1 to {WEIGHT_MAX}");
+            let detail = format!("the weight must be 1 to {WEIGHT_MAX}, not {weight}");
             return Err(Problem::new(codes::access::TENANT_FIELD, detail).at("/weight"));
         }
-        // What is absent the ledger fills in, when it applies the command.
+        // The ledger fills in absent fields when it applies the command.
         let command = commands::PutTenant {
             tenant: tenant.clone(),
             weight: change.weight,
@@ -76,7 +76,7 @@ impl Handle<PutTenant> for Desk {
             actor: caller.actor(),
             now: self.coordinator.now(),
         };
-        // The record shown below says what came of it.
+        // The outcome is not needed: the record is read back below.
         let _ = self.propose(command).await?;
         tracing::info!(target: "audit", actor = %caller.credential, %tenant, "tenant put");
         self.tenant(&tenant)
@@ -103,7 +103,7 @@ impl Handle<ListActs> for Desk {
         caller: &Caller,
         ListActs { before, limit }: ListActs,
     ) -> Result<rest::AuditTrail, Problem> {
-        // One more than is shown says that there is a next page.
+        // Fetch one extra entry to learn whether there is a next page.
         let wanted = limit as usize + 1;
         let (mut acts, oldest) = self.coordinator.read(|state| {
             let oldest = state.audit().last().map(|entry| entry.number);
@@ -127,7 +127,7 @@ impl Handle<ListActs> for Desk {
                 archived.map_err(|error| storage(&error, "the archive cannot be read"))?;
             for act in archived {
                 let read = serde_json::from_value(act.document);
-                acts.push(read.map_err(|error| storage(&error, "an archived act does not read"))?);
+                acts.push(read.map_err(|error| storage(&error, "an archived audit entry is damaged"))?);
             }
         }
         let more = acts.len() >= wanted;
@@ -183,11 +183,11 @@ impl Handle<RevokeApiKey> for Desk {
             actor: caller.actor(),
             now: self.coordinator.now(),
         };
-        // The record shown below says what came of it.
+        // The outcome is not needed: the record is read back below.
         let _ = self.propose(command).await?;
         tracing::info!(target: "audit", actor = %caller.credential, %key, "key revoked");
         let record = self.coordinator.read(|state| state.key(&key).map(key_view));
-        let gone = || Problem::new(codes::access::KEY_UNKNOWN, "the key was forgotten");
+        let gone = || Problem::new(codes::access::KEY_UNKNOWN, "the key no longer exists");
         record.ok_or_else(gone)
     }
 }
@@ -199,13 +199,14 @@ impl Desk {
         self.coordinator.read(|state| holder(state, key, now))
     }
 
-    /// Whether the ledger has a key of this public part. A member that lags behind may not yet.
+    /// Whether the local ledger has a key with this id. A lagging member may not have it yet.
     pub(crate) fn knows(&self, key: &KeyHash) -> bool {
         self.coordinator.read(|state| state.key(&key.id).is_some())
     }
 
-    /// Looks at a caller again: what was revoked or suspended since it was let in does nothing more.
-    pub(crate) fn recognise(&self, caller: &Caller) -> Result<(), Problem> {
+    /// Checks a caller again: its key may have been revoked, or its tenant suspended, since it was
+    /// authenticated.
+    pub(crate) fn recheck_caller(&self, caller: &Caller) -> Result<(), Problem> {
         let now = self.coordinator.now();
         let known = self.coordinator.read(|state| {
             let key = match &caller.credential {
@@ -230,7 +231,7 @@ impl Desk {
         });
         let unknown = || {
             let detail =
-                format!("no tenant {id} is here; make it with PUT /api/v1/admin/tenants/{id}");
+                format!("there is no tenant {id}; create it with PUT /api/v1/admin/tenants/{id}");
             Problem::new(codes::access::TENANT_UNKNOWN, detail)
         };
         found.ok_or_else(unknown)
@@ -244,13 +245,13 @@ impl Desk {
         let wrong =
             |detail: String, path| Err(Problem::new(codes::access::TENANT_FIELD, detail).at(path));
         if key.label.len() > LABEL_BYTES_MAX || key.label.chars().any(char::is_control) {
-            let detail = format!("a label has at most {LABEL_BYTES_MAX} bytes of plain text");
+            let detail = format!("the label must be at most {LABEL_BYTES_MAX} bytes of plain text");
             return wrong(detail, "/label");
         }
         if key.expires_at.is_some_and(|end| end <= key.created_at) {
-            return wrong("the expiry has passed".to_owned(), "/expires_at");
+            return wrong("the expiry must be in the future".to_owned(), "/expires_at");
         }
-        // A try before this one may have got through, at an earlier moment.
+        // An earlier attempt of this request may have succeeded, with an earlier timestamp.
         let known = self.coordinator.read(|state| state.key(&key.id).cloned());
         if known
             .as_ref()
@@ -264,7 +265,7 @@ impl Desk {
             key,
             actor: caller.actor(),
         };
-        // It answers one thing only where it is not refused.
+        // The command has only one successful outcome.
         let _ = self.propose(command).await?;
         tracing::info!(
             target: "audit", actor = %caller.credential, key = %id, %tenant, %role, "key created"
@@ -295,7 +296,7 @@ impl Desk {
     }
 }
 
-/// The caller that a key stands for at a moment.
+/// Returns the caller that a key identifies, if the key is valid at `now`.
 fn holder(state: &State, key: &KeyHash, now: Millis) -> Option<Caller> {
     let record = state.key(&key.id)?;
     let known = KeyHash {
@@ -334,7 +335,7 @@ pub(super) fn key_view(key: &KeyRecord) -> rest::Key {
     }
 }
 
-/// An act as the API shows it.
+/// Converts an entry of the audit trail into the API's form.
 pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
     let (subject, detail) = match &entry.act {
         Act::TenantPut {
@@ -351,7 +352,7 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
             expires_at,
         } => {
             let end = expires_at.map(rest::Timestamp::from_millis);
-            let end = end.map_or("without an end".to_owned(), |end| format!("until {end}"));
+            let end = end.map_or("no expiry".to_owned(), |end| format!("until {end}"));
             (Some(key.to_string()), format!("{role}, {end}"))
         }
         Act::KeyRevoked { key } => (Some(key.to_string()), "revoked".to_owned()),
@@ -390,8 +391,8 @@ pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
         }
         Act::ArchiveAccepted { mark } => {
             let detail = match mark {
-                Some(_) => "history is in it from then on",
-                None => "history is in no archive from then on",
+                Some(_) => "history is now kept in this archive",
+                None => "history is no longer kept in an archive",
             };
             (mark.map(|mark| mark.archive.to_string()), detail.to_owned())
         }

@@ -1,4 +1,5 @@
-//! Changes of documents, one at a time where a change is meant for one state of its document.
+//! Runs conditional changes one at a time, so that a resource cannot change between the check of
+//! the condition and the write.
 
 use aureole_api::Problem;
 use aureole_verbs::Condition;
@@ -8,22 +9,23 @@ use tokio::sync::{RwLockReadGuard, RwLockWriteGuard};
 
 use super::Desk;
 
-/// The right to change a document, until it is dropped.
-pub(super) type Turn<'a> = Either<RwLockReadGuard<'a, ()>, RwLockWriteGuard<'a, ()>>;
+/// Allows a change until it is dropped.
+pub(super) type ChangeGuard<'a> = Either<RwLockReadGuard<'a, ()>, RwLockWriteGuard<'a, ()>>;
 
 // === impl Desk ===
 
 impl Desk {
-    /// Waits for the turn of a change. A change under a condition has its turn alone, and only if `current`, the
-    /// document as callers are shown it, is in the state that the change is meant for.
+    /// Takes the lock for a change. Unconditional changes share it. A conditional change holds it
+    /// exclusively, and proceeds only if `current`, the resource as callers see it, meets the
+    /// condition.
     ///
     /// # Errors
-    /// `request.precondition` when the document is in another state, and the problem of `current`.
-    pub(super) async fn turn<T: Serialize>(
+    /// `request.precondition` if the condition fails, or the error of `current`.
+    pub(super) async fn lock_for_change<T: Serialize>(
         &self,
         only_if: &Condition,
         current: impl Future<Output = Result<T, Problem>>,
-    ) -> Result<Turn<'_>, Problem> {
+    ) -> Result<ChangeGuard<'_>, Problem> {
         if only_if.is_any() {
             return Ok(Either::Left(self.changes.read().await));
         }

@@ -1,7 +1,7 @@
-//! Checks of inputs on demand, and the reports that failed tasks carry.
+//! On-demand checks of inputs, and the failure reports of failed tasks.
 //!
-//! A check uses the worker's own sandboxes and provers, so it meets the same limits and the same
-//! code as a task. It leaves nothing behind: no task, no blob, no log line with a value.
+//! A check uses the worker's own sandboxes and provers, so it runs the same code under the same
+//! limits as a task. It creates no task or blob and logs no value.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,26 +13,25 @@ use aureole_store::Secret;
 use aureole_verbs::{Caller, CheckInput};
 use aureole_worker::{Provers, Sandboxes, SecondPhase, Unsatisfied};
 
-use super::{Desk, Handle, blocking, circuits::usable, places::Places, storage};
+use super::{Desk, Handle, blocking, circuits::usable, permits::Permits, storage};
 
-/// Checks at a time, those that wait for a free process included. A check takes a tenth of a
-/// second; four keep consoles lively, and more would make proofs wait. One tenant has two of them at the
-/// most.
+/// Most concurrent checks, including those that wait for a free process. A check takes a tenth of a
+/// second: four keep consoles responsive, and more would delay proofs. One tenant gets at most two.
 const CHECKS_MAX: usize = 4;
 
-/// How long a check may take, its wait for a process included. Behind a long proof it is better
-/// to say so than to hold the connection.
+/// Timeout of a check, including its wait for a process. Behind a long proof, answering "busy" is
+/// better than holding the connection open.
 const CHECK_WAIT: Duration = Duration::from_secs(55);
 
-/// Parameters are stored as the desk took them, at most 64 KiB.
+/// Read limit for stored parameters. The desk accepts at most 64 KiB.
 const PARAMS_BYTES_MAX: u64 = 1 << 20;
 
-/// The worker's processes, as far as checks use them.
+/// Runs checks in the worker's child processes.
 #[derive(Clone, Debug)]
 pub(crate) struct Checker {
     sandboxes: Sandboxes,
     provers: Provers,
-    places: Arc<Places>,
+    permits: Arc<Permits>,
 }
 
 /// One check, ready to run.
@@ -51,7 +50,7 @@ impl Checker {
         Self {
             sandboxes,
             provers,
-            places: Places::new("checks", CHECKS_MAX),
+            permits: Permits::new("checks", CHECKS_MAX),
         }
     }
 
@@ -74,7 +73,7 @@ impl Checker {
             params: params.clone(),
             input: Arc::new(input),
         });
-        // Names cost a second run of the plugin: only a failure needs them.
+        // Getting the names takes a second run of the plugin, so do it only after a failure.
         match session.check(&witness.value).await? {
             Ok(took) => Ok(Ok(took)),
             Err(_) => {
@@ -100,7 +99,7 @@ impl Handle<CheckInput> for Desk {
         } = check;
         let facts = self.ready_facts(caller, &circuit)?;
         let record = self.circuit_record(caller, &circuit)?;
-        // The component of a retired plugin may be gone.
+        // A retired plugin's component may have been deleted.
         let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
         usable(&self.plugin_record(caller, &reference)?, &reference)?;
         let input = Arc::new(input);
@@ -124,10 +123,10 @@ impl Handle<CheckInput> for Desk {
         };
         let checker = self.checker.clone();
         let work = async move { checker.run(job).await };
-        let running = self.checker.places.run(&caller.tenant, work);
+        let running = self.checker.permits.run(&caller.tenant, work);
         let Ok(result) = tokio::time::timeout(CHECK_WAIT, running).await else {
             let detail =
-                "every prover is at work on a proof; try again, or submit a task, which queues";
+                "all provers are busy; try again, or submit a task, which waits in the queue";
             return Err(Problem::new(codes::node::BUSY, detail));
         };
         match result? {
@@ -138,16 +137,17 @@ impl Handle<CheckInput> for Desk {
                 more: 0,
             }),
             Ok(Err(unsatisfied)) => Ok(report(&unsatisfied)),
-            Err(error) => Err(super::domain(&error.to_problem().0)),
+            Err(error) => Err(super::api_problem(&error.to_problem().0)),
         }
     }
 }
 
 impl Desk {
-    /// A problem with the failures of its report, which the worker left in the depot. The problem
-    /// stands without them if they cannot be read: it names the first ones itself.
-    pub(super) async fn domain_in_full(&self, problem: &aureole_ledger::Problem) -> Problem {
-        let shown = super::domain(problem);
+    /// Converts a problem and adds the failures from the report that the worker stored in the
+    /// depot. If the report cannot be read, the problem is returned alone: its text names the first
+    /// failures.
+    pub(super) async fn api_problem_with_failures(&self, problem: &aureole_ledger::Problem) -> Problem {
+        let shown = super::api_problem(problem);
         let Some(digest) = &problem.report else {
             return shown;
         };
@@ -157,7 +157,7 @@ impl Desk {
         match serde_json::from_value::<aureole_prover::Unsatisfied>((*document).clone()) {
             Ok(report) => shown.with_failures(report.failures.iter().map(failure).collect()),
             Err(error) => {
-                tracing::error!(%digest, %error, "a task's report does not read");
+                tracing::error!(%digest, %error, "cannot parse a task's report");
                 shown
             }
         }
@@ -173,7 +173,7 @@ fn report(unsatisfied: &Unsatisfied) -> rest::CheckReport {
     }
 }
 
-/// A failure as the API shows it, with the values it has.
+/// Converts a failure into the API's form, with any cell values that it has.
 fn failure(failure: &Failure) -> rest::Failure {
     let message = failure.to_string();
     let mut shown = rest::Failure {

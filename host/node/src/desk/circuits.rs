@@ -8,7 +8,7 @@ use aureole_ledger::{
 use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
 use serde_json::Value;
 
-use super::{Desk, Handle, domain, intake::Incoming, plugins::sees, storage};
+use super::{Desk, Handle, api_problem, intake::Incoming, plugins::sees, storage};
 use crate::ids;
 
 /// Parameters are a few numbers and choices.
@@ -71,8 +71,8 @@ impl Handle<PutCircuit> for Desk {
 }
 
 impl Desk {
-    /// Makes sure that a plugin's circuit is registered, without waiting for its preparation. `plugin` is
-    /// what the caller calls it.
+    /// Registers a plugin's circuit if necessary, without waiting for its preparation. `plugin` is
+    /// the reference that the caller used.
     pub(super) async fn register(
         &self,
         caller: &Caller,
@@ -109,7 +109,7 @@ impl Desk {
             .await
     }
 
-    /// Stores the parameters of a circuit that is not known yet, and registers it.
+    /// Registers a new circuit, after storing its parameters.
     async fn register_with(
         &self,
         caller: &Caller,
@@ -125,13 +125,13 @@ impl Desk {
         if known {
             return Ok((id, false));
         }
-        let let_in = self.let_in(&caller.tenant, Incoming::Params { circuit: id })?;
+        let reservation = self.reserve(&caller.tenant, Incoming::Params { circuit: id })?;
         let params = self
             .depot
             .put(canonical.into())
             .await
             .map_err(|error| self.not_stored(&error, "the parameters cannot be stored"))?;
-        let task = ids::task_id().map_err(|error| storage(&error, "no randomness for an id"))?;
+        let task = ids::task_id().map_err(|error| storage(&error, "cannot generate a random id"))?;
         let command = RegisterCircuit {
             plugin,
             params,
@@ -140,19 +140,19 @@ impl Desk {
             tenant: caller.tenant.clone(),
         };
         let outcome = self.propose(command).await;
-        drop(let_in);
+        drop(reservation);
         match outcome? {
             Outcome::CircuitRegistered {
                 circuit, created, ..
             } => Ok((circuit, created)),
             _ => Err(Problem::new(
                 codes::node::INTERNAL,
-                "the ledger answered another command",
+                "the ledger returned an unexpected outcome",
             )),
         }
     }
 
-    /// A circuit, if the caller may know of its plugin.
+    /// Returns a circuit, if its plugin is visible to the caller.
     pub(super) fn circuit_record(
         &self,
         caller: &Caller,
@@ -165,12 +165,12 @@ impl Desk {
                 sees(caller, plugin).then(|| circuit.clone())
             })
             .ok_or_else(|| {
-                let detail = format!("no circuit {id} is here; make it with POST /api/v1/circuits");
+                let detail = format!("there is no circuit {id}; create it with POST /api/v1/circuits");
                 Problem::new(codes::circuit::UNKNOWN, detail)
             })
     }
 
-    /// What is known of a circuit that is ready.
+    /// Returns the facts of a circuit, or an error if it is not ready.
     pub(super) fn ready_facts(
         &self,
         caller: &Caller,
@@ -182,12 +182,12 @@ impl Desk {
                 codes::circuit::NOT_READY,
                 format!("circuit {id} is being prepared"),
             )),
-            CircuitState::Rejected(problem) => Err(domain(&problem)),
+            CircuitState::Rejected(problem) => Err(api_problem(&problem)),
         }
     }
 }
 
-/// The facts of a plugin that takes new circuits and tasks.
+/// Returns the facts of a plugin, or an error if it does not accept new circuits and tasks.
 pub(super) fn usable<'a>(
     record: &'a PluginRecord,
     reference: &rest::PluginRef,
@@ -204,7 +204,7 @@ pub(super) fn usable<'a>(
         (PluginState::Retired { .. }, _) => Err(Problem::new(
             codes::plugin::RETIRED,
             format!(
-                "plugin {reference} is retired and takes nothing new; upload it again to bring it back"
+                "plugin {reference} is retired and accepts no new work; upload it again to restore it"
             ),
         )),
         _ => Err(Problem::new(

@@ -1,4 +1,4 @@
-//! Proofs for Ethereum: the contract of a circuit, and what to call it with.
+//! Proofs for Ethereum: a circuit's verifier contract, and the calldata for a proof.
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ir::Field;
@@ -34,7 +34,7 @@ impl Handle<GetContract> for Desk {
         } = written.await?;
         let json = |text: &str| {
             serde_json::from_str(text)
-                .map_err(|error| storage(&error, "the contract's settings do not read"))
+                .map_err(|error| storage(&error, "cannot parse the contract's settings"))
         };
         Ok(rest::Contract {
             solidity,
@@ -57,14 +57,14 @@ impl Handle<GetContract> for Desk {
 impl Handle<KeepParams, Gateway> for Desk {
     async fn handle(&self, _: &Gateway, KeepParams { params }: KeepParams) -> Result<(), Problem> {
         let now = self.coordinator.now();
-        // It keeps them, or already has some for more rows.
+        // Either outcome is fine: the ledger records the parameters, or already has larger ones.
         let _ = self.propose(commands::KeepParams { params, now }).await?;
         Ok(())
     }
 }
 
 impl Desk {
-    /// What to call the contract with that verifies a task's proof, if its circuit has one.
+    /// Returns the calldata that verifies a task's proof, if its circuit has a contract.
     pub(super) async fn calldata(
         &self,
         task: &rest::Task,
@@ -85,7 +85,7 @@ impl Desk {
         }
         let mut calldata = String::from("0x");
         for input in &circuit.public_inputs {
-            // Each is written as the chain has it: 32 bytes, the highest first.
+            // Elements are already in the chain's format: 32 bytes, big-endian.
             let elements = named.get(&input.name).map(rest::Elements::texts);
             let digits = elements.into_iter().flatten();
             calldata.extend(digits.map(|element| element.trim_start_matches("0x")));
@@ -95,7 +95,7 @@ impl Desk {
     }
 }
 
-/// The field that a circuit's public inputs are of.
+/// Returns the field of a circuit's public inputs.
 pub(super) fn field(circuit: &rest::Circuit) -> Field {
     match circuit.contract {
         Some(_) => Field::Bn254Scalar,

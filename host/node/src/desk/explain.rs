@@ -1,10 +1,10 @@
-//! Why a task waits, for people; and whether a proof has a worker to wait for.
+//! Explains why a task is waiting, and refuses proofs that are too large for every worker.
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{Basis, CircuitId, Explanation, TaskPhase, Wait, admit, explain};
 use aureole_verbs::{Caller, ExplainTask};
 
-use super::{Desk, Handle, domain};
+use super::{Desk, Handle, api_problem};
 
 // === impl Desk ===
 
@@ -16,11 +16,11 @@ impl Handle<ExplainTask> for Desk {
     ) -> Result<rest::Explanation, Problem> {
         let workers = self.coordinator.worker_views();
         let now = self.coordinator.now();
-        let told = self
+        let explanation = self
             .coordinator
             .read(|state| explain(state, now, &id, &workers));
-        if let Some(told) = told.filter(|_| self.owns(caller, &id)) {
-            return Ok(view(&told));
+        if let Some(explanation) = explanation.filter(|_| self.owns(caller, &id)) {
+            return Ok(view(&explanation));
         }
         let task = self.task_anywhere(caller, id).await?;
         let detail = format!("task {id} has ended already: {}", task.state);
@@ -34,32 +34,32 @@ impl Desk {
         let workers = self.coordinator.worker_views();
         self.coordinator
             .read(|state| admit(state, circuit, &workers))
-            .map_err(|problem| domain(&problem))
+            .map_err(|problem| api_problem(&problem))
     }
 }
 
-fn view(told: &Explanation) -> rest::Explanation {
-    let (wait, summary) = words(&told.wait);
-    let deadline = told.deadline.map(rest::Timestamp::from_millis);
+fn view(explanation: &Explanation) -> rest::Explanation {
+    let (wait, summary) = words(&explanation.wait);
+    let deadline = explanation.deadline.map(rest::Timestamp::from_millis);
     rest::Explanation {
-        task: told.task.to_string(),
-        state: state(told.phase),
+        task: explanation.task.to_string(),
+        state: state(explanation.phase),
         wait,
         summary,
-        tenant: told.tenant.to_string(),
-        weight: told.weight,
-        tenant_running: told.tenant_running,
-        ahead: told.position.map(|position| position.ahead),
-        ahead_is_more: told.position.is_some_and(|position| !position.exact),
-        queued: told.queued,
+        tenant: explanation.tenant.to_string(),
+        weight: explanation.weight,
+        tenant_running: explanation.tenant_running,
+        ahead: explanation.position.map(|position| position.ahead),
+        ahead_is_more: explanation.position.is_some_and(|position| !position.exact),
+        queued: explanation.queued,
         estimate: rest::Estimate {
-            duration_ms: told.estimate.duration_ms,
-            memory_bytes: told.estimate.memory.bytes,
-            threads: told.threads,
-            basis: basis(told.estimate.basis),
+            duration_ms: explanation.estimate.duration_ms,
+            memory_bytes: explanation.estimate.memory.bytes,
+            threads: explanation.threads,
+            basis: basis(explanation.estimate.basis),
         },
-        starts_in_ms: told.starts_in_ms,
-        ends_in_ms: told.ends_in_ms,
+        starts_in_ms: explanation.starts_in_ms,
+        ends_in_ms: explanation.ends_in_ms,
         deadline,
     }
 }
@@ -81,7 +81,7 @@ fn basis(basis: Basis) -> String {
         Basis::Shape { proofs } => {
             format!("predicted from the circuit's shape, at the pace of {proofs} other proofs here")
         }
-        Basis::Assumed => "assumed: nothing is known of it yet".to_owned(),
+        Basis::Assumed => "assumed: there is no data on it yet".to_owned(),
     }
 }
 
@@ -91,7 +91,7 @@ fn words(wait: &Wait) -> (rest::Wait, String) {
         Wait::Result { workers, since_ms } => {
             let names: Vec<&str> = workers.iter().map(|worker| worker.as_str()).collect();
             let names = names.join(" and ");
-            let text = format!("worker {names} has had it for {since_ms} ms");
+            let text = format!("worker {names} has been running it for {since_ms} ms");
             (rest::Wait::Result, text)
         }
         Wait::Circuit { circuit } => {
@@ -99,11 +99,11 @@ fn words(wait: &Wait) -> (rest::Wait, String) {
             (rest::Wait::Circuit, text)
         }
         Wait::BackOff { until, strikes } => {
-            let text = format!("it lost {strikes} attempts and is tried again at {until} ms");
+            let text = format!("{strikes} attempts failed or expired; the next is at {until} ms");
             (rest::Wait::BackOff, text)
         }
         Wait::Worker => {
-            let text = "no worker is joined that takes tasks".to_owned();
+            let text = "no connected worker accepts tasks".to_owned();
             (rest::Wait::Worker, text)
         }
         Wait::LargerWorker { needed, largest } => {
@@ -118,7 +118,7 @@ fn words(wait: &Wait) -> (rest::Wait, String) {
             reserved,
         } => {
             let kept = if *reserved {
-                ", which takes nothing else until it fits"
+                ", which accepts no other task until this one fits"
             } else {
                 ""
             };

@@ -1,9 +1,9 @@
-//! What the ledger keeps of an Idempotency-Key, and of the request that came with it.
+//! The digests that the ledger stores of an Idempotency-Key and of its request.
 //!
-//! Both are digests under the cluster's secret, which stands on the same disks as the ledger. Many inputs can
-//! be guessed: a vote, an age. Whoever has the disks must not be able to try guesses after the input's key
-//! was destroyed, so the request's digest takes the Idempotency-Key's own text, which stands nowhere. Clients
-//! of ours draw 128 random bits for it.
+//! Both are keyed with the cluster's secret, which is on the same disks as the ledger. Many inputs
+//! are easy to guess, such as a vote or an age. An attacker with the disks must not be able to test
+//! guesses after the input's key is destroyed. So the request's digest also covers the text of the
+//! Idempotency-Key, which is never stored. Our clients use 128 random bits for it.
 
 use std::sync::Arc;
 
@@ -16,8 +16,8 @@ use serde_json::Value;
 use super::{Desk, blocking, refused, tasks::INPUT_BYTES_MAX};
 use crate::secret::Secret;
 
-/// What a submission asks for, beside its circuit and its input.
-pub(super) struct Asked {
+/// The fields of a submission other than its circuit and input.
+pub(super) struct SubmissionOptions {
     pub(super) priority: Priority,
     pub(super) deadline: Option<Millis>,
     /// Its Idempotency-Key.
@@ -27,20 +27,20 @@ pub(super) struct Asked {
 // === impl Desk ===
 
 impl Desk {
-    /// Returns an input as it is sealed, and what the ledger keeps of the submission's key. On a thread for
-    /// such work: to write and hash eight MiB takes tens of milliseconds.
+    /// Serializes an input for sealing, and computes the submission's idempotency digests. Runs on
+    /// a blocking thread: serializing and hashing 8 MiB takes tens of milliseconds.
     pub(super) async fn take_input(
         &self,
         tenant: &TenantId,
         circuit: Option<CircuitId>,
-        asked: Asked,
+        options: SubmissionOptions,
         input: &Arc<Value>,
     ) -> Result<(Private, Option<Idempotency>), Problem> {
         let (desk, tenant, input) = (self.clone(), tenant.clone(), Arc::clone(input));
         let taken = blocking(move || {
             let plain = Private::new(input.to_string().into_bytes());
             let idempotency = circuit.and_then(|circuit| {
-                idempotency(&desk.secret, &tenant, &circuit, &asked, plain.expose())
+                idempotency(&desk.secret, &tenant, &circuit, &options, plain.expose())
             });
             (plain, idempotency)
         });
@@ -55,8 +55,8 @@ impl Desk {
         Ok((plain, idempotency))
     }
 
-    /// The task that the same request was given under the same key: it has its input already, so
-    /// nothing is stored for it again.
+    /// Returns the task of an earlier identical request with the same key. That task already has
+    /// its input, so nothing is stored again.
     pub(super) fn repeated(
         &self,
         caller: &Caller,
@@ -73,17 +73,17 @@ impl Desk {
     }
 }
 
-/// Digests of a submission's key and of what it asks for; nothing without a key.
+/// Computes the digests of a submission's key and request. `None` if it has no key.
 fn idempotency(
     secret: &Secret,
     tenant: &TenantId,
     circuit: &CircuitId,
-    asked: &Asked,
+    options: &SubmissionOptions,
     input: &[u8],
 ) -> Option<Idempotency> {
-    let key = asked.key.as_ref()?.as_bytes();
-    let priority = [asked.priority.level()];
-    let deadline = asked.deadline.map(Millis::to_be_bytes);
+    let key = options.key.as_ref()?.as_bytes();
+    let priority = [options.priority.level()];
+    let deadline = options.deadline.map(Millis::to_be_bytes);
     let mut request: Vec<&[u8]> = vec![key, circuit.as_bytes(), &priority, input];
     request.extend(deadline.iter().map(<[u8; 8]>::as_slice));
     Some(Idempotency {
@@ -94,7 +94,7 @@ fn idempotency(
 
 #[cfg(test)]
 mod tests {
-    //! What the digests tell, and to whom.
+    //! The digests identify a request without revealing its input.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -106,17 +106,17 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let secret = Secret::open(&folder.path().join("secret")).unwrap();
         let of = |key: &str, vote: u32| {
-            let asked = Asked {
+            let options = SubmissionOptions {
                 priority: Priority::DEFAULT,
                 deadline: None,
                 key: Some(key.to_owned()),
             };
             let input = format!("{{\"vote\":{vote}}}");
             let tenant = TenantId::default();
-            idempotency(&secret, &tenant, &CIRCUIT, &asked, input.as_bytes()).unwrap()
+            idempotency(&secret, &tenant, &CIRCUIT, &options, input.as_bytes()).unwrap()
         };
         let kept = of("drawn at random", 1);
-        // The same request again is the same, another one under the key is not.
+        // The same request gives the same digests. Another request with the same key does not.
         assert_eq!(of("drawn at random", 1), kept);
         assert_ne!(of("drawn at random", 2).request, kept.request);
         let mut guesses = (0..3).map(|guess| of("another", guess).request);

@@ -1,5 +1,7 @@
-//! Bytes on their way in: a tenant's quotas are asked before they are stored, with all that it has
-//! under way at that moment, because `apply` asks only when they are on a majority of disks already.
+//! Checks a tenant's quotas before its bytes are stored, counting its other requests in flight.
+//!
+//! The ledger's `apply` checks quotas too, but by then the bytes are already on a majority of
+//! disks.
 
 #![allow(
     clippy::result_large_err,
@@ -17,58 +19,58 @@ use aureole_ledger::{
 
 use super::{Desk, refused};
 
-/// Bytes that are to be stored, by what they will be in the ledger.
+/// Bytes about to be stored, identified by what they will become in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Incoming {
     /// A component and its size.
     Component { component: Digest, bytes: u64 },
     /// The parameters of a circuit.
     Params { circuit: CircuitId },
-    /// The input of a circuit's task and its size.
+    /// A task's input, with its circuit and size.
     Input {
-        submission: Submitted,
+        submission: SubmissionId,
         circuit: CircuitId,
         bytes: u64,
     },
 }
 
-/// What makes a submission the same one.
+/// Identifies a submission across retries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Submitted {
+pub(super) enum SubmissionId {
     /// The id of its task.
-    As(TaskId),
+    Task(TaskId),
     /// The digests of its Idempotency-Key and request: a repeated submission gets the first one's task,
     /// whatever its own id is.
-    Under { key: Digest, request: Digest },
+    Key { key: Digest, request: Digest },
 }
 
-/// What each tenant has under way, and how often at a time.
+/// Each tenant's bytes in flight, with the number of concurrent requests that carry them.
 #[derive(Debug, Default)]
 pub(super) struct Intake(Mutex<BTreeMap<TenantId, BTreeMap<Incoming, u32>>>);
 
-/// Bytes that were let in; dropped when their command was applied or refused.
+/// Quota reserved for incoming bytes. Drop it after their command is applied or refused.
 #[derive(Debug)]
-pub(super) struct LetIn {
+pub(super) struct Reservation {
     intake: Arc<Intake>,
     tenant: TenantId,
     incoming: Incoming,
 }
 
-// === impl Submitted ===
+// === impl SubmissionId ===
 
-impl Submitted {
+impl SubmissionId {
     pub(super) fn new(task: TaskId, idempotency: Option<Idempotency>) -> Self {
         match idempotency {
-            Some(Idempotency { key, request }) => Self::Under { key, request },
-            None => Self::As(task),
+            Some(Idempotency { key, request }) => Self::Key { key, request },
+            None => Self::Task(task),
         }
     }
 
     /// Whether the ledger has its task.
-    fn is_here(&self, state: &State, tenant: &TenantId, now: Millis) -> bool {
+    fn is_in_ledger(&self, state: &State, tenant: &TenantId, now: Millis) -> bool {
         match *self {
-            Self::As(task) => state.task(&task).is_some(),
-            Self::Under { key, request } => {
+            Self::Task(task) => state.task(&task).is_some(),
+            Self::Key { key, request } => {
                 let idempotency = Idempotency { key, request };
                 matches!(state.task_of_key(tenant, &idempotency, now), Ok(Some(_)))
             }
@@ -80,7 +82,7 @@ impl Submitted {
 
 impl Incoming {
     /// Whether the ledger counts it already.
-    fn is_here(&self, state: &State, tenant: &TenantId, now: Millis) -> bool {
+    fn is_in_ledger(&self, state: &State, tenant: &TenantId, now: Millis) -> bool {
         match self {
             Self::Component { component, .. } => state.plugin(component).is_some_and(|plugin| {
                 let counted = matches!(plugin.state, PluginState::Inspecting | PluginState::Ready);
@@ -89,7 +91,7 @@ impl Incoming {
             Self::Params { circuit } => state
                 .circuit(circuit)
                 .is_some_and(|circuit| !matches!(circuit.state, CircuitState::Rejected(_))),
-            Self::Input { submission, .. } => submission.is_here(state, tenant, now),
+            Self::Input { submission, .. } => submission.is_in_ledger(state, tenant, now),
         }
     }
 
@@ -105,7 +107,7 @@ impl Incoming {
         }
     }
 
-    /// Asks the ledger's own rule.
+    /// Applies the ledger's own quota rule.
     fn check(
         &self,
         state: &State,
@@ -128,26 +130,28 @@ impl Incoming {
 // === impl Intake ===
 
 impl Intake {
-    /// Lets bytes in that there is room for beside what their tenant has under way. The same bytes
-    /// twice at a time take room once.
+    /// Reserves quota for bytes if they fit together with the tenant's other bytes in flight.
+    /// Concurrent requests with the same bytes count once.
     fn admit(
         self: &Arc<Self>,
         state: &State,
         tenant: &TenantId,
         incoming: Incoming,
         now: Millis,
-    ) -> Result<LetIn, Refusal> {
+    ) -> Result<Reservation, Refusal> {
         let mut all = self.lock();
         let own = all.entry(tenant.clone()).or_default();
         let others = || own.keys().filter(|other| **other != incoming);
         let check = |under_way| incoming.check(state, tenant, &under_way, now);
         let checked = check(sum(others())).or_else(|_| {
-            // The same may have come by another request since: then it is answered with what is there.
-            if incoming.is_here(state, tenant, now) {
+            // Another request may have stored the same bytes meanwhile. This one then gets the
+            // existing record.
+            if incoming.is_in_ledger(state, tenant, now) {
                 return Ok(());
             }
-            // Some may be in the ledger since, and count there: looked at only where it matters.
-            let waiting = others().filter(|other| !other.is_here(state, tenant, now));
+            // Some bytes in flight may already count in the ledger. Look them up only now that the
+            // first check has failed.
+            let waiting = others().filter(|other| !other.is_in_ledger(state, tenant, now));
             check(sum(waiting))
         });
         if checked.is_ok() {
@@ -155,7 +159,7 @@ impl Intake {
         } else if own.is_empty() {
             all.remove(tenant);
         }
-        checked.map(|()| LetIn {
+        checked.map(|()| Reservation {
             intake: Arc::clone(self),
             tenant: tenant.clone(),
             incoming,
@@ -174,9 +178,9 @@ fn sum<'a>(incoming: impl Iterator<Item = &'a Incoming>) -> UnderWay {
     })
 }
 
-// === impl LetIn ===
+// === impl Reservation ===
 
-impl Drop for LetIn {
+impl Drop for Reservation {
     fn drop(&mut self) {
         let mut all = self.intake.lock();
         let Some(own) = all.get_mut(&self.tenant) else {
@@ -188,7 +192,7 @@ impl Drop for LetIn {
                 own.remove(&self.incoming);
             }
         }
-        // Names of tenants that send no more are not kept.
+        // Remove idle tenants from the map.
         if own.is_empty() {
             all.remove(&self.tenant);
         }
@@ -198,9 +202,9 @@ impl Drop for LetIn {
 // === impl Desk ===
 
 impl Desk {
-    /// Lets a tenant's bytes in, or refuses them before any disk has them. What is let in is held
-    /// until its command was applied.
-    pub(super) fn let_in(&self, tenant: &TenantId, incoming: Incoming) -> Result<LetIn, Problem> {
+    /// Reserves quota for a tenant's bytes, or refuses them before they reach a disk. Hold the
+    /// reservation until the command is applied.
+    pub(super) fn reserve(&self, tenant: &TenantId, incoming: Incoming) -> Result<Reservation, Problem> {
         let now = self.coordinator.now();
         let admitted = self
             .coordinator
@@ -211,7 +215,7 @@ impl Desk {
 
 #[cfg(test)]
 mod tests {
-    //! Submissions are admitted together with those that the tenant has under way.
+    //! Quota checks include the tenant's other requests in flight.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_ledger::commands::{PutTenant, RegisterPlugin};
@@ -223,7 +227,7 @@ mod tests {
         "acme".parse().unwrap()
     }
 
-    /// Facts in which acme may have so much.
+    /// A ledger in which acme has these quotas.
     fn state(quotas: Quotas) -> State {
         let mut state = State::default();
         let made = state.apply(&Command::from(PutTenant {
@@ -273,7 +277,7 @@ mod tests {
     fn each_kind_of_bytes_counts_as_what_it_will_be() {
         let circuit = CircuitId::from_bytes([1; 16]);
         let input = |number| Incoming::Input {
-            submission: Submitted::As(TaskId::from_bytes([number; 16])),
+            submission: SubmissionId::Task(TaskId::from_bytes([number; 16])),
             circuit,
             bytes: 100,
         };
@@ -301,7 +305,7 @@ mod tests {
                 key: Digest::of(b"key"),
                 request: Digest::of(&[request]),
             });
-            let submission = Submitted::new(TaskId::from_bytes([task; 16]), idempotency);
+            let submission = SubmissionId::new(TaskId::from_bytes([task; 16]), idempotency);
             Incoming::Input {
                 submission,
                 circuit,

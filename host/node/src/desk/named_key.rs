@@ -1,9 +1,10 @@
-//! API keys that an Idempotency-Key names: asked for again, the same key with the same secret.
+//! API keys created with an Idempotency-Key: a repeated request returns the same key and secret.
 //!
-//! Nobody keeps the secret. It is made from the cluster's secret, the Idempotency-Key, and the id and
-//! time of the record that the ledger has of the key: who reads ledger and cluster's secret still lacks
-//! the Idempotency-Key, which stands nowhere, and a key that is made after the record was forgotten is
-//! another one, so that what was revoked never comes back.
+//! The secret is never stored. It is derived from the cluster's secret, the Idempotency-Key, and
+//! the id and creation time of the key's record in the ledger. An attacker with the ledger and the
+//! cluster's secret still lacks the Idempotency-Key, which is not stored either. A key created
+//! after the ledger has dropped the record has a different secret, so a revoked key never comes
+//! back.
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::limits::SPENT_KEY_KEPT_MS;
@@ -16,7 +17,7 @@ use super::admin::key_view;
 // === impl Desk ===
 
 impl Desk {
-    /// Makes a key, or answers with the one that was made by the same request within a day.
+    /// Creates a key, or returns the one that the same request created within the last day.
     pub(super) async fn create_named_key(
         &self,
         caller: &Caller,
@@ -32,7 +33,7 @@ impl Desk {
             Some(first) => first,
             None => match self.create_key(caller, record.clone()).await {
                 Ok(_) => record.clone(),
-                // The same request got through meanwhile.
+                // A concurrent identical request created it.
                 Err(problem) if problem.is(codes::access::KEY_EXISTS) => known().ok_or(problem)?,
                 Err(problem) => return Err(problem),
             },
@@ -57,7 +58,8 @@ impl Desk {
         })
     }
 
-    /// The record of a key that a caller names so. Another caller's of the same name is another.
+    /// Builds a key's record from the caller and the Idempotency-Key. Two callers that use the same
+    /// Idempotency-Key get different keys.
     fn named_record(&self, caller: &Caller, name: &str, asked: KeyRecord) -> KeyRecord {
         let parts = [caller.credential.to_string(), name.to_owned()];
         let parts = parts.each_ref().map(String::as_bytes);
@@ -71,7 +73,7 @@ impl Desk {
         record
     }
 
-    /// The key itself, made from its name and its record.
+    /// Derives the API key from its Idempotency-Key and its record.
     fn named_key(&self, name: &str, record: &KeyRecord) -> ApiKey {
         let made = record.created_at.to_be_bytes();
         let parts = [record.id.as_bytes().as_slice(), &made, name.as_bytes()];

@@ -1,4 +1,4 @@
-//! The cluster at one moment, for administrators: a look, at nobody's cost.
+//! A cheap, read-only snapshot of the cluster for administrators.
 
 use aureole_api::{Problem, rest};
 use aureole_coordinator::ClusterStatus;
@@ -53,7 +53,7 @@ fn cluster(standing: ClusterStatus) -> rest::ClusterStanding {
     }
 }
 
-/// What every tenant has to do: those that were made, and the one that always is.
+/// Returns the load of every tenant, including the default tenant, which always exists.
 fn loads(state: &State) -> Vec<rest::TenantLoad> {
     let default = TenantId::default();
     let made = state.tenants().map(|(id, _)| id);

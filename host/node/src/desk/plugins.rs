@@ -14,7 +14,7 @@ use bytes::Bytes;
 use super::{Desk, Handle, blocking, intake::Incoming, storage};
 use crate::ids;
 
-/// Largest component: the limit of the runtime's pre-scan, which names it too.
+/// Largest component. The runtime's pre-scan has the same limit.
 pub(crate) const COMPONENT_BYTES_MAX: u64 = 8 << 20;
 
 // === impl Desk ===
@@ -80,14 +80,14 @@ impl Handle<RetirePlugin> for Desk {
         RetirePlugin { plugin, only_if }: RetirePlugin,
     ) -> Result<rest::Plugin, Problem> {
         let current = self.perform(caller, GetPlugin::now(plugin.clone()));
-        let _turn = self.turn(&only_if, current).await?;
+        let _guard = self.lock_for_change(&only_if, current).await?;
         let mut record = self.plugin_record(caller, &plugin)?;
         let held = record.holders.contains_key(&caller.tenant);
         if !held && caller.role != Role::Admin {
             return Err(not_yours(&plugin));
         }
         let component = record.component;
-        // The record shown below says what came of it.
+        // The outcome is not needed: the record is read back below.
         let _ = self
             .propose(commands::RetirePlugin {
                 component,
@@ -102,7 +102,7 @@ impl Handle<RetirePlugin> for Desk {
             .plugin_record(caller, &rest::PluginRef::Digest(*component.as_bytes()))
             .unwrap_or(record);
         if !record.holders.contains_key(&caller.tenant) && held {
-            // Others go on with it.
+            // Other tenants still hold the plugin, but for this caller it is retired.
             record.state = PluginState::Retired { at: now };
         }
         self.plugin_view(caller, &record, true).await
@@ -117,14 +117,14 @@ impl Handle<SharePlugin> for Desk {
             only_if,
         } = share;
         let current = self.perform(caller, GetPlugin::now(plugin.clone()));
-        let _turn = self.turn(&only_if, current).await?;
+        let _guard = self.lock_for_change(&only_if, current).await?;
         let record = self.plugin_record(caller, &plugin)?;
         if !record.holders.contains_key(&caller.tenant) {
             return Err(not_yours(&plugin));
         }
         if sharing == rest::Sharing::Public && caller.role != Role::Admin {
             let detail =
-                "only an administrator publishes: everybody means the same by a public name";
+                "only an administrator may make a plugin public, because all tenants share public names";
             return Err(Problem::new(codes::access::FORBIDDEN, detail));
         }
         let visibility = match sharing {
@@ -133,7 +133,7 @@ impl Handle<SharePlugin> for Desk {
             rest::Sharing::Shared { with } => Visibility::Shared(tenants(&with)?),
         };
         let component = record.component;
-        // The record shown below says what came of it.
+        // The outcome is not needed: the record is read back below.
         let _ = self
             .propose(commands::SharePlugin {
                 component,
@@ -149,9 +149,9 @@ impl Handle<SharePlugin> for Desk {
     }
 }
 
-/// Only a component that is admitted, and that its tenant has room for, is stored. If the ledger refuses it after
-/// that, the bytes are left to the collector: the depot is shared by content, so another tenant's circuit or proof
-/// may have the same bytes.
+/// A component is stored only after it passes the checks and fits its tenant's quota. If the ledger
+/// then refuses it, the bytes are left for garbage collection: the depot is content-addressed, so
+/// another tenant's circuit or proof may have the same bytes.
 impl Handle<PutPlugin> for Desk {
     async fn handle(
         &self,
@@ -176,7 +176,7 @@ impl Handle<PutPlugin> for Desk {
         let signer = self.signers.admit(&digest, signature.as_ref())?;
         let component = digest;
         let incoming = Incoming::Component { component, bytes };
-        let let_in = self.let_in(&caller.tenant, incoming)?;
+        let reservation = self.reserve(&caller.tenant, incoming)?;
         if !known {
             scan(content.clone()).await?;
         }
@@ -184,7 +184,7 @@ impl Handle<PutPlugin> for Desk {
             .put(content)
             .await
             .map_err(|error| self.not_stored(&error, "the component cannot be stored"))?;
-        let task = ids::task_id().map_err(|error| storage(&error, "no randomness for an id"))?;
+        let task = ids::task_id().map_err(|error| storage(&error, "cannot generate a random id"))?;
         let command = commands::RegisterPlugin {
             component,
             bytes,
@@ -192,11 +192,11 @@ impl Handle<PutPlugin> for Desk {
             now: self.coordinator.now(),
             tenant: caller.tenant.clone(),
         };
-        // The record shown below says what came of it.
+        // The outcome is not needed: the record is read back below.
         let _ = self.propose(command).await?;
-        drop(let_in);
+        drop(reservation);
         if let Some(signer) = signer {
-            // The record shown below says what came of it.
+            // The outcome is not needed: the record is read back below.
             let _ = self
                 .propose(commands::SignPlugin { component, signer })
                 .await?;
@@ -220,9 +220,9 @@ impl Desk {
         Ok(rest::PluginList { plugins })
     }
 
-    /// The plugin that a caller means by a reference: by name alone, the newest that is ready, else
-    /// the newest. What the caller may not know of is answered as if it were not there, and so is a name
-    /// under which several others share one with it.
+    /// Resolves a plugin reference for a caller. A bare name means the newest ready version, or
+    /// else the newest version. A plugin that the caller may not see is reported as unknown. So is
+    /// a name that several other tenants share with the caller.
     pub(super) fn plugin_record(
         &self,
         caller: &Caller,
@@ -250,14 +250,14 @@ impl Desk {
         found.ok_or_else(|| {
             let detail = match self.is_ambiguous(caller, reference) {
                 true => format!(
-                    "several tenants share a plugin `{reference}` with yours: name the one that is meant by \
+                    "several tenants share a plugin `{reference}` with yours: refer to it by \
                      its digest, as GET /api/v1/plugins lists it"
                 ),
-                // A component's name is known when it has been inspected.
+                // A component has no name until it has been inspected.
                 false => match self.inspecting(caller) {
-                    0 => format!("no plugin `{reference}` is here; upload it with POST /api/v1/plugins"),
+                    0 => format!("there is no plugin `{reference}`; upload it with POST /api/v1/plugins"),
                     many => format!(
-                        "no plugin `{reference}` is here yet; {many} that you uploaded are still being inspected: \
+                        "there is no plugin `{reference}` yet; {many} that you uploaded are still being inspected: \
                          try again when GET /api/v1/plugins shows them as ready"
                     ),
                 },
@@ -277,7 +277,7 @@ impl Desk {
         })
     }
 
-    /// Whether a reference that means no plugin would mean several.
+    /// Whether a reference failed to resolve because it matches several plugins.
     fn is_ambiguous(&self, caller: &Caller, reference: &rest::PluginRef) -> bool {
         let rest::PluginRef::Name { name, version } = reference else {
             return false;
@@ -287,7 +287,7 @@ impl Desk {
     }
 }
 
-/// Looks through a component without compiling it.
+/// Scans a component without compiling it.
 async fn scan(bytes: Bytes) -> Result<(), Problem> {
     let verdict =
         blocking(move || aureole_runtime::scan(&bytes, &aureole_runtime::Limits::default()))
@@ -298,7 +298,7 @@ async fn scan(bytes: Bytes) -> Result<(), Problem> {
     )
 }
 
-/// Whether a caller may know of a plugin.
+/// Whether a plugin is visible to a caller.
 pub(super) fn sees(caller: &Caller, plugin: &PluginRecord) -> bool {
     caller.role == Role::Admin || plugin.is_visible_to(&caller.tenant)
 }
@@ -316,7 +316,7 @@ fn tenants(names: &[String]) -> Result<BTreeSet<TenantId>, Problem> {
     });
     let tenants: BTreeSet<TenantId> = each.collect::<Result<_, _>>()?;
     if tenants.is_empty() || tenants.len() > SHARED_WITH_MAX {
-        let detail = format!("a plugin is shared with 1 to {SHARED_WITH_MAX} tenants");
+        let detail = format!("a plugin can be shared with 1 to {SHARED_WITH_MAX} tenants");
         return Err(Problem::new(codes::access::TENANT_FIELD, detail).at("/with"));
     }
     Ok(tenants)

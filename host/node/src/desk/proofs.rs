@@ -1,4 +1,4 @@
-//! Proofs: bytes of finished tasks, and verdicts on anybody's.
+//! Proofs: download the proof of a finished task, or verify a proof that a caller sends.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ impl Handle<GetProof> for Desk {
                 let digest: Digest = proof
                     .digest
                     .parse()
-                    .map_err(|error| storage(&error, "a proof's digest does not read"))?;
+                    .map_err(|error| storage(&error, "a stored proof digest is malformed"))?;
                 Ok(Blob {
                     digest,
                     bytes: self.proof_blob(&digest).await?,
@@ -36,7 +36,7 @@ impl Handle<GetProof> for Desk {
             }
             (rest::TaskState::Done, _, None) => Err(Problem::new(
                 codes::task::NO_PROOF,
-                format!("task {id} was no proof but work on a plugin or circuit"),
+                format!("task {id} has no proof: it inspected a plugin or prepared a circuit"),
             )),
             (rest::TaskState::Failed, Some(problem), _) => Err(problem),
             (rest::TaskState::Cancelled, ..) => Err(Problem::new(
@@ -83,7 +83,7 @@ impl Desk {
     }
 }
 
-/// The verdict on a proof that cannot be one of the circuit.
+/// The verdict on a proof that has the wrong length for its circuit.
 pub(super) fn wrong_length(
     found: usize,
     expected: usize,
@@ -99,7 +99,8 @@ pub(super) fn wrong_length(
     }
 }
 
-/// The verifier's verdict as it is shown: under a revoked key nothing is valid, whatever verifies.
+/// Converts the verifier's verdict into the API's form. Under a revoked key, even a proof that
+/// verifies is invalid.
 pub(super) fn verdict(found: Verdict, revoked: Option<rest::Revocation>) -> rest::Verdict {
     let verifies = found == Verdict::Valid;
     let reason = match found {
@@ -117,8 +118,8 @@ pub(super) fn verdict(found: Verdict, revoked: Option<rest::Revocation>) -> rest
     }
 }
 
-/// Public inputs in the circuit's order, 32 little-endian bytes each; every name, length and
-/// element exactly right.
+/// Encodes public inputs in the circuit's order, as 32 little-endian bytes each. Refuses unknown
+/// names, wrong lengths and non-canonical elements.
 pub(super) fn flat(
     circuit: &rest::Circuit,
     given: &BTreeMap<String, Vec<[u8; 32]>>,
@@ -130,7 +131,7 @@ pub(super) fn flat(
     {
         let known: Vec<&str> = inputs.iter().map(|input| input.name.as_str()).collect();
         let detail = format!(
-            "`{}` is no public input of the circuit; it has: {}",
+            "`{}` is not a public input of the circuit; it has: {}",
             name.escape_debug(),
             known.join(", ")
         );
@@ -142,7 +143,7 @@ pub(super) fn flat(
         let values = given.get(&input.name).map_or(&[][..], Vec::as_slice);
         if values.len() != input.rows as usize {
             let (name, count, rows) = (&input.name, values.len(), input.rows);
-            let detail = format!("`{name}` has {count} elements, the circuit wants {rows}");
+            let detail = format!("`{name}` has {count} elements, the circuit expects {rows}");
             return Err(Problem::new(codes::proof::PUBLIC_INPUTS_LENGTH, detail).at(path));
         }
         for big_endian in values {

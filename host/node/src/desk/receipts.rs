@@ -1,4 +1,4 @@
-//! The log of accepted proofs: receipts, checkpoints, tiles, proofs about it.
+//! Reads the log of proofs: receipts, checkpoints, tiles, inclusion and consistency proofs.
 
 use std::error::Error;
 
@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::{Desk, Handle, blocking, storage};
 
-/// What reading the log in a thread of its own may meet.
+/// Any error from reading the log on a blocking thread.
 type Failure = Box<dyn Error + Send + Sync>;
 
 // === impl Desk ===
@@ -26,7 +26,8 @@ impl Handle<GetReceipt> for Desk {
     ) -> Result<Value, Problem> {
         let task = self.task_anywhere(caller, id).await?;
         let Some(accepted) = task.receipt else {
-            // Not a proof, or none that was accepted: said as of the proof itself.
+            // The task has no accepted proof. Return the same error as a request for the proof
+            // would.
             self.perform(caller, GetProof { task: id }).await?;
             let detail = format!("task {id} has no receipt");
             return Err(Problem::new(codes::task::NO_PROOF, detail));
@@ -87,9 +88,9 @@ impl Handle<ReadLog> for Desk {
 
 impl Desk {
     async fn tile(&self, path: String) -> Result<Blob, Problem> {
-        let unknown = || Problem::new(codes::log::TILE, "the log has no tile of this path");
+        let unknown = || Problem::new(codes::log::TILE, "the log has no tile at this path");
         let tile: Tile = path.parse().map_err(|_| unknown())?;
-        // Nothing is shown that no checkpoint covers.
+        // Serve only tiles that a checkpoint covers.
         let (size, _) = self.newest().await?;
         if !tile.is_within(size) {
             return Err(unknown());
@@ -100,7 +101,8 @@ impl Desk {
         Ok(blob(bytes.ok_or_else(unknown)?))
     }
 
-    /// A size, or the newest checkpoint's, and the root that the log had then.
+    /// Returns the log's head at `size` (by default the newest checkpoint's size), and the newest
+    /// checkpoint.
     async fn head_at(&self, size: Option<u64>) -> Result<(Head, String), Problem> {
         let (newest, note) = self.newest().await?;
         let size = size.unwrap_or(newest);
@@ -136,7 +138,7 @@ impl Desk {
         })
     }
 
-    /// The newest checkpoint; the first one is signed when it is asked for.
+    /// Returns the newest checkpoint and its size. The first checkpoint is signed on demand.
     async fn newest(&self) -> Result<(u64, String), Problem> {
         let leaves = self.coordinator.read(|state| state.log().size()).min(1);
         if leaves == 0 {
@@ -148,19 +150,20 @@ impl Desk {
         Ok((opened.checkpoint.head().size, note))
     }
 
-    /// A checkpoint of so many leaves at least.
+    /// Returns a checkpoint that covers at least `leaves` leaves.
     async fn covering(&self, leaves: u64) -> Result<String, Problem> {
         let notary: &Notary = &self.notary;
         notary.covering(leaves).await.map_err(|error| match error {
             NotaryError::NotLeader(_) => Problem::new(
                 codes::node::NO_LEADER,
-                "checkpoints are the leader's to sign",
+                "only the leader can sign checkpoints",
             ),
             error => self.unreadable(&error),
         })
     }
 
-    /// What the log on this disk met; it is read whole soon, and this member's health tells.
+    /// Reports a read error and requests an early audit of the log on this disk. The audit's result
+    /// shows in this member's health.
     fn unreadable(&self, error: &(dyn Error + 'static)) -> Problem {
         self.coordinator.log().suspect();
         unavailable(error)
@@ -180,18 +183,18 @@ fn document(document: &impl Serialize) -> Result<Blob, Problem> {
 }
 
 fn beyond(asked: u64, size: u64) -> Problem {
-    let detail = format!("{asked} was asked for, the log has {size} leaves");
+    let detail = format!("{asked} is out of range: the log has {size} leaves");
     Problem::new(codes::log::BEYOND, detail)
 }
 
 fn parsed<T: std::str::FromStr<Err: Error + 'static>>(text: &str) -> Result<T, Problem> {
     text.parse()
-        .map_err(|error: T::Err| storage(&error, "a task's record does not read"))
+        .map_err(|error: T::Err| storage(&error, "a task's record is damaged"))
 }
 
-/// The cause is for the operator, in the log of the node.
+/// Logs the cause for the operator. The caller gets a general message.
 fn unavailable(error: &(dyn Error + 'static)) -> Problem {
-    tracing::error!(error, "the log of proofs");
+    tracing::error!(error, "cannot read the log of proofs");
     Problem::new(
         codes::log::UNAVAILABLE,
         "the log of proofs cannot be read now",

@@ -1,4 +1,5 @@
-//! What a submission is for: a circuit, or a plugin with parameters, whose circuit may be new.
+//! Resolves a submission's target: a circuit, or a plugin with parameters, whose circuit may be
+//! new.
 
 use aureole_api::{Problem, rest};
 use aureole_ledger::{CircuitId, Digest, PluginRecord};
@@ -7,8 +8,9 @@ use serde_json::Value;
 
 use super::{Desk, circuits::usable};
 
-/// A target whose names were looked up, once: what they mean may change while a submission is made.
-pub(super) enum Found<'a> {
+/// A target whose names are resolved. This happens once, because a name may change its meaning
+/// during a submission.
+pub(super) enum ResolvedTarget<'a> {
     Circuit(CircuitId),
     Plugin {
         record: Box<PluginRecord>,
@@ -17,11 +19,11 @@ pub(super) enum Found<'a> {
     },
 }
 
-// === impl Found ===
+// === impl ResolvedTarget ===
 
-impl Found<'_> {
-    /// The circuit, registered or not, whether or not its plugin takes new tasks. A plugin without default
-    /// parameters has none for a submission without any.
+impl ResolvedTarget<'_> {
+    /// Returns the circuit's id, even if it is unregistered or its plugin is retired. `None` if the
+    /// submission gives no parameters and the plugin has no defaults.
     pub(super) fn circuit(&self) -> Option<CircuitId> {
         match self {
             Self::Circuit(id) => Some(*id),
@@ -39,15 +41,15 @@ impl Found<'_> {
 // === impl Desk ===
 
 impl Desk {
-    /// Looks up what a submission names.
-    pub(super) fn find<'a>(
+    /// Resolves the names in a submission's target.
+    pub(super) fn resolve_target<'a>(
         &self,
         caller: &Caller,
         target: &'a Target,
-    ) -> Result<Found<'a>, Problem> {
+    ) -> Result<ResolvedTarget<'a>, Problem> {
         Ok(match target {
-            Target::Circuit(id) => Found::Circuit(*id),
-            Target::Plugin { plugin, params } => Found::Plugin {
+            Target::Circuit(id) => ResolvedTarget::Circuit(*id),
+            Target::Plugin { plugin, params } => ResolvedTarget::Plugin {
                 record: Box::new(self.plugin_record(caller, plugin)?),
                 reference: plugin,
                 params: params.as_ref(),
@@ -55,20 +57,20 @@ impl Desk {
         })
     }
 
-    /// The circuit that a new task is for, registered on the way where it is new.
-    pub(super) async fn open(
+    /// Returns the circuit for a new task, and registers it if necessary.
+    pub(super) async fn ensure_circuit(
         &self,
         caller: &Caller,
-        found: &Found<'_>,
+        target: &ResolvedTarget<'_>,
     ) -> Result<CircuitId, Problem> {
-        match found {
-            Found::Circuit(id) => {
+        match target {
+            ResolvedTarget::Circuit(id) => {
                 let record = self.circuit_record(caller, id)?;
                 let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
                 usable(&self.plugin_record(caller, &reference)?, &reference)?;
                 Ok(*id)
             }
-            Found::Plugin {
+            ResolvedTarget::Plugin {
                 record,
                 reference,
                 params,

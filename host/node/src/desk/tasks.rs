@@ -17,18 +17,19 @@ use tracing::{Instrument as _, Span};
 
 use super::{
     Desk, Handle, blocking,
-    idempotency::Asked,
-    intake::{Incoming, Submitted},
+    idempotency::SubmissionOptions,
+    intake::{Incoming, SubmissionId},
     no_history, storage,
 };
 
-/// Largest input as canonical JSON: what the gateway accepts as a body.
+/// Largest input as canonical JSON. It equals the gateway's limit for a body.
 pub(crate) const INPUT_BYTES_MAX: usize = 8 << 20;
 
 // === impl Desk ===
 
-/// A repeated submission with the same id answers with the first one's task, also while that is being made or at
-/// another leader. The submission runs on a task of its own, so it is completed even if the caller disconnects.
+/// A repeated submission with the same id returns the first one's task, even while the first is in
+/// progress or after a change of leader. The submission is spawned, so it completes even if the
+/// caller disconnects.
 impl Handle<SubmitTask> for Desk {
     async fn handle(&self, caller: &Caller, submission: SubmitTask) -> Result<rest::Task, Problem> {
         let (desk, caller) = (self.clone(), caller.clone());
@@ -74,7 +75,7 @@ impl Handle<ListTasks> for Desk {
     async fn handle(&self, caller: &Caller, filter: ListTasks) -> Result<rest::TaskPage, Problem> {
         let before = filter.before.as_deref().map(cursor).transpose()?;
         if filter.tenant.as_ref().is_some_and(|of| !caller.sees(of)) {
-            // As if there were none.
+            // Another tenant's tasks look as if they did not exist.
             let (tasks, next) = (Vec::new(), None);
             return Ok(rest::TaskPage { tasks, next });
         }
@@ -83,7 +84,8 @@ impl Handle<ListTasks> for Desk {
             None => None,
         };
         let limit = filter.limit as usize;
-        // Before the archive: what moves there meanwhile is seen in one of them.
+        // Read the ledger first: a task that is archived meanwhile then appears in at least one of
+        // the two.
         let live = self.live_tasks(caller, &filter, plugin.as_ref(), before.as_ref());
         let archived = aureole_store::TaskFilter {
             tenant: match &filter.tenant {
@@ -126,7 +128,7 @@ impl Handle<ListTasks> for Desk {
             tasks.push(in_list(self.task_view(record).await?));
         }
         for archived in &page.tasks {
-            // Archived and not yet forgotten: the ledger's record is the same task.
+            // The task may be archived and still in the ledger. List it once.
             if !live.iter().any(|record| record.id == archived.id) {
                 tasks.push(in_list(unarchived(archived)?));
             }
@@ -161,11 +163,11 @@ impl Handle<CancelTask> for Desk {
         caller: &Caller,
         CancelTask { task: id, only_if }: CancelTask,
     ) -> Result<rest::Task, Problem> {
-        let _turn = self.turn(&only_if, self.task_anywhere(caller, id)).await?;
+        let _guard = self.lock_for_change(&only_if, self.task_anywhere(caller, id)).await?;
         if !self.owns(caller, &id) {
             let task = self.task_anywhere(caller, id).await?;
             if task.state == rest::TaskState::Cancelled {
-                // Asked again, also when the ledger has forgotten it.
+                // A repeated cancel succeeds, even if only the archive still has the task.
                 return Ok(task);
             }
             return Err(Problem::new(
@@ -173,7 +175,7 @@ impl Handle<CancelTask> for Desk {
                 format!("task {id} has ended already: {}", task.state),
             ));
         }
-        // The record shown below says what came of it.
+        // The outcome is not needed: the record is read back below.
         let _ = self
             .propose(commands::CancelTask {
                 task: id,
@@ -206,19 +208,20 @@ impl Desk {
             idempotency_key: key,
         } = submission;
         if self.coordinator.read(|state| state.task(&fresh).is_some()) {
-            // An earlier try got through.
+            // An earlier attempt succeeded.
             return self.task_anywhere(caller, fresh).await;
         }
-        let found = self.find(caller, &target)?;
-        let asked = Asked {
+        let resolved = self.resolve_target(caller, &target)?;
+        let options = SubmissionOptions {
             priority,
             deadline,
             key,
         };
         let input = Arc::new(input);
-        let taken = self.take_input(&caller.tenant, found.circuit(), asked, &input);
+        let taken = self.take_input(&caller.tenant, resolved.circuit(), options, &input);
         let (plain, idempotency) = taken.await?;
-        // Before anything is asked of a new task: the plugin may be retired since, the archive away.
+        // Look for a repetition before the checks for new tasks: by now the plugin may be retired
+        // or the archive down.
         if let Some(first) = self.repeated(caller, idempotency)? {
             return self.submitted(caller, first).await;
         }
@@ -227,18 +230,18 @@ impl Desk {
             .read(|state| (state.finished_count(), state.archive().is_some()));
         let members = self.coordinator.member_count();
         self.history.admit(finished, members, known)?;
-        let circuit = self.open(caller, &found).await?;
+        let circuit = self.ensure_circuit(caller, &resolved).await?;
         self.admit_proof(&circuit)?;
         self.check_input(caller, &circuit, &input).await?;
         drop(input);
         self.admit_deadline(deadline)?;
         let input_bytes = plain.len() as u64;
         let incoming = Incoming::Input {
-            submission: Submitted::new(fresh, idempotency),
+            submission: SubmissionId::new(fresh, idempotency),
             circuit,
             bytes: input_bytes,
         };
-        let let_in = self.let_in(&caller.tenant, incoming)?;
+        let reservation = self.reserve(&caller.tenant, incoming)?;
         let input = self.seal(fresh, plain).await?;
         let command = commands::SubmitTask {
             task: fresh,
@@ -251,21 +254,21 @@ impl Desk {
             deadline,
             input_bytes,
         };
-        // Before it is queued: it may be leased at once.
+        // Record the trace before the task is queued, because it may be leased at once.
         self.coordinator
             .follow(fresh, traceparent(&Span::current()));
         let outcome = self.propose(command).await;
-        drop(let_in);
+        drop(reservation);
         let task = match outcome {
             Ok(Outcome::TaskSubmitted { task, .. }) => task,
             Ok(_) => {
                 return Err(Problem::new(
                     codes::node::INTERNAL,
-                    "the ledger answered another command",
+                    "the ledger returned an unexpected outcome",
                 ));
             }
             Err(problem) => {
-                // Only a refusal is certain to have left no task behind.
+                // Only a refusal guarantees that no task was created.
                 if problem.status() < 500 {
                     self.forget_input(fresh, &input).await;
                 }
@@ -279,19 +282,19 @@ impl Desk {
         self.submitted(caller, task).await
     }
 
-    /// The answer to a submission that was made before: its task, or the problem that it has failed with.
+    /// Answers a repeated submission with its task, or with the problem that the task failed with.
     async fn submitted(&self, caller: &Caller, task: TaskId) -> Result<rest::Task, Problem> {
         let record = self.coordinator.read(|state| state.task(&task).cloned());
         match record {
             None => self.submitted_before(caller, task).await,
             Some(record) => match record.problem() {
-                Some(problem) => Err(self.domain_in_full(problem).await.of_task(task)),
+                Some(problem) => Err(self.api_problem_with_failures(problem).await.of_task(task)),
                 None => self.task_in_full(&record).await,
             },
         }
     }
 
-    /// The answer to a submission whose task the ledger has forgotten, but not its key.
+    /// Answers a repeated submission whose key is still in the ledger, but whose task has left it.
     async fn submitted_before(&self, caller: &Caller, task: TaskId) -> Result<rest::Task, Problem> {
         match self.task_anywhere(caller, task).await {
             Ok(mut archived) => match archived.error.take() {
@@ -313,11 +316,12 @@ impl Desk {
             return Ok(());
         };
         let [deadline, now] = [deadline, now].map(rest::Timestamp::from_millis);
-        let detail = format!("{deadline} has passed: it is {now} here");
+        let detail = format!("the deadline {deadline} has passed: the server's time is {now}");
         Err(Problem::new(codes::task::DEADLINE_PAST, detail).at("/deadline"))
     }
 
-    /// Checks an input against its plugin's schema. On a thread for such work: it may have eight MiB.
+    /// Checks an input against its plugin's schema. Runs on a blocking thread, because an input may
+    /// have 8 MiB.
     pub(super) async fn check_input(
         &self,
         caller: &Caller,
@@ -346,7 +350,7 @@ impl Desk {
         })
     }
 
-    /// Seals an input under a key of its own and stores it; the plain bytes go no further.
+    /// Encrypts an input with its own key and stores it. The plaintext goes no further.
     async fn seal(&self, task: TaskId, plain: Secret) -> Result<Digest, Problem> {
         let sealed = self
             .keys
@@ -361,27 +365,27 @@ impl Desk {
     /// The other members do so when they sweep.
     pub(crate) async fn forget_input(&self, task: TaskId, input: &Digest) {
         if let Err(error) = self.keys.forget(task, *input).await {
-            tracing::error!(%task, error = &error as &dyn std::error::Error, "an input's key is not destroyed");
+            tracing::error!(%task, error = &error as &dyn std::error::Error, "cannot destroy an input's key");
         }
         if let Err(error) = self.depot.remove(input).await {
-            tracing::warn!(%task, error = &error as &dyn std::error::Error, "a sealed input stays in the depot");
+            tracing::warn!(%task, error = &error as &dyn std::error::Error, "cannot remove a sealed input from the depot");
         }
     }
 
-    /// Whether the ledger has a task that the caller may know of.
+    /// Whether the ledger has this task and the caller may see it.
     pub(super) fn owns(&self, caller: &Caller, id: &TaskId) -> bool {
         let of = |task: &TaskRecord| caller.sees(&task.tenant);
         self.coordinator
             .read(|state| state.task(id).is_some_and(of))
     }
 
-    /// A task that the caller may know of, from the ledger or the archive.
+    /// Returns a task that the caller may see, from the ledger or the archive.
     pub(super) async fn task_anywhere(
         &self,
         caller: &Caller,
         id: TaskId,
     ) -> Result<rest::Task, Problem> {
-        let unknown = || Problem::new(codes::task::UNKNOWN, format!("no task {id} is here"));
+        let unknown = || Problem::new(codes::task::UNKNOWN, format!("there is no task {id}"));
         if let Some(record) = self.coordinator.read(|state| state.task(&id).cloned()) {
             if !caller.sees(&record.tenant) {
                 return Err(unknown());
@@ -407,7 +411,7 @@ impl Desk {
             let digest = proof
                 .digest
                 .parse()
-                .map_err(|error| storage(&error, "a proof's digest does not read"))?;
+                .map_err(|error| storage(&error, "a stored proof digest is malformed"))?;
             let bytes = self.proof_blob(&digest).await?;
             proof.base64 = Some(base64::engine::general_purpose::STANDARD.encode(&bytes));
             let calldata = self.calldata(&view, &bytes).await?;
@@ -449,12 +453,12 @@ impl Desk {
                 let asked = filter.tenant.as_ref();
                 caller.sees(&task.tenant) && asked.is_none_or(|asked| task.tenant == *asked)
             };
-            let failed_so = |task: &TaskRecord| {
+            let has_code = |task: &TaskRecord| {
                 let code = task.problem().map(|problem| &problem.code);
                 filter.code.is_none() || filter.code.as_ref() == code
             };
-            let is_asked = |task: &&TaskRecord| {
-                (of_tenant(task) && of_plugin(task) && failed_so(task))
+            let is_wanted = |task: &&TaskRecord| {
+                (of_tenant(task) && of_plugin(task) && has_code(task))
                     && phase.is_none_or(|phase| phase == task.phase())
                     && filter.since.is_none_or(|since| task.submitted_at >= since)
                     && filter.until.is_none_or(|until| task.submitted_at < until)
@@ -462,7 +466,7 @@ impl Desk {
             };
             let limit = filter.limit as usize;
             if sort == Sort::Ended {
-                let ended = ledger.finished_tasks().rev().filter(is_asked);
+                let ended = ledger.finished_tasks().rev().filter(is_wanted);
                 return ended.take(limit).cloned().collect();
             }
             let (mut from, mut to) = (
@@ -481,13 +485,13 @@ impl Desk {
             let tenant = filter.tenant.as_ref().or(own);
             let oldest_first = sort == Sort::Oldest;
             let tasks = ledger.tasks_by_time(tenant, phase, (from, to), oldest_first);
-            tasks.filter(is_asked).take(limit).cloned().collect()
+            tasks.filter(is_wanted).take(limit).cloned().collect()
         })
     }
 }
 
-/// Where a task stands in a list of this order.
-fn place(task: &TaskRecord, sort: Sort) -> (Millis, TaskId) {
+/// Returns a task's sort key for this order.
+fn sort_key(task: &TaskRecord, sort: Sort) -> (Millis, TaskId) {
     let at = match sort {
         Sort::Newest | Sort::Oldest => task.submitted_at,
         Sort::Ended => task.finished_at.unwrap_or(task.submitted_at),
@@ -497,7 +501,7 @@ fn place(task: &TaskRecord, sort: Sort) -> (Millis, TaskId) {
 
 /// Whether a task comes after a cursor in a list of this order.
 fn is_past(task: &TaskRecord, cursor: &Cursor, sort: Sort) -> bool {
-    let (task, cursor) = (place(task, sort), (cursor.at_ms, cursor.id));
+    let (task, cursor) = (sort_key(task, sort), (cursor.at_ms, cursor.id));
     match sort {
         Sort::Newest | Sort::Ended => task < cursor,
         Sort::Oldest => task > cursor,
@@ -511,12 +515,12 @@ fn cursor(text: &str) -> Result<Cursor, Problem> {
     known.ok_or_else(|| {
         Problem::new(
             codes::request::CURSOR,
-            "`before` is no cursor: give the `next` of a page",
+            "`before` is not a valid cursor: use the `next` of the previous page",
         )
     })
 }
 
-/// A task as a list shows it: what an input breaks stands with the task itself.
+/// Removes the detailed failures from a task's error. Lists leave them out.
 fn in_list(mut task: rest::Task) -> rest::Task {
     task.error = task.error.map(|problem| problem.with_failures(Vec::new()));
     task
@@ -524,12 +528,12 @@ fn in_list(mut task: rest::Task) -> rest::Task {
 
 pub(super) fn unarchived(archived: &ArchivedTask) -> Result<rest::Task, Problem> {
     serde_json::from_value(archived.document.clone())
-        .map_err(|error| storage(&error, "an archived task does not read"))
+        .map_err(|error| storage(&error, "an archived task is damaged"))
 }
 
 #[cfg(test)]
 mod tests {
-    //! Which cursors are ours.
+    //! Which cursors are accepted.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;

@@ -1,5 +1,8 @@
-//! Verdicts for callers: by children that judge no worker's proof, a bounded number at a time of
-//! which no tenant takes more than it leaves free, and many proofs of one circuit share the work.
+//! Verifies proofs that callers send, in other child processes than those that verify workers'
+//! proofs.
+//!
+//! Concurrency is limited and shared fairly among tenants (see `permits`). Proofs of one circuit
+//! are verified as a batch.
 
 use std::sync::Arc;
 
@@ -11,33 +14,33 @@ use aureole_worker::Contract;
 
 use super::{
     Desk, Handle,
-    places::Places,
+    permits::Permits,
     proofs::{flat, verdict, wrong_length},
     storage,
 };
 use crate::verifier::ChildVerifier;
 
-/// Verifications for callers at a time, those that wait for the one child included. One proof takes
-/// tens of milliseconds and a full batch about a second: sixteen are an answer within the gateway's
-/// patience, and more would wait only to be told so later.
+/// Most concurrent verifications for callers, including those that wait for the single child. One
+/// proof takes tens of milliseconds and a full batch about a second. Sixteen finish within the
+/// gateway's timeout; more would only wait and then time out.
 const VERIFICATIONS_MAX: usize = 16;
 
-/// Verifies what callers bring. Its child is not the one that completions wait for: a proof that was
-/// made is not held up by those that are asked about.
+/// Verifies callers' proofs. It has its own child process, so these requests never delay the
+/// completion of a task.
 #[derive(Clone, Debug)]
 pub(crate) struct Verifications {
     verifier: Arc<ChildVerifier>,
-    places: Arc<Places>,
+    permits: Arc<Permits>,
 }
 
 // === impl Verifications ===
 
 impl Verifications {
-    /// Takes children that nobody else verifies in.
+    /// `verifier` must not be shared with anything else.
     pub(crate) fn new(verifier: ChildVerifier) -> Self {
         Self {
             verifier: Arc::new(verifier),
-            places: Places::new("verifications", VERIFICATIONS_MAX),
+            permits: Permits::new("verifications", VERIFICATIONS_MAX),
         }
     }
 
@@ -56,7 +59,7 @@ impl Verifications {
         let mut verdicts = self.many(tenant, circuit, vec![claim]).await?;
         verdicts.pop().ok_or_else(|| {
             let reason = "it returned no verdict".to_owned();
-            storage(&VerifyError { reason }, "the verifier could not be asked")
+            storage(&VerifyError { reason }, "the verifier failed")
         })
     }
 
@@ -83,14 +86,14 @@ impl Verifications {
             .await
     }
 
-    /// Does the work if there is room.
+    /// Runs the work if the tenant gets a permit.
     async fn run<T: Send + 'static>(
         &self,
         tenant: &TenantId,
         work: impl Future<Output = Result<T, VerifyError>> + Send + 'static,
     ) -> Result<T, Problem> {
-        let done = self.places.run(tenant, work).await?;
-        done.map_err(|error| storage(&error, "the verifier could not be asked"))
+        let done = self.permits.run(tenant, work).await?;
+        done.map_err(|error| storage(&error, "the verifier failed"))
     }
 }
 
@@ -107,15 +110,15 @@ impl Handle<VerifyProofs> for Desk {
         let view = self.circuit_view(&record).await?;
         let revoked = self.revocation_of(&facts.key_digest);
         let expected = facts.proof_bytes as usize;
-        // A proof of another length is none of the circuit's: it never reaches the verifier.
+        // A proof of the wrong length is invalid, and never reaches the verifier.
         let mut verdicts = Vec::with_capacity(batch.claims.len());
         let mut claims = Vec::with_capacity(batch.claims.len());
         for (index, claim) in batch.claims.into_iter().enumerate() {
-            let place = |problem: Problem| {
+            let with_index = |problem: Problem| {
                 let path = problem.path().unwrap_or_default().to_owned();
                 problem.at(format!("/proofs/{index}{path}"))
             };
-            let flat = flat(&view, &claim.public_inputs).map_err(place)?;
+            let flat = flat(&view, &claim.public_inputs).map_err(with_index)?;
             let found = claim.proof.len();
             let is_known = found != expected;
             verdicts.push(is_known.then(|| wrong_length(found, expected, revoked.clone())));
@@ -135,20 +138,20 @@ impl Handle<VerifyProofs> for Desk {
     }
 }
 
-/// The verifier's verdicts in the places that have none yet.
+/// Fills the gaps in `known` with the verifier's verdicts, in order.
 fn merged(
     known: Vec<Option<rest::Verdict>>,
     mut found: impl Iterator<Item = rest::Verdict>,
 ) -> Vec<rest::Verdict> {
-    let places = known.into_iter();
-    places
+    let known = known.into_iter();
+    known
         .filter_map(|known| known.or_else(|| found.next()))
         .collect()
 }
 
 #[cfg(test)]
 mod tests {
-    //! Room for callers, and those who go away.
+    //! The concurrency limit, and callers that disconnect.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::task::{Context, Waker};
@@ -210,7 +213,7 @@ mod tests {
         let polled = run.as_mut().poll(&mut Context::from_waker(Waker::noop()));
         assert!(polled.is_pending());
         drop(run);
-        let rest = std::iter::from_fn(|| verifications.places.take(&tenant).ok());
+        let rest = std::iter::from_fn(|| verifications.permits.take(&tenant).ok());
         assert_eq!(rest.collect::<Vec<_>>().len(), VERIFICATIONS_MAX / 2 - 1);
         drop(end);
         done.await.unwrap();

@@ -90,7 +90,7 @@ impl Handle<PublishVerifyingKey> for Desk {
             only_if,
         } = publish;
         let current = self.perform(caller, GetVerifyingKey { name: name.clone() });
-        let _turn = self.turn(&only_if, current).await?;
+        let _guard = self.lock_for_change(&only_if, current).await?;
         self.ready_facts(caller, &circuit)?;
         // Each tenant has its own names, so another tenant may use the same one.
         let command = commands::PublishVerifyingKey {
@@ -103,7 +103,7 @@ impl Handle<PublishVerifyingKey> for Desk {
             Outcome::VerifyingKeyPublished { .. } => {
                 self.perform(caller, GetVerifyingKey { name }).await
             }
-            _ => Err(other_answer()),
+            _ => Err(unexpected_outcome()),
         }
     }
 }
@@ -121,11 +121,11 @@ impl Handle<RevokeVerifyingKey> for Desk {
             Err(problem.at("/reason"))
         };
         if reason.trim().is_empty() || bytes > max {
-            return refused(format!("the reason has {bytes} bytes; it has 1 to {max}"));
+            return refused(format!("the reason has {bytes} bytes; it must have 1 to {max}"));
         }
-        // It is shown in terminals, and no database holds a zero character.
+        // The reason is shown in terminals, and databases cannot store a NUL character.
         if reason.chars().any(char::is_control) {
-            return refused("the reason has control characters; it is plain text".to_owned());
+            return refused("the reason has control characters; it must be plain text".to_owned());
         }
         let command = commands::RevokeVerifyingKey {
             key,
@@ -141,20 +141,20 @@ impl Handle<RevokeVerifyingKey> for Desk {
                 );
                 self.perform(caller, GetCircuitKey { circuit }).await
             }
-            _ => Err(other_answer()),
+            _ => Err(unexpected_outcome()),
         }
     }
 }
 
 impl Desk {
-    /// That a circuit's key is revoked, if it is.
+    /// Returns the revocation of a verifying key, if it is revoked.
     pub(super) fn revocation_of(&self, key: &Digest) -> Option<rest::Revocation> {
         self.coordinator.read(|state| revoked(state, key))
     }
 }
 
-/// The keys that a caller means by a name: its own tenant's. For an administrator, who sees all tenants, also
-/// those of the only tenant that has the name.
+/// Resolves a key name in the caller's own tenant. An administrator sees all tenants, and falls
+/// back to another tenant's name if exactly one has it.
 fn named<'a>(state: &'a State, caller: &Caller, name: &str) -> Option<&'a VerifyingKeyName> {
     let own = state.verifying_key_named(&caller.tenant, name);
     own.or_else(|| {
@@ -165,7 +165,7 @@ fn named<'a>(state: &'a State, caller: &Caller, name: &str) -> Option<&'a Verify
     })
 }
 
-/// The revocations of keys that some circuit has which the caller may know of.
+/// Returns the revocations of the keys whose circuits the caller may see.
 fn revocations(state: &State, caller: &Caller) -> Vec<rest::Revocation> {
     if state.revocations().next().is_none() {
         return Vec::new();
@@ -227,6 +227,6 @@ fn key_view(state: &State, name: &VerifyingKeyName) -> rest::VerifyingKey {
     }
 }
 
-fn other_answer() -> Problem {
-    Problem::new(codes::node::INTERNAL, "the ledger answered another command")
+fn unexpected_outcome() -> Problem {
+    Problem::new(codes::node::INTERNAL, "the ledger returned an unexpected outcome")
 }

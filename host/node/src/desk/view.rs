@@ -1,4 +1,4 @@
-//! Facts of the ledger as the documents of the API.
+//! Converts the ledger's records into the API's documents.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use aureole_ledger::{
 use aureole_verbs::Caller;
 use serde_json::Value;
 
-use super::{Desk, domain, storage};
+use super::{Desk, api_problem, storage};
 
 /// Largest blob of public inputs: every row of four columns of the largest circuit, k = 18.
 const PUBLIC_INPUTS_BYTES_MAX: u64 = 32 << 20;
@@ -18,7 +18,7 @@ const PUBLIC_INPUTS_BYTES_MAX: u64 = 32 << 20;
 // === impl Desk ===
 
 impl Desk {
-    /// A plugin, with its schemas and lints or without.
+    /// Builds a plugin's document. `schemas` adds its schemas, default parameters and lints.
     pub(super) async fn plugin_view(
         &self,
         caller: &Caller,
@@ -47,7 +47,7 @@ impl Desk {
             sharing: sharing(record, &caller.tenant),
         };
         if let PluginState::Rejected(problem) = &record.state {
-            view.problem = Some(domain(problem));
+            view.problem = Some(api_problem(problem));
         }
         let Some(facts) = &record.facts else {
             return Ok(view);
@@ -87,7 +87,7 @@ impl Desk {
         (goes_on && self.owns(caller, &record.task)).then(|| record.task.to_string())
     }
 
-    /// What was found odd about a circuit, if it is ready.
+    /// Returns a circuit's lints, or none if it is not ready.
     async fn lints(&self, circuit: Option<CircuitId>) -> Result<Vec<rest::Lint>, Problem> {
         let state = circuit.and_then(|circuit| {
             self.coordinator
@@ -100,7 +100,7 @@ impl Desk {
         Ok(part(&report, "lints")?.unwrap_or_default())
     }
 
-    /// A circuit with what its preparation found.
+    /// Builds a circuit's document, with the results of its preparation.
     pub(super) async fn circuit_view(
         &self,
         record: &CircuitRecord,
@@ -128,7 +128,7 @@ impl Desk {
             CircuitState::Preparing => {}
             CircuitState::Rejected(problem) => {
                 view.state = rest::CircuitState::Rejected;
-                view.problem = Some(domain(problem));
+                view.problem = Some(api_problem(problem));
             }
             CircuitState::Ready(facts) => {
                 let report = self.documents.get(&facts.report).await?;
@@ -148,7 +148,7 @@ impl Desk {
         Ok(view)
     }
 
-    /// A task as the API shows it; never its input.
+    /// Builds a task's document. It never contains the input.
     pub(crate) async fn task_view(&self, record: &TaskRecord) -> Result<rest::Task, Problem> {
         let circuit = match record.kind {
             TaskKind::InspectPlugin { .. } => None,
@@ -180,7 +180,7 @@ impl Desk {
             error: None,
         };
         if let Some(problem) = record.problem() {
-            view.error = Some(self.domain_in_full(problem).await.of_task(record.id));
+            view.error = Some(self.api_problem_with_failures(problem).await.of_task(record.id));
         }
         if let (
             Some(Completion::Proved {
@@ -276,7 +276,7 @@ fn part<T: serde::de::DeserializeOwned>(report: &Value, key: &str) -> Result<Opt
             serde_json::from_value(value.clone())
                 .map(Some)
                 .map_err(|error| {
-                    tracing::error!(%error, key, "a circuit's report does not read");
+                    tracing::error!(%error, key, "cannot parse a circuit's report");
                     Problem::new(codes::node::STORAGE, "a circuit's report is damaged")
                 })
         })
@@ -289,7 +289,7 @@ fn public_input_names(description: &Value) -> Vec<rest::PublicInputName> {
         .unwrap_or_default()
 }
 
-/// What a tenant's own plugin is to others; nothing for one that another tenant shares.
+/// Returns how a tenant shares its own plugin. `None` if the plugin is another tenant's.
 fn sharing(record: &PluginRecord, tenant: &TenantId) -> Option<rest::Sharing> {
     Some(match record.holders.get(tenant)? {
         Visibility::Private => rest::Sharing::Private,
@@ -346,7 +346,7 @@ fn attempt(attempt: &aureole_ledger::Attempt) -> rest::Attempt {
         worker: attempt.worker.to_string(),
         leased_at: rest::Timestamp::from_millis(attempt.leased_at),
         ended_at: attempt.ended_at.map(rest::Timestamp::from_millis),
-        problem: attempt.problem.as_ref().map(domain),
+        problem: attempt.problem.as_ref().map(api_problem),
     }
 }
 

@@ -1,4 +1,4 @@
-//! A task as it changes, for those who watch it.
+//! Long polling for changes of a task.
 
 use aureole_api::{Problem, rest};
 use aureole_coordinator::TaskView;
@@ -23,15 +23,16 @@ impl Handle<WatchTask> for Desk {
         }: WatchTask,
     ) -> Result<rest::Task, Problem> {
         if !wait.is_zero() && self.owns(caller, &id) {
-            let has_changed = |view: &TaskView| view.task.is_finished() || standing(view) != seen;
+            let has_changed = |view: &TaskView| view.task.is_finished() || progress(view) != seen;
             self.coordinator.wait_task(id, has_changed, wait).await;
         }
         self.task_anywhere(caller, id).await
     }
 }
 
-/// Where a task stands, as [`Seen::of`] reads it from the task that is shown.
-fn standing(view: &TaskView) -> Seen {
+/// Returns a task's state, stage and attempt. It must match what [`Seen::of`] reads from the task's
+/// document.
+fn progress(view: &TaskView) -> Seen {
     let phase = view.task.phase();
     Seen {
         state: task_state(phase),

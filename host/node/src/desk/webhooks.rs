@@ -1,4 +1,4 @@
-//! Webhooks: made, shown, tried, replayed.
+//! Webhooks: create, list, delete, test, rotate secrets, and list or replay deliveries.
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
@@ -18,13 +18,13 @@ use tokio::time::Instant;
 use super::{Desk, Handle, no_history, storage, tasks::unarchived};
 use crate::post::{event_id, test_event};
 
-/// Deliveries that wait and are shown; those that ended are bounded by the ledger.
+/// Most pending deliveries in a list. The ledger already limits the finished ones.
 const PENDING_SHOWN_MAX: usize = 100;
 
 const _: () = assert!(
     <TestWebhook as Verb>::TAKES.as_millis()
         >= ATTEMPT_MAX.as_millis() + ANSWER_END_MAX.as_millis(),
-    "a test lasts as long as its receiver may take"
+    "the time limit of a test must cover the time that its receiver may take"
 );
 
 // === impl Desk ===
@@ -37,7 +37,7 @@ impl Handle<CreateWebhook> for Desk {
     ) -> Result<rest::Webhook, Problem> {
         let courier = self.courier()?;
         let id = self.webhook_id(caller, fresh, request.idempotency_key.as_deref());
-        // Before the look-up of the name: a tenant at its limit causes none.
+        // Check the limit first, so that a tenant at its limit causes no DNS lookup.
         self.admit_webhook(caller, id)?;
         let checked = courier.check(&request.url).await;
         checked.map_err(|denied| denied_problem(&denied))?;
@@ -87,7 +87,8 @@ impl Handle<DeleteWebhook> for Desk {
     }
 }
 
-/// A receiver that takes the event answers again: a disabled webhook is enabled, and pending events are sent.
+/// A successful test shows that the receiver works again: a disabled webhook is enabled, and
+/// pending events are sent.
 impl Handle<TestWebhook> for Desk {
     async fn handle(
         &self,
@@ -101,10 +102,10 @@ impl Handle<TestWebhook> for Desk {
         })?;
         let now = self.coordinator.now();
         let body = serde_json::to_vec(&test_event(&id, now))
-            .map_err(|error| storage(&error, "an event cannot be written"))?;
+            .map_err(|error| storage(&error, "cannot serialize the event"))?;
         let name = crate::ids::random().map_err(|error| {
-            tracing::error!(%error, "no randomness for an id");
-            Problem::new(codes::node::INTERNAL, "no randomness for an id")
+            tracing::error!(%error, "cannot generate a random id");
+            Problem::new(codes::node::INTERNAL, "cannot generate a random id")
         })?;
         let letter = Letter {
             id: &format!("evt_{}", hex::encode(name)),
@@ -200,7 +201,7 @@ impl Handle<ReplayDelivery> for Desk {
             delivery.ok_or_else(|| {
                 Problem::new(
                     codes::webhook::UNKNOWN,
-                    format!("webhook {webhook} is gone"),
+                    format!("webhook {webhook} was deleted"),
                 )
             })
         })
@@ -208,15 +209,15 @@ impl Handle<ReplayDelivery> for Desk {
 }
 
 impl Desk {
-    /// Lets the desk send. Without it webhooks are off.
+    /// Gives the desk its courier. Without one, webhooks are off.
     pub(crate) fn deliver_by(&self, courier: Courier) {
         // Set once, when the desk opens.
         drop(self.courier.set(courier));
     }
 
-    /// The keys that a webhook's events are signed with, the newest first: more than one for a time after its
-    /// secret was rotated. They follow from the members' secret: a new leader has them, and no log or snapshot
-    /// does.
+    /// Returns the keys that sign a webhook's events, newest first. For a while after a rotation
+    /// there is more than one. They are derived from the cluster's secret, so a new leader has them
+    /// although they are in no log or snapshot.
     pub(crate) fn signing_keys(&self, webhook: &WebhookId) -> Vec<SigningKey> {
         let status = self.coordinator.read(|state| state.webhook_status(webhook));
         let numbers = status.secrets(self.coordinator.now()).rev();
@@ -225,11 +226,11 @@ impl Desk {
             .collect()
     }
 
-    /// The key of a webhook's secret, by its number.
+    /// Derives the signing key for a webhook's secret with this number.
     fn signing_key(&self, webhook: &WebhookId, number: u32) -> SigningKey {
         let digits = number.to_be_bytes();
         let parts: &[&[u8]] = match number {
-            // Of the time before there were numbers.
+            // Secret 0 keeps the derivation from before secrets were numbered.
             0 => &[webhook.as_bytes()],
             _ => &[webhook.as_bytes(), &digits],
         };
@@ -248,7 +249,7 @@ impl Desk {
         Ok(view)
     }
 
-    /// One webhook.
+    /// Shows a webhook without its secret.
     fn show_webhook(&self, caller: &Caller, id: WebhookId) -> Result<rest::Webhook, Problem> {
         self.coordinator
             .read(|state| Ok(view(state, owned(state, caller, id)?)))
@@ -269,7 +270,7 @@ impl Desk {
         self.propose(command).await.map(drop)
     }
 
-    /// Refuses one more than a tenant may have. One that is asked for again is there already.
+    /// Enforces a tenant's limit on webhooks. A repeated request for an existing webhook passes.
     fn admit_webhook(&self, caller: &Caller, id: WebhookId) -> Result<(), Problem> {
         let (known, count) = self.coordinator.read(|state| {
             let count = state.webhooks_of(&caller.tenant).count();
@@ -278,7 +279,7 @@ impl Desk {
         if known || count < WEBHOOKS_OF_TENANT_MAX {
             return Ok(());
         }
-        let detail = format!("there are {count} webhooks already");
+        let detail = format!("your tenant already has {count} webhooks, which is the limit; delete one first");
         Err(Problem::new(codes::webhook::LIMIT, detail))
     }
 
@@ -290,12 +291,12 @@ impl Desk {
         half.map_or(fresh, |half| WebhookId::from_bytes(*half))
     }
 
-    /// A task that has ended, for a webhook's receiver; without its proof's bytes.
+    /// Returns a finished task for a webhook event, without the proof's bytes.
     pub(crate) async fn ended_task(&self, id: TaskId) -> Result<rest::Task, Problem> {
         if let Some(record) = self.coordinator.read(|state| state.task(&id).cloned()) {
             return self.task_view(&record).await;
         }
-        let unknown = || Problem::new(codes::task::UNKNOWN, format!("no task {id} is here"));
+        let unknown = || Problem::new(codes::task::UNKNOWN, format!("there is no task {id}"));
         let archived = self.history.task(&self.coordinator, id).await;
         let archived = archived.map_err(|error| no_history(&error))?;
         unarchived(&archived.ok_or_else(unknown)?)
@@ -303,13 +304,14 @@ impl Desk {
 
     fn courier(&self) -> Result<&Courier, Problem> {
         let off = || {
-            let detail = "this node is not configured to send events";
+            let detail = "this node is not configured to send events: see webhooks.enabled";
             Problem::new(codes::webhook::OFF, detail)
         };
         self.courier.get().ok_or_else(off)
     }
 
-    /// A delivery as it is shown; one that is held for a disabled webhook has no next attempt.
+    /// Builds a delivery's document. A delivery that is held for a disabled webhook has no next
+    /// attempt.
     fn delivery(
         &self,
         webhook: WebhookId,
@@ -328,7 +330,7 @@ impl Desk {
     }
 }
 
-/// A receiver that is refused, as a caller sees it.
+/// Converts the refusal of a receiver's URL into a problem for the caller.
 fn denied_problem(denied: &Denied) -> Problem {
     match denied {
         Denied::Busy { .. } => Problem::new(codes::node::BUSY, format!("{denied}; try again")),
@@ -345,7 +347,7 @@ fn owned<'a>(
     let record = state.webhook(&id);
     record
         .filter(|record| record.tenant == caller.tenant)
-        .ok_or_else(|| Problem::new(codes::webhook::UNKNOWN, format!("no webhook {id} is here")))
+        .ok_or_else(|| Problem::new(codes::webhook::UNKNOWN, format!("there is no webhook {id}")))
 }
 
 fn view(state: &State, record: &WebhookRecord) -> rest::Webhook {

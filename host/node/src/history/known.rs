@@ -1,8 +1,9 @@
-//! Whether the archive at hand is the one that the cluster's history is in.
+//! Checks that the configured archive is the one that holds the cluster's history.
 //!
-//! The proofs of history lie in the depots, and go when history names them no more. An empty database, another
-//! one, or an older copy names too few: by it nothing is collected, nothing is moved there, and nothing expires,
-//! until the right one is back or an operator accepts this one.
+//! The proofs of archived tasks are in the depots, and are deleted once the archive no longer
+//! refers to them. An empty database, a different one or an older copy refers to too few. With such
+//! a database nothing is collected, archived or expired, until the right one is back or an operator
+//! accepts this one.
 
 use std::sync::Arc;
 
@@ -12,57 +13,58 @@ use aureole_coordinator::blobs::{Roots, RootsError};
 use aureole_ledger::{ArchiveId, ArchiveMark, Digest, State};
 use aureole_store::{ActFilter, ArchiveError, SharedArchive};
 
-/// Why the archive at hand is not taken for the cluster's.
+/// Why the configured archive cannot be used as the cluster's.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Unknown {
-    /// It cannot be asked.
+pub(crate) enum UnusableArchive {
+    /// The query failed.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
-    /// Its database is another.
-    #[error("history is in the archive {known}, and the database at hand is {found}")]
+    /// It is a different database.
+    #[error("history is in the archive {known}, but the configured database is {found}")]
     Another { known: ArchiveId, found: ArchiveId },
-    /// Its database is an older copy.
+    /// It is an older copy of the database.
     #[error(
-        "the database at hand is an older copy: it has {found} of the {known} portions of history that \
+        "the configured database is an older copy: it has {found} of the {known} batches of history that \
          were moved there"
     )]
     Older { known: u64, found: u64 },
-    /// Its database lacks acts that were moved there before archives had marks.
+    /// It lacks audit entries that were archived before archives had marks.
     #[error(
-        "the database at hand lacks history: it has {found} of the {known} administrative acts that were \
+        "the configured database lacks history: it has {found} of the {known} administrative acts that were \
          moved there"
     )]
     Lacking { known: u64, found: u64 },
     /// This coordinator has no archive.
-    #[error("history is in the archive {known}, and this coordinator has none: see archive.url")]
+    #[error("history is in the archive {known}, but this coordinator has no archive configured: see archive.url")]
     Missing { known: ArchiveId },
 }
 
-/// History as a root of collection: what it shows stays.
+/// The archive as a root for garbage collection: the blobs that it refers to are kept.
 #[derive(Debug)]
 pub(crate) struct ArchiveRoots {
     pub(crate) archive: Option<SharedArchive>,
     pub(crate) coordinator: Coordinator,
 }
 
-/// The same as if the archive at hand were the cluster's: what is lost with the other is not referred to.
+/// The roots if an operator accepts the configured archive. Blobs that only the previous archive
+/// refers to are not kept.
 #[derive(Debug)]
 pub(crate) struct AcceptedRoots(pub(crate) Option<SharedArchive>);
 
-/// Looks whether an archive is the cluster's, and returns its mark.
+/// Checks that an archive is the cluster's, and returns its mark.
 ///
 /// # Errors
-/// [`Unknown`]: it is not, or does not say.
+/// [`UnusableArchive`] if it is the wrong one or cannot be queried.
 pub(crate) async fn recognise(
     coordinator: &Coordinator,
     archive: &SharedArchive,
-) -> Result<ArchiveMark, Unknown> {
-    // In this order: the database's mark is raised before the ledger's.
+) -> Result<ArchiveMark, UnusableArchive> {
+    // Read the ledger first, because the database's mark is raised before the ledger's.
     let (known, acts) = coordinator.read(|state| (state.archive(), state.archived_acts()));
     let found = archive.mark().await?;
     match known {
         Some(known) => compare(known, found)?,
-        // The first that is seen, or that of a cluster from before there were marks.
+        // No mark yet: this is the first archive, or the cluster is older than marks.
         None if acts > 0 => {
             let newest = ActFilter {
                 limit: 1,
@@ -71,7 +73,7 @@ pub(crate) async fn recognise(
             let newest = archive.acts(&newest).await?;
             let newest = newest.first().map_or(0, |act| act.number);
             if newest < acts {
-                return Err(Unknown::Lacking {
+                return Err(UnusableArchive::Lacking {
                     known: acts,
                     found: newest,
                 });
@@ -82,21 +84,21 @@ pub(crate) async fn recognise(
     Ok(found)
 }
 
-/// Why a coordinator without an archive does not know what history names: history is in one.
-pub(crate) fn missing(coordinator: &Coordinator) -> Option<Unknown> {
+/// For a coordinator without an archive: returns the error to report if the ledger records one.
+pub(crate) fn missing(coordinator: &Coordinator) -> Option<UnusableArchive> {
     let ArchiveMark { archive, .. } = coordinator.read(State::archive)?;
-    Some(Unknown::Missing { known: archive })
+    Some(UnusableArchive::Missing { known: archive })
 }
 
-fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), Unknown> {
+fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), UnusableArchive> {
     if found.archive != known.archive {
-        return Err(Unknown::Another {
+        return Err(UnusableArchive::Another {
             known: known.archive,
             found: found.archive,
         });
     }
     if found.through < known.through {
-        return Err(Unknown::Older {
+        return Err(UnusableArchive::Older {
             known: known.through,
             found: found.through,
         });
@@ -107,7 +109,8 @@ fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), Unknown> {
 // === impl ArchiveRoots ===
 
 impl ArchiveRoots {
-    /// Takes the coordinator, whose ledger knows the archive, and the archive at hand.
+    /// Takes the coordinator, whose ledger records the cluster's archive, and the configured
+    /// archive.
     pub(crate) fn shared(coordinator: &Coordinator, archive: Option<&SharedArchive>) -> Arc<Self> {
         Arc::new(Self {
             archive: archive.cloned(),
@@ -126,7 +129,7 @@ impl Roots for ArchiveRoots {
             };
         };
         let digests = archive.digests().await?;
-        // Afterwards: a database that was exchanged meanwhile is found out.
+        // Check after the read, to detect a database that was swapped meanwhile.
         recognise(&self.coordinator, archive).await?;
         Ok(digests)
     }
@@ -146,7 +149,7 @@ impl Roots for AcceptedRoots {
 
 #[cfg(test)]
 mod tests {
-    //! Which database is taken for the cluster's.
+    //! Which database is accepted as the cluster's.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_ledger::commands::{ArchiveActs, MarkArchive};
@@ -168,7 +171,7 @@ mod tests {
             let told = roots.roots().await;
             told.err().map(|why| why.to_string()).unwrap_or_default()
         };
-        // History is in none yet.
+        // The ledger records no archive yet.
         for archive in [Some(&own), Some(&other), None] {
             assert_eq!(refused(archive).await, "");
         }
@@ -177,7 +180,8 @@ mod tests {
         let noted = coordinator.propose(MarkArchive { mark }).await;
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
         assert_eq!(refused(Some(&own)).await, "");
-        // A leader was lost after it had raised the mark, and before the ledger noted it: the next one goes on.
+        // A leader raised the mark and was lost before the ledger recorded it. The next leader
+        // continues.
         assert!(own.raise_mark(mark).await.unwrap().is_some());
         assert_eq!(refused(Some(&own)).await, "");
         assert!(own.raise_mark(mark).await.unwrap().is_some());
@@ -205,7 +209,7 @@ mod tests {
         assert_eq!(moved.await.unwrap(), Outcome::ActsArchived);
         let lacking = recognise(coordinator, &archive).await;
         assert!(
-            matches!(lacking, Err(Unknown::Lacking { known: 1, found: 0 })),
+            matches!(lacking, Err(UnusableArchive::Lacking { known: 1, found: 0 })),
             "{lacking:?}"
         );
         let act = ArchivedAct {
@@ -227,17 +231,17 @@ mod tests {
         };
         let known = mark(1, 7);
         assert!(compare(known, known).is_ok());
-        // The ledger was put back from a backup, or the leader was lost in between.
+        // The ledger was restored from a backup, or the leader was lost between the two writes.
         assert!(compare(known, mark(1, 9)).is_ok());
         let older = compare(known, mark(1, 6));
         assert!(
-            matches!(older, Err(Unknown::Older { known: 7, found: 6 })),
+            matches!(older, Err(UnusableArchive::Older { known: 7, found: 6 })),
             "{older:?}"
         );
-        // However much is in it.
+        // A different archive is refused even if its mark is higher.
         let another = compare(known, mark(2, 100));
         assert!(
-            matches!(another, Err(Unknown::Another { .. })),
+            matches!(another, Err(UnusableArchive::Another { .. })),
             "{another:?}"
         );
     }

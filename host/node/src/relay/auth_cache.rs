@@ -1,13 +1,14 @@
-//! Checks credentials: the administrator's first key by this process's configuration, every other key by the
-//! ledger, and a token by the identity provider that issued it.
+//! Checks credentials: the administrator's first key against this process's configuration, other
+//! keys against the ledger, and tokens against their identity provider.
 //!
-//! Beside a coordinator the local copy of the ledger is asked first, and the leader if the key is invalid there: the
-//! copy may be behind. A gateway on its own asks the leader and remembers valid keys for a moment. In neither case
-//! does a revoked key do anything: the leader's desk checks every caller again. How often the leader is asked about
-//! invalid keys is limited for each client address (see `unknown_keys`).
+//! A process with a coordinator checks its local copy of the ledger first. If the key is invalid
+//! there, it asks the leader, because the copy may lag. A standalone gateway asks the leader and
+//! caches valid keys briefly. A revoked key can do nothing in either case: the leader's desk checks
+//! every caller again. Lookups of invalid keys are rate-limited by client address (see
+//! `unknown_keys`).
 //!
-//! Cached answers (see `hot`) go only to callers whose credential is still valid in the local copy of the ledger,
-//! or was valid at the leader a moment ago.
+//! Cached answers (see `hot`) go only to callers whose credential is still valid in the local copy
+//! of the ledger, or was valid at the leader a moment ago.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -22,21 +23,22 @@ use super::Relay;
 use super::tokens::Tokens;
 use super::unknown_keys::UnknownKeyLimiter;
 
-/// How long a gateway on its own remembers whom it let in.
+/// How long a standalone gateway caches an authenticated caller.
 const REMEMBERED_FOR: Duration = Duration::from_secs(10);
 
-/// Callers remembered at a time; past it all are forgotten.
+/// Most cached callers. A full cache is cleared.
 const REMEMBERED_MAX: usize = 4096;
 
-/// Knows keys without asking.
+/// Authenticates callers without asking the leader, where possible.
 #[derive(Debug, Default)]
 pub(crate) struct AuthCache {
     bootstrap: Option<KeyHash>,
     tokens: Option<Tokens>,
     remembered: Mutex<BTreeMap<KeyId, Remembered>>,
     unknown_keys: UnknownKeyLimiter,
-    /// Until when bearers of tokens are known to be let in, by tenant and subject.
-    met: Mutex<BTreeMap<(TenantId, String), Instant>>,
+    /// Token holders that the leader recently accepted, by tenant and subject, with the entry's
+    /// expiry.
+    accepted: Mutex<BTreeMap<(TenantId, String), Instant>>,
 }
 
 #[derive(Debug)]
@@ -55,34 +57,35 @@ impl AuthCache {
             tokens,
             remembered: Mutex::default(),
             unknown_keys: UnknownKeyLimiter::default(),
-            met: Mutex::default(),
+            accepted: Mutex::default(),
         }
     }
 
-    /// Notes that a leader has just done something for the bearer of a token.
-    fn meet(&self, caller: &Caller, now: Instant) {
+    /// Records that the leader has just served a token holder.
+    fn note_accepted(&self, caller: &Caller, now: Instant) {
         let Credential::Token(subject) = &caller.credential else {
             return;
         };
-        let mut met = self.met.lock().unwrap_or_else(PoisonError::into_inner);
-        if met.len() >= REMEMBERED_MAX {
-            met.clear();
+        let mut accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        if accepted.len() >= REMEMBERED_MAX {
+            accepted.clear();
         }
         let until = now + REMEMBERED_FOR;
-        met.insert((caller.tenant.clone(), subject.clone()), until);
+        accepted.insert((caller.tenant.clone(), subject.clone()), until);
     }
 
-    /// Whether a caller was let in a moment ago. Keys are: that is how they came here.
-    fn has_met(&self, caller: &Caller, now: Instant) -> bool {
+    /// Whether the leader recently accepted a caller. Always true for API keys, whose
+    /// authentication already ensures it.
+    fn was_accepted(&self, caller: &Caller, now: Instant) -> bool {
         let Credential::Token(subject) = &caller.credential else {
             return true;
         };
-        let met = self.met.lock().unwrap_or_else(PoisonError::into_inner);
-        let until = met.get(&(caller.tenant.clone(), subject.clone()));
+        let accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
+        let until = accepted.get(&(caller.tenant.clone(), subject.clone()));
         until.is_some_and(|until| *until > now)
     }
 
-    /// The holder of the administrator's first key, where this process was told its hash.
+    /// The caller for the administrator's first key, if this process is configured with its hash.
     pub(crate) fn administrator(&self) -> Option<Caller> {
         self.bootstrap.map(|first| Caller {
             tenant: TenantId::default(),
@@ -91,7 +94,7 @@ impl AuthCache {
         })
     }
 
-    /// Who holds a key, as far as that is known here.
+    /// Returns a key's caller from the configuration or the cache.
     fn knows(&self, key: &KeyHash) -> Option<Caller> {
         if self.bootstrap.is_some_and(|first| first.matches(key)) {
             return self.administrator();
@@ -102,14 +105,14 @@ impl AuthCache {
         fresh.then(|| known.caller.clone())
     }
 
-    /// Whether a key was good when the leader was asked last, however long ago.
+    /// Whether a key was valid at its last lookup, even if the entry has expired.
     fn has_remembered(&self, key: &KeyHash) -> bool {
         let remembered = self.lock();
         let known = remembered.get(&key.id);
         known.is_some_and(|known| known.key.matches(key))
     }
 
-    /// Forgets a key that opens nothing any more.
+    /// Removes a key that is no longer valid.
     fn forget(&self, key: &KeyHash) {
         let mut remembered = self.lock();
         if remembered
@@ -143,8 +146,8 @@ impl AuthCache {
 // === impl Relay ===
 
 impl Relay {
-    /// Who holds a key that came from an address.
-    pub(super) async fn let_in(
+    /// Returns the caller that an API key identifies. `client` is the address that sent it.
+    pub(super) async fn caller_of_key(
         &self,
         key: &KeyHash,
         client: IpAddr,
@@ -179,30 +182,30 @@ impl Relay {
             (Some(caller), None) => self.auth_cache.remember(key, caller),
             (Some(_), Some(local)) if local.desk.knows(key) => tracing::debug!(
                 key = %key.id,
-                "the leader lets in a key that opens nothing here: this member is behind, or its clock ahead"
+                "the leader accepts a key that is invalid here: this member lags, or its clock is ahead"
             ),
             _ => {}
         }
         Ok(caller)
     }
 
-    /// Whether a caller may be shown what it read before without asking the leader.
-    pub(super) fn is_let_in(&self, caller: &Caller) -> bool {
+    /// Whether a caller may get cached answers without a check at the leader.
+    pub(super) fn may_use_cache(&self, caller: &Caller) -> bool {
         match self.local() {
-            Some(local) => local.desk.recognise(caller).is_ok(),
-            None => self.auth_cache.has_met(caller, Instant::now()),
+            Some(local) => local.desk.recheck_caller(caller).is_ok(),
+            None => self.auth_cache.was_accepted(caller, Instant::now()),
         }
     }
 
-    /// Notes that a leader has just done something for a caller.
-    pub(super) fn was_let_in(&self, caller: &Caller) {
+    /// Records that the leader has just served a caller.
+    pub(super) fn note_accepted(&self, caller: &Caller) {
         if self.local().is_none() {
-            self.auth_cache.meet(caller, Instant::now());
+            self.auth_cache.note_accepted(caller, Instant::now());
         }
     }
 
-    /// Who bears a token.
-    pub(super) async fn let_in_by_token(&self, token: &str) -> Result<Option<Caller>, Problem> {
+    /// Returns the caller that a token identifies.
+    pub(super) async fn caller_of_token(&self, token: &str) -> Result<Option<Caller>, Problem> {
         match &self.auth_cache.tokens {
             Some(tokens) => tokens.bearer(token).await,
             None => Ok(None),
@@ -212,7 +215,7 @@ impl Relay {
 
 #[cfg(test)]
 mod tests {
-    //! Who is shown what it read before without asking the leader.
+    //! Which callers may get cached answers without a check at the leader.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -230,15 +233,15 @@ mod tests {
         let (auth_cache, now) = (AuthCache::default(), Instant::now());
         let bearer = |tenant| caller(tenant, Credential::Token("ada".to_owned()));
         assert!(
-            !auth_cache.has_met(&bearer("acme"), now),
+            !auth_cache.was_accepted(&bearer("acme"), now),
             "no leader said so"
         );
-        auth_cache.meet(&bearer("acme"), now);
-        assert!(auth_cache.has_met(&bearer("acme"), now));
-        assert!(!auth_cache.has_met(&bearer("beta"), now), "another tenant");
+        auth_cache.note_accepted(&bearer("acme"), now);
+        assert!(auth_cache.was_accepted(&bearer("acme"), now));
+        assert!(!auth_cache.was_accepted(&bearer("beta"), now), "another tenant");
         let later = now + REMEMBERED_FOR;
         assert!(
-            !auth_cache.has_met(&bearer("acme"), later),
+            !auth_cache.was_accepted(&bearer("acme"), later),
             "it may be suspended"
         );
     }
@@ -247,6 +250,6 @@ mod tests {
     fn who_shows_a_key_was_let_in_by_it() {
         let (auth_cache, now) = (AuthCache::default(), Instant::now());
         let key = Credential::Key(KeyId::from_bytes([1; 8]));
-        assert!(auth_cache.has_met(&caller("acme", key), now));
+        assert!(auth_cache.was_accepted(&caller("acme", key), now));
     }
 }

@@ -1,4 +1,4 @@
-//! Verbs over gRPC, at the desk of a coordinator that may lead.
+//! The gRPC client that sends verbs to another coordinator's desk.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -15,11 +15,11 @@ use bytes::Bytes;
 use tonic::transport::Channel;
 use tonic::{Response, Status};
 
-use super::Lost;
+use super::RelayError;
 use crate::tls::{Transport, explain};
 
 /// Largest message: a task with its proof, or a call with an input of 8 MiB in which every byte may
-/// stand escaped.
+/// be escaped.
 pub(super) const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
 /// Bytes in one part of a stream; gRPC carries it in frames of 16 KiB.
@@ -28,9 +28,9 @@ pub(super) const PART_BYTES: usize = 64 << 10;
 /// Largest blob that a verb answers with: a circuit of the largest k.
 const BLOB_BYTES_MAX: usize = 512 << 20;
 
-/// How often a silent connection to a desk is pinged, and how long the answer may take. Within the sum the relay
-/// learns that the leader is gone, and goes on to another while there is time. A member whose provers use every
-/// core answers in a fraction of it.
+/// The ping interval on a silent connection to a desk, and the ping's timeout. Within their sum the
+/// relay detects a dead leader, and tries another if time remains. Even a member whose provers use
+/// every core answers in a fraction of that.
 const KEEPALIVE: Duration = Duration::from_secs(1);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -56,21 +56,21 @@ impl Remote {
         &self.search
     }
 
-    /// Has the coordinator at an address perform a verb.
+    /// Sends a verb to the coordinator at `address`.
     pub(super) async fn perform<V: Verb<By>, By: Asker>(
         &self,
         address: &str,
         by: &By,
         verb: &V,
         left: Duration,
-    ) -> Result<V::Answer, Lost> {
+    ) -> Result<V::Answer, RelayError> {
         let caller = by.caller().map(serde_json::to_vec).transpose();
         let caller = caller.map_err(|error| unreadable(&error))?;
         let answer = if let Some(upload) = verb.upload() {
             self.upload(address, caller, upload, left).await?
         } else {
             let call = v1::VerbCall {
-                // The group's name is enough: it is for the other side's logs.
+                // The part before the dot is enough: the receiver only uses it in messages.
                 verb: V::NAME.split('.').next().unwrap_or_default().to_owned(),
                 arguments: aureole_verbs::write(verb).map_err(|error| unreadable(&error))?,
                 caller,
@@ -83,27 +83,27 @@ impl Remote {
         V::Answer::unpack(answer, V::ANSWER).map_err(|error| unreadable(&error))
     }
 
-    /// A call that is answered with a document.
+    /// Makes a call that returns a document.
     async fn call(
         &self,
         address: &str,
         call: v1::VerbCall,
         left: Duration,
-    ) -> Result<Packed, Lost> {
+    ) -> Result<Packed, RelayError> {
         let mut client = self.desk(address)?;
-        let call = timely(call, left);
+        let call = with_deadline(call, left);
         let reply = async { client.call(call).await.map(Response::into_inner) };
         answer(self.within(address, left, reply).await?)
     }
 
-    /// An upload. The component is whole here, so that it can be sent again.
+    /// Uploads a component. It is held whole in memory, so that a retry can send it again.
     async fn upload(
         &self,
         address: &str,
         caller: Option<Vec<u8>>,
         upload: &PutPlugin,
         left: Duration,
-    ) -> Result<Packed, Lost> {
+    ) -> Result<Packed, RelayError> {
         let part = |part| v1::UploadPart { part: Some(part) };
         let caller = caller.map(upload_part::Part::Caller);
         let signature = upload.signature.as_ref().map(ToString::to_string);
@@ -115,21 +115,21 @@ impl Remote {
             upload_part::Part::Bytes(component.slice(from..to).to_vec())
         });
         let parts = caller.into_iter().chain(signature).chain(chunks).map(part);
-        let parts = timely(futures::stream::iter(parts), left);
+        let parts = with_deadline(futures::stream::iter(parts), left);
         let mut client = self.desk(address)?;
         let reply = async { client.upload(parts).await.map(Response::into_inner) };
         answer(self.within(address, left, reply).await?)
     }
 
-    /// A call that is answered with bytes, which come in parts.
+    /// Makes a call that returns a blob, streamed in parts.
     async fn fetch(
         &self,
         address: &str,
         call: v1::VerbCall,
         left: Duration,
-    ) -> Result<Packed, Lost> {
+    ) -> Result<Packed, RelayError> {
         let mut client = self.desk(address)?;
-        let call = timely(call, left);
+        let call = with_deadline(call, left);
         let fetched = async {
             let mut parts = client.fetch(call).await?.into_inner();
             let mut digest = None;
@@ -147,7 +147,7 @@ impl Remote {
                     None => {}
                 }
                 if bytes.len() > BLOB_BYTES_MAX {
-                    return Err(Status::out_of_range("the blob is longer than any may be"));
+                    return Err(Status::out_of_range("the blob exceeds the size limit"));
                 }
             }
             let digest =
@@ -155,7 +155,7 @@ impl Remote {
             let bytes = Bytes::from(bytes);
             if Digest::of(&bytes) != digest {
                 return Err(Status::data_loss(
-                    "the blob came with other bytes than its digest's",
+                    "the blob does not match its digest",
                 ));
             }
             Ok(Ok(Packed::Blob(Blob { digest, bytes })))
@@ -163,13 +163,13 @@ impl Remote {
         self.within(address, left, fetched).await?
     }
 
-    /// Waits for an answer and notes what it says about the leader.
+    /// Waits for an answer until the timeout, and updates the search for the leader.
     async fn within<T>(
         &self,
         address: &str,
         left: Duration,
         answer: impl Future<Output = Result<T, Status>>,
-    ) -> Result<T, Lost> {
+    ) -> Result<T, RelayError> {
         let late = |_| Status::deadline_exceeded("no answer in time");
         let answer = tokio::time::timeout(left, answer).await.map_err(late);
         match answer.and_then(|answer| answer) {
@@ -180,26 +180,26 @@ impl Remote {
             Err(status) => {
                 let redirect = Redirect::of(&status);
                 if redirect.is_none() {
-                    // A connection that failed is made anew.
+                    // Drop the failed connection, so that the next try reconnects.
                     self.lock().remove(address);
                 }
                 self.search.doubt(address, redirect);
                 let why = explain(&status).unwrap_or_else(|| status.message().to_owned());
-                Err(Lost::Leader(format!("{address}: {why}")))
+                Err(RelayError::NoLeader(format!("{address}: {why}")))
             }
         }
     }
 
-    fn desk(&self, address: &str) -> Result<DeskClient<Channel>, Lost> {
+    fn desk(&self, address: &str) -> Result<DeskClient<Channel>, RelayError> {
         let mut desks = self.lock();
         if let Some(desk) = desks.get(address) {
             return Ok(desk.clone());
         }
         let endpoint = self.transport.endpoint(address).map_err(|error| {
             self.search.doubt(address, None);
-            Lost::Leader(error.to_string())
+            RelayError::NoLeader(error.to_string())
         })?;
-        // Members that left are not worth a connection; those that are there come back.
+        // Drop the connections to former members. Current members are reconnected on demand.
         if desks.len() >= 2 * COORDINATORS_MAX {
             desks.clear();
         }
@@ -219,8 +219,8 @@ impl Remote {
     }
 }
 
-/// A request with its deadline, after which the other side drops the work, and with the trace that it belongs to.
-fn timely<T>(message: T, left: Duration) -> tonic::Request<T> {
+/// Builds a request with its trace context and its deadline, after which the server drops the work.
+fn with_deadline<T>(message: T, left: Duration) -> tonic::Request<T> {
     let mut request = tonic::Request::new(message);
     request.set_timeout(left);
     let parent = aureole_telemetry::traceparent(&tracing::Span::current());
@@ -230,26 +230,26 @@ fn timely<T>(message: T, left: Duration) -> tonic::Request<T> {
     request
 }
 
-fn answer(reply: v1::VerbReply) -> Result<Packed, Lost> {
+fn answer(reply: v1::VerbReply) -> Result<Packed, RelayError> {
     match reply.reply {
         Some(verb_reply::Reply::Answer(answer)) => Ok(Packed::Document(answer)),
         Some(verb_reply::Reply::Problem(problem)) => Err(read_problem(&problem)),
-        None => Err(Lost::Leader("an empty reply".to_owned())),
+        None => Err(RelayError::NoLeader("an empty reply".to_owned())),
     }
 }
 
-fn read_problem(problem: &[u8]) -> Lost {
+fn read_problem(problem: &[u8]) -> RelayError {
     match serde_json::from_slice::<Problem>(problem) {
-        Ok(problem) => Lost::Problem(problem),
+        Ok(problem) => RelayError::Problem(problem),
         Err(error) => unreadable(&error),
     }
 }
 
-/// The two ends disagree about a document. Another try would not help.
-fn unreadable(error: &serde_json::Error) -> Lost {
-    tracing::error!(%error, "a relayed document does not read; are the versions the same?");
-    Lost::Problem(Problem::new(
+/// Reports that gateway and leader disagree on a document's format. A retry would not help.
+fn unreadable(error: &serde_json::Error) -> RelayError {
+    tracing::error!(%error, "cannot encode or decode a relayed document; do gateway and leader run the same version?");
+    RelayError::Problem(Problem::new(
         aureole_api::codes::node::INTERNAL,
-        "the gateway and the leader do not understand each other",
+        "the gateway and the leader use incompatible formats; their versions may differ",
     ))
 }

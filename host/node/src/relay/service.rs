@@ -1,4 +1,5 @@
-//! The desk as the other processes' gateways reach it. A member that does not lead refuses and names the leader.
+//! The gRPC service through which other processes' gateways reach this desk. A follower refuses and
+//! names the leader.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -19,7 +20,7 @@ use super::Local;
 use super::remote::{MESSAGE_BYTES_MAX, PART_BYTES};
 use crate::desk::COMPONENT_BYTES_MAX;
 
-/// Uploads that are held whole at a time; 8 MiB each. More wait.
+/// Most uploads held in memory at once, at up to 8 MiB each. Further uploads wait.
 const UPLOADS_MAX: usize = 8;
 
 /// Serves the desk of this member.
@@ -34,7 +35,7 @@ type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobPart, Status>> + Send>>;
 // === impl DeskService ===
 
 impl DeskService {
-    /// The service with the limits of its messages.
+    /// Creates the service with its limits on message size.
     pub(crate) fn server(local: Local) -> DeskServer<Self> {
         let uploads = Arc::new(tokio::sync::Semaphore::new(UPLOADS_MAX));
         DeskServer::new(Self { local, uploads })
@@ -42,7 +43,8 @@ impl DeskService {
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Does something while this member leads; if it ceases to, the gateway is sent to the new leader.
+    /// Runs work while this member is the leader. If it loses leadership, the gateway is
+    /// redirected.
     async fn leading<T>(&self, work: impl Future<Output = T>) -> Result<T, Status> {
         let mut leader = self.local.coordinator.leader();
         if self.local.confirm().await.is_err() {
@@ -80,13 +82,13 @@ impl DeskService {
         let work = async {
             let caller = caller.as_deref().map(serde_json::from_slice::<Caller>);
             let caller = caller.transpose()?;
-            if let Some(Err(problem)) = caller.as_ref().map(|caller| desk.recognise(caller)) {
+            if let Some(Err(problem)) = caller.as_ref().map(|caller| desk.recheck_caller(caller)) {
                 return Ok(Err(problem));
             }
             perform_sent(desk, caller.as_ref(), &arguments).await
         };
         let done: serde_json::Result<_> = self.leading(work).instrument(span).await?;
-        // The parser's words may hold a piece of the input, which is private.
+        // The parser's error may quote the private input, so drop it.
         done.map_err(|_| unknown(&verb))
     }
 
@@ -111,7 +113,8 @@ impl desk_server::Desk for DeskService {
 
     type CallsStream = Empty<Result<v1::Answers, Status>>;
 
-    /// Gateways of release 646502ce try such a stream first. They make single calls after this answer.
+    /// Gateways of release 646502ce try this stream first, and fall back to single calls after this
+    /// answer.
     async fn calls(
         &self,
         _: Request<Streaming<v1::Ask>>,
@@ -129,7 +132,7 @@ impl desk_server::Desk for DeskService {
         let work = async {
             let (caller, upload) = receive(request.into_inner()).await?;
             let desk = &self.local.desk;
-            let done = match desk.recognise(&caller) {
+            let done = match desk.recheck_caller(&caller) {
                 Ok(()) => aureole_verbs::perform(desk, &caller, upload).await,
                 Err(problem) => Err(problem),
             };
@@ -174,7 +177,8 @@ fn parent_of<T>(request: &Request<T>) -> Option<String> {
     parent.to_str().ok().map(str::to_owned)
 }
 
-/// A verb's part of its request's trace. What asks on its own account, such as for health, has none.
+/// Creates a verb's span in its request's trace. The gateway's own calls, such as health probes,
+/// have no trace.
 fn desk_span(verb: &'static str, parent: Option<&str>) -> Span {
     if parent.is_none() || !is_on() {
         return Span::none();
@@ -192,11 +196,11 @@ fn desk_span(verb: &'static str, parent: Option<&str>) -> Span {
 
 fn unknown(verb: &str) -> Status {
     Status::invalid_argument(format!(
-        "the verb {verb:?} is not known here, or has other arguments; are the versions the same?"
+        "the verb {verb:?} is unknown or has unexpected arguments; do gateway and leader run the same version?"
     ))
 }
 
-/// Takes an upload whole.
+/// Reads a whole upload into memory.
 async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, PutPlugin), Status> {
     let mut caller = None;
     let mut signature = None;
@@ -214,12 +218,13 @@ async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, PutPlu
             Some(upload_part::Part::Bytes(more)) => bytes.extend_from_slice(&more),
             None => {}
         }
-        // A little more than allowed may come: the desk refuses it by name.
+        // Allow slightly more than the limit, so that the desk can refuse it with the proper error
+        // code.
         if bytes.len() as u64 > COMPONENT_BYTES_MAX + PART_BYTES as u64 {
             return Err(Status::out_of_range("the component is too large"));
         }
     }
-    let caller = caller.ok_or_else(|| Status::invalid_argument("an upload names its caller"))?;
+    let caller = caller.ok_or_else(|| Status::invalid_argument("the upload does not name its caller"))?;
     let component = bytes.into();
     let upload = PutPlugin {
         component,
@@ -237,10 +242,10 @@ fn reply(done: Result<Vec<u8>, Problem>) -> Result<v1::VerbReply, Status> {
 }
 
 fn encoded(problem: &Problem) -> Result<Vec<u8>, Status> {
-    serde_json::to_vec(problem).map_err(|_| Status::internal("a problem cannot be written"))
+    serde_json::to_vec(problem).map_err(|_| Status::internal("cannot serialize the problem"))
 }
 
 fn written(answer: &impl serde::Serialize) -> Result<Vec<u8>, Problem> {
     serde_json::to_vec(answer)
-        .map_err(|_| Problem::new(codes::node::INTERNAL, "the answer cannot be written"))
+        .map_err(|_| Problem::new(codes::node::INTERNAL, "cannot serialize the answer"))
 }

@@ -1,5 +1,6 @@
-//! A gateway on its own and leaders that fall silent: clients are answered in time, and no leader is
-//! asked twice without need. The leaders are services that count; a link carries bytes until it is cut.
+//! Tests of a standalone gateway whose leaders stop responding: clients get an answer in time, and
+//! no request is repeated needlessly. The leaders are mocks that count calls, behind links that can
+//! be cut.
 #![allow(
     clippy::unwrap_used,
     clippy::indexing_slicing,
@@ -38,37 +39,36 @@ use tokio::sync::watch;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::patience::ANSWER_WITHIN;
+use super::retries::ANSWER_WITHIN;
 use super::{AuthCache, Local, Relay};
 use crate::config::Config;
 use crate::desk::check::Checker;
 use crate::desk::verdicts::Verifications;
 use crate::desk::{Desk, Stores};
 use crate::history::History;
-use crate::hot::Hot;
+use crate::hot::TaskCache;
 use crate::secret::Secret;
 use crate::signers::Signers;
 use crate::tls::Transport;
 use crate::verifier::ChildVerifier;
 
-/// What every caller of a prompt verb is promised.
+/// The promised response time of a verb that does not wait.
 const PROMISED: Duration = Duration::from_secs(8);
 
-/// A leader that counts. It knows one key; every verb but that and its health answers that there is no
-/// such task.
+/// A mock leader that counts calls. It accepts one API key and answers health checks. Every other
+/// verb gets "no such task".
 #[derive(Clone)]
 struct Leader {
     asked: Arc<AtomicUsize>,
-    /// How many verbs it still works on.
+    /// The number of verbs in progress.
     at_work: watch::Sender<usize>,
     takes: Duration,
 }
 
-/// Counts as work until it is dropped.
+/// Counts as a verb in progress until it is dropped.
 struct AtWork(watch::Sender<usize>);
 
-/// A way to an address: bytes pass until it is cut, then those of the far side never arrive, on old
-/// connections and on new ones.
+/// A TCP proxy. Once it is cut, it drops the server's bytes on both old and new connections.
 struct Link {
     address: SocketAddr,
     cut: Arc<AtomicBool>,
@@ -77,7 +77,7 @@ struct Link {
 // === impl Leader ===
 
 impl Leader {
-    /// A leader whose verbs take so long, and where it is.
+    /// Starts a leader whose verbs last `takes`, and returns it with its address.
     async fn start(takes: Duration) -> (Self, SocketAddr) {
         let leader = Self {
             asked: Arc::default(),
@@ -148,13 +148,13 @@ impl desk_server::Desk for Leader {
         &self,
         _: Request<Streaming<v1::UploadPart>>,
     ) -> Result<Response<v1::VerbReply>, Status> {
-        Err(Status::unimplemented("nobody uploads here"))
+        Err(Status::unimplemented("this mock has no uploads"))
     }
 
     type FetchStream = Parts;
 
     async fn fetch(&self, _: Request<v1::VerbCall>) -> Result<Response<Parts>, Status> {
-        Err(Status::unimplemented("nobody downloads here"))
+        Err(Status::unimplemented("this mock has no downloads"))
     }
 }
 
@@ -196,7 +196,7 @@ async fn carry(near: TcpStream, far: SocketAddr, cut: Arc<AtomicBool>) -> std::i
             }
         }
     };
-    // Either end that closes closes both.
+    // When one end closes, close both.
     tokio::select! {
         ended = there => ended,
         ended = back => ended,
@@ -211,7 +211,7 @@ fn caller() -> Caller {
     }
 }
 
-/// A key by the bytes of its public part.
+/// A key whose id repeats this byte.
 fn key(number: u8) -> KeyHash {
     KeyHash {
         id: KeyId::from_bytes([number; 8]),
@@ -219,22 +219,22 @@ fn key(number: u8) -> KeyHash {
     }
 }
 
-/// The key that a leader knows.
+/// The key that the mock leader accepts.
 fn good() -> KeyHash {
     key(7)
 }
 
 fn relay(coordinators: &[SocketAddr]) -> Relay {
     let coordinators = coordinators.iter().map(SocketAddr::to_string).collect();
-    Relay::apart(
+    Relay::standalone(
         coordinators,
         Transport::Plain,
-        Hot::new(None),
+        TaskCache::new(None),
         AuthCache::default(),
     )
 }
 
-/// Asks for a task; what came of it, and how long it took.
+/// Requests a task, and returns the error and the elapsed time.
 async fn ask(relay: &Relay) -> (Problem, Duration) {
     let began = Instant::now();
     let task = relay
@@ -322,7 +322,7 @@ async fn unknown_keys_of_one_address_stop_reaching_the_leader_and_good_ones_go_o
                 refused += 1;
             }
         }
-        // A caller with a known key uses the same address all the while.
+        // Meanwhile a caller with a valid key uses the same address.
         if round == 0 || refused > 0 {
             assert_eq!(relay.authenticate(&good(), loud).await, Ok(Some(caller())));
         }
@@ -340,14 +340,14 @@ async fn a_bad_key_without_end_leaves_good_ones_of_its_address_their_questions()
         assert_eq!(relay.authenticate(&key(1), client).await, Ok(None));
     }
     assert!(leader.asked() < 100, "{}", leader.asked());
-    // This gateway has not met it yet.
+    // This gateway has not cached the valid key yet.
     assert_eq!(
         relay.authenticate(&good(), client).await,
         Ok(Some(caller()))
     );
 }
 
-/// A member whose ledger stands still, and that knows the address of the leader.
+/// Starts a member whose ledger lags and that knows the leader's address.
 async fn behind(leader: SocketAddr) -> (Local, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let place = |name: &str| folder.path().join(name);
@@ -397,7 +397,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
     let local = Local {
         desk,
         coordinator,
-        // The leader is the first member, which is another one.
+        // The leader is member 1, so this one counts as a follower.
         member: 2,
     };
     (local, folder)
@@ -418,7 +418,8 @@ async fn a_member_that_is_behind_asks_the_leader_before_it_refuses_a_key() {
     };
     let suspended = local.coordinator.propose(suspend).await.unwrap();
     assert_eq!(suspended, Outcome::TenantPut { created: true });
-    // Both are in its ledger. The leader has let the holder of the first in again.
+    // Both keys are in the local ledger, under a suspended tenant. The leader accepts the first
+    // again.
     for KeyHash { id, secret } in [good(), key(1)] {
         let record = KeyRecord {
             id,
@@ -438,10 +439,10 @@ async fn a_member_that_is_behind_asks_the_leader_before_it_refuses_a_key() {
         assert!(!matches!(created, Outcome::Refused(_)), "{created:?}");
     }
     let coordinator = local.coordinator.clone();
-    let relay = Relay::beside(
+    let relay = Relay::with_coordinator(
         local,
         Transport::Plain,
-        Hot::new(None),
+        TaskCache::new(None),
         AuthCache::default(),
     );
     let client = IpAddr::from([203, 0, 113, 9]);
@@ -530,7 +531,7 @@ async fn of_changes_that_are_meant_for_the_same_state_one_is_made() {
     desk.history.close().await;
 }
 
-/// Asks for health until it is as wanted.
+/// Polls health until `wanted` holds.
 async fn eventually(relay: &Relay, wanted: impl Fn(&Health) -> bool) -> Health {
     let mut beat = tokio::time::interval(Duration::from_millis(50));
     let asked = async {

@@ -1,4 +1,4 @@
-//! Callers by the tokens of an identity provider: its word for the tenant and the role.
+//! Authenticates callers by an identity provider's tokens, which name the tenant and the role.
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,10 @@ use aureole_ledger::{Role, TenantId};
 use aureole_oidc::{Bearer, CheckError, Issuer};
 use aureole_verbs::{Caller, Credential};
 
-/// Seconds after which a caller may ask again whose token could not be checked.
+/// Retry-After, in seconds, when a token could not be checked.
 const ASK_AGAIN: u32 = 10;
 
-/// Knows the bearers of tokens.
+/// Checks tokens against their issuer.
 #[derive(Debug)]
 pub(crate) struct Tokens(Issuer);
 
@@ -21,13 +21,13 @@ impl Tokens {
         Self(issuer)
     }
 
-    /// Who bears a token, if it is good and says one tenant and one role.
+    /// Returns a token's caller, if the token is valid and names exactly one tenant and one role.
     pub(super) async fn bearer(&self, token: &str) -> Result<Option<Caller>, Problem> {
         match self.0.check(token).await {
             Ok(bearer) => {
                 let caller = caller_of(&bearer);
                 if caller.is_none() {
-                    tracing::debug!("a token does not say one tenant and one role");
+                    tracing::debug!("a token does not name exactly one tenant and one role");
                 }
                 Ok(caller)
             }
@@ -37,15 +37,15 @@ impl Tokens {
             }
             Err(error) => {
                 tracing::debug!(%error, "a token cannot be checked");
-                let detail = "the issuer of tokens does not give its keys";
+                let detail = "cannot fetch the token issuer's signing keys; try again";
                 Err(Problem::new(codes::access::ISSUER_AWAY, detail).retry_after(ASK_AGAIN))
             }
         }
     }
 }
 
-/// The caller that a token makes. Roles of other systems may stand beside ours; two of ours, or two
-/// tenants, say nothing.
+/// Maps a token to a caller. Roles of other systems are ignored. `None` unless exactly one of our
+/// roles and one tenant remain.
 fn caller_of(bearer: &Bearer) -> Option<Caller> {
     let tenants: BTreeSet<TenantId> = known(&bearer.tenants);
     let roles: BTreeSet<Role> = known(&bearer.roles);

@@ -1,10 +1,10 @@
-//! A limit on invalid keys: each unknown key costs a question to the leader, so an address may show only so many
-//! that turn out to be invalid.
+//! A rate limit on invalid API keys, by client address: each unknown key costs a lookup at the
+//! leader.
 //!
-//! A question is counted before it is asked, so that many at a time do not pass together, and given back
-//! when the key is good. Keys that are known here already are not counted, and not slowed by
-//! others behind the same address. A key that was just refused is refused again without a question, so that a program
-//! which repeats it takes nothing from the others there.
+//! A lookup is counted before it is made, so that concurrent lookups cannot exceed the limit
+//! together. It is refunded if the key is valid. Keys that are already cached here are neither
+//! counted nor slowed by other clients at the same address. A key that was just refused is refused
+//! again without a lookup, so a program that repeats it does not use up the address's allowance.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
@@ -16,41 +16,42 @@ use aureole_gateway::network;
 use aureole_ledger::KeyId;
 use aureole_verbs::KeyHash;
 
-/// How long an address pays for an unknown key: ten a second are no burden for a leader that answers
-/// thousands, and a hundred thousand years short of guessing one.
-const PRICE: Duration = Duration::from_millis(100);
+/// An address earns one lookup per interval. Ten a second are no burden for a leader that answers
+/// thousands, and at that rate a hundred thousand years are too few to guess a key.
+const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Unknown keys that an address may show at once: as many programs as may start behind one address at the
-/// same moment, each with a good key that this gateway has not met yet.
-const AT_ONCE: u32 = 100;
+/// Unknown keys that an address may send at once. That many programs may start together behind one
+/// address, each with a valid key that this gateway has not cached yet.
+const BURST: u32 = 100;
 
-/// Addresses counted apart, at some 50 bytes each; newer ones share one count until the others are done.
+/// Most addresses tracked separately, at about 50 bytes each. Further addresses share one allowance
+/// until entries expire.
 const ADDRESSES_MAX: usize = 10_000;
 
-/// How long a key that opens nothing is refused without a question. It costs its address a tenth of what it
-/// may ask then, however often it comes; a tenant that is let in again waits no longer than this.
+/// How long an invalid key is refused without a lookup. However often it is sent, it uses a tenth
+/// of its address's allowance. A tenant whose suspension is lifted waits at most this long.
 const REFUSED_FOR: Duration = Duration::from_secs(1);
 
-/// Refused keys remembered at a time, at some 80 bytes each; past it all are forgotten, and cost a question
-/// each.
+/// Most cached invalid keys, at about 80 bytes each. A full cache is cleared, and each key then
+/// costs a lookup again.
 const REFUSED_MAX: usize = 4096;
 
-/// Who asked how much, and for which keys in vain.
+/// Tracks each address's lookups, and caches invalid keys.
 #[derive(Debug, Default)]
 pub(super) struct UnknownKeyLimiter {
-    /// Until when each address has paid for what it asked.
+    /// When each address will have its full allowance again.
     paid: Mutex<BTreeMap<IpAddr, Instant>>,
-    /// Keys that open nothing, and until when that is believed.
+    /// Invalid keys, each with the entry's expiry.
     refused: Mutex<BTreeMap<KeyId, (KeyHash, Instant)>>,
 }
 
 // === impl UnknownKeyLimiter ===
 
 impl UnknownKeyLimiter {
-    /// Counts a question that an address has the leader asked; says how it is counted.
+    /// Counts a lookup for a client, and returns the address that it was charged to.
     ///
     /// # Errors
-    /// `access.unknown_keys`, when the address has asked too many.
+    /// `access.unknown_keys` if the address is over its limit.
     pub(super) fn count(&self, client: IpAddr, now: Instant) -> Result<IpAddr, Problem> {
         let mut paid = self.lock();
         let mut client = network(client);
@@ -60,11 +61,11 @@ impl UnknownKeyLimiter {
                 client = IpAddr::V6(Ipv6Addr::UNSPECIFIED);
             }
         }
-        let until = paid.get(&client).map_or(now, |until| now.max(*until)) + PRICE;
-        let late = until.saturating_duration_since(now + PRICE * AT_ONCE);
+        let until = paid.get(&client).map_or(now, |until| now.max(*until)) + INTERVAL;
+        let late = until.saturating_duration_since(now + INTERVAL * BURST);
         if !late.is_zero() {
             let seconds = u32::try_from(late.as_secs()).unwrap_or(u32::MAX);
-            let detail = "too many keys that open nothing came from this address";
+            let detail = "too many invalid API keys came from this address";
             let problem = Problem::new(codes::access::UNKNOWN_KEYS, detail);
             return Err(problem.retry_after(seconds.saturating_add(1)));
         }
@@ -72,14 +73,14 @@ impl UnknownKeyLimiter {
         Ok(client)
     }
 
-    /// Gives a question back: the key was valid, or no leader answered.
+    /// Refunds a lookup: the key was valid, or no leader answered.
     pub(super) fn give_back(&self, counted: IpAddr) {
         if let Some(until) = self.lock().get_mut(&counted) {
-            *until = until.checked_sub(PRICE).unwrap_or(*until);
+            *until = until.checked_sub(INTERVAL).unwrap_or(*until);
         }
     }
 
-    /// Notes that a key opens nothing.
+    /// Caches a key as invalid.
     pub(super) fn refuse(&self, key: &KeyHash, now: Instant) {
         let mut refused = self.refused();
         if refused.len() >= REFUSED_MAX {
@@ -88,7 +89,7 @@ impl UnknownKeyLimiter {
         refused.insert(key.id, (*key, now + REFUSED_FOR));
     }
 
-    /// Whether a key opened nothing a moment ago.
+    /// Whether a key was found invalid a moment ago.
     pub(super) fn has_refused(&self, key: &KeyHash, now: Instant) -> bool {
         let refused = self.refused();
         let known = refused.get(&key.id);
@@ -106,7 +107,7 @@ impl UnknownKeyLimiter {
 
 #[cfg(test)]
 mod tests {
-    //! Who may ask how often.
+    //! The rate limit and the cache of invalid keys.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_ledger::Digest;
@@ -117,7 +118,7 @@ mod tests {
         text.parse().unwrap()
     }
 
-    /// How many questions an address has counted at a moment.
+    /// Uses up an address's allowance at `now`, and returns the number of lookups.
     fn all(unknown_keys: &UnknownKeyLimiter, client: &str, now: Instant) -> u32 {
         let asked = std::iter::from_fn(|| unknown_keys.count(address(client), now).ok());
         u32::try_from(asked.count()).unwrap()
@@ -126,27 +127,27 @@ mod tests {
     #[test]
     fn an_address_asks_so_often_at_once_and_then_as_time_passes() {
         let (unknown_keys, now) = (UnknownKeyLimiter::default(), Instant::now());
-        assert_eq!(all(&unknown_keys, "203.0.113.9", now), AT_ONCE);
+        assert_eq!(all(&unknown_keys, "203.0.113.9", now), BURST);
         let refused = unknown_keys.count(address("203.0.113.9"), now).unwrap_err();
         assert!(refused.is(codes::access::UNKNOWN_KEYS), "{refused}");
         assert_eq!(refused.retry_seconds(), Some(1));
         // Another address is not affected, and neither is this one a while later.
-        assert_eq!(all(&unknown_keys, "203.0.113.10", now), AT_ONCE);
-        assert_eq!(all(&unknown_keys, "203.0.113.9", now + PRICE * 7), 7);
+        assert_eq!(all(&unknown_keys, "203.0.113.10", now), BURST);
+        assert_eq!(all(&unknown_keys, "203.0.113.9", now + INTERVAL * 7), 7);
         assert_eq!(
-            all(&unknown_keys, "203.0.113.9", now + PRICE * 1000),
-            AT_ONCE
+            all(&unknown_keys, "203.0.113.9", now + INTERVAL * 1000),
+            BURST
         );
     }
 
     #[test]
     fn good_keys_cost_nothing_however_many_there_are() {
         let (unknown_keys, now) = (UnknownKeyLimiter::default(), Instant::now());
-        for _ in 0..10 * AT_ONCE {
+        for _ in 0..10 * BURST {
             let counted = unknown_keys.count(address("203.0.113.9"), now).unwrap();
             unknown_keys.give_back(counted);
         }
-        assert_eq!(all(&unknown_keys, "203.0.113.9", now), AT_ONCE);
+        assert_eq!(all(&unknown_keys, "203.0.113.9", now), BURST);
     }
 
     #[test]
@@ -170,23 +171,23 @@ mod tests {
     #[test]
     fn the_addresses_of_one_network_are_one_and_too_many_networks_too() {
         let (unknown_keys, now) = (UnknownKeyLimiter::default(), Instant::now());
-        assert_eq!(all(&unknown_keys, "2001:db8:0:1::1", now), AT_ONCE);
+        assert_eq!(all(&unknown_keys, "2001:db8:0:1::1", now), BURST);
         assert_eq!(all(&unknown_keys, "2001:db8:0:1:ffff::2", now), 0);
-        assert_eq!(all(&unknown_keys, "::ffff:203.0.113.9", now), AT_ONCE);
+        assert_eq!(all(&unknown_keys, "::ffff:203.0.113.9", now), BURST);
         assert_eq!(all(&unknown_keys, "203.0.113.9", now), 0);
         // Two are counted already.
         for number in 2..u32::try_from(ADDRESSES_MAX).unwrap() {
             drop(unknown_keys.count(IpAddr::V4((0x0a00_0000 + number).into()), now));
         }
-        assert_eq!(all(&unknown_keys, "198.51.100.1", now), AT_ONCE);
+        assert_eq!(all(&unknown_keys, "198.51.100.1", now), BURST);
         assert_eq!(
             all(&unknown_keys, "198.51.100.2", now),
             0,
             "they share a count"
         );
         assert!(unknown_keys.lock().len() <= ADDRESSES_MAX + 1);
-        // Those who have paid make room.
-        let later = now + PRICE * (AT_ONCE + 1);
-        assert_eq!(all(&unknown_keys, "198.51.100.2", later), AT_ONCE);
+        // Expired entries make room.
+        let later = now + INTERVAL * (BURST + 1);
+        assert_eq!(all(&unknown_keys, "198.51.100.2", later), BURST);
     }
 }

@@ -1,48 +1,48 @@
-//! How long a verb may take, and when the search for a leader ends.
+//! Deadlines and retries of relayed verbs.
 //!
-//! A caller is answered within [`ANSWER_WITHIN`] of the time that the verb itself may take, whatever is cut or
-//! stands still. A try lasts as long as there is time and its connection lives: a leader is asked once, and it or
-//! another one again only when the connection died.
+//! A caller gets an answer within [`ANSWER_WITHIN`] plus the verb's own time limit, even if a link
+//! is cut or a process hangs. One try may use all the remaining time while its connection is alive.
+//! The relay retries, at the same or another leader, only after the connection has died.
 
 use std::time::{Duration, Instant};
 
 use aureole_verbs::LONG;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 
-/// How long a request waits for another leader once it has lost one, or found none, before it is refused: an
-/// election takes about a second, and a client that is refused tries again anyway.
+/// How long a request waits for a new leader after it lost one or found none. An election takes
+/// about a second, and a refused client retries anyway.
 pub(super) const LEADER_WAIT: Duration = Duration::from_secs(5);
 
-/// How long an answer takes at the most, beyond what the request asked to wait: the search for a
-/// leader, and a verb of the last one that was found. With a second to travel it is 8 s outside.
+/// Longest time to an answer, on top of the wait that the request asked for. It covers the search
+/// for a leader and one verb there. With a second for the network, clients see 8 s.
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(7);
 
 /// The first and the longest pause between tries.
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_millis(300);
 
-/// Tries until there is an answer or patience ends.
-pub(super) struct Tries {
+/// The retry schedule and deadline of one request.
+pub(super) struct Retries {
     waits: ExponentialBackoff,
     asked: Instant,
-    /// When the try under way began.
+    /// When the current try began.
     began: Instant,
-    /// When the search for a leader ends, if none is found; nothing while none was lost.
+    /// When the search for a leader times out. `None` until a leader is lost.
     search: Option<Instant>,
-    /// When there is an answer, come what may.
+    /// The request's overall deadline.
     until: Instant,
 }
 
-/// What is left of a wait, however often it begins again.
+/// The remaining time of a long wait, kept across retries.
 #[derive(Clone, Copy)]
 pub(super) struct Wait {
     until: Option<Instant>,
 }
 
-// === impl Tries ===
+// === impl Retries ===
 
-impl Tries {
-    /// Tries for a verb that itself takes so long.
+impl Retries {
+    /// Creates the schedule for a verb whose own time limit is `takes`.
     pub(super) fn new(takes: Duration) -> Self {
         let now = Instant::now();
         let longest = takes.saturating_add(ANSWER_WITHIN).min(LONG);
@@ -55,7 +55,7 @@ impl Tries {
         }
     }
 
-    /// A try begins; returns how long it may take.
+    /// Starts a try and returns its timeout.
     pub(super) fn begin(&mut self) -> Duration {
         self.begin_at(Instant::now())
     }
@@ -70,7 +70,7 @@ impl Tries {
         self.asked.elapsed()
     }
 
-    /// After a try without an answer: waits a little; false when patience ended.
+    /// Sleeps after a failed try. Returns false if there is no time for another.
     pub(super) async fn pause(&mut self) -> bool {
         let Some(wait) = self.next(Instant::now()) else {
             return false;
@@ -79,9 +79,9 @@ impl Tries {
         true
     }
 
-    /// How long to wait before the next try when one has ended without an answer.
+    /// Returns the pause before the next try, or `None` if time is up.
     fn next(&mut self, now: Instant) -> Option<Duration> {
-        // What ran for long had a leader: the search for the next one begins now.
+        // A try that ran this long had a leader, so the search for the next one starts afresh.
         if now.duration_since(self.began) > LEADER_WAIT {
             self.search = None;
             self.waits = waits();
@@ -118,16 +118,16 @@ impl Wait {
 
 #[cfg(test)]
 mod tests {
-    //! How long a leader is looked for, whenever it was lost.
+    //! How long the search for a leader lasts, depending on when the last one was lost.
 
     use super::*;
 
-    /// Tries that fail at once from a moment on; how long they go on.
-    fn search(tries: &mut Tries, from: Instant) -> Duration {
+    /// Returns how long retries continue if every try after `from` fails at once.
+    fn search(retries: &mut Retries, from: Instant) -> Duration {
         let mut now = from;
-        while let Some(wait) = tries.next(now) {
+        while let Some(wait) = retries.next(now) {
             now += wait;
-            tries.begin_at(now);
+            retries.begin_at(now);
         }
         now.duration_since(from)
     }
@@ -135,10 +135,10 @@ mod tests {
     #[test]
     fn the_search_for_the_next_leader_lasts_as_long_whenever_the_last_was_lost() {
         for lost_after in [0, 1, 4, 6, 25].map(Duration::from_secs) {
-            let mut tries = Tries::new(Duration::from_secs(30));
+            let mut retries = Retries::new(Duration::from_secs(30));
             let begun = Instant::now();
-            tries.begin_at(begun);
-            let searched = search(&mut tries, begun + lost_after);
+            retries.begin_at(begun);
+            let searched = search(&mut retries, begun + lost_after);
             let most = LEADER_WAIT - 2 * PAUSE_MAX..=LEADER_WAIT;
             assert!(most.contains(&searched), "{lost_after:?}: {searched:?}");
         }
@@ -146,11 +146,11 @@ mod tests {
 
     #[test]
     fn an_answer_comes_in_time_wherever_the_leader_was_lost() {
-        let mut tries = Tries::new(Duration::ZERO);
+        let mut retries = Retries::new(Duration::ZERO);
         let begun = Instant::now();
-        tries.begin_at(begun);
+        retries.begin_at(begun);
         let lost = Duration::from_secs(4);
-        let searched = search(&mut tries, begun + lost);
+        let searched = search(&mut retries, begun + lost);
         assert!(lost + searched <= ANSWER_WITHIN, "{searched:?}");
         assert!(searched > Duration::from_secs(2), "{searched:?}");
     }
