@@ -1,10 +1,10 @@
-//! Chaos: a real cluster under clients and a random mixture of faults, one after the other and sometimes
-//! two at the same time, as long as they leave a majority; a power cut alone leaves none for a moment.
+//! Chaos testing: a real cluster under client load and a random mixture of faults. Faults come one
+//! after the other, or two at once if they leave a majority. Only a power cut briefly leaves no
+//! majority.
 //!
-//! What is planned follows from a seed and is told before it begins. After each fault it is asked
-//! whether it really happened: a run in which a planned fault did not is no pass, whatever else it
-//! shows. At the end everything heals, all that was acknowledged finishes, and the audit that every
-//! story of a cluster ends with decides.
+//! The plan follows from a seed and is printed first. After each fault the run checks that it
+//! really happened, and fails if it did not. At the end all faults are healed, all acknowledged
+//! tasks finish, and the usual cluster audit decides the result.
 
 mod fault;
 mod kind;
@@ -18,7 +18,7 @@ use anyhow::Context as _;
 use aureole_client::TaskQuery;
 use aureole_client::rest::TaskState;
 
-use crate::cluster::{Cluster, Habits, Layout, Traffic, Verdict};
+use crate::cluster::{Cluster, TrafficProfile, Layout, Traffic, Verdict};
 use crate::net::Net;
 use crate::random::Random;
 use crate::wait::eventually;
@@ -169,9 +169,9 @@ pub async fn run(options: Options, tell: impl Fn(&str)) -> anyhow::Result<Report
         "{faults} faults are planned, {overlap} of them beside another"
     ));
     let mut cluster = Cluster::with_plugins(layout, &["preimage"]).await?;
-    let habits = Habits {
+    let habits = TrafficProfile {
         pause: Duration::from_millis(150),
-        ..Habits::default()
+        ..TrafficProfile::default()
     };
     let traffic = Traffic::start(cluster.urls(), habits, &mut random);
     let began = Instant::now();

@@ -14,7 +14,7 @@ use crate::place::{binary, params_dir};
 
 /// What a command did.
 #[derive(Clone, Debug)]
-pub struct Ran {
+pub struct CommandOutput {
     /// Its exit code; `None` when a signal ended it.
     pub code: Option<i32>,
     /// What it printed.
@@ -27,7 +27,7 @@ pub struct Ran {
 ///
 /// # Errors
 /// When it cannot be started.
-pub fn aureole<I>(url: Option<&str>, folder: &Path, arguments: I) -> anyhow::Result<Ran>
+pub fn aureole<I>(url: Option<&str>, folder: &Path, arguments: I) -> anyhow::Result<CommandOutput>
 where
     I: IntoIterator,
     I::Item: AsRef<OsStr>,
@@ -44,16 +44,16 @@ where
         command.env("AUREOLE_URL", url);
     }
     let output = command.output().context("could not start aureole")?;
-    Ok(Ran {
+    Ok(CommandOutput {
         code: output.status.code(),
         stdout: String::from_utf8(output.stdout).context("the output is no UTF-8")?,
         stderr: String::from_utf8(output.stderr).context("the errors are no UTF-8")?,
     })
 }
 
-// === impl Ran ===
+// === impl CommandOutput ===
 
-impl Ran {
+impl CommandOutput {
     /// The output of a success.
     ///
     /// # Errors

@@ -32,7 +32,7 @@ use crate::wait::eventually;
 pub use audit::Verdict;
 pub use server::Server;
 pub use status::Status;
-pub use traffic::{Acknowledged, Habits, Recorded, Traffic};
+pub use traffic::{Acknowledged, TrafficProfile, Recorded, Traffic};
 
 /// How long an inspection may take while other tests use the processors.
 const REQUEST_WAIT: Duration = Duration::from_secs(240);
@@ -207,7 +207,7 @@ impl Cluster {
         &self.layout
     }
 
-    /// Everybody's name.
+    /// The names of all processes.
     #[must_use]
     pub fn names(&self) -> Vec<String> {
         self.servers.keys().cloned().collect()
@@ -368,7 +368,7 @@ impl Cluster {
     /// Who leads, as the majority of those who answer say.
     ///
     /// # Errors
-    /// When nobody leads in time.
+    /// When no leader is elected in time.
     pub async fn leader(&self) -> anyhow::Result<String> {
         eventually("somebody to lead", || async {
             let mut votes = BTreeMap::<u64, usize>::new();
@@ -481,8 +481,8 @@ impl Drop for Cluster {
         }
         // Processes end before their folders go.
         self.servers.clear();
-        // Thousands of small files that were synced take seconds to remove. Nobody waits for it: the
-        // next story begins, and the removal outlives this process.
+        // Thousands of small synced files take seconds to remove. Do not wait for that: the next
+        // story begins, and the removal outlives this process.
         let removal = Command::new("rm")
             .arg("-rf")
             .arg(self.folder.path())

@@ -21,7 +21,7 @@ const RECORD_NUMBER: Range<usize> = 8..16;
 /// Where a node keeps the blob of a digest, below its data.
 ///
 /// # Errors
-/// When the digest is none.
+/// When the digest is malformed.
 pub fn blob(digest: &str) -> anyhow::Result<PathBuf> {
     let (folder, file) = digest.split_at_checked(2).context("no digest")?;
     Ok(Path::new("depot/blobs").join(folder).join(file))
@@ -46,7 +46,7 @@ pub fn flip_bit(file: &Path, random: &mut Random) -> anyhow::Result<(u64, u8)> {
 
 /// The newest record of a coordinator's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Newest {
+pub struct NewestRecord {
     /// Its number.
     pub record: u64,
     /// The sectors that it takes in the file.
@@ -57,7 +57,7 @@ pub struct Newest {
 ///
 /// # Errors
 /// When the file cannot be read, or has no record.
-pub fn newest_record(log: &Path) -> anyhow::Result<Newest> {
+pub fn newest_record(log: &Path) -> anyhow::Result<NewestRecord> {
     let bytes = fs::read(log).with_context(|| format!("could not read {}", log.display()))?;
     let (sectors, _) = bytes.as_chunks::<SECTOR_BYTES>();
     let number = |sector: &[u8; SECTOR_BYTES]| {
@@ -73,7 +73,7 @@ pub fn newest_record(log: &Path) -> anyhow::Result<Newest> {
     let record = sectors.get(last).map(number).unwrap_or_default();
     let mut others = sectors.iter().take(last);
     let first = others.rposition(|sector| number(sector) != record);
-    Ok(Newest {
+    Ok(NewestRecord {
         record,
         sectors: first.map_or(0, |before| before + 1)..last + 1,
     })
@@ -84,7 +84,7 @@ pub fn newest_record(log: &Path) -> anyhow::Result<Newest> {
 ///
 /// # Errors
 /// When the record has one sector only, or the file cannot be changed.
-pub fn tear(log: &Path, newest: &Newest, random: &mut Random) -> anyhow::Result<usize> {
+pub fn tear(log: &Path, newest: &NewestRecord, random: &mut Random) -> anyhow::Result<usize> {
     let mut sectors: Vec<usize> = newest.sectors.clone().collect();
     ensure!(sectors.len() > 1, "{newest:?} cannot be torn");
     let mut take = |sectors: &mut Vec<usize>| -> anyhow::Result<usize> {
@@ -130,7 +130,7 @@ pub fn files(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
 mod tests {
     //! Damage is what it says.
 
-    use super::{Newest, SECTOR_BYTES, files, flip_bit, newest_record, tear};
+    use super::{NewestRecord, SECTOR_BYTES, files, flip_bit, newest_record, tear};
     use crate::random::Random;
 
     #[test]
@@ -162,7 +162,7 @@ mod tests {
         std::fs::write(&log, &good)?;
         let newest = newest_record(&log)?;
         let (record, sectors) = (300, 3..8);
-        assert_eq!(newest, Newest { record, sectors });
+        assert_eq!(newest, NewestRecord { record, sectors });
         let gone = tear(&log, &newest, &mut Random::seeded()?)?;
         let torn = std::fs::read(&log)?;
         let sectors = |bytes: &[u8]| bytes.as_chunks::<SECTOR_BYTES>().0.to_vec();

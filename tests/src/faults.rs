@@ -1,9 +1,10 @@
-//! A node's disk and clock gone wrong: slow or failing syncs, no room, no power, another time.
+//! Injects disk and clock faults into a node: slow or failing syncs, a full disk, a power cut, a
+//! wrong time.
 //!
-//! A small library stands between the node and the C library (`LD_PRELOAD`): it needs no root, no
-//! special file system and no word of it in the product. It is compiled from `faults/shim.c` with
-//! the C compiler that Rust links with. Faults begin and end while the node runs, and are counted
-//! where they happen. Linux only.
+//! A small library sits between the node and the C library (`LD_PRELOAD`). It needs no root, no
+//! special file system and no support in the product. It is compiled from `faults/shim.c` with the
+//! C compiler that Rust links with. Faults begin and end while the node runs, and are counted where
+//! they happen. Linux only.
 
 mod power;
 
@@ -39,7 +40,7 @@ pub struct Faults {
 
 /// How often each fault has really happened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Happened {
+pub struct FaultCounts {
     /// Syncs that took longer.
     pub syncs_delayed: u64,
     /// Syncs that failed.
@@ -102,8 +103,8 @@ impl Faults {
         power::unsynced(&fs::read(&self.notes)?, folder)
     }
 
-    /// Takes these writes back, as a power cut does; whoever made them must be gone. Returns how many
-    /// they were.
+    /// Undoes these writes, as a power cut does, and returns their number. The process that made
+    /// them must have exited.
     ///
     /// # Errors
     /// When nothing was started, or a file cannot be changed.
@@ -167,7 +168,7 @@ impl Faults {
     ///
     /// # Errors
     /// When the control file cannot be read.
-    pub fn happened(&self) -> anyhow::Result<Happened> {
+    pub fn happened(&self) -> anyhow::Result<FaultCounts> {
         let mut bytes = [0; NUMBERS * 8];
         self.control.read_exact_at(&mut bytes, 0)?;
         let mut numbers = bytes
@@ -177,7 +178,7 @@ impl Faults {
             .skip(NUMBERS / 2)
             .map(|number| u64::from_ne_bytes(*number));
         let mut next = || numbers.next().unwrap_or_default();
-        Ok(Happened {
+        Ok(FaultCounts {
             syncs_delayed: next(),
             syncs_failed: next(),
             writes_failed: next(),
@@ -192,9 +193,9 @@ impl Faults {
     }
 }
 
-// === impl Happened ===
+// === impl FaultCounts ===
 
-impl Happened {
+impl FaultCounts {
     /// Syncs and writes that failed: what a coordinator may end by itself over.
     #[must_use]
     pub const fn refusals(&self) -> u64 {
@@ -240,7 +241,7 @@ fn build() -> anyhow::Result<PathBuf> {
 mod tests {
     //! The faults reach a real program, are counted there, and end.
 
-    use super::{Faults, Happened};
+    use super::{Faults, FaultCounts};
     use std::process::{Command, Output};
     use std::time::{Duration, Instant};
 
@@ -290,7 +291,7 @@ mod tests {
         assert!(faults.happened()?.clocks_shifted >= 1);
         assert_eq!(
             faults.happened()?.writes_failed,
-            Happened::default().writes_failed
+            FaultCounts::default().writes_failed
         );
         Ok(())
     }

@@ -1,5 +1,5 @@
-//! HTTP byte by byte: what a client library would tidy up is sent as it is, with the testkit's key
-//! unless the headers name another.
+//! Raw HTTP: sends requests exactly as given, including what a client library would correct. Adds
+//! the testkit's key unless the headers name another.
 
 use std::{
     io::{Read as _, Write as _},

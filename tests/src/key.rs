@@ -12,7 +12,7 @@ pub const ACCESS: &str = "[access]\nbootstrap_key = \"aur_7e57000000000000:ea8e1
 /// A client of a node under test.
 ///
 /// # Errors
-/// When the address is none.
+/// When the URL is invalid.
 pub fn client(url: &str) -> anyhow::Result<Client> {
     Ok(Client::new(url)?.with_key(KEY))
 }

@@ -1,4 +1,4 @@
-//! Whether what clients saw of one task could have happened one thing at a time.
+//! Checks that the clients' history of one task is linearizable.
 //!
 //! A history of calls and answers is *linearizable* when every call can be given one moment between
 //! its beginning and its answer at which it took effect, such that each answer is right for the
@@ -6,8 +6,8 @@
 //! beginning, or never. The search is Wing and Gong's, with Lowe's memory of what was tried, and calls that change nothing are not tried in every order; tasks
 //! do not touch each other, so each is checked alone and histories stay short.
 //!
-//! No crate is used for it: those with a memory (without which a violation among overlapping calls
-//! takes exponential time to find) have not been kept for years.
+//! No crate is used for this. Without memoization, finding a violation among overlapping calls
+//! takes exponential time, and the crates that have it have been unmaintained for years.
 
 mod task;
 
@@ -39,7 +39,7 @@ pub struct History {
 /// A call that has begun.
 #[derive(Debug)]
 #[must_use = "a call without an answer is one whose outcome nobody knows"]
-pub struct Begun {
+pub struct PendingCall {
     task: String,
     index: usize,
 }
@@ -59,7 +59,7 @@ pub struct Violation {
 
 impl History {
     /// Notes that a call begins. To be called before anything is sent.
-    pub fn begin(&self, task: &str, call: Call) -> Begun {
+    pub fn begin(&self, task: &str, call: Call) -> PendingCall {
         let mut tasks = self.locked();
         let operations = tasks.entry(task.to_owned()).or_default();
         operations.push(Operation {
@@ -67,14 +67,14 @@ impl History {
             called: self.next(),
             answered: None,
         });
-        Begun {
+        PendingCall {
             task: task.to_owned(),
             index: operations.len() - 1,
         }
     }
 
     /// Notes a call's answer. To be called after it was read.
-    pub fn end(&self, begun: &Begun, answer: Answer) {
+    pub fn end(&self, begun: &PendingCall, answer: Answer) {
         let mut tasks = self.locked();
         let operation = tasks
             .get_mut(&begun.task)
@@ -164,7 +164,7 @@ pub fn check(operations: &[Operation]) -> Result<(), usize> {
         tried: HashSet::new(),
         longest: 0,
     };
-    let taken = Taken(vec![0; operations.len().div_ceil(64)]);
+    let taken = AppliedCalls(vec![0; operations.len().div_ceil(64)]);
     if search.goes_on(&taken, 0, &Task::default()) {
         Ok(())
     } else {
@@ -175,19 +175,19 @@ pub fn check(operations: &[Operation]) -> Result<(), usize> {
 struct Search<'a> {
     operations: &'a [Operation],
     /// Sets of calls that took effect, with the state they lead to: none leads to the end.
-    tried: HashSet<(Taken, Task)>,
+    tried: HashSet<(AppliedCalls, Task)>,
     longest: usize,
 }
 
 /// Which calls have taken effect, a bit each.
 #[derive(Clone, PartialEq, Eq, Hash)]
-struct Taken(Vec<u64>);
+struct AppliedCalls(Vec<u64>);
 
 // === impl Search ===
 
 impl Search<'_> {
     /// Whether the calls that have not taken effect yet can do so from here.
-    fn goes_on(&mut self, taken: &Taken, count: usize, task: &Task) -> bool {
+    fn goes_on(&mut self, taken: &AppliedCalls, count: usize, task: &Task) -> bool {
         self.longest = self.longest.max(count);
         let open = || {
             let all = self.operations.iter().enumerate();
@@ -236,9 +236,9 @@ impl Search<'_> {
     }
 }
 
-// === impl Taken ===
+// === impl AppliedCalls ===
 
-impl Taken {
+impl AppliedCalls {
     fn has(&self, index: usize) -> bool {
         let word = self.0.get(index / 64).copied().unwrap_or_default();
         word & (1 << (index % 64)) != 0

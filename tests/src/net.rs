@@ -123,7 +123,7 @@ impl Net {
             run(&["-n", &name, "addr", "add", &address, "dev", "eth0"])?;
             run(&["-n", &name, "link", "set", "eth0", "up"])?;
         }
-        // Known from the start, so that no heal ever waits for somebody to ask who is where.
+        // Fill the neighbour tables from the start, so that healing never waits for ARP.
         self.pairs()
             .try_for_each(|(from, to)| self.point(from, to, &self.card(to)))
     }

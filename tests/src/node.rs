@@ -70,7 +70,7 @@ pub struct Node {
 }
 
 /// What a node says when it is ready.
-struct Told {
+struct ReadyLine {
     url: String,
     metrics: Option<String>,
 }
@@ -114,7 +114,7 @@ impl Node {
         let config = format!("{}\n{access}{rates}", options.config);
         fs::write(folder.path().join("node.toml"), config)?;
         share_code(&folder.path().join("data"))?;
-        let (process, Told { url, metrics }) = launch(folder.path(), "127.0.0.1:0", &options)?;
+        let (process, ReadyLine { url, metrics }) = launch(folder.path(), "127.0.0.1:0", &options)?;
         Ok(Self {
             process,
             url,
@@ -180,7 +180,7 @@ impl Node {
     /// A client of it.
     ///
     /// # Errors
-    /// When its address is none.
+    /// When the node's URL is invalid.
     pub fn client(&self) -> anyhow::Result<Client> {
         client(&self.url)
     }
@@ -270,7 +270,7 @@ impl Node {
             self.process.try_wait()?.is_some(),
             "the node still runs: stop it first"
         );
-        let (process, Told { url, metrics }) =
+        let (process, ReadyLine { url, metrics }) =
             launch(self.folder.path(), &self.listen(), &options)?;
         self.options = options;
         self.process = process;
@@ -369,7 +369,7 @@ impl Drop for Node {
     }
 }
 
-fn launch(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<(Child, Told)> {
+fn launch(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<(Child, ReadyLine)> {
     let mut process = spawn(folder, listen, options)?;
     match ready(&mut process) {
         Ok(told) => Ok((process, told)),
@@ -431,7 +431,7 @@ fn program(descriptors: Option<u32>) -> anyhow::Result<Command> {
 }
 
 /// Reads the line that says where the node answers.
-fn ready(process: &mut Child) -> anyhow::Result<Told> {
+fn ready(process: &mut Child) -> anyhow::Result<ReadyLine> {
     let stdout = process
         .stdout
         .take()
@@ -455,7 +455,7 @@ fn ready(process: &mut Child) -> anyhow::Result<Told> {
         "the node's first line is {event}"
     );
     let text = |name: &str| event[name].as_str().map(str::to_owned);
-    Ok(Told {
+    Ok(ReadyLine {
         url: text("url").context("the node does not say where it answers")?,
         metrics: text("metrics"),
     })

@@ -1,5 +1,5 @@
-//! Where the things under test are: relative to the test's own executable, so that a debug test
-//! meets a debug node and a release bench a release one.
+//! Paths of the binaries and plugins under test. They are relative to the test's own executable, so
+//! that a debug test runs a debug node and a release bench a release node.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! The processes below a node: which there are, and what they have used.
+//! A node's child processes and their resource use.
 
 use std::{fs, path::Path, process::Command, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Numbers that look random and can be had again by their seed.
+//! Pseudo-random numbers, reproducible from a seed.
 
 /// SplitMix64. Only for choosing what a test does; nothing secret comes of it.
 #[derive(Clone, Debug)]

@@ -84,7 +84,7 @@ impl Receiver {
                     return;
                 }
                 let serving = Arc::clone(&serving);
-                // Whoever sends half a request is not counted.
+                // An incomplete request is not counted.
                 thread::spawn(move || drop(serving.serve(&stream)));
             }
         });

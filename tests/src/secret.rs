@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::damage::files;
 use crate::random::Random;
 
-/// A field element that nobody else has.
+/// A unique field element.
 #[derive(Clone, Debug)]
 pub struct Secret {
     hex: String,

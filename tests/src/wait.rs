@@ -1,4 +1,4 @@
-//! Waiting within a bound for what another process does.
+//! Waits for another process, with a timeout.
 
 use std::{
     future::Future,

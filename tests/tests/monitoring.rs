@@ -1,5 +1,5 @@
-//! What `deployments/monitoring` promises: each alert fires when it should and no query of a dashboard
-//! is empty, asked of a real Prometheus that collects a real cluster.
+//! Tests `deployments/monitoring` with a real Prometheus that scrapes a real cluster: each alert
+//! fires when it should, and no dashboard query is empty.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -93,7 +93,8 @@ fn queries() -> anyhow::Result<Vec<(String, String, String)>> {
     Ok(queries)
 }
 
-/// A query without what it shows in place of nothing: with that it would answer if nobody told its series.
+/// A query without its fallback value, which would give a result even if no process exported the
+/// series.
 fn bare(query: &str) -> anyhow::Result<String> {
     let asked = match query.split_once(" or label_replace(vector(0)") {
         Some((asked, _)) => asked,

@@ -1,5 +1,6 @@
-//! What operators do to a cluster that works: look at it, collect, hand leadership over, lose a
-//! leader, add and remove members, let processes join by a token. By the real binary, over TLS.
+//! Operator tasks on a running cluster: read the status, collect garbage, transfer leadership, lose
+//! a leader, add and remove members, and join processes with a token. Uses the real binary, over
+//! TLS.
 #![allow(
     clippy::indexing_slicing,
     reason = "a missing field of a document is null, which fails the comparison"
@@ -271,7 +272,7 @@ async fn enrols(cluster: &mut Cluster) -> anyhow::Result<()> {
     cluster.start_server("w1")
 }
 
-/// All that was done to the cluster stands on the trail, under the name of whoever had it done.
+/// Every administrative act on the cluster is on the trail, under the name of its caller.
 async fn stands_on_the_trail(cluster: &Cluster) -> anyhow::Result<()> {
     let acts = cluster.client("c1")?.audit().await?.acts;
     for (act, by) in [

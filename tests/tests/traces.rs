@@ -38,7 +38,7 @@ const GRPC: u128 = REST + 1;
 
 /// A span, and the process that told it.
 #[derive(Clone, Debug)]
-struct Told {
+struct ExportedSpan {
     instance: String,
     roles: String,
     span: Span,
@@ -46,7 +46,7 @@ struct Told {
 
 /// A receiver: what was told so far.
 #[derive(Clone, Debug, Default)]
-struct Receiver(Arc<Mutex<Vec<Told>>>);
+struct Receiver(Arc<Mutex<Vec<ExportedSpan>>>);
 
 impl Receiver {
     async fn start() -> anyhow::Result<(Self, SocketAddr)> {
@@ -60,7 +60,7 @@ impl Receiver {
         Ok((receiver, address))
     }
 
-    fn told(&self) -> Vec<Told> {
+    fn told(&self) -> Vec<ExportedSpan> {
         self.0
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -69,8 +69,8 @@ impl Receiver {
 
     /// The spans of a trace by name. There are several of one name where something was done again, as by a
     /// leader that came in between.
-    fn trace(&self, trace: &str) -> BTreeMap<String, Vec<Told>> {
-        let mut spans: BTreeMap<String, Vec<Told>> = BTreeMap::new();
+    fn trace(&self, trace: &str) -> BTreeMap<String, Vec<ExportedSpan>> {
+        let mut spans: BTreeMap<String, Vec<ExportedSpan>> = BTreeMap::new();
         for told in self.told() {
             if hex::encode(&told.span.trace_id) == trace {
                 spans.entry(told.span.name.clone()).or_default().push(told);
@@ -101,7 +101,7 @@ impl TraceService for Receiver {
                 .into_iter()
                 .flat_map(|scope| scope.spans);
             let mut told = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            told.extend(spans.map(|span| Told {
+            told.extend(spans.map(|span| ExportedSpan {
                 instance: instance.clone(),
                 roles: roles.clone(),
                 span,
@@ -188,7 +188,7 @@ const TREE: [(&str, &str); 10] = [
     ("verify", "complete"),
 ];
 
-fn check_tree(spans: &BTreeMap<String, Vec<Told>>) -> anyhow::Result<()> {
+fn check_tree(spans: &BTreeMap<String, Vec<ExportedSpan>>) -> anyhow::Result<()> {
     let all = |name: &str| spans.get(name).map(Vec::as_slice).unwrap_or_default();
     let of = |name: &str| {
         let last = all(name).last();
@@ -200,7 +200,7 @@ fn check_tree(spans: &BTreeMap<String, Vec<Told>>) -> anyhow::Result<()> {
         "{request:?}"
     );
     for (name, parent) in TREE {
-        let is_below = |child: &&Told| {
+        let is_below = |child: &&ExportedSpan| {
             let mut parents = all(parent).iter();
             parents.any(|parent| child.span.parent_span_id == parent.span.span_id)
         };

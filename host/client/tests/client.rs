@@ -1,5 +1,5 @@
-//! The client before answers that no Aureole node gives, and before one that comes and goes.
-//! What a real gateway answers is tested with the gateway, through this client.
+//! The client against responses that no Aureole node sends, and against a node that goes down and
+//! comes back. The gateway's tests cover real responses, through this client.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

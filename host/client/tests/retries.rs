@@ -1,4 +1,4 @@
-//! Which calls are made again, when, and what they carry.
+//! Which calls are retried, when, and what the retries send.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

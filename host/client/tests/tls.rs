@@ -1,4 +1,4 @@
-//! A node behind TLS: believed where its authority is, and not otherwise.
+//! A node behind TLS is trusted only if the client trusts its CA.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Bytes and keys among members: real depots and vaults in temporary folders, real loopback TCP.
+//! Replication of blobs and keys: real depots and vaults in temporary folders, real loopback TCP.
 
 #![allow(
     clippy::unwrap_used,

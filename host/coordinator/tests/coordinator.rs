@@ -1,5 +1,5 @@
-//! A coordinator through its public face: proposals, restarts, workers and their results; and groups
-//! of them over real connections.
+//! The coordinator through its public API: proposals, restarts, workers and their results, and
+//! groups of coordinators over real connections.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,5 +1,5 @@
-//! Verbs of members that nobody can carry out: a successor that cannot lead, a leader that has moved
-//! where nobody reaches it.
+//! Membership operations that cannot succeed: a successor that cannot lead, and a leader that has
+//! moved to an unreachable address.
 
 #![allow(
     dead_code,

@@ -1,4 +1,4 @@
-//! Pictures from k = 4 to k = 15: what must be there is there, and no label meets another.
+//! Pictures from k = 4 to k = 15: all required elements are drawn, and no labels overlap.
 
 #![allow(
     clippy::unwrap_used,

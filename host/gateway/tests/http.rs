@@ -1,4 +1,4 @@
-//! The gateway on real sockets, before a platform in memory.
+//! The gateway on real sockets, in front of an in-memory fake platform.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

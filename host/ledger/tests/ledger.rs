@@ -1,4 +1,4 @@
-//! The ledger through its public face: stories, refusals, plans and invariants.
+//! The ledger through its public API: scenarios, refusals, plans and invariants.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! A real issuer on a socket: its tokens get in, and nothing else does.
+//! A real issuer on a socket: only its tokens are accepted.
 #![allow(
     clippy::unwrap_used,
     clippy::panic,
@@ -44,7 +44,7 @@ struct Key {
 
 /// What the provider answers.
 #[derive(Clone, Debug)]
-enum Mood {
+enum ProviderBehaviour {
     Well,
     NamedOtherwise,
     Failing,
@@ -57,7 +57,7 @@ enum Mood {
 struct Provider {
     url: String,
     keys: Arc<Mutex<Vec<Value>>>,
-    mood: Arc<Mutex<Mood>>,
+    mood: Arc<Mutex<ProviderBehaviour>>,
     asked: Arc<AtomicUsize>,
     /// Answers wait for it.
     open: watch::Sender<bool>,
@@ -140,7 +140,7 @@ impl Provider {
         let provider = Self {
             url: url.clone(),
             keys: Arc::new(Mutex::new(keys)),
-            mood: Arc::new(Mutex::new(Mood::Well)),
+            mood: Arc::new(Mutex::new(ProviderBehaviour::Well)),
             asked: Arc::default(),
             open: watch::Sender::new(true),
         };
@@ -177,23 +177,23 @@ impl Provider {
         })
     }
 
-    fn becomes(&self, mood: Mood) {
+    fn becomes(&self, mood: ProviderBehaviour) {
         *self.mood.lock().unwrap() = mood;
     }
 }
 
-fn describe(mood: &Mood, url: &str) -> Response {
+fn describe(mood: &ProviderBehaviour, url: &str) -> Response {
     let document = json!({"issuer": url, "jwks_uri": format!("{url}/keys")});
     match mood {
-        Mood::Well => Json(document).into_response(),
-        Mood::NamedOtherwise => {
+        ProviderBehaviour::Well => Json(document).into_response(),
+        ProviderBehaviour::NamedOtherwise => {
             Json(json!({"issuer": "https://id.example", "jwks_uri": format!("{url}/keys")}))
                 .into_response()
         }
-        Mood::Failing => StatusCode::BAD_GATEWAY.into_response(),
-        Mood::Chatty => Body::from(vec![b' '; 300_000]).into_response(),
-        Mood::Garbled => "<html>".into_response(),
-        Mood::Elsewhere(keys) => Json(json!({"issuer": url, "jwks_uri": keys})).into_response(),
+        ProviderBehaviour::Failing => StatusCode::BAD_GATEWAY.into_response(),
+        ProviderBehaviour::Chatty => Body::from(vec![b' '; 300_000]).into_response(),
+        ProviderBehaviour::Garbled => "<html>".into_response(),
+        ProviderBehaviour::Elsewhere(keys) => Json(json!({"issuer": url, "jwks_uri": keys})).into_response(),
     }
 }
 
@@ -346,7 +346,7 @@ async fn keys_that_are_known_count_while_the_issuer_is_away() {
     let provider = Provider::start(&[&key]).await;
     let issuer = provider.issuer();
     issuer.check(&key.token(&provider.claims())).await.unwrap();
-    provider.becomes(Mood::Failing);
+    provider.becomes(ProviderBehaviour::Failing);
     issuer.check(&key.token(&provider.claims())).await.unwrap();
 }
 
@@ -355,19 +355,19 @@ async fn an_issuer_that_gives_no_keys_is_away_and_says_why() {
     let key = Key::p256("one");
     let provider = Provider::start(&[&key]).await;
     let moods = [
-        (Mood::Failing, "answers with status 502"),
+        (ProviderBehaviour::Failing, "answers with status 502"),
         (
-            Mood::NamedOtherwise,
+            ProviderBehaviour::NamedOtherwise,
             "names another issuer: `https://id.example`",
         ),
-        (Mood::Chatty, "returns more than 262144 bytes"),
-        (Mood::Garbled, "returns a document that cannot be read"),
+        (ProviderBehaviour::Chatty, "returns more than 262144 bytes"),
+        (ProviderBehaviour::Garbled, "returns a document that cannot be read"),
         (
-            Mood::Elsewhere("http://192.0.2.1/keys".to_owned()),
+            ProviderBehaviour::Elsewhere("http://192.0.2.1/keys".to_owned()),
             "must begin with https://",
         ),
         (
-            Mood::Elsewhere("http://127.0.0.1:1/keys".to_owned()),
+            ProviderBehaviour::Elsewhere("http://127.0.0.1:1/keys".to_owned()),
             "does not answer",
         ),
     ];
@@ -376,7 +376,7 @@ async fn an_issuer_that_gives_no_keys_is_away_and_says_why() {
         let reason = away(&provider).await;
         assert!(reason.contains(expected), "{mood:?}: {reason}");
     }
-    provider.becomes(Mood::Well);
+    provider.becomes(ProviderBehaviour::Well);
     provider.keys.lock().unwrap().clear();
     let reason = away(&provider).await;
     assert!(reason.ends_with("has no usable signing key"), "{reason}");

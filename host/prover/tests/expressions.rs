@@ -1,5 +1,5 @@
-//! The estimates against the process's real memory where it goes to gates, and hardly any to columns.
-//! Linux only: it reads `/proc/self`.
+//! Compares the estimates with the process's real memory use, for circuits where gates dominate and
+//! columns hardly count. Linux only: it reads `/proc/self`.
 //!
 //! A test program of its own, so that no other test's memory is counted.
 
@@ -26,9 +26,9 @@ use resident::{forget_peak, memory};
 
 /// Sixteen constraints for each of 128 selectors that are never on: halo2 puts all of them into one column,
 /// and a product with a factor for each into every constraint.
-struct Sharing;
+struct SharedSelectorColumn;
 
-impl Circuit<Fp> for Sharing {
+impl Circuit<Fp> for SharedSelectorColumn {
     type Config = ();
     type FloorPlanner = SimpleFloorPlanner;
 
@@ -54,9 +54,9 @@ impl Circuit<Fp> for Sharing {
 }
 
 /// `a + (a + (a + ...))`: each sum waits for the one on its right.
-struct Leaning;
+struct RightNestedSum;
 
-impl Circuit<Fp> for Leaning {
+impl Circuit<Fp> for RightNestedSum {
     type Config = (Column<Advice>, Selector);
     type FloorPlanner = SimpleFloorPlanner;
 
@@ -106,13 +106,13 @@ fn what_gates_take_is_estimated_too() {
         assert!(peak >= bound / 4, "peak {peak}, estimate {bound}");
     };
 
-    let sharing = checked(&Sharing, 4);
+    let sharing = checked(&SharedSelectorColumn, 4);
     forget_peak();
     backend.verifying(&sharing).unwrap();
     holds(memory("VmHWM"), verifying_bytes(sharing.shape()));
 
-    let leaning = checked(&Leaning, 11);
-    let witness = record::witness(&Leaning, leaning.circuit(), &[]).unwrap();
+    let leaning = checked(&RightNestedSum, 11);
+    let witness = record::witness(&RightNestedSum, leaning.circuit(), &[]).unwrap();
     backend.proving(&leaning).unwrap();
     forget_peak();
     let before = memory("VmRSS");

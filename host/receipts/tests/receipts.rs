@@ -1,4 +1,4 @@
-//! The log's mathematics through its public face: known vectors, every small size, every refusal.
+//! The log's mathematics through its public API: known vectors, every small size, every refusal.
 
 #![allow(
     clippy::unwrap_used,

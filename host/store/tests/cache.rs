@@ -158,7 +158,7 @@ async fn a_lock_has_one_owner_and_an_end() {
         Err(error) => Err(error),
     })
     .await;
-    // Whoever overslept neither holds it longer nor takes it from the next owner.
+    // An owner whose lock has expired can neither extend it nor take it from the next owner.
     assert!(!late.extend(minute).await.unwrap());
     assert!(!late.release().await.unwrap());
     assert!(next.release().await.unwrap());

@@ -1,4 +1,4 @@
-//! Room on the disk, collection of what nothing refers to, and parts of blobs.
+//! Disk space, garbage collection of unreferenced blobs, and parts of blobs.
 
 #![allow(
     clippy::unwrap_used,
@@ -299,7 +299,7 @@ async fn parts_are_given_only_of_a_blob_that_is_whole() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 8, ..ProptestConfig::default() })]
 
-    /// Whatever is there, whatever its age, whoever refers to what.
+    /// Holds for any blobs, of any age, with any references.
     #[test]
     fn what_is_referred_to_is_never_collected(
         blobs in proptest::collection::vec((any::<bool>(), any::<bool>()), 1..40),

@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 /// How a holder behaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Manner {
+enum HolderBehaviour {
     Honest,
     Lacks,
     Fails,
@@ -25,7 +25,7 @@ enum Manner {
 
 #[derive(Debug)]
 struct Script {
-    manner: Manner,
+    manner: HolderBehaviour,
     bytes: Bytes,
     asked: AtomicUsize,
 }
@@ -50,19 +50,19 @@ impl Holder for Script {
         let (from, to) = (offset.min(total), (offset + length).min(total));
         let mut part = self.bytes.slice(from as usize..to as usize).to_vec();
         match self.manner {
-            Manner::Honest => {}
-            Manner::Lacks => return Ok(None),
-            Manner::Fails => return Err(reason()),
-            Manner::BreaksOff if offset > 0 => return Err(reason()),
-            Manner::BreaksOff => {}
-            Manner::Lies => {
+            HolderBehaviour::Honest => {}
+            HolderBehaviour::Lacks => return Ok(None),
+            HolderBehaviour::Fails => return Err(reason()),
+            HolderBehaviour::BreaksOff if offset > 0 => return Err(reason()),
+            HolderBehaviour::BreaksOff => {}
+            HolderBehaviour::Lies => {
                 if to == total
                     && let Some(last) = part.last_mut()
                 {
                     *last ^= 1;
                 }
             }
-            Manner::Boasts => total += 1,
+            HolderBehaviour::Boasts => total += 1,
         }
         Ok(Some(Part {
             total,
@@ -79,7 +79,7 @@ fn blob() -> Bytes {
         .into()
 }
 
-fn holders(bytes: &Bytes, manners: &[Manner]) -> (Vec<Arc<Script>>, Vec<Arc<dyn Holder>>) {
+fn holders(bytes: &Bytes, manners: &[HolderBehaviour]) -> (Vec<Arc<Script>>, Vec<Arc<dyn Holder>>) {
     let scripts: Vec<Arc<Script>> = manners
         .iter()
         .map(|manner| {
@@ -97,7 +97,7 @@ fn holders(bytes: &Bytes, manners: &[Manner]) -> (Vec<Arc<Script>>, Vec<Arc<dyn 
 #[tokio::test]
 async fn the_parts_come_from_all_who_have_them() {
     let blob = blob();
-    let (scripts, shared) = holders(&blob, &[Manner::Honest, Manner::Honest]);
+    let (scripts, shared) = holders(&blob, &[HolderBehaviour::Honest, HolderBehaviour::Honest]);
     assert_eq!(
         pull(&Digest::of(&blob), 1 << 30, &shared).await.unwrap(),
         blob
@@ -112,7 +112,7 @@ async fn the_parts_come_from_all_who_have_them() {
 
 #[tokio::test]
 async fn one_honest_holder_is_enough_whatever_the_others_do() {
-    use Manner::{Boasts, BreaksOff, Fails, Honest, Lacks, Lies};
+    use HolderBehaviour::{Boasts, BreaksOff, Fails, Honest, Lacks, Lies};
     let blob = blob();
     for other in [Boasts, BreaksOff, Fails, Lacks, Lies] {
         for manners in [[other, Honest], [Honest, other]] {
@@ -126,7 +126,7 @@ async fn one_honest_holder_is_enough_whatever_the_others_do() {
 #[tokio::test]
 async fn wrong_bytes_are_never_given() {
     for bytes in [blob(), Bytes::from_static(b"small")] {
-        let (_, shared) = holders(&bytes, &[Manner::Lies, Manner::Lies]);
+        let (_, shared) = holders(&bytes, &[HolderBehaviour::Lies, HolderBehaviour::Lies]);
         let error = pull(&Digest::of(&bytes), 1 << 30, &shared)
             .await
             .unwrap_err();
@@ -138,10 +138,10 @@ async fn wrong_bytes_are_never_given() {
 #[tokio::test]
 async fn not_found_is_said_only_when_everybody_says_so() {
     let digest = Digest::of(b"x");
-    let (_, nobody) = holders(&Bytes::new(), &[Manner::Lacks, Manner::Lacks]);
+    let (_, nobody) = holders(&Bytes::new(), &[HolderBehaviour::Lacks, HolderBehaviour::Lacks]);
     let error = pull(&digest, 10, &nobody).await.unwrap_err();
     assert!(matches!(error, DepotError::NotFound { .. }), "{error}");
-    let (_, unsure) = holders(&Bytes::new(), &[Manner::Lacks, Manner::Fails]);
+    let (_, unsure) = holders(&Bytes::new(), &[HolderBehaviour::Lacks, HolderBehaviour::Fails]);
     let error = pull(&digest, 10, &unsure).await.unwrap_err();
     assert!(matches!(error, DepotError::Unreachable { .. }), "{error}");
     let error = pull(&digest, 10, &[]).await.unwrap_err();
@@ -151,7 +151,7 @@ async fn not_found_is_said_only_when_everybody_says_so() {
 #[tokio::test]
 async fn more_than_the_caller_takes_is_refused_before_it_is_copied() {
     let blob = blob();
-    let (scripts, shared) = holders(&blob, &[Manner::Honest]);
+    let (scripts, shared) = holders(&blob, &[HolderBehaviour::Honest]);
     let error = pull(&Digest::of(&blob), 10, &shared).await.unwrap_err();
     assert!(matches!(error, DepotError::TooLarge { max: 10 }), "{error}");
     assert_eq!(scripts[0].asked.load(Ordering::SeqCst), 1);
@@ -159,7 +159,7 @@ async fn more_than_the_caller_takes_is_refused_before_it_is_copied() {
 
 #[tokio::test]
 async fn an_empty_blob_is_a_blob() {
-    let (_, shared) = holders(&Bytes::new(), &[Manner::Honest]);
+    let (_, shared) = holders(&Bytes::new(), &[HolderBehaviour::Honest]);
     let empty = pull(&Digest::of(b""), 10, &shared).await.unwrap();
     assert!(empty.is_empty());
 }

@@ -1,5 +1,5 @@
-//! The log on disk: what counts survives a crash at any point, rot is noticed, and what other members
-//! send is believed only under the facts' root.
+//! The log of proofs on disk: committed data survives a crash at any point, and corruption is
+//! detected. Data from other members is accepted only if it matches the ledger's root.
 
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
@@ -483,7 +483,7 @@ fn leaves_that_are_lost_or_rotten_are_named_and_nothing_is_written() {
         "{cut}"
     );
     assert!(!dir.path().join("tile/0/001").exists());
-    // What somebody kept is put back.
+    // Restore the bundle from a good copy.
     fs::write(&bundle, &good).unwrap();
     assert_eq!(rebuilt(dir.path(), 600).unwrap().size(), 600);
 }

@@ -1,4 +1,4 @@
-//! A page is what Prometheus takes, and nothing on it grows by what strangers send.
+//! The metrics page is valid for Prometheus, and untrusted input cannot grow it without bound.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::io::Write as _;

@@ -1,4 +1,4 @@
-//! What is drawn, of which state, at which size; and what is counted.
+//! The screen for each state and terminal size, and the counts on it.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

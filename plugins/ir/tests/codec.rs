@@ -1,4 +1,4 @@
-//! Canonical bytes: one encoding for one value, and nothing that a decoder cannot stand.
+//! Canonical bytes: each value has one encoding, and the decoder handles any input safely.
 #![allow(
     clippy::unwrap_used,
     clippy::panic,

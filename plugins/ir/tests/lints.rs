@@ -1,4 +1,4 @@
-//! What is odd and accepted is named, and what is ordinary is not.
+//! Lints report unusual but valid circuits, and are silent on ordinary ones.
 #![allow(
     clippy::unwrap_used,
     clippy::panic,
@@ -164,7 +164,7 @@ fn a_public_input_that_nothing_reads_is_named() {
 
 #[test]
 fn a_private_value_made_public_is_named_and_a_computed_one_is_not() {
-    // Row 11 of the column is on no gate's way: nobody computes what stands there.
+    // No gate covers row 11 of the column, so nothing computes its value.
     let made_public = |circuit: &mut Circuit| {
         circuit.public_inputs.push(PublicInput::new("secret", 0, 1));
         circuit.constraint_system.lookups[0].inputs.truncate(1);

@@ -1,5 +1,5 @@
-//! The tree outside a circuit: its definition, fixed by examples that other implementations can
-//! be held against.
+//! The tree outside a circuit: its definition, fixed by examples that other implementations can be
+//! checked against.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,4 +1,4 @@
-//! A circuit that is laid out in the order of a `HashMap`: another one each time.
+//! A circuit whose layout follows the iteration order of a `HashMap`, and so differs each time.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::HashMap;

@@ -1,4 +1,4 @@
-//! What the recorder makes of circuits, and what it says when it cannot.
+//! How the recorder records circuits, and its errors when it cannot.
 #![allow(
     clippy::unwrap_used,
     clippy::panic,

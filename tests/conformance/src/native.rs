@@ -1,4 +1,4 @@
-//! Stock halo2: nothing here is ours but the files that hold its parameters.
+//! Stock halo2. Only the files that hold its parameters are ours.
 
 use std::sync::{Arc, OnceLock};
 

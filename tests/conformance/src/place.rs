@@ -1,4 +1,4 @@
-//! Where things are: relative to the test's own executable.
+//! Paths of build outputs, relative to the test's own executable.
 
 use std::path::PathBuf;
 

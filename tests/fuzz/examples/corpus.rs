@@ -1,7 +1,7 @@
 //! Writes the corpus: `cargo run -p aureole-fuzz --example corpus` from the repository's root.
 //!
-//! Real things and near misses, small enough to be read in a hex dump. What a fuzzer found and was
-//! kept stands beside them under other names.
+//! The corpus has valid inputs and near misses, small enough to read in a hex dump. Inputs kept
+//! from fuzzer runs are in the same folders under other names.
 #![allow(
     clippy::expect_used,
     reason = "a tool for developers may end where it stands"

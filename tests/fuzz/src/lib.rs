@@ -1,4 +1,4 @@
-//! Fuzz targets: each reads bytes that anybody may have sent, and asserts what must hold for all.
+//! Fuzz targets: each reads untrusted bytes and asserts what must hold for any input.
 //!
 //! `cargo fuzz` calls them through `libfuzzer/`, which is no member of the workspace; the smoke
 //! tests here call them with the corpus and with seeded changes to it, for some seconds each.

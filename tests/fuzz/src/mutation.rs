@@ -1,4 +1,4 @@
-//! Changes to bytes that look random and can be had again by their seed.
+//! Pseudo-random mutations of bytes, reproducible from a seed.
 
 /// Makes variants of a corpus.
 #[derive(Clone, Debug)]

@@ -1,4 +1,4 @@
-//! A Prometheus server, and the tool that checks what one reads.
+//! A Prometheus server, and `promtool`, which checks its input files.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
@@ -31,7 +31,8 @@ impl Prometheus {
     /// Starts a server with a configuration.
     ///
     /// # Errors
-    /// When Prometheus is not installed or does not start, as with a configuration that is none.
+    /// When Prometheus is not installed or does not start, for example with an invalid
+    /// configuration.
     pub fn start(config: &str) -> anyhow::Result<Self> {
         let programs = folder_of("prometheus", [], PACKAGE)?;
         let server = Self {

@@ -13,6 +13,6 @@ mod world;
 pub use node::{Node, Step, digest};
 pub use profile::Profile;
 pub use random::Random;
-pub use runs::{Ran, runs};
-pub use seen::Seen;
+pub use runs::{RunSummary, runs};
+pub use seen::EventCounts;
 pub use world::{FLOOD, Invariant, LEASE_MS, WEBHOOK, World, honest_proof};

@@ -1,4 +1,4 @@
-//! The coordinator of the simulated world: a ledger, its log on disk, and what it forgets in a crash.
+//! The simulated coordinator: a ledger, its log on disk, and the state that a crash loses.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What goes wrong how often, and how much there is to do.
+//! Fault rates and workload size of a simulation.
 
 /// A kind of weather.
 #[derive(Clone, Copy, Debug)]

@@ -1,4 +1,4 @@
-//! Chance from a seed: `SplitMix64`, the same on every machine and in every version.
+//! Random numbers from a seed: `SplitMix64`, the same on every machine and in every version.
 
 /// A stream of numbers.
 #[derive(Clone, Debug)]

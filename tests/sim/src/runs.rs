@@ -1,19 +1,19 @@
-//! Many seeds, or the one that failed.
+//! Runs the simulation with many seeds, or with the one seed that failed.
 
-use crate::{Invariant, Profile, Seen, World};
+use crate::{Invariant, Profile, EventCounts, World};
 
 /// The variable that names one seed.
 const SEED: &str = "AUREOLE_SIM_SEED";
 
 /// What was run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Ran {
+pub struct RunSummary {
     /// Schedules.
     pub schedules: u64,
     /// Commands that were applied over all of them.
     pub steps: u64,
     /// What went wrong in them.
-    pub seen: Seen,
+    pub seen: EventCounts,
 }
 
 /// Runs a number of worlds under an invariant, each with a new one, and prints what was run. With
@@ -26,7 +26,7 @@ pub fn runs<I: Invariant + Default>(
     name: &str,
     profile: Profile,
     schedules: u64,
-) -> Result<Ran, String> {
+) -> Result<RunSummary, String> {
     let seeds = match std::env::var(SEED) {
         Ok(seed) => {
             let seed = seed
@@ -37,7 +37,7 @@ pub fn runs<I: Invariant + Default>(
         Err(_) => 1..schedules + 1,
     };
     let (first, last) = (seeds.start, seeds.end - 1);
-    let mut ran = Ran::default();
+    let mut ran = RunSummary::default();
     for seed in seeds {
         let mut invariant = I::default();
         let steps = World::new(seed, profile).and_then(|mut world| {

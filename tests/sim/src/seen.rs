@@ -1,4 +1,4 @@
-//! How often what a world is to suffer really happened: a storm without crashes would prove nothing.
+//! Counts the faults that really happened: a run without crashes would prove nothing.
 
 use std::ops::AddAssign;
 
@@ -6,7 +6,7 @@ use crate::Profile;
 
 /// Counts of one world, or of many.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct EventCounts {
     /// Crashes of a coordinator that ran.
     pub node_crashes: u64,
     /// Crashes of workers that ran.
@@ -19,9 +19,9 @@ pub struct Seen {
     pub lies: u64,
 }
 
-// === impl Seen ===
+// === impl EventCounts ===
 
-impl Seen {
+impl EventCounts {
     /// Names something that a profile asks for and that never happened.
     #[must_use]
     pub fn lacks(&self, profile: &Profile) -> Option<&'static str> {
@@ -47,7 +47,7 @@ impl Seen {
     }
 }
 
-impl AddAssign for Seen {
+impl AddAssign for EventCounts {
     fn add_assign(&mut self, other: Self) {
         self.node_crashes += other.node_crashes;
         self.worker_crashes += other.worker_crashes;

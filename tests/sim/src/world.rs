@@ -22,12 +22,12 @@ pub use workers::honest_proof;
 use crate::node::{Node, Step};
 use crate::profile::Profile;
 use crate::random::Random;
-use crate::seen::Seen;
+use crate::seen::EventCounts;
 
 /// How long a lease lasts.
 pub const LEASE_MS: Millis = 10_000;
 
-/// Tells of the ends of the tasks of the tenant [`FLOOD`]; nobody ever takes what it tells.
+/// The webhook for finished tasks of the tenant [`FLOOD`]. Its events are never accepted.
 pub const WEBHOOK: WebhookId = WebhookId::from_bytes([0xaa; 16]);
 
 /// The tenant of every second task.
@@ -127,7 +127,7 @@ pub struct World {
     pub cancelled: BTreeSet<TaskId>,
     storm_until: Millis,
     /// What went wrong so far.
-    pub seen: Seen,
+    pub seen: EventCounts,
 }
 
 // === impl World ===
@@ -173,7 +173,7 @@ impl World {
             acknowledged: BTreeSet::new(),
             cancelled: BTreeSet::new(),
             storm_until: BEGIN + profile.storm_ms,
-            seen: Seen::default(),
+            seen: EventCounts::default(),
         };
         world.prepare_circuits()?;
         world.subscribe()?;

@@ -1,4 +1,5 @@
-//! Clients: one deed in hand at a time, asked of whoever is said to lead until somebody answers.
+//! Simulated clients: each has one request at a time, and retries it at the presumed leader until
+//! it gets an answer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,7 +9,7 @@ use aureole_ledger::{Digest, TaskId};
 use aureole_sim::Random;
 use turmoil::net::TcpStream;
 
-use crate::history::{Chronicle, Deed, Promise};
+use crate::history::{SharedHistory, Deed, Promise};
 use crate::limits::{AGAIN, ANSWER_PATIENCE, CLIENTS_PORT, PAUSE_MAX_MS};
 use crate::member::{Time, name};
 use crate::wire::{Reply, hear, say};
@@ -19,7 +20,7 @@ pub(crate) struct Client {
     pub(crate) members: u64,
     pub(crate) random: Random,
     pub(crate) time: Time,
-    pub(crate) chronicle: Chronicle,
+    pub(crate) chronicle: SharedHistory,
     /// Set when no more deeds are to be begun.
     pub(crate) enough: Arc<AtomicBool>,
 }

@@ -1,4 +1,4 @@
-//! What the clients' deeds are as commands.
+//! Turns the clients' requests into ledger commands.
 
 use aureole_ledger::commands::{
     CancelTask, CompleteTask, LeaseTask, RegisterPlugin, SetWeight, SubmitTask,

@@ -1,4 +1,4 @@
-//! What was seen of a run, for the invariants to look at.
+//! The observations of a run, which the invariants check.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -117,9 +117,9 @@ pub struct History {
     pub kept: BTreeMap<u64, End>,
 }
 
-/// A history that is being written, by everybody in the world.
+/// A history that all simulated hosts append to.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Chronicle(Arc<Mutex<History>>);
+pub(crate) struct SharedHistory(Arc<Mutex<History>>);
 
 // === impl History ===
 
@@ -148,9 +148,9 @@ impl History {
     }
 }
 
-// === impl Chronicle ===
+// === impl SharedHistory ===
 
-impl Chronicle {
+impl SharedHistory {
     pub(crate) fn write(&self) -> MutexGuard<'_, History> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,9 +1,9 @@
-//! Groups of coordinators on a simulated network: the real openraft, the real log store on a folder,
-//! the real gRPC messages by tonic; only the wires, the clocks and chance are simulated, and follow
-//! from a seed.
+//! Groups of coordinators on a simulated network. They use the real openraft, the real log store in
+//! a folder, and real gRPC messages through tonic. Only the network, the clocks and randomness are
+//! simulated, and follow from a seed.
 //!
-//! A [`Plan`] says what goes wrong when. [`run`] lives through it and returns the [`History`] of what
-//! was seen. What must hold of every history is in `tests/simnet/`, one invariant a file.
+//! A [`Plan`] says which fault happens when. [`run`] executes it and returns the observed
+//! [`History`]. The invariants of every history are in `tests/simnet/`, one per file.
 
 mod client;
 mod deeds;
@@ -19,5 +19,5 @@ mod world;
 
 pub use history::{Deed, End, History, Promise, Reign, Sample, State};
 pub use plan::{Action, Plan};
-pub use runs::{Ran, every_run};
+pub use runs::{RunOutcome, every_run};
 pub use world::run;

@@ -1,5 +1,5 @@
-//! A member on its simulated host: a coordinator, its services, and somebody who writes down what it
-//! does.
+//! A member on its simulated host: a coordinator, its services, and an observer that records what
+//! it does.
 
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ use turmoil::net::{TcpListener, TcpStream};
 
 use crate::deeds::command;
 use crate::dial::SimulatedDial;
-use crate::history::{Chronicle, Reign, Sample, State};
+use crate::history::{SharedHistory, Reign, Sample, State};
 use crate::limits::{
     CLIENTS_PORT, EPOCH_MS, KEEPALIVE, KEEPALIVE_TIMEOUT, MEMBERS_PORT, TICK, WATCH,
 };
@@ -35,7 +35,7 @@ use crate::wire::{Reply, Wire, hear, say};
 pub(crate) struct Time(Arc<AtomicU64>);
 
 /// A member's place: it may be running or not.
-pub(crate) struct Seat {
+pub(crate) struct MemberSlot {
     /// As it is started; the seed of its chance is another each time.
     pub(crate) config: Config,
     pub(crate) depot: Depot,
@@ -43,17 +43,17 @@ pub(crate) struct Seat {
     /// By how much its clock is wrong, in milliseconds.
     pub(crate) wrong: AtomicI64,
     pub(crate) life: AtomicU64,
-    pub(crate) chronicle: Chronicle,
+    pub(crate) chronicle: SharedHistory,
     running: Mutex<Option<Coordinator>>,
 }
 
 /// A member's clock: wrong by what its seat says.
 #[derive(Debug)]
-struct Wall(Arc<Seat>);
+struct SkewedClock(Arc<MemberSlot>);
 
-/// Verifies nothing and has no keys: nobody proves here.
+/// Verifies nothing and has no keys: this simulation makes no proofs.
 #[derive(Debug)]
-struct Nobody;
+struct NullVerifier;
 
 /// The name of a member's host.
 pub(crate) fn name(member: u64) -> String {
@@ -78,10 +78,10 @@ impl Time {
     }
 }
 
-// === impl Seat ===
+// === impl MemberSlot ===
 
-impl Seat {
-    pub(crate) fn new(config: Config, depot: Depot, time: Time, chronicle: Chronicle) -> Self {
+impl MemberSlot {
+    pub(crate) fn new(config: Config, depot: Depot, time: Time, chronicle: SharedHistory) -> Self {
         Self {
             config,
             depot,
@@ -97,7 +97,7 @@ impl Seat {
         &self.config.dir
     }
 
-    /// The coordinator that runs here. Nobody may keep it over a crash.
+    /// The coordinator that runs here. Callers must not keep it across a crash.
     pub(crate) fn running(&self) -> MutexGuard<'_, Option<Coordinator>> {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -111,13 +111,13 @@ impl Seat {
     }
 }
 
-impl std::fmt::Debug for Seat {
+impl std::fmt::Debug for MemberSlot {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_tuple("Seat").field(&self.config.node_id).finish()
     }
 }
 
-impl Clock for Wall {
+impl Clock for SkewedClock {
     fn read(&self) -> Reading {
         let passed = self.0.time.now();
         let right = EPOCH_MS.saturating_add(passed);
@@ -129,7 +129,7 @@ impl Clock for Wall {
 }
 
 #[tonic::async_trait]
-impl Verifier for Nobody {
+impl Verifier for NullVerifier {
     fn build(&self) -> &str {
         "a test"
     }
@@ -152,23 +152,23 @@ impl Verifier for Nobody {
 }
 
 #[tonic::async_trait]
-impl InputKeys for Nobody {
+impl InputKeys for NullVerifier {
     async fn key(&self, _task: TaskId, _input: Digest) -> Result<Option<[u8; 32]>, KeyError> {
         Ok(None)
     }
 }
 
 /// Lives on its host until that crashes.
-pub(crate) async fn live(seat: Arc<Seat>) -> turmoil::Result {
+pub(crate) async fn live(seat: Arc<MemberSlot>) -> turmoil::Result {
     // A host's clock is right from its first step on.
     tokio::time::sleep(TICK).await;
     let life = seat.life.fetch_add(1, Ordering::SeqCst) + 1;
     let started = Coordinator::start(
         seat.config_of_life(life),
         seat.depot.clone().into(),
-        Arc::new(Nobody),
-        Arc::new(Nobody),
-        Arc::new(Wall(Arc::clone(&seat))),
+        Arc::new(NullVerifier),
+        Arc::new(NullVerifier),
+        Arc::new(SkewedClock(Arc::clone(&seat))),
         Arc::new(SimulatedDial),
     );
     let coordinator = started.await?;
@@ -182,7 +182,7 @@ pub(crate) async fn live(seat: Arc<Seat>) -> turmoil::Result {
     watch(&seat, life, &coordinator).await
 }
 
-async fn serve_members(coordinator: Coordinator, chronicle: Chronicle) -> turmoil::Result {
+async fn serve_members(coordinator: Coordinator, chronicle: SharedHistory) -> turmoil::Result {
     let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, MEMBERS_PORT)).await?;
     let incoming = futures::stream::unfold(listener, |listener| async {
         let accepted = listener.accept().await;
@@ -228,7 +228,7 @@ async fn serve_client(coordinator: Coordinator, mut stream: TcpStream) {
     }
 }
 
-async fn tell_of_end(coordinator: Coordinator, seat: Arc<Seat>) {
+async fn tell_of_end(coordinator: Coordinator, seat: Arc<MemberSlot>) {
     let reason = coordinator.stopped().await;
     let told = format!(
         "{} ms: member {} stopped: {reason}",
@@ -239,7 +239,7 @@ async fn tell_of_end(coordinator: Coordinator, seat: Arc<Seat>) {
 }
 
 /// Writes down how a member stands, whenever that changes.
-async fn watch(seat: &Seat, life: u64, coordinator: &Coordinator) -> turmoil::Result {
+async fn watch(seat: &MemberSlot, life: u64, coordinator: &Coordinator) -> turmoil::Result {
     let mut events = coordinator.subscribe();
     let mut leader = coordinator.leader();
     let mut members = MembersClient::new(coordinator.members_service());
@@ -257,7 +257,7 @@ async fn watch(seat: &Seat, life: u64, coordinator: &Coordinator) -> turmoil::Re
 }
 
 async fn look(
-    seat: &Seat,
+    seat: &MemberSlot,
     life: u64,
     members: &mut MembersClient<MembersServer<MembersService>>,
 ) -> turmoil::Result {

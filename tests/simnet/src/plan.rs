@@ -1,4 +1,4 @@
-//! What goes wrong when: follows from a seed, or is written down by a test.
+//! The schedule of faults: generated from a seed, or written by a test.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::limits::{STORM_FROM_MS, STORM_TO_MS};
 pub enum Action {
     /// Nothing passes between these members and the others any more; what is under way is lost.
     Cut(BTreeSet<u64>),
-    /// It passes again. Connections that lost something stay lost until somebody notices.
+    /// Traffic passes again. Connections that lost data stay broken until one end notices.
     Mend(BTreeSet<u64>),
     /// Nothing passes from the first to the second; the other way all does.
     CutOneWay(u64, u64),

@@ -1,4 +1,4 @@
-//! Many seeds, or the one that failed.
+//! Runs the simulation with many seeds, or with the one seed that failed.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +16,7 @@ const ROUNDS: &str = "AUREOLE_TEST_ROUNDS";
 
 /// One schedule that was lived through.
 #[derive(Debug)]
-pub struct Ran {
+pub struct RunOutcome {
     /// What was to go wrong.
     pub plan: Plan,
     /// What was seen, or what ended it before its time.
@@ -31,8 +31,8 @@ pub struct Ran {
 ///
 /// # Errors
 /// A variable that holds no number.
-pub fn every_run() -> Result<&'static [Ran], String> {
-    static RUNS: OnceLock<Result<Vec<Ran>, String>> = OnceLock::new();
+pub fn every_run() -> Result<&'static [RunOutcome], String> {
+    static RUNS: OnceLock<Result<Vec<RunOutcome>, String>> = OnceLock::new();
     match RUNS.get_or_init(|| Ok(lived(seeds()?))) {
         Ok(runs) => Ok(runs),
         Err(error) => Err(error.clone()),
@@ -57,7 +57,7 @@ fn seeds() -> Result<std::ops::Range<u64>, String> {
     })
 }
 
-fn lived(seeds: std::ops::Range<u64>) -> Vec<Ran> {
+fn lived(seeds: std::ops::Range<u64>) -> Vec<RunOutcome> {
     let (begun, next) = (Instant::now(), AtomicU64::new(seeds.start));
     let runs = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
@@ -82,7 +82,7 @@ fn lived(seeds: std::ops::Range<u64>) -> Vec<Ran> {
     runs
 }
 
-fn live(seed: u64) -> Ran {
+fn live(seed: u64) -> RunOutcome {
     let (plan, begun) = (Plan::of(seed), Instant::now());
     // A panic in the world is a finding, and must say its seed.
     let history = catch_unwind(AssertUnwindSafe(|| run(&plan)));
@@ -91,14 +91,14 @@ fn live(seed: u64) -> Ran {
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
         Err(format!("a panic: {}", text.unwrap_or_default()))
     });
-    Ran {
+    RunOutcome {
         plan,
         history,
         took: begun.elapsed(),
     }
 }
 
-fn tell(runs: &[Ran], took: Duration) {
+fn tell(runs: &[RunOutcome], took: Duration) {
     let seen = || runs.iter().filter_map(|ran| ran.history.as_ref().ok());
     let longest = runs.iter().map(|ran| ran.took).max().unwrap_or_default();
     eprintln!(

@@ -18,7 +18,7 @@ use crate::limits::MESSAGE_BYTES_MAX;
 pub(crate) enum Reply {
     /// It is committed, on disk and applied.
     Done(Outcome),
-    /// It was not proposed; whoever leads may be asked.
+    /// The command was not proposed; the client may ask the leader.
     NotLeader(Option<u64>),
     /// It may or may not be done.
     Unsure,

@@ -1,4 +1,4 @@
-//! The driver: lives through a plan, step by step, and sees to it that everything heals.
+//! The driver: executes a plan step by step, then heals every fault.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,19 +13,19 @@ use turmoil::{Builder, Sim};
 
 use crate::client::Client;
 use crate::folder;
-use crate::history::{Chronicle, End, History};
+use crate::history::{SharedHistory, End, History};
 use crate::limits::{
     CALM_MAX_MS, CLIENTS, EPOCH_MS, LOOK_MS, SEGMENTS_QUEUED_MAX, STORM_TO_MS, TICK,
 };
-use crate::member::{Seat, Time, address, live, name};
+use crate::member::{MemberSlot, Time, address, live, name};
 use crate::plan::{Action, Plan};
 
 /// A group on its simulated network.
 struct World {
     sim: Sim<'static>,
-    seats: BTreeMap<u64, Arc<Seat>>,
+    seats: BTreeMap<u64, Arc<MemberSlot>>,
     time: Time,
-    chronicle: Chronicle,
+    chronicle: SharedHistory,
     enough: Arc<AtomicBool>,
     /// Longest way of a message when nothing is wrong.
     delay_ms: u64,
@@ -80,7 +80,7 @@ impl World {
         let failed = |error: &dyn std::fmt::Display| format!("the world was not made: {error}");
         let folder = folder::temporary().map_err(|error| failed(&error))?;
         let depot = Depot::open(&folder.path().join("depot")).map_err(|error| failed(&error))?;
-        let (time, chronicle) = (Time::default(), Chronicle::default());
+        let (time, chronicle) = (Time::default(), SharedHistory::default());
         let mut sim = Builder::new()
             .rng_seed(plan.seed)
             .tick_duration(TICK)
@@ -102,7 +102,7 @@ impl World {
             // A thousand lives apart from each other.
             let seed = plan.seed.wrapping_mul(1 << 20).wrapping_add(id << 10);
             config.simulation = Some(Simulation { seed });
-            let seat = Seat::new(config, depot.clone(), time.clone(), chronicle.clone());
+            let seat = MemberSlot::new(config, depot.clone(), time.clone(), chronicle.clone());
             let seat = Arc::new(seat);
             seats.insert(id, Arc::clone(&seat));
             sim.host(name(id), move || live(Arc::clone(&seat)));

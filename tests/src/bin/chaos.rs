@@ -1,8 +1,8 @@
 //! `chaos MINUTES SEED`: a random mixture of faults on a real cluster of this build's binary.
 //!
-//! Ends with success only when every planned fault really happened and the audit after the healing
-//! found nothing wrong. The last line is one JSON object; what comes before is for people. Told to end
-//! before, by Ctrl-C or SIGTERM, it takes its processes, its network and its folder with it.
+//! Succeeds only if every planned fault really happened and the audit after healing found nothing
+//! wrong. The last line is one JSON object; what comes before is for people. On Ctrl-C or SIGTERM
+//! it removes its processes, its network and its folder.
 #![allow(clippy::print_stdout, reason = "the report is this program's output")]
 
 use std::process::ExitCode;

@@ -1,4 +1,5 @@
-//! `control_plane N [quick]`: what the control plane alone can take, beside a queue in PostgreSQL.
+//! `control_plane N [quick]`: the throughput of the control plane alone, compared with a queue in
+//! PostgreSQL.
 //!
 //! N clients each submit a task that does nothing, lease it and complete it, again and again: three
 //! durable steps a task on either side. Ours go through three members, each with its log on disk, over
@@ -7,16 +8,17 @@
 //! UPDATE SKIP LOCKED finds, and complete by UPDATE, each a prepared statement and a commit of its own
 //! on a connection of its own. What has ended is deleted on either side, 128 at a time.
 //!
-//! Our clients propose within the leader's process, as the gateway does that a coordinator has: what the
-//! members take. Beside that they come over gRPC on loopback, each step a call and its answer; members and
-//! clients are one process. A real lease takes less: the leader plans it, and tells the worker without being asked.
-//! PostgreSQL's come over its Unix socket to another process.
+//! Our clients propose inside the leader's process, as a coordinator's own gateway does: this
+//! measures the members alone. A second variant connects over gRPC on loopback, with one call for
+//! each step; members and clients are still one process. A real lease costs less, because the
+//! leader plans it and pushes it to the worker. PostgreSQL's clients connect over its Unix socket
+//! to another process.
 //!
-//! All take turns in one run, so that a noisy machine is noisy to each. The last line is one JSON
-//! object whose `ratio` is ours over PostgreSQL's; before it, one turn each shows the ratio with fewer
-//! clients, which wait for three fsyncs and two ways over the network where PostgreSQL's wait for one
-//! fsync. `control_plane replay N` has proofs verified, `control_plane queue N` measures ours alone, with more
-//! and more tasks in the queue.
+//! All variants alternate in one run, so that noise affects each alike. The last line is one JSON
+//! object whose `ratio` is ours over PostgreSQL's. Before it, one turn each shows the ratio with
+//! fewer clients: ours then wait for three fsyncs and two network trips, PostgreSQL's for one
+//! fsync. `control_plane replay N` includes verifying proofs. `control_plane queue N` measures ours
+//! alone, with a growing queue.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 #[path = "control_plane/door.rs"]

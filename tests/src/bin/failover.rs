@@ -1,12 +1,12 @@
-//! `failover KILLS`: how long nobody can submit after the leader of three coordinators is killed,
-//! while provers burn all cores.
+//! `failover KILLS`: how long submissions are unavailable after the leader of three coordinators is
+//! killed, while provers use all cores.
 //!
 //! The leader is killed with SIGKILL; from then on a client submits through the two gateways that
 //! stay, by turns, until it is acknowledged. The killed one comes back before the next kill.
 //!
-//! A worker gets no other proof while nobody leads, so each has begun one shortly before that outlasts an
-//! election; what the provers had of the processors meanwhile is a figure of its own. The last line is one
-//! JSON object; what comes before is for people.
+//! Workers get no new proof while there is no leader, so each starts one shortly before the kill
+//! that outlasts an election. The provers' CPU use in that time is reported separately. The last
+//! line is one JSON object; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
 use std::time::{Duration, Instant};

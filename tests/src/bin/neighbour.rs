@@ -1,13 +1,14 @@
 //! `neighbour N`: how much slower a plugin's call is while another plugin attacks.
 //!
-//! N witness calls of `merkle` are timed alone and N beside each attack, turn by turn in blocks, in
-//! the sandboxes of a node with one slot: child processes of their own, shared with the attacker,
-//! who calls again as soon as it was stopped and a node would let it. The 95th percentiles are compared.
+//! N witness calls of `merkle` are timed alone and N beside each attack, in alternating blocks.
+//! They run in the sandboxes of a node with one slot: child processes that the attacker shares.
+//! After being stopped, the attacker calls again as soon as a node would let it. The 95th
+//! percentiles are compared.
 //!
-//! What is shared is what a node's plugins share: the pools, the depot, the code cache, the parent
-//! that speaks to the children, the cores and the memory. The children have the niceness they have
-//! in a node. Rows that begin with `-` are no attacks: they say what honest work beside costs.
-//! A row over the target is measured three times, and the median counts.
+//! The two share what a node's plugins share: the pools, the depot, the code cache, the parent
+//! process, the cores and the memory. The children have the niceness they have in a node. Rows that
+//! begin with `-` show the cost of an honest neighbour instead of an attack. A row over the target
+//! is measured three times, and the median counts.
 //!
 //! The last line is one JSON object; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
@@ -55,7 +56,7 @@ const PACE: Duration = Duration::from_millis(2);
 
 /// How an attacker uses what all share.
 #[derive(Clone)]
-enum Way {
+enum Activity {
     /// Calls its `witness` with this input.
     Call(Digest, Arc<String>),
     /// Has a component compiled, another one each time.
@@ -66,7 +67,7 @@ enum Way {
 
 /// What all share.
 #[derive(Clone)]
-struct House {
+struct SharedResources {
     depot: Depot,
     sandboxes: Sandboxes,
     provers: Provers,
@@ -93,7 +94,7 @@ async fn main() -> anyhow::Result<()> {
     };
     ensure!(calls >= BLOCKS, "give at least {BLOCKS} calls");
     let folder = tempfile::tempdir()?;
-    let house = House::open(folder.path()).await?;
+    let house = SharedResources::open(folder.path()).await?;
     println!("95th percentile of {calls} witness calls of merkle, milliseconds");
     println!();
     println!(
@@ -155,9 +156,9 @@ fn report(measured: &[Measured], calls: usize) -> anyhow::Result<()> {
     Ok(())
 }
 
-// === impl House ===
+// === impl SharedResources ===
 
-impl House {
+impl SharedResources {
     async fn open(folder: &Path) -> anyhow::Result<Self> {
         let command = ChildCommand {
             program: binary()?,
@@ -186,16 +187,16 @@ impl House {
     }
 
     /// The attacks, each with its number in the catalogue.
-    async fn ways(&self) -> anyhow::Result<Vec<(String, Way)>> {
+    async fn ways(&self) -> anyhow::Result<Vec<(String, Activity)>> {
         let honest = self.depot.put(plugin("preimage")?).await?;
         self.sandboxes.compile(&honest).await?;
         let input = Arc::new(preimage_input(1).to_string());
         let component = Arc::new(plugin("preimage")?);
         let circuit = Arc::new(multiply().0.encode());
         let mut ways = vec![
-            (format!("{HONEST}calls"), Way::Call(honest, input)),
-            (format!("{HONEST}compilations"), Way::Compile(component)),
-            (format!("{HONEST}preparations"), Way::Prepare(circuit)),
+            (format!("{HONEST}calls"), Activity::Call(honest, input)),
+            (format!("{HONEST}compilations"), Activity::Compile(component)),
+            (format!("{HONEST}preparations"), Activity::Prepare(circuit)),
         ];
         let input = Arc::new(ATTACK_INPUT.to_owned());
         for attack in attacks() {
@@ -203,26 +204,26 @@ impl House {
             self.sandboxes.compile(&component).await?;
             ways.push((
                 format!("{} {}", attack.case, attack.name),
-                Way::Call(component, Arc::clone(&input)),
+                Activity::Call(component, Arc::clone(&input)),
             ));
         }
         for bomb in compile_bombs() {
             let name = format!("{} {}", bomb.case, bomb.name);
-            ways.push((name, Way::Compile(Arc::new(bomb.bytes))));
+            ways.push((name, Activity::Compile(Arc::new(bomb.bytes))));
         }
         let name = "10 as much as a compiler is given".to_owned();
-        ways.push((name, Way::Compile(Arc::new(heaviest()))));
+        ways.push((name, Activity::Compile(Arc::new(heaviest()))));
         for case in hostile_circuits() {
             if [34, 47].contains(&case.case) {
                 let name = format!("{} {}", case.case, case.name);
-                ways.push((name, Way::Prepare(Arc::new(case.circuit.encode()))));
+                ways.push((name, Activity::Prepare(Arc::new(case.circuit.encode()))));
             }
         }
         Ok(ways)
     }
 
     /// Measures a case, and again when it is over the target.
-    async fn settle(&self, name: String, way: Way, calls: usize) -> anyhow::Result<Measured> {
+    async fn settle(&self, name: String, way: Activity, calls: usize) -> anyhow::Result<Measured> {
         let first = self.measure(name.clone(), way.clone(), calls).await?;
         if first.ratio() <= TARGET {
             return Ok(first);
@@ -235,7 +236,7 @@ impl House {
         Ok(rounds.swap_remove(ROUNDS / 2))
     }
 
-    async fn measure(&self, name: String, way: Way, calls: usize) -> anyhow::Result<Measured> {
+    async fn measure(&self, name: String, way: Activity, calls: usize) -> anyhow::Result<Measured> {
         let (mut alone, mut beside) = (Vec::new(), Vec::new());
         let count = Arc::new(AtomicU32::new(0));
         for _ in 0..BLOCKS {
@@ -272,7 +273,7 @@ impl House {
     }
 
     /// Attacks until it is aborted, and counts.
-    fn attack(&self, way: Way, count: Arc<AtomicU32>) -> JoinHandle<()> {
+    fn attack(&self, way: Activity, count: Arc<AtomicU32>) -> JoinHandle<()> {
         let house = self.clone();
         tokio::spawn(async move {
             let mut pace = tokio::time::interval(PACE);
@@ -286,14 +287,14 @@ impl House {
         })
     }
 
-    async fn attack_once(&self, way: &Way, number: u32) {
+    async fn attack_once(&self, way: &Activity, number: u32) {
         // That an attack is refused is what happens to attacks.
         match way {
-            Way::Call(component, input) => {
+            Activity::Call(component, input) => {
                 let input = Secret::new(input.as_bytes().to_vec());
                 let _ = self.sandboxes.witness(component, b"{}", &input).await;
             }
-            Way::Compile(component) => {
+            Activity::Compile(component) => {
                 let mut bytes = component.to_vec();
                 // A custom section of another content: another component.
                 bytes.extend([0, 6, 1, b'n']);
@@ -302,7 +303,7 @@ impl House {
                     let _ = self.sandboxes.compile(&component).await;
                 }
             }
-            Way::Prepare(circuit) => {
+            Activity::Prepare(circuit) => {
                 let _ = self.provers.prepare(circuit).await;
             }
         }

@@ -1,5 +1,5 @@
-//! Writes what a release leaves behind, for all later versions to be held against: the data of a node and of a
-//! cluster, and every interface.
+//! Records a release, so that all later versions can be checked against it: the data of a node and
+//! of a cluster, and every interface.
 //!
 //! `AUREOLE_BINARY=PROGRAM cargo run -p aureole-tests --bin released -- tests/released/NAME`, in the checkout
 //! that the program was built of, once `cargo xtask test` has made its plugins. A second argument names another
@@ -13,7 +13,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
-use aureole_tests::released::{Caller, Kept, Places, TENANT, of_node, of_program, of_sources};
+use aureole_tests::released::{Caller, ReleasedData, LocalPaths, TENANT, of_node, of_program, of_sources};
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 use serde_json::{Value, json};
 
@@ -56,7 +56,7 @@ async fn main() -> anyhow::Result<()> {
 
 /// Writes the data of a node on its own.
 async fn node(out: &Path) -> anyhow::Result<()> {
-    let kept = Kept::new().await?;
+    let kept = ReleasedData::new().await?;
     let config = format!("{NODE}{WEBHOOKS}");
     let mut node = Node::start_with(Options {
         config: config.clone(),
@@ -81,7 +81,7 @@ async fn node(out: &Path) -> anyhow::Result<()> {
 
 /// Writes the data of three coordinators with an archive in PostgreSQL.
 async fn cluster(out: &Path) -> anyhow::Result<()> {
-    let kept = Kept::new().await?;
+    let kept = ReleasedData::new().await?;
     let postgres = Postgres::start()?;
     let archive = postgres.database()?;
     let layout = Layout {
@@ -115,7 +115,7 @@ async fn cluster(out: &Path) -> anyhow::Result<()> {
         .iter()
         .try_for_each(|(_, folder)| something_waits(folder))?;
     kept.back_up(&folders, Some(&archive))?;
-    let places = Places {
+    let places = LocalPaths {
         folder: cluster.folder().to_owned(),
         params: params_dir()?,
         archive: Some(archive),
@@ -140,7 +140,7 @@ async fn cluster(out: &Path) -> anyhow::Result<()> {
 }
 
 /// Writes down all that a node or cluster says of what it has, and leaves tasks in its queue.
-async fn remembered(admin: &Caller, secrets: &Value, kept: &Kept) -> anyhow::Result<()> {
+async fn remembered(admin: &Caller, secrets: &Value, kept: &ReleasedData) -> anyhow::Result<()> {
     let key = secrets[TENANT].as_str().context("the tenant has no key")?;
     let acme = Caller {
         key: key.to_owned(),

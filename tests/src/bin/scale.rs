@@ -1,9 +1,10 @@
 //! `scale PROOFS [quick]`: proofs per second with one and with two workers of one thread each.
 //!
-//! One coordinator, so that what is left of the machine is the workers'; the same proofs are made
-//! with one worker and with two, turn by turn. Two cores of a machine that others share are not always
-//! worth two: one and two processes of stock halo2, which know nothing of each other, prove in the same
-//! rounds and say what there was to gain. The last line is one JSON object; what comes before is for people.
+//! There is only one coordinator, which leaves the rest of the machine to the workers. The same
+//! proofs are made with one worker and with two, in turns. Two cores of a shared machine do not
+//! always give twice the speed, so one and two independent processes of stock halo2 prove in the
+//! same rounds and show the possible gain. The last line is one JSON object; what comes before is
+//! for people.
 //!
 //! All proofs of a round are submitted at the same time. A submission is answered when its witness has
 //! passed its check, or after a quarter of a second in the queue: one after the other they would be four a

@@ -1,4 +1,5 @@
-//! A fault of a plan: how it begins, and what shows that it really happened. Healing is the cluster's.
+//! One fault of a plan: how it is injected, and the evidence that it happened. The cluster does the
+//! healing.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -40,8 +41,8 @@ pub(super) struct Victim {
     name: String,
     /// Its process before the fault.
     process: Option<u32>,
-    /// How often what the fault makes had happened to it before: nobody sets that back, and a fault
-    /// of this kind may have been here earlier.
+    /// The fault's counter before it began. The counter is never reset, and a fault of this kind
+    /// may have hit the same process earlier.
     before: u64,
     /// What was seen of it at its beginning, where nothing shows it later.
     seen: Option<String>,
@@ -59,8 +60,8 @@ struct Proof {
 // === impl Fault ===
 
 impl Fault {
-    /// Makes it happen and says to whom: to nobody whom another fault has `hit`, if it can choose. Whom
-    /// it hits is there then, too.
+    /// Injects the fault and returns its target. If it can choose, it avoids processes that another
+    /// fault has `hit`. Its own target is then added to `hit`.
     pub(super) async fn begin(
         &self,
         cluster: &mut Cluster,
@@ -298,7 +299,7 @@ async fn rot_proof(
 /// Downloads a proof from the coordinator on whose disk it rotted, and waits until the disk has it whole
 /// again.
 async fn served_whole(cluster: &Cluster, name: &str, proof: &Proof) -> anyhow::Result<String> {
-    // Whoever leads serves from its own disk.
+    // The leader serves from its own disk.
     cluster.hand_over(name).await?;
     let client = cluster.client(name)?;
     let served = eventually("a rotten proof to be served", || async {
@@ -318,8 +319,8 @@ async fn served_whole(cluster: &Cluster, name: &str, proof: &Proof) -> anyhow::R
     ))
 }
 
-/// Says which of the others is out of reach: one that answers this process. To be asked when the way has
-/// just been cut: a power cut on top of it leaves nobody who answers.
+/// Reports which of the other hosts is unreachable from `name` although it answers this process.
+/// Call it right after cutting the link: after an additional power cut, no host would answer.
 fn cut_off(cluster: &mut Cluster, name: &str, others: &[String]) -> anyhow::Result<Option<String>> {
     let from = cluster.host(name)?;
     for other in others {

@@ -1,6 +1,6 @@
 //! The kinds of faults, and which of them may be there at the same time.
 
-use crate::faults::Happened;
+use crate::faults::FaultCounts;
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,7 +55,7 @@ pub enum Kind {
 pub(super) enum Cost {
     /// Workers.
     Workers,
-    /// Nobody: a coordinator goes on, slower or with a wrong clock.
+    /// No process is lost: a coordinator keeps running, slower or with a wrong clock.
     Nobody,
     /// A coordinator, or a moment without a leader; a power cut, all of them.
     Coordinator,
@@ -150,7 +150,7 @@ impl Kind {
 
     /// How often what it makes has happened, and what that is; nothing for a kind that is seen
     /// otherwise.
-    pub(super) const fn counted(self, happened: &Happened) -> Option<(u64, &'static str)> {
+    pub(super) const fn counted(self, happened: &FaultCounts) -> Option<(u64, &'static str)> {
         match self {
             Self::SlowDisk => Some((happened.syncs_delayed, "slow syncs")),
             Self::FullDisk => Some((happened.writes_failed, "refused writes")),

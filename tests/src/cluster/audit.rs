@@ -1,8 +1,9 @@
-//! What must be true of a cluster after any fault: the same questions after each scenario.
+//! The audit that checks a cluster after every fault scenario.
 //!
-//! Acknowledged tasks lost 0; accepted completions of each task exactly 1; invalid proofs served 0;
-//! the coordinators' states equal; what clients saw linearizable; every receipt verifies offline, every
-//! checkpoint that was signed is of one history, and every coordinator's tiles make it up again.
+//! No acknowledged task is lost, each task has exactly one accepted completion, and no invalid
+//! proof is served. The coordinators' states are equal, and the clients' history is linearizable.
+//! Every receipt verifies offline, all signed checkpoints belong to one history, and every
+//! coordinator's tiles reproduce it.
 
 use std::fmt;
 use std::sync::OnceLock;

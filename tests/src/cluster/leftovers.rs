@@ -1,5 +1,5 @@
-//! What is left of a cluster whose test was killed: nodes that go on proving, and its folder. The next
-//! cluster to start on this machine ends both; networks go by [`Net`](crate::net::Net).
+//! Cleans up after a cluster whose test was killed: its running nodes and its folder. The next
+//! cluster to start on this machine removes both; [`Net`](crate::net::Net) removes the networks.
 
 use std::fs::{self, File, TryLockError};
 use std::path::Path;
@@ -12,7 +12,8 @@ use crate::processes::nodes_below;
 /// The first part of a cluster's folder's name.
 pub(super) const PREFIX: &str = "aureole-cluster-";
 
-/// Stands in a folder once it is locked: without it nobody may tell whether its test still runs.
+/// A file created once the folder is locked. Until it exists, the lock does not show whether the
+/// folder's test still runs.
 const HELD: &str = "held";
 
 /// Locks a cluster's folder until what is returned is dropped, at the latest with this process.
@@ -24,7 +25,7 @@ pub(super) fn hold(folder: &Path) -> anyhow::Result<File> {
     Ok(held)
 }
 
-/// Ends what is left of clusters whose folders nobody holds any more.
+/// Cleans up the clusters whose folders are no longer locked.
 pub(super) fn sweep(place: &Path) -> anyhow::Result<()> {
     for entry in fs::read_dir(place)? {
         let entry = entry?;
@@ -46,7 +47,7 @@ pub(super) fn sweep(place: &Path) -> anyhow::Result<()> {
             // It may have ended since.
             let _ = node.kill();
         }
-        // Nobody waits for it, as after a test that ended well.
+        // Do not wait for the removal, as after a test that passed.
         let removal = Command::new("rm").arg("-rf").arg(&folder).spawn();
         removal.map(drop).context("could not start rm")?;
     }

@@ -1,5 +1,5 @@
-//! Who belongs to the group: a coordinator that is removed, lost with its disk, added again, or made
-//! the leader, as its operator does it with `aureole cluster`.
+//! Membership changes, made with `aureole cluster` as an operator would: a coordinator is removed,
+//! loses its disk, is added again, or becomes the leader.
 
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -93,9 +93,10 @@ impl Cluster {
         Ok(ids.map(|id| format!("c{id}")).collect())
     }
 
-    /// Waits until every coordinator has each blob that something refers to: until each says so, as its
-    /// operator would wait for, and has as many as any had a look before, while nobody submits. Workers
-    /// may go on: with each proof there are more, and never as many everywhere at once.
+    /// Waits until every coordinator has every referenced blob. Each must report so, as an operator
+    /// would wait for, and hold as many blobs as any held at the previous poll. No client may
+    /// submit meanwhile. Workers may go on: each proof adds blobs, so the counts are never equal
+    /// everywhere at once.
     ///
     /// # Errors
     /// When one still lacks some after [`crate::PATIENCE`].
@@ -135,7 +136,7 @@ impl Cluster {
         Ok(checks.any(|check| check.name == "blobs" && check.ok))
     }
 
-    /// Runs `aureole cluster` as the operator of whoever leads.
+    /// Runs `aureole cluster` against the current leader, as an operator.
     async fn operate(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let leader = self.leader().await?;
         let mut command = Command::new(binary()?);

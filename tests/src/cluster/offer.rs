@@ -1,5 +1,5 @@
-//! A result offered by hand, under a worker's own certificate: what a worker says that wakes up too
-//! late, said at the moment that a story wants.
+//! Sends a result under a worker's certificate at a moment that the test chooses, as a worker that
+//! wakes up too late would.
 
 use std::fs;
 
@@ -14,9 +14,9 @@ use super::Cluster;
 const COORDINATOR: &str = "coordinator.aureole.internal";
 
 impl Cluster {
-    /// Offers whoever leads a result for an attempt of a worker, and returns the code under which it
-    /// is refused; nothing when it was taken. Its blobs exist nowhere: a refusal that names a missing
-    /// blob says that the attempt itself was let through.
+    /// Sends the leader a result for a worker's attempt. Returns the error code of the refusal, or
+    /// nothing if the result was accepted. The result's blobs do not exist, so a refusal that names
+    /// a missing blob shows that the attempt itself passed the check.
     ///
     /// # Errors
     /// When the leader does not answer.

@@ -15,12 +15,12 @@ const LOG: &str = "raft";
 // === impl Cluster ===
 
 impl Cluster {
-    /// Cuts the power of all coordinators, at a moment at which one has written a record of its log and
-    /// not synced it: what no sync has reached is gone from every disk. Returns how many writes that
-    /// were. Somebody must submit meanwhile; the next healing starts them again.
+    /// Cuts the power of all coordinators while one has an unsynced record in its log. Unsynced
+    /// writes are lost on every disk; returns their number. A client must be submitting meanwhile.
+    /// The next healing restarts the coordinators.
     ///
     /// # Errors
-    /// When the cluster was started without faults, or nobody writes.
+    /// When the cluster was started without faults, or no coordinator writes.
     pub async fn cut_power(&mut self) -> anyhow::Result<usize> {
         let names = self.coordinators();
         self.slow_down(&names, SYNC)?;

@@ -1,4 +1,4 @@
-//! How the group stands, as one of its members says it.
+//! The group's status, as one of its members reports it.
 
 use std::process::Command;
 

@@ -1,8 +1,8 @@
-//! Clients of a cluster while it suffers: they submit, look, cancel, download and sometimes use a key
-//! twice, through all gateways, and write down what they did and saw.
+//! Client traffic during faults. The clients submit, read, cancel, download and sometimes reuse an
+//! idempotency key, through all gateways, and record their calls and the answers.
 //!
-//! A submission is repeated under its idempotency key, through one gateway after the other, until it
-//! is acknowledged: what breaks off may have happened or not, and the history says just that.
+//! A submission is retried under its idempotency key, through one gateway after another, until it
+//! is acknowledged. The history records an interrupted call as having an unknown outcome.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -41,7 +41,7 @@ const PAUSE: Duration = Duration::from_millis(25);
 
 /// What clients do.
 #[derive(Clone, Copy, Debug)]
-pub struct Habits {
+pub struct TrafficProfile {
     /// Clients at a time.
     pub clients: u64,
     /// Submissions in total; they end before when they are told to.
@@ -94,7 +94,7 @@ pub struct Acknowledged {
 #[derive(Debug)]
 struct Shared {
     urls: Vec<String>,
-    habits: Habits,
+    habits: TrafficProfile,
     began: Instant,
     next: AtomicU64,
     stop: AtomicBool,
@@ -116,9 +116,9 @@ struct Client {
     useless: Option<(usize, Instant)>,
 }
 
-// === impl Habits ===
+// === impl TrafficProfile ===
 
-impl Default for Habits {
+impl Default for TrafficProfile {
     fn default() -> Self {
         Self {
             clients: 4,
@@ -138,7 +138,7 @@ impl Default for Habits {
 impl Traffic {
     /// Lets clients loose on these gateways.
     #[must_use]
-    pub fn start(urls: Vec<String>, habits: Habits, random: &mut Random) -> Self {
+    pub fn start(urls: Vec<String>, habits: TrafficProfile, random: &mut Random) -> Self {
         let shared = Arc::new(Shared {
             urls,
             habits,

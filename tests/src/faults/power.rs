@@ -1,8 +1,8 @@
-//! What a power cut takes: writes that no sync has reached.
+//! Simulates a power cut by undoing unsynced writes.
 //!
-//! The library notes what stood in a file before each write, and how far each sync reached (`struct note`
-//! in `shim.c`). Taken back, from the newest to the oldest, the others leave each file as it was at its
-//! last sync. Names stay: a file that was never synced is there, and empty.
+//! The library records a file's contents before each write, and how far each sync reached (`struct
+//! note` in `shim.c`). Undoing the unsynced writes, newest first, leaves each file as it was at its
+//! last sync. Directory entries stay: a file that was never synced exists and is empty.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +22,7 @@ type Inode = (i64, i64);
 
 /// What stood in a file before a write.
 #[derive(Debug)]
-struct Before<'a> {
+struct UndoRecord<'a> {
     write: i64,
     file: Inode,
     /// The file's length.
@@ -33,7 +33,7 @@ struct Before<'a> {
 }
 
 /// Reads the notes on writes that no sync has reached, the newest first.
-fn unreached(notes: &[u8]) -> Vec<Before<'_>> {
+fn unreached(notes: &[u8]) -> Vec<UndoRecord<'_>> {
     let (mut writes, mut reached) = (Vec::new(), BTreeMap::new());
     let mut rest = notes;
     while let Some((head, behind)) = rest.split_at_checked(HEAD * 8) {
@@ -49,7 +49,7 @@ fn unreached(notes: &[u8]) -> Vec<Before<'_>> {
         };
         rest = behind;
         match u64::try_from(length) {
-            Ok(length) => writes.push(Before {
+            Ok(length) => writes.push(UndoRecord {
                 write,
                 file,
                 length,

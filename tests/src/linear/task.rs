@@ -1,7 +1,7 @@
-//! What one task does when it is asked one thing at a time.
+//! The sequential model of one task.
 //!
-//! Workers are not among the clients: that a task ends is something it may do by itself between two
-//! calls, once, and an answer says that it has.
+//! Workers are not among the clients. Instead, a task may finish by itself between two calls, once,
+//! and a later answer shows that it has.
 
 /// What a client asks.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -157,7 +157,7 @@ mod tests {
         Answer::Done(proof.to_owned())
     }
 
-    /// Calls with their beginnings and ends; an end of 0 is none.
+    /// Calls with their start and end times; an end of 0 means no answer.
     fn history(calls: &[(u64, u64, Call, Answer)]) -> Vec<Operation> {
         let operation = |(called, at, call, answer): &(u64, u64, Call, Answer)| Operation {
             call: call.clone(),

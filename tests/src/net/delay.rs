@@ -1,9 +1,9 @@
-//! A card that holds frames back: what is addressed to it goes on to its real place, only later.
+//! A virtual network card that delays frames, then forwards them to their real destination.
 //!
-//! It is a macvtap device on this process's end of the net's cable, made by `ip` alone, whose frames are
-//! read and written as a file. A host whose table of neighbours points at it for another's address
-//! sends everything for that one here. So it needs no packet filter, and no `netem`, which many
-//! kernels are built without.
+//! It is a macvtap device on this process's end of the test network, created with `ip` alone. Its
+//! frames are read and written as a file. To delay the traffic from A to B, A's neighbour table
+//! maps B's address to this card. This needs neither a packet filter nor `netem`, which many
+//! kernels lack.
 
 use std::collections::VecDeque;
 use std::fs::{self, File, OpenOptions};

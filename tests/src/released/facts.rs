@@ -1,5 +1,5 @@
-//! Everything that a node says of what it has, read over the REST API as documents: what one version says,
-//! each later one must say too.
+//! Reads all of a node's state over the REST API, as documents. Every later version must return
+//! what an earlier one returned.
 
 use anyhow::{Context as _, ensure};
 use aureole_store::Digest;

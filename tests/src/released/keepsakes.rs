@@ -1,4 +1,5 @@
-//! What users keep of a node beside it: verification bundles, receipts, a checkpoint and the log's key.
+//! Files that users keep outside a node: verification bundles, receipts, a checkpoint and the log's
+//! key.
 
 use std::fs;
 use std::path::Path;
@@ -7,7 +8,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
 use super::Caller;
-use crate::cli::{self, Ran};
+use crate::cli::{self, CommandOutput};
 
 /// The log's key as its node told it.
 const LOG_KEY: &str = "log.vkey";
@@ -22,7 +23,7 @@ impl Caller {
     ///
     /// # Errors
     /// When it cannot be started.
-    pub fn run(&self, folder: &Path, arguments: &[&str]) -> anyhow::Result<Ran> {
+    pub fn run(&self, folder: &Path, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         let key = tempfile::NamedTempFile::new()?;
         fs::write(key.path(), &self.key)?;
         let key = key.path().display().to_string();

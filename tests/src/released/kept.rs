@@ -31,7 +31,7 @@ const LOOK: Duration = Duration::from_millis(50);
 
 /// What configurations name that is another on each machine.
 #[derive(Clone, Debug)]
-pub struct Places {
+pub struct LocalPaths {
     /// The folder of the node or cluster.
     pub folder: PathBuf,
     /// The folder of public parameters.
@@ -42,14 +42,14 @@ pub struct Places {
 
 /// Released data in a folder of its own.
 #[derive(Debug)]
-pub struct Kept {
+pub struct ReleasedData {
     folder: TempDir,
     _turn: TcpListener,
 }
 
-// === impl Places ===
+// === impl LocalPaths ===
 
-impl Places {
+impl LocalPaths {
     /// What stands for each of them in a configuration that is kept.
     fn marks(&self) -> Vec<(&'static str, String)> {
         let mut marks = vec![
@@ -79,9 +79,9 @@ impl Places {
     }
 }
 
-// === impl Kept ===
+// === impl ReleasedData ===
 
-impl Kept {
+impl ReleasedData {
     /// An empty folder to be filled and packed.
     ///
     /// # Errors
@@ -177,10 +177,10 @@ impl Kept {
         run(script.args(folders.map(|(name, folder)| format!("{name}={}", folder.display()))))
     }
 
-    /// Puts back what [`Kept::back_up`] copied: a folder each below this one.
+    /// Puts back what [`ReleasedData::back_up`] copied: a folder each below this one.
     ///
     /// # Errors
-    /// As [`Kept::back_up`].
+    /// As [`ReleasedData::back_up`].
     pub fn put_back(&self, below: &Path, archive: Option<&str>) -> anyhow::Result<()> {
         run(script("restore.sh", archive)
             .arg(self.path().join("backup"))

@@ -1,5 +1,5 @@
-//! What an old document has and a new one lacks: the one comparison for everything that was released,
-//! data and interfaces alike. Additions pass.
+//! Finds what an old document has and a new one lacks. This one comparison covers all released data
+//! and interfaces. Additions pass.
 
 use serde_json::Value;
 

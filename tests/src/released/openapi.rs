@@ -1,9 +1,9 @@
-//! The REST API as its OpenAPI document has it, brought into a form in which whatever a change adds passes
-//! [`lost`](super::lost()) and whatever it takes from a caller does not.
+//! Normalizes the OpenAPI document so that [`lost`](super::lost()) passes additions and reports
+//! changes that break callers.
 //!
-//! What a caller sends and what it gets are opposites. A field of a request must go on being known and, where
-//! it could be left out, stay so; a limit may only become wider. A field of an answer must go on being there
-//! and, where it always was, stay so. A schema that stands in both is therefore written down twice.
+//! Requests and responses have opposite rules. A request field must stay known, an optional one
+//! must stay optional, and a limit may only widen. A response field must stay, and a required one
+//! must stay required. So a schema that is used in both is written down twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What the commands print as JSON, and what a node tells a collector: names and kinds, without values.
+//! The shape of the commands' JSON output and of a node's metrics: names and types, without values.
 
 use std::fs;
 use std::path::Path;

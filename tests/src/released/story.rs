@@ -1,4 +1,4 @@
-//! What a node or cluster is made to remember: something of every kind that is stored.
+//! Fills a node or cluster with an example of every kind of stored data.
 
 use std::time::{Duration, SystemTime};
 
@@ -36,7 +36,7 @@ impl Caller {
     /// A client with the caller's key.
     ///
     /// # Errors
-    /// When the address is none.
+    /// When the URL is invalid.
     pub fn client(&self) -> anyhow::Result<Client> {
         Ok(Client::new(&self.url)?.with_key(&self.key))
     }

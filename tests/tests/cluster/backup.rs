@@ -1,4 +1,5 @@
-//! A copy of all coordinators, taken while they run, brings a cluster back of which everything is lost.
+//! A backup of all coordinators, taken while they run, restores a cluster that has lost all its
+//! data.
 #![cfg(target_os = "linux")]
 
 use std::fs;
@@ -7,7 +8,7 @@ use std::process::Command;
 
 use anyhow::ensure;
 use aureole_servers::Redis;
-use aureole_tests::cluster::{Habits, Layout};
+use aureole_tests::cluster::{TrafficProfile, Layout};
 
 use crate::story::{calm, clients, ends_well, rounds};
 
@@ -35,7 +36,7 @@ async fn a_copy_of_a_running_cluster_brings_back_all_that_it_had() -> anyhow::Re
     rounds(Layout::default(), async |cluster, random| {
         let recorded = clients(cluster, calm(20), random).finish()?;
         // Others go on meanwhile, so that there is something half done in what is copied.
-        let habits = Habits {
+        let habits = TrafficProfile {
             cancel_one_in: 0,
             ..calm(u64::MAX)
         };

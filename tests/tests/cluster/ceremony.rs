@@ -1,5 +1,5 @@
-//! The public parameters for proofs on Ethereum: imported at one coordinator, they come to every process that
-//! needs them.
+//! Public parameters for proofs on Ethereum are imported at one coordinator and reach every process
+//! that needs them.
 
 use std::path::Path;
 use std::process::Command;

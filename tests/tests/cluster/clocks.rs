@@ -52,8 +52,8 @@ async fn a_proof_that_had_waited_for_an_hour_counts_when_it_is_made() -> anyhow:
         client.wait_task(&first.id, PATIENCE, |_| {}).await?;
         cluster.server_mut("w1")?.kill()?;
         let waits = client.submit_to("preimage", &preimage_input(2)).await?;
-        // The cluster does not follow a clock that jumps; a member that starts goes by it. None of them
-        // knows the task before it has read its log, for which somebody has to lead.
+        // The cluster does not follow a clock that jumps, but a starting member does. A member
+        // knows the task only after it has applied its log, which needs a leader.
         for member in ["c1", "c2", "c3"] {
             cluster.server(member)?.faults()?.shift_clock(HOUR_MS)?;
             cluster.server_mut(member)?.kill()?;

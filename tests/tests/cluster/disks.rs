@@ -1,6 +1,6 @@
-//! Disks that are slow, full or failing, or lose power in the middle of a write, under one coordinator:
-//! the others go on. Disks without room under all of them: what would take more is refused by name, and
-//! nothing else is.
+//! One coordinator's disk is slow, full, failing, or loses power in the middle of a write: the
+//! others go on. All disks are full: only requests that need more space are refused, with a
+//! specific error.
 #![cfg(target_os = "linux")]
 
 use std::mem;
@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use aureole_client::codes;
-use aureole_tests::cluster::{Cluster, Habits, Layout};
-use aureole_tests::damage::{self, Newest};
+use aureole_tests::cluster::{Cluster, TrafficProfile, Layout};
+use aureole_tests::damage::{self, NewestRecord};
 use aureole_tests::{PATIENCE, eventually, http, plugin, preimage_input};
 use serde_json::json;
 
@@ -104,9 +104,9 @@ async fn a_failing_sync_makes_a_leader_step_down_and_acknowledge_nothing() -> an
     .await
 }
 
-/// Kills a coordinator that has written a record of several sectors and still waits for its sync: nobody
-/// was told that it is there, and a disk may have any part of it.
-async fn kill_in_a_write(cluster: &mut Cluster, name: &str) -> anyhow::Result<Newest> {
+/// Kills a coordinator that has written a record of several sectors and still waits for its sync.
+/// The record is unacknowledged, and any part of it may be on the disk.
+async fn kill_in_a_write(cluster: &mut Cluster, name: &str) -> anyhow::Result<NewestRecord> {
     let server = cluster.server_mut(name)?;
     let log = server.data_dir().join(damage::LOG);
     server.faults()?.slow_disk(LONG_SYNC)?;
@@ -167,8 +167,8 @@ async fn keep_back(cluster: &mut Cluster, bytes: Option<u64>) -> anyhow::Result<
     Ok(())
 }
 
-/// Posts until somebody who leads has answered: a leader without room hands over, and its heir is no
-/// better off.
+/// Posts until a leader has answered: a leader with a full disk hands over, and its successor's
+/// disk is full too.
 async fn post(
     url: &str,
     path: &str,
@@ -228,7 +228,7 @@ async fn proof_of(cluster: &Cluster, name: &str, done: &str) -> anyhow::Result<V
 async fn disks_without_room_refuse_by_name_until_there_is_room_again() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
         // The same submissions come again below, and must not find a task that was cancelled.
-        let habits = |submissions| Habits {
+        let habits = |submissions| TrafficProfile {
             cancel_one_in: 0,
             ..calm(submissions)
         };

@@ -1,4 +1,4 @@
-//! Workers that are asked to stop: they end well and in time, and hand back what they hold.
+//! Draining workers exit cleanly and in time, and return their leases.
 
 use std::time::{Duration, Instant};
 

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use aureole_tests::cluster::{Cluster, Habits, Layout};
+use aureole_tests::cluster::{Cluster, TrafficProfile, Layout};
 use aureole_tests::{PATIENCE, Random, damage};
 
 use crate::story::{calm, clients, ends_well, rounds};
@@ -49,7 +49,7 @@ async fn flipped_bits_in_a_log_never_become_facts() -> anyhow::Result<()> {
 #[tokio::test]
 async fn a_corrupt_blob_is_never_served_and_is_repaired() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
-        let habits = Habits {
+        let habits = TrafficProfile {
             // The same submissions come again below, and must not find a task that was cancelled.
             cancel_one_in: 0,
             ..calm(12)
@@ -65,7 +65,8 @@ async fn a_corrupt_blob_is_never_served_and_is_repaired() -> anyhow::Result<()> 
         }
         eprintln!("flipped {flipped} bits, one in each file of {rotten}'s depot and the workers");
         cluster.ready().await?;
-        // Every proof again: whoever leads serves them, from its own disk, and all blobs there are corrupt.
+        // Download every proof again. The leader serves them from its own disk, where all blobs are
+        // corrupt.
         cluster.hand_over(&rotten).await?;
         ends_well(cluster, &recorded).await?;
         // And new ones, by workers whose caches are all corrupt.

@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use aureole_tests::cluster::{Habits, Layout};
+use aureole_tests::cluster::{TrafficProfile, Layout};
 use aureole_tests::eventually;
 
 use crate::story::{calm, clients, ends_well, rounds};
@@ -11,9 +11,9 @@ use crate::story::{calm, clients, ends_well, rounds};
 #[tokio::test]
 async fn a_leader_killed_during_200_submissions_loses_none() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
-        let habits = Habits {
+        let habits = TrafficProfile {
             submissions: 200,
-            ..Habits::default()
+            ..TrafficProfile::default()
         };
         let traffic = clients(cluster, habits, random);
         traffic.goes_on(30 + random.below(60)).await?;

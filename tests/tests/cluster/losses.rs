@@ -1,15 +1,16 @@
 //! Promise P1: what was acknowledged outlives the loss of any one coordinator with its disk, over and
 //! over, plugins as well as tasks.
 //!
-//! Nobody proves meanwhile, so that writes come as fast as the coordinators take them, and nothing is
-//! there but what was acknowledged. In the end somebody does, by the bytes that came over every loss.
+//! No worker proves during the losses, so that writes come as fast as the coordinators accept them
+//! and only acknowledged data exists. At the end a worker proves the tasks from the data that
+//! survived.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aureole_client::codes;
 use aureole_client::rest::TaskState;
-use aureole_tests::cluster::{Cluster, Habits, Layout, Recorded};
+use aureole_tests::cluster::{Cluster, TrafficProfile, Layout, Recorded};
 use aureole_tests::{PATIENCE, Random, http, plugin, preimage_input};
 use serde_json::json;
 
@@ -28,7 +29,7 @@ const PROVED: usize = 16;
 /// How long a plugin's inspection may be waited for in one request.
 const WAIT: Duration = Duration::from_secs(60);
 
-/// A component that nobody has uploaded yet: a good one with a section that means nothing.
+/// A component that has not been uploaded yet: a valid one with an extra, meaningless section.
 fn another_component(random: &mut Random) -> anyhow::Result<Vec<u8>> {
     let mut component = plugin("preimage")?;
     // A custom section: its kind, its length, its name, its content.
@@ -137,12 +138,12 @@ async fn what_was_acknowledged_outlives_disk_after_disk() -> anyhow::Result<()> 
     };
     rounds(layout, async |cluster, random| {
         cluster.server_mut("w1")?.kill()?;
-        let habits = Habits {
+        let habits = TrafficProfile {
             clients: 8,
             submissions: tasks,
             cancel_one_in: 0,
             look_one_in: 16,
-            ..Habits::default()
+            ..TrafficProfile::default()
         };
         let traffic = clients(cluster, habits, random);
         let mut plugins = BTreeSet::new();

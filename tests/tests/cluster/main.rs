@@ -1,9 +1,9 @@
-//! Stories of a whole cluster that suffers: real processes, real faults, real proofs.
+//! Stories of a whole cluster under faults: real processes, real faults, real proofs.
 //!
-//! One file a kind of fault. Each story lets clients work, breaks something and looks that it is
-//! broken, and ends with the audit that is the same for all: nothing acknowledged is lost, each task
-//! has one completion, no invalid proof is served, the coordinators agree, and what the clients saw
-//! is linearizable.
+//! Each file covers one kind of fault. A story runs clients, injects the fault, checks that it took
+//! effect, and ends with the common audit: nothing acknowledged is lost, each task has one
+//! completion, no invalid proof is served, the coordinators agree, and the clients' history is
+//! linearizable.
 
 #![allow(
     clippy::expect_used,

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_tests::cluster::{Cluster, Habits, Layout, Traffic};
+use aureole_tests::cluster::{Cluster, TrafficProfile, Layout, Traffic};
 use aureole_tests::{PATIENCE, eventually, http, preimage_input};
 use serde_json::json;
 
@@ -61,7 +61,7 @@ async fn a_minority_network_with_the_leader_in_it_refuses_and_the_majority_goes_
 -> anyhow::Result<()> {
     rounds(layout(), async |cluster, random| {
         // The same submissions come again below, and must not find or make a task that was cancelled.
-        let habits = |submissions| Habits {
+        let habits = |submissions| TrafficProfile {
             cancel_one_in: 0,
             ..calm(submissions)
         };

@@ -1,9 +1,9 @@
-//! Processes that stand still and go on, as on a machine that swaps: nobody sees an old state.
+//! Processes that pause and resume, as on a machine that swaps: no client sees stale state.
 
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_tests::cluster::{Habits, Layout};
+use aureole_tests::cluster::{TrafficProfile, Layout};
 
 use crate::story::{calm, clients, ends_well, rounds};
 
@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_secs(4);
 #[tokio::test]
 async fn a_leader_that_stood_still_shows_nothing_stale_when_it_goes_on() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
-        let habits = Habits {
+        let habits = TrafficProfile {
             look_one_in: 1,
             ..calm(u64::MAX)
         };
@@ -63,7 +63,7 @@ async fn everybody_pausing_in_turn_loses_nothing() -> anyhow::Result<()> {
 async fn half_a_minute_of_standing_still_loses_nothing_and_shows_nothing_stale()
 -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
-        let habits = Habits {
+        let habits = TrafficProfile {
             look_one_in: 1,
             ..calm(u64::MAX)
         };

@@ -1,5 +1,4 @@
-//! Power that fails for all coordinators at once, as in one room: what was written and not synced is gone,
-//! and nothing that was acknowledged is among it.
+//! All coordinators lose power at once: unsynced writes are lost, but no acknowledged write is.
 #![cfg(target_os = "linux")]
 
 use aureole_tests::cluster::Layout;

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use aureole_tests::cluster::{Habits, Layout};
+use aureole_tests::cluster::{TrafficProfile, Layout};
 use aureole_tests::{PATIENCE, eventually, http, preimage_input};
 use serde_json::json;
 
@@ -31,11 +31,11 @@ const LEADER_CHANGES: u64 = 3;
 #[tokio::test]
 async fn a_cancelled_task_never_shows_a_proof_whoever_wins_the_race() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
-        let habits = Habits {
+        let habits = TrafficProfile {
             submissions: RACES,
             cancel_one_in: 1,
             look_one_in: 4,
-            ..Habits::default()
+            ..TrafficProfile::default()
         };
         let recorded = clients(cluster, habits, random).finish()?;
         let cancelled = recorded
@@ -83,13 +83,13 @@ fn submit(url: &str, key: &str, body: &str) -> anyhow::Result<http::Answer> {
 }
 
 /// Connections that send one submission under one key, again and again.
-struct Hammers {
+struct RepeatSubmitters {
     /// Answers so far: each named a task.
     answers: Arc<AtomicU64>,
     connections: Vec<thread::JoinHandle<anyhow::Result<BTreeSet<String>>>>,
 }
 
-impl Hammers {
+impl RepeatSubmitters {
     fn start(urls: &[String], key: &str, body: &str, times: u64) -> Self {
         let answers = Arc::new(AtomicU64::new(0));
         let connections = urls.iter().cycle().take(CONNECTIONS).map(|url| {
@@ -151,7 +151,7 @@ async fn one_key_from_32_connections_is_one_task_through_leader_changes() -> any
         let key = format!("key-{}", random.number());
         let body =
             |input| json!({"plugin": "preimage", "input": preimage_input(input)}).to_string();
-        let hammers = Hammers::start(&urls, &key, &body(1), times);
+        let hammers = RepeatSubmitters::start(&urls, &key, &body(1), times);
         for change in 0..LEADER_CHANGES {
             hammers.reach(all * change / LEADER_CHANGES).await?;
             let leader = cluster.leader().await?;
@@ -165,9 +165,9 @@ async fn one_key_from_32_connections_is_one_task_through_leader_changes() -> any
         let other = submit(cluster.url("c1")?, &key, &body(1_000))?;
         assert_eq!(other.status, 409, "{:?}", other.json());
         eprintln!("{all} submissions of one key are one task, another body is refused");
-        let habits = Habits {
+        let habits = TrafficProfile {
             submissions: 10,
-            ..Habits::default()
+            ..TrafficProfile::default()
         };
         let recorded = clients(cluster, habits, random).finish()?;
         ends_well(cluster, &recorded).await

@@ -1,5 +1,5 @@
-//! Restarts on purpose, one process after the other, while tasks flow: from the released version to this one,
-//! back while that is possible, and on.
+//! Rolling restarts while tasks flow: an upgrade from the released version to this one, a rollback
+//! while that is possible, and the upgrade again.
 
 #![cfg(target_os = "linux")]
 

@@ -1,5 +1,5 @@
-//! Promise P11: once a task has ended, what went into it is on no disk of a cluster, in no form: not in
-//! the data and the logs of coordinators and workers, nor in their Raft logs and snapshots, the
+//! Promise P11: once a task has ended, its input is on no disk of the cluster, in any form. The
+//! search covers the data and logs of coordinators and workers, Raft logs and snapshots, the
 //! database with its log, the cache's files, and dumps of both.
 
 use std::fs;
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use aureole_servers::{Postgres, Redis};
-use aureole_tests::cluster::{Cluster, Habits, Layout};
+use aureole_tests::cluster::{Cluster, TrafficProfile, Layout};
 use aureole_tests::damage::files;
 use aureole_tests::{PATIENCE, Random, Secret, eventually, preimage_input};
 use serde_json::Value;
@@ -61,11 +61,11 @@ fn snapshots(cluster: &Cluster) -> anyhow::Result<Vec<PathBuf>> {
 
 /// Lets clients submit and cancel until every coordinator has written a snapshot.
 async fn until_snapshots(cluster: &Cluster, random: &mut Random) -> anyhow::Result<usize> {
-    let habits = Habits {
+    let habits = TrafficProfile {
         clients: 8,
         cancel_one_in: 1,
         look_one_in: 0,
-        ..Habits::default()
+        ..TrafficProfile::default()
     };
     let traffic = clients(cluster, habits, random);
     while snapshots(cluster)?.len() < cluster.coordinators().len() {

@@ -1,10 +1,10 @@
-//! What every story shares: rounds, clients and the end.
+//! Helpers for all cluster stories: rounds, clients and the final checks.
 
 use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
 use aureole_tests::Random;
-use aureole_tests::cluster::{Cluster, Habits, Layout, Recorded, Traffic};
+use aureole_tests::cluster::{Cluster, TrafficProfile, Layout, Recorded, Traffic};
 
 /// Tells a story once, or as often as `AUREOLE_TEST_ROUNDS` says; each round has a cluster and choices
 /// of its own. The logs' ends are shown of one that fails.
@@ -34,16 +34,16 @@ pub(crate) fn number_of_rounds() -> anyhow::Result<usize> {
 }
 
 /// Clients on all gateways.
-pub(crate) fn clients(cluster: &Cluster, habits: Habits, random: &mut Random) -> Traffic {
+pub(crate) fn clients(cluster: &Cluster, habits: TrafficProfile, random: &mut Random) -> Traffic {
     Traffic::start(cluster.urls(), habits, random)
 }
 
 /// Clients that leave the machine room to prove.
-pub(crate) fn calm(submissions: u64) -> Habits {
-    Habits {
+pub(crate) fn calm(submissions: u64) -> TrafficProfile {
+    TrafficProfile {
         submissions,
         pause: Duration::from_millis(50),
-        ..Habits::default()
+        ..TrafficProfile::default()
     }
 }
 

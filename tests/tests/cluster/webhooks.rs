@@ -1,4 +1,4 @@
-//! Events over the death of leaders: each is told at least once, and each is signed.
+//! Webhooks survive the loss of leaders: each event is delivered at least once, and is signed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ async fn every_end_of_a_task_is_told_although_leaders_die() -> anyhow::Result<()
         ..Layout::default()
     };
     rounds(layout, async |cluster, random| {
-        // The receiver outlives a round: what it got in the last one is none of this one's.
+        // The receiver outlives a round, so skip the requests of earlier rounds.
         receiver.answer(503);
         let before = receiver.received().len();
         let first = cluster.leader().await?;

@@ -1,5 +1,5 @@
-//! Workers that vanish: one in the middle of a proof, three with the same task, all of them, one that stood
-//! still while its lease ran out, or its task's time.
+//! Workers that vanish: one in the middle of a proof, three with the same task, all at once, and
+//! one that pauses until its lease or its task's time runs out.
 
 use std::cell::RefCell;
 use std::time::{Duration, Instant, SystemTime};
@@ -67,7 +67,7 @@ async fn workload(cluster: &Cluster, k: u32) -> anyhow::Result<String> {
     Ok(circuit.id)
 }
 
-/// Submits a proof that takes seconds and waits until somebody makes it.
+/// Submits a proof that takes seconds and waits until a worker is making it.
 pub(crate) async fn slow_proof(cluster: &Cluster) -> anyhow::Result<Task> {
     let circuit = workload(cluster, SLOW_K).await?;
     under_way(cluster, json!({"circuit": circuit, "input": {"start": 3}})).await

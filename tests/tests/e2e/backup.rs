@@ -1,4 +1,5 @@
-//! A backup that can read no input: the clients whose tasks had not ended are told to send them again.
+//! A backup without input keys: after the restore, unfinished tasks fail and their clients must
+//! submit them again.
 #![cfg(target_os = "linux")]
 
 use std::ffi::OsStr;

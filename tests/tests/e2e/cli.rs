@@ -1,4 +1,4 @@
-//! The command line, against a node and with none.
+//! The command line, with and without a node.
 
 use std::process::{Command, Stdio};
 use std::{fs, io, path::Path};
@@ -25,7 +25,7 @@ impl Desk {
         Ok(desk)
     }
 
-    fn run(&self, line: &str) -> anyhow::Result<cli::Ran> {
+    fn run(&self, line: &str) -> anyhow::Result<cli::CommandOutput> {
         cli::aureole(Some(self.node.url()), self.folder.path(), line.split(' '))
     }
 
@@ -35,7 +35,7 @@ impl Desk {
 }
 
 /// Runs with no node.
-fn alone(folder: &Path, line: &str) -> anyhow::Result<cli::Ran> {
+fn alone(folder: &Path, line: &str) -> anyhow::Result<cli::CommandOutput> {
     cli::aureole(None, folder, line.split(' '))
 }
 

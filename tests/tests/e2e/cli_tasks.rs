@@ -1,5 +1,6 @@
-//! The command line on many tasks: submitted at once and again under one key, listed by what they
-//! are, downloaded, and verified together by the node; and why one that is queued waits.
+//! The command line on many tasks: submitting a batch and repeating it under one idempotency key,
+//! filtered lists, downloads, batch verification by the node, and explaining why a queued task
+//! waits.
 
 use std::fs;
 
@@ -25,7 +26,7 @@ impl Desk {
         })
     }
 
-    fn run(&self, line: &str) -> anyhow::Result<cli::Ran> {
+    fn run(&self, line: &str) -> anyhow::Result<cli::CommandOutput> {
         cli::aureole(Some(self.node.url()), self.folder.path(), line.split(' '))
     }
 

@@ -15,7 +15,7 @@ mod batch_example;
 #[allow(dead_code, reason = "its main is for people")]
 mod example;
 
-/// With webhooks to a port of this machine where nobody listens.
+/// Allows webhooks to a local port with no listener.
 const CONFIG: &str =
     "[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9]\n";
 

@@ -55,7 +55,7 @@ fn workspace() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// With webhooks to a port of this machine where nobody listens.
+/// Allows webhooks to a local port with no listener.
 const WEBHOOKS: &str =
     "[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9]\n";
 

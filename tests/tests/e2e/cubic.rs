@@ -1,7 +1,7 @@
 //! The plugin in C, `plugins/cubic-c`: the same circuit in Rust, and what becomes of the module.
 //!
-//! `faithful` holds the two against each other, key and proofs; here stand its arithmetic, its
-//! refusals, and that the committed module is what its source gives.
+//! `faithful` compares the keys and proofs of the two. This file tests the plugin's arithmetic, its
+//! refusals, and that the committed module matches its source.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,4 +1,5 @@
-//! A new node has the first-party plugins without an upload, once; what its administrator decides stays.
+//! A new node installs the first-party plugins once, without an upload. The administrator's later
+//! changes to them persist.
 
 use std::time::Duration;
 

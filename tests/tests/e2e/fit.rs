@@ -1,5 +1,5 @@
-//! Work and machines: what fits no worker is refused with the figures, and what fits one of them gets
-//! there, whatever the others and the coordinator have.
+//! Resource fit: work that fits no worker is refused with the numbers. Work that fits one worker
+//! goes to it, whatever the resources of the other workers and the coordinator.
 
 use std::fs;
 use std::path::Path;

@@ -1,5 +1,5 @@
-//! Threat 29 over gRPC: what is another tenant's is answered as if it were not there, by every method that
-//! takes the id of something.
+//! Threat 29 over gRPC: every method that takes an id answers for another tenant's resource as if
+//! it did not exist.
 
 use anyhow::{Context as _, ensure};
 use aureole_api::public::DESCRIPTORS;

@@ -1,4 +1,4 @@
-//! A gateway that is no coordinator and finds none.
+//! A gateway-only node that cannot reach any coordinator.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

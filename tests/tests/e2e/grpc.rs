@@ -1,4 +1,4 @@
-//! A tenant, its key and its proof over gRPC, without a word of REST.
+//! Creates a tenant, its key and a proof using only gRPC.
 
 use anyhow::{Context as _, ensure};
 use aureole_api::public::v1::{

@@ -1,4 +1,5 @@
-//! The first key of a node, what does not start without one, and an administrator at the command line.
+//! A node's first key, configurations that refuse to start without one, and administration from the
+//! command line.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

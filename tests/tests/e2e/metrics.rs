@@ -1,5 +1,5 @@
-//! What a node tells a collector: figures that are true, a page that Prometheus takes, nothing private,
-//! and nowhere but at its own address.
+//! A node's metrics are accurate, valid for Prometheus, free of private data, and served only at
+//! the metrics address.
 
 use std::io::Write as _;
 use std::process::Stdio;

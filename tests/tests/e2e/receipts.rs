@@ -43,7 +43,7 @@ impl Desk {
         Ok(desk)
     }
 
-    fn run(&self, line: &str) -> anyhow::Result<cli::Ran> {
+    fn run(&self, line: &str) -> anyhow::Result<cli::CommandOutput> {
         let arguments = line.split(' ').map(|word| match word {
             "KEY" => self.key.as_str(),
             "TASK" => &self.task,

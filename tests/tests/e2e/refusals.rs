@@ -1,4 +1,5 @@
-//! Bad requests are refused with a status, a stable code and the place; the node stays up.
+//! Bad requests are refused with a status, a stable code and the location of the error; the node
+//! stays up.
 
 use aureole_tests::{MERKLE_REQUEST, Node, fixture, http, plugin};
 use serde_json::{Value, json};

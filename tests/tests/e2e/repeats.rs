@@ -145,7 +145,7 @@ async fn an_api_key_asked_for_again_is_the_same_one_and_nobody_elses() -> anyhow
     let theirs = http::send(node.url(), "POST", path, &headers, body.as_bytes())?.json()?;
     ensure!(theirs["key"]["id"] != first["key"]["id"], "{theirs}");
     ensure!(theirs["secret"] != first["secret"]);
-    // What was revoked stays so, whoever asks for it again.
+    // Repeating the request does not undo a revocation.
     let id = first["key"]["id"].as_str().context("no id")?;
     node.client()?.revoke_key(id).await?;
     let again = post(&node, path, "deploy-7", &asked)?.json()?;

@@ -16,7 +16,7 @@ fn folder() -> anyhow::Result<tempfile::TempDir> {
     Ok(folder)
 }
 
-fn alone(folder: &Path, line: &str) -> anyhow::Result<cli::Ran> {
+fn alone(folder: &Path, line: &str) -> anyhow::Result<cli::CommandOutput> {
     cli::aureole(None, folder, line.split(' '))
 }
 

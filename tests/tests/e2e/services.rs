@@ -175,7 +175,7 @@ async fn a_database_that_stays_away_ends_in_a_refusal_by_name_and_nothing_is_los
     };
     assert_eq!(refused.json()?["code"], "node.archive_behind");
     assert!(refused.header("retry-after").is_some());
-    // It is told why, and whoever reads is not turned away for it.
+    // The health check reports the reason, and reads are still served.
     let health = http::get(node.url(), "/health/ready")?;
     assert_eq!(health.status, 200);
     let health = health.json()?;

@@ -1,4 +1,5 @@
-//! Strangers who connect, say nothing and hold on: more of them than the node may have files open.
+//! Unauthenticated clients that connect and stay idle, in greater numbers than the node's limit of
+//! open files.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};

@@ -1,5 +1,5 @@
-//! Tenants on a real node: whose is whose, what is the same as unknown, what a quota refuses, and keys
-//! that open nothing any more.
+//! Tenants on a real node: ownership, other tenants' resources answered as unknown, quotas, and
+//! keys that are no longer valid.
 
 use std::fs;
 use std::time::{Duration, SystemTime};
@@ -120,7 +120,7 @@ async fn what_is_anothers_is_answered_as_if_it_were_not_there() -> anyhow::Resul
         (&OF_TASKS[..], &*task.id, format!("tsk_{none}")),
         (&OF_CIRCUITS, &circuit, format!("cir_{none}")),
         (&OF_PLUGINS, &plugin.digest, none.repeat(2)),
-        // Retiring wants a version, whoever asks.
+        // Retiring needs a version, for every caller.
         (&OF_PLUGINS[1..], "preimage", "nobody".to_owned()),
         (&OF_WEBHOOKS, &webhook.id, format!("whk_{none}")),
         (&OF_KEYS, "votes", "nobody".to_owned()),

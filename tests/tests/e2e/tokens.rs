@@ -1,4 +1,5 @@
-//! Tokens of an identity provider open a node: with the tenant and the role they say, and no further.
+//! Tokens of an identity provider give access to a node, with exactly the tenant and role in their
+//! claims.
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener};
@@ -48,7 +49,7 @@ impl Provider {
                      connection: close\r\n\r\n{document}",
                     document.len()
                 );
-                // Whoever has gone does not want it.
+                // Ignore the error if the client has disconnected.
                 drop(stream.write_all(answer.as_bytes()));
             }
         });

@@ -1,4 +1,5 @@
-//! The ends of tasks are told to receivers: signed, again until they are taken, and nowhere inside.
+//! Webhooks for finished tasks are signed, retried until accepted, and never sent to internal
+//! addresses.
 
 use std::time::Duration;
 
@@ -237,7 +238,7 @@ async fn a_url_that_leads_inside_is_refused_and_so_is_one_too_many() -> anyhow::
     for _ in 0..16 {
         client.create_webhook(&request(&receiver)).await?;
     }
-    // Its name leads nowhere, which nobody asks any more.
+    // The host name does not resolve, but the limit refuses the request before any lookup.
     let asked = WebhookRequest {
         url: at("nowhere.invalid"),
         ..request(&receiver)

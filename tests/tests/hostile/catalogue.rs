@@ -1,4 +1,4 @@
-//! The page of hostile things names tests that exist, and leaves no number out.
+//! The catalogue of hostile inputs names only tests that exist, and skips no number.
 
 use std::{collections::BTreeSet, fs, path::Path};
 

@@ -1,5 +1,5 @@
-//! The same plugin on two nodes, in processes of their own: the same description, circuit, key and
-//! witness, or somebody could be shown another key than the one that is proved with.
+//! The same plugin on two separate nodes gives the same description, circuit, key and witness.
+//! Otherwise a user could be shown a different key from the one used for proving.
 
 use std::path::Path;
 

@@ -1,5 +1,5 @@
-//! Workers that lie, over the real internal gRPC, to a coordinator that verifies with the real
-//! verifier: of a thousand proofs that are not the ones asked for none is ever served.
+//! Dishonest workers send a thousand wrong proofs over the real internal gRPC to a coordinator with
+//! the real verifier. None of them is ever served.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -36,7 +36,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 /// The real verifier, in this process.
 #[derive(Debug)]
-struct Real {
+struct RealVerifier {
     prover: Halo2Ipa,
     circuits: BTreeMap<Digest, CheckedCircuit>,
 }
@@ -46,7 +46,7 @@ struct Real {
 struct OneKey;
 
 #[tonic::async_trait]
-impl Verifier for Real {
+impl Verifier for RealVerifier {
     fn build(&self) -> &str {
         "a test"
     }
@@ -92,7 +92,7 @@ impl InputKeys for OneKey {
 
 /// A proof and what it is of.
 #[derive(Clone)]
-struct Made {
+struct ProvedStatement {
     public_inputs: Vec<u8>,
     proof: Vec<u8>,
 }
@@ -102,9 +102,9 @@ struct Scene {
     coordinator: Coordinator,
     depot: Depot,
     address: SocketAddr,
-    made: Vec<Made>,
+    made: Vec<ProvedStatement>,
     /// A good proof under another key.
-    foreign: Made,
+    foreign: ProvedStatement,
     circuit: CircuitId,
     tasks: u32,
     _dir: TempDir,
@@ -131,7 +131,7 @@ impl Scene {
             let (assigned, instance) = native.assign(&preimage_input(number))?;
             let proof = native.prove(assigned, &instance)?;
             let public_inputs = flat(&instance);
-            made.push(Made {
+            made.push(ProvedStatement {
                 public_inputs,
                 proof,
             });
@@ -139,7 +139,7 @@ impl Scene {
         let other = Native::<Range>::recorded(&json!({"bits": 8}))?.check(&Limits::default())?;
         let native = Native::<Range>::new(&json!({"bits": 8}), other.circuit().k)?;
         let (assigned, instance) = native.assign(&range_input())?;
-        let foreign = Made {
+        let foreign = ProvedStatement {
             proof: native.prove(assigned, &instance)?,
             public_inputs: flat(&instance),
         };
@@ -157,7 +157,7 @@ impl Scene {
         let coordinator = Coordinator::start(
             Config::new(1, dir.path().join("raft")),
             depot.clone().into(),
-            Arc::new(Real {
+            Arc::new(RealVerifier {
                 prover,
                 circuits: [(digest, circuit)].into(),
             }),
@@ -233,7 +233,7 @@ impl Scene {
     }
 
     /// What a liar brings, of the kinds in turn.
-    fn corrupted(&self, number: u32) -> (Made, &'static str) {
+    fn corrupted(&self, number: u32) -> (ProvedStatement, &'static str) {
         let (honest, other) = (&self.made[0], &self.made[1]);
         let mut made = honest.clone();
         let what = match number % 7 {
@@ -290,7 +290,7 @@ impl Worker {
         &mut self,
         depot: &Depot,
         attempt: v1::AttemptId,
-        made: &Made,
+        made: &ProvedStatement,
     ) -> anyhow::Result<Option<v1::Problem>> {
         let proof = depot.put(made.proof.clone()).await?;
         let public_inputs = depot.put(made.public_inputs.clone()).await?;

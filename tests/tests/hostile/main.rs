@@ -1,7 +1,7 @@
 //! Hostile components, circuits and witnesses against a real node, beside a neighbour who works.
 //!
-//! What each must be answered with stands in `tests/hostile/README.md`; a test here holds that page
-//! to the tests it names.
+//! `tests/hostile/README.md` lists the expected response to each. A test here checks that page
+//! against the tests it names.
 
 mod catalogue;
 mod circuits;

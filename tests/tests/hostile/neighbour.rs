@@ -1,4 +1,4 @@
-//! A neighbour: another user of the node, whose proofs must not fail whatever goes on beside.
+//! A neighbour: another user of the node, whose proofs must succeed during every attack.
 
 use std::{
     sync::{

@@ -1,5 +1,5 @@
-//! Threat 23: one tenant has junk verified, or inputs checked, as much as it can, while others ask and
-//! prove.
+//! Threat 23: one tenant floods the node with junk verifications or input checks, while others send
+//! requests and prove.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};

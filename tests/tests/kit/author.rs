@@ -1,11 +1,11 @@
-//! An author at work: a folder, the program, and crates that `plugin new` begins.
+//! Test helpers for a plugin author: a folder, the program, and crates created by `plugin new`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-use aureole_tests::{KEY, binary, cli::Ran, params_dir};
+use aureole_tests::{KEY, binary, cli::CommandOutput, params_dir};
 use serde_json::Value;
 
 /// This checkout.
@@ -70,7 +70,7 @@ impl Author {
     }
 
     /// Runs `aureole`.
-    pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<Ran> {
+    pub(crate) fn run(&self, arguments: &[&str]) -> anyhow::Result<CommandOutput> {
         ran(self.program(&binary()?)?.args(arguments))
     }
 
@@ -96,11 +96,11 @@ impl Author {
 }
 
 /// Runs a command to its end.
-pub(crate) fn ran(command: &mut Command) -> anyhow::Result<Ran> {
+pub(crate) fn ran(command: &mut Command) -> anyhow::Result<CommandOutput> {
     let output = command
         .output()
         .with_context(|| format!("could not start {command:?}"))?;
-    Ok(Ran {
+    Ok(CommandOutput {
         code: output.status.code(),
         stdout: String::from_utf8(output.stdout).context("the output is no UTF-8")?,
         stderr: String::from_utf8(output.stderr).context("the errors are no UTF-8")?,

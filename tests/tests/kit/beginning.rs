@@ -1,4 +1,4 @@
-//! Where a plugin may begin, and under which name.
+//! Which folders and names `plugin new` accepts.
 
 use std::fs;
 use std::path::Path;

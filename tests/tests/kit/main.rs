@@ -1,8 +1,8 @@
 //! The author's kit: from `aureole plugin new` to a proof that a node made, and every refusal on
 //! the way.
 //!
-//! Crates are made in temporary folders and built with the guests' target folder of this checkout,
-//! where `cargo xtask plugins` has left their dependencies: a build takes seconds, not minutes.
+//! Crates are created in temporary folders and built in this checkout's target folder for plugins,
+//! where `cargo xtask plugins` has left their dependencies. So a build takes seconds, not minutes.
 
 mod author;
 mod beginning;

@@ -1,5 +1,5 @@
-//! What a released version stored is opened whole by this build: all of it is read back, old proofs and receipts
-//! verify, and what waited is proved.
+//! This build opens the data of a released version: all of it reads back, old proofs and receipts
+//! verify, and waiting tasks are proved.
 #![cfg(target_os = "linux")]
 
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use aureole_preimage::Preimage;
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
-use aureole_tests::released::{Caller, Kept, Places, RECEIVER, TENANT, lost};
+use aureole_tests::released::{Caller, ReleasedData, LocalPaths, RECEIVER, TENANT, lost};
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,
 };
@@ -24,7 +24,7 @@ use crate::{each, nothing};
 #[tokio::test]
 async fn a_node_opens_what_every_release_wrote() -> anyhow::Result<()> {
     for release in each()? {
-        let kept = Kept::open(&release.join("node.tar.xz")).await?;
+        let kept = ReleasedData::open(&release.join("node.tar.xz")).await?;
         // A new node gives its place to the old one.
         let mut node = Node::start_with(Options {
             config: fs::read_to_string(kept.path().join("node.toml"))?,
@@ -47,7 +47,7 @@ async fn a_node_opens_what_every_release_wrote() -> anyhow::Result<()> {
 #[tokio::test]
 async fn a_cluster_opens_what_every_release_wrote() -> anyhow::Result<()> {
     for release in each()? {
-        let kept = Kept::open(&release.join("cluster.tar.xz")).await?;
+        let kept = ReleasedData::open(&release.join("cluster.tar.xz")).await?;
         let postgres = Postgres::start()?;
         let archive = postgres.database()?;
         let layout = Layout {
@@ -75,7 +75,7 @@ async fn a_cluster_opens_what_every_release_wrote() -> anyhow::Result<()> {
 
 /// Puts a cluster into a folder, as an operator does who moves it, with fresh certificates for those that live for
 /// a year only.
-fn put_back(kept: &Kept, folder: &Path, archive: &str) -> anyhow::Result<()> {
+fn put_back(kept: &ReleasedData, folder: &Path, archive: &str) -> anyhow::Result<()> {
     let back = folder.join("back");
     kept.put_back(&back, Some(archive))?;
     for coordinator in back.read_dir()? {
@@ -89,7 +89,7 @@ fn put_back(kept: &Kept, folder: &Path, archive: &str) -> anyhow::Result<()> {
     // Every key that has a value by itself stands in a file that the release wrote.
     let written = "cluster/worker-1/node.toml";
     cli::aureole(None, folder, ["migrate", "--dry-run", "--config", written])?.text()?;
-    let places = Places {
+    let places = LocalPaths {
         folder: folder.to_owned(),
         params: params_dir()?,
         archive: Some(archive.to_owned()),
@@ -120,7 +120,7 @@ fn put_back(kept: &Kept, folder: &Path, archive: &str) -> anyhow::Result<()> {
 }
 
 /// Holds a node or cluster against what was written down of it.
-async fn all_is_there(kept: &Kept, url: &str) -> anyhow::Result<()> {
+async fn all_is_there(kept: &ReleasedData, url: &str) -> anyhow::Result<()> {
     let facts = kept.document("facts.json")?;
     let caller = |name: &str| -> anyhow::Result<Caller> {
         let key = facts["keys"][name].as_str().context("no key")?;

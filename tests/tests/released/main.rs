@@ -1,4 +1,4 @@
-//! What was released stays: each folder of `tests/released/` against this build.
+//! Backward compatibility: checks this build against each folder of `tests/released/`.
 
 mod data;
 mod interfaces;

@@ -52,7 +52,7 @@ aureole-coordinator-{{ . }}.aureole-coordinator:7400
 {{- mergeOverwrite (deepCopy .root.Values.pods) (deepCopy $own) | toJson }}
 {{- end }}
 
-{{/* The metadata of a pod. With the configuration's checksum a change of it makes the pods anew. */}}
+{{/* The metadata of a pod. The checksum restarts the pods when the configuration changes. */}}
 {{- define "aureole.metadata" -}}
 {{- $pods := include "aureole.pods" . | fromJson }}
 {{- $labels := merge (include "aureole.labels" .component | fromYaml) $pods.labels }}

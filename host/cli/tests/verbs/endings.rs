@@ -1,4 +1,4 @@
-//! What a command ends with, and what it says to do.
+//! Exit codes of commands, and the advice that their errors give.
 
 use std::fs;
 use std::path::Path;

@@ -1,6 +1,5 @@
-//! Each operation of the API can be reached by a command: the document says what there is, and each
-//! command is run against a server that keeps what it was asked. What the command line does without
-//! stands here, with the reason.
+//! Every API operation in the OpenAPI document has a command. Each command runs against a server
+//! that records its requests. Operations without a command are listed here, with the reason.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -1,5 +1,4 @@
-//! A server that keeps what it was asked. It says just enough for a command to come to its last
-//! question, and knows nothing else.
+//! A server that records requests. It answers just enough for a command to reach its last request.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -20,7 +19,7 @@ pub(crate) const EMPTY: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934c
 pub(crate) const KEY_DIGEST: &str =
     "0000000000000000000000000000000000000000000000000000000000000001";
 
-/// The server, and what it was asked since somebody looked.
+/// The server, and the requests that it has received since they were last read.
 #[derive(Debug)]
 pub(crate) struct Recorder {
     url: String,

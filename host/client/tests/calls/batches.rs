@@ -1,4 +1,4 @@
-//! Batches: their keys, and what of them is refused.
+//! Batches: their idempotency keys, and refused items.
 
 use aureole_client::Retries;
 use aureole_client::rest::{ProofClaim, TaskRequest, VerifyBatchRequest};

@@ -1,4 +1,4 @@
-//! Lists over their pages, and acts on a document that may have changed.
+//! Paginated lists, and conditional changes to a document that may have changed.
 
 use aureole_client::rest::{TaskState, Timestamp};
 use aureole_client::{Error, Sort, TaskQuery};

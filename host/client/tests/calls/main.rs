@@ -1,5 +1,5 @@
-//! The calls of a client: that each verb of the API has one, what they carry, what becomes of an
-//! answer that goes on.
+//! The client's calls: every API operation has one, what they send, and how they handle streamed
+//! responses.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

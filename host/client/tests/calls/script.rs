@@ -1,4 +1,4 @@
-//! A server that gives each connection the next answer, and keeps what it was asked.
+//! A server that gives each connection the next scripted response, and records the requests.
 
 use aureole_client::{Builder, Client};
 use serde_json::{Value, json};
@@ -21,20 +21,20 @@ pub(crate) enum Reply {
 
 /// A request: its head, and as much of its body as its length says.
 #[derive(Clone, Debug)]
-pub(crate) struct Asked {
+pub(crate) struct ReceivedRequest {
     head: String,
     body: String,
 }
 
 /// Starts it, and gives a client that makes each call once.
-pub(crate) async fn script(replies: Vec<Reply>) -> (Client, JoinHandle<Vec<Asked>>) {
+pub(crate) async fn script(replies: Vec<Reply>) -> (Client, JoinHandle<Vec<ReceivedRequest>>) {
     let (builder, asked) = serve(replies).await;
     let builder = builder.retries(aureole_client::Retries::NONE);
     (builder.build().unwrap(), asked)
 }
 
 /// Starts it, and gives the settings of a client of it.
-pub(crate) async fn serve(replies: Vec<Reply>) -> (Builder, JoinHandle<Vec<Asked>>) {
+pub(crate) async fn serve(replies: Vec<Reply>) -> (Builder, JoinHandle<Vec<ReceivedRequest>>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let builder = Client::builder(&format!("http://{}", listener.local_addr().unwrap()));
     let server = tokio::spawn(async move {
@@ -59,7 +59,7 @@ pub(crate) async fn serve(replies: Vec<Reply>) -> (Builder, JoinHandle<Vec<Asked
     (builder, server)
 }
 
-async fn read(stream: &mut tokio::net::TcpStream) -> Asked {
+async fn read(stream: &mut tokio::net::TcpStream) -> ReceivedRequest {
     let mut bytes = Vec::new();
     loop {
         let text = String::from_utf8_lossy(&bytes).into_owned();
@@ -68,7 +68,7 @@ async fn read(stream: &mut tokio::net::TcpStream) -> Asked {
             let length = value(&head, "content-length").map_or(0, |length| length.parse().unwrap());
             if body.len() >= length {
                 let body = body.to_owned();
-                return Asked { head, body };
+                return ReceivedRequest { head, body };
             }
         }
         assert!(stream.read_buf(&mut bytes).await.unwrap() > 0, "{text}");
@@ -82,9 +82,9 @@ fn value<'a>(head: &'a str, name: &str) -> Option<&'a str> {
     })
 }
 
-// === impl Asked ===
+// === impl ReceivedRequest ===
 
-impl Asked {
+impl ReceivedRequest {
     /// The method and the target.
     pub(crate) fn line(&self) -> &str {
         self.head

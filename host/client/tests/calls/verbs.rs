@@ -1,5 +1,5 @@
-//! Each operation of the API has its method: the document says what there is, and each method is
-//! called and must ask for just that. What a client does without stands here, with the reason.
+//! Every API operation in the OpenAPI document has a client method, which must request exactly that
+//! operation. Operations without a method are listed here, with the reason.
 
 use std::{collections::BTreeMap, future::Future, pin::Pin, time::Duration};
 
@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures::StreamExt as _;
 use serde_json::{Value, json};
 
-use crate::script::{Asked, TASK, answer, refusal, serve, task};
+use crate::script::{ReceivedRequest, TASK, answer, refusal, serve, task};
 
 /// The document that the gateway's tests hold to the gateway.
 const OPENAPI: &str = include_str!("../../../api/openapi.json");
@@ -66,8 +66,8 @@ const UNUSED: [(&str, &str, &str); 6] = [
 const CIRCUIT: &str = "cir_0000000000000000000000000000000c";
 const WAIT: Duration = Duration::from_millis(1);
 
-type Called = Pin<Box<dyn Future<Output = ()> + Send>>;
-type Call = fn(Client) -> Called;
+type CallFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+type Call = fn(Client) -> CallFuture;
 
 macro_rules! calls {
     ($($operation:literal: |$client:ident| $call:expr;)*) => {
@@ -269,7 +269,7 @@ fn is_unused(operation: &str, parameter: &str) -> bool {
 }
 
 /// Whether a request has a parameter.
-fn gives(asked: &Asked, parameter: &Value) -> bool {
+fn gives(asked: &ReceivedRequest, parameter: &Value) -> bool {
     let name = parameter["name"].as_str().unwrap();
     match parameter["in"].as_str().unwrap() {
         "header" => asked.field(name).is_some(),

@@ -1,4 +1,4 @@
-//! A task followed by events, over all that can become of them.
+//! Following a task through its event stream, including every way in which the stream can fail.
 
 use std::time::Duration;
 

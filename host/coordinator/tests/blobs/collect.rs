@@ -1,4 +1,4 @@
-//! Collection on every member: what something refers to stays.
+//! Garbage collection on every member keeps the blobs that are still referenced.
 
 use aureole_coordinator::blobs::{CollectError, Collector, Roots, RootsError, collect_everywhere};
 use aureole_ledger::Digest;
@@ -6,14 +6,14 @@ use aureole_store::Blobs;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::town::{Town, until};
+use crate::town::{BlobCluster, until};
 
 /// A root that does not know.
 #[derive(Debug)]
-struct Unsure;
+struct FailingRoots;
 
 #[tonic::async_trait]
-impl Roots for Unsure {
+impl Roots for FailingRoots {
     async fn roots(&self) -> Result<Vec<Digest>, RootsError> {
         Err("the archive is on fire".into())
     }
@@ -21,7 +21,7 @@ impl Roots for Unsure {
 
 #[tokio::test]
 async fn every_member_collects_and_a_dry_run_says_what_would_go() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     let named = town.make_ready().await;
     let orphan = town
         .member(1)
@@ -53,7 +53,7 @@ async fn every_member_collects_and_a_dry_run_says_what_would_go() {
 
 #[tokio::test]
 async fn a_member_that_is_down_does_not_keep_the_others_from_it() {
-    let mut town = Town::of(2).await;
+    let mut town = BlobCluster::of(2).await;
     town.stop(2).await;
     let member = town.member(1);
     let all = collect_everywhere(&member.replicated, &member.collector, false).await;
@@ -65,10 +65,10 @@ async fn a_member_that_is_down_does_not_keep_the_others_from_it() {
 
 #[tokio::test]
 async fn while_one_root_does_not_know_nothing_is_removed() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let member = town.member(1);
     let orphan = member.replicated.put("orphan".into()).await.unwrap();
-    let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(member.coordinator.clone()), Arc::new(Unsure)];
+    let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(member.coordinator.clone()), Arc::new(FailingRoots)];
     let local = member.replicated.local().clone();
     let collector = Collector::with_grace(local, roots, Duration::ZERO);
     let error = collector.collect(false).await.unwrap_err();
@@ -78,7 +78,7 @@ async fn while_one_root_does_not_know_nothing_is_removed() {
 
 #[tokio::test]
 async fn a_member_that_knows_no_leader_does_not_know_what_is_referred_to() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let member = town.member(1);
     member.coordinator.shutdown().await;
     until("no leader", async || {
@@ -91,7 +91,7 @@ async fn a_member_that_knows_no_leader_does_not_know_what_is_referred_to() {
 
 #[tokio::test]
 async fn upkeep_collects_by_itself() {
-    let mut town = Town::of(1).await;
+    let mut town = BlobCluster::of(1).await;
     let named = town.make_ready().await;
     let member = town.member(1);
     let orphan = member.replicated.put("orphan".into()).await.unwrap();

@@ -1,4 +1,5 @@
-//! Keys are on a majority before anything relies on them, and nowhere once a task has ended.
+//! Input keys are stored on a majority before they are relied on, and deleted everywhere when the
+//! task ends.
 
 use std::time::{Duration, SystemTime};
 
@@ -7,18 +8,18 @@ use aureole_coordinator::blobs::KeysError;
 use aureole_ledger::Digest;
 use aureole_store::{Blobs, InputVault, Sealed, Secret, VaultError, open_input};
 
-use crate::town::{Town, task_id, until};
+use crate::town::{BlobCluster, task_id, until};
 
 const INPUT: &[u8] = b"a private input";
 
-async fn seal(town: &Town, member: u64, task: u8) -> Sealed {
+async fn seal(town: &BlobCluster, member: u64, task: u8) -> Sealed {
     let keys = &town.member(member).keys;
     let sealed = keys.seal(task_id(task), Secret::new(INPUT.to_vec())).await;
     sealed.unwrap()
 }
 
 /// Who has a key file, whatever its task.
-fn key_holders(town: &Town) -> Vec<u64> {
+fn key_holders(town: &BlobCluster) -> Vec<u64> {
     let has = |id: &u64| {
         let keys = town.dir.path().join(id.to_string()).join("vault/keys");
         std::fs::read_dir(keys).unwrap().next().is_some()
@@ -28,7 +29,7 @@ fn key_holders(town: &Town) -> Vec<u64> {
 
 #[tokio::test]
 async fn a_key_is_on_a_majority_and_any_member_finds_it() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     town.make_ready().await;
     town.stop(3).await;
     let sealed = seal(&town, 1, 1).await;
@@ -48,7 +49,7 @@ async fn a_key_is_on_a_majority_and_any_member_finds_it() {
 
 #[tokio::test]
 async fn without_a_majority_nothing_is_sealed() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     town.stop(2).await;
     town.stop(3).await;
     let sealed = town
@@ -75,7 +76,7 @@ async fn without_a_majority_nothing_is_sealed() {
 
 #[tokio::test]
 async fn a_task_sealed_twice_keeps_both_keys_apart() {
-    let town = Town::of(3).await;
+    let town = BlobCluster::of(3).await;
     let (first, second) = (seal(&town, 1, 1).await, seal(&town, 2, 1).await);
     for sealed in [first, second] {
         let key = town
@@ -91,7 +92,7 @@ async fn a_task_sealed_twice_keeps_both_keys_apart() {
 
 #[tokio::test]
 async fn when_a_task_has_ended_its_key_and_its_input_are_destroyed_everywhere() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     town.make_ready().await;
     let sealed = seal(&town, 1, 1).await;
     let input = town
@@ -126,7 +127,7 @@ async fn when_a_task_has_ended_its_key_and_its_input_are_destroyed_everywhere() 
 
 #[tokio::test]
 async fn a_key_that_arrives_after_the_end_is_not_kept() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     town.make_ready().await;
     let sealed = aureole_store::seal_input(task_id(1), INPUT).unwrap();
     town.submit(1, sealed.digest).await;
@@ -142,7 +143,7 @@ async fn a_key_that_arrives_after_the_end_is_not_kept() {
 
 #[tokio::test]
 async fn a_key_without_a_task_is_kept_for_a_grace_only() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let sealed = seal(&town, 1, 1).await;
     let keys = &town.member(1).keys;
     assert!(keys.sweep().await.unwrap().is_empty());
@@ -160,7 +161,7 @@ async fn a_key_without_a_task_is_kept_for_a_grace_only() {
 
 #[tokio::test]
 async fn a_key_that_cannot_be_destroyed_keeps_no_other() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let (first, second) = (seal(&town, 1, 1).await, seal(&town, 1, 2).await);
     let name = format!("vault/keys/{}.{}", task_id(1), first.digest);
     let file = town.member(1).dir.join(name);
@@ -178,7 +179,7 @@ async fn a_key_that_cannot_be_destroyed_keeps_no_other() {
 
 #[tokio::test]
 async fn upkeep_destroys_the_key_of_a_submission_that_never_came() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let (old, young) = (seal(&town, 1, 1).await, seal(&town, 1, 2).await);
     let name = format!("vault/keys/{}.{}", task_id(1), old.digest);
     let file = std::fs::File::open(town.member(1).dir.join(name)).unwrap();
@@ -197,7 +198,7 @@ async fn upkeep_destroys_the_key_of_a_submission_that_never_came() {
 
 #[tokio::test]
 async fn a_damaged_key_is_replaced_by_a_peers() {
-    let town = Town::of(2).await;
+    let town = BlobCluster::of(2).await;
     let sealed = seal(&town, 1, 1).await;
     let name = format!("vault/keys/{}.{}", task_id(1), sealed.digest);
     std::fs::write(town.member(2).dir.join(&name), b"short").unwrap();
@@ -216,7 +217,7 @@ async fn a_damaged_key_is_replaced_by_a_peers() {
 
 #[tokio::test]
 async fn a_vault_that_fails_is_an_error() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     std::fs::remove_dir_all(town.member(1).dir.join("vault/tmp")).unwrap();
     let sealed = town
         .member(1)

@@ -1,5 +1,5 @@
-//! The log on several members: tiles that are missing come from another, checkpoints are signed by
-//! whoever leads and only where they continue what was signed.
+//! The log of proofs on several members: missing tiles are fetched from a peer, and the leader
+//! signs a checkpoint only if it extends the previous one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,12 +9,12 @@ use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::{Acceptance, Command, Completion, Digest, Salt, Timings, WorkerId};
 use aureole_receipts::{Checkpoint, Head, Log, SignerKey, Tree, audit, verify_consistency};
 
-use crate::town::{Member, Town, task_id, until};
+use crate::town::{Member, BlobCluster, task_id, until};
 
 const ORIGIN: &str = "log.example";
 
 /// Has every member accept a proof of each of these tasks.
-async fn accept(town: &mut Town, tasks: std::ops::RangeInclusive<u8>) {
+async fn accept(town: &mut BlobCluster, tasks: std::ops::RangeInclusive<u8>) {
     for task in tasks {
         town.submit(task, Digest::of(b"input")).await;
         let (worker, now) = (WorkerId::new("w").unwrap(), 1_000_002);
@@ -51,8 +51,8 @@ async fn accept(town: &mut Town, tasks: std::ops::RangeInclusive<u8>) {
     }
 }
 
-async fn town(members: u64, proofs: u8) -> Town {
-    let mut town = Town::of(members).await;
+async fn town(members: u64, proofs: u8) -> BlobCluster {
+    let mut town = BlobCluster::of(members).await;
     town.make_ready().await;
     accept(&mut town, 1..=proofs).await;
     town
@@ -149,7 +149,7 @@ async fn a_tile_that_cannot_be_read_keeps_the_log() {
     std::fs::remove_file(&tile).unwrap();
     // Which opens and cannot be read, by root neither.
     std::fs::create_dir(&tile).unwrap();
-    // Nobody is there to fill what would be forgotten.
+    // No other member is left to refill what would be dropped.
     town.stop(1).await;
     let keeper = keep(town.member(2));
     accept(&mut town, 5..=5).await;
@@ -175,7 +175,7 @@ async fn a_member_without_others_writes_no_snapshot_before_a_leaf_that_it_lacks(
 async fn a_member_without_others_makes_lost_tiles_anew_and_names_leaves_that_must_be_put_back() {
     let mut town = town(1, 5).await;
     town.member(1).coordinator.compact().await.unwrap();
-    let at = |town: &Town, name: &str| town.receipts_of(1).join(name);
+    let at = |town: &BlobCluster, name: &str| town.receipts_of(1).join(name);
     // The entries are gone with the snapshot: only what is on disk can bring the leaves.
     town.stop(1).await;
     for name in ["frontier", "tile/0/000.p/5"] {

@@ -6,11 +6,11 @@ use std::time::Instant;
 use aureole_ledger::Digest;
 use aureole_store::{Blobs, DepotError};
 
-use crate::town::{PUT, Town, until};
+use crate::town::{PUT, BlobCluster, until};
 
 #[tokio::test]
 async fn a_put_is_on_a_majority_when_it_returns_and_soon_on_all() {
-    let town = Town::of(3).await;
+    let town = BlobCluster::of(3).await;
     let digest = town.member(2).replicated.put("bytes".into()).await.unwrap();
     let holders = town.holders(&digest).await;
     assert!(holders.contains(&2) && holders.len() >= 2, "{holders:?}");
@@ -22,7 +22,7 @@ async fn a_put_is_on_a_majority_when_it_returns_and_soon_on_all() {
 
 #[tokio::test]
 async fn one_of_three_down_hinders_no_put_and_two_hinder_all() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     town.stop(3).await;
     let put = |bytes: &'static str| town.member(1).replicated.put(bytes.into());
     let digest = put("with two").await.unwrap();
@@ -68,7 +68,7 @@ async fn one_of_three_down_hinders_no_put_and_two_hinder_all() {
 
 #[tokio::test]
 async fn a_group_of_one_needs_nobody() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let digest = town.member(1).replicated.put("bytes".into()).await.unwrap();
     assert_eq!(town.holders(&digest).await, [1]);
     assert!(
@@ -83,7 +83,7 @@ async fn a_group_of_one_needs_nobody() {
 
 #[tokio::test]
 async fn a_full_disk_counts_for_nothing() {
-    let town = Town::of(3).await;
+    let town = BlobCluster::of(3).await;
     let fill = |id: u64| town.member(id).gauge.0.store(0, Ordering::SeqCst);
     fill(2);
     let digest = town
@@ -114,7 +114,7 @@ async fn a_full_disk_counts_for_nothing() {
 
 #[tokio::test]
 async fn a_member_asks_the_others_before_it_says_no() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     let digest = town
         .member(1)
         .replicated
@@ -144,7 +144,7 @@ async fn a_member_asks_the_others_before_it_says_no() {
 
 #[tokio::test]
 async fn the_largest_blobs_travel_in_parts() {
-    let town = Town::of(3).await;
+    let town = BlobCluster::of(3).await;
     let bytes: Vec<u8> = (0..9_000_001_u32).map(|at| (at % 253) as u8).collect();
     let digest = town
         .member(1)

@@ -1,5 +1,5 @@
-//! The list of what the ledger refers to leaves nothing out: every digest that stands in a record
-//! is in it, but for those that are known to name no blob.
+//! The ledger's list of referenced blobs is complete: it has every digest in any record, except
+//! those known not to name a blob.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use aureole_ledger::{
 };
 use serde_json::Value;
 
-use crate::town::{Town, task_id};
+use crate::town::{BlobCluster, task_id};
 
 /// Fields whose digest is no blob's.
 const NO_BLOBS: [&str; 5] = ["key_digest", "key", "request", "idempotency", "salt"];
@@ -65,7 +65,7 @@ fn referenced(state: &State) -> BTreeSet<Digest> {
 
 #[tokio::test]
 async fn every_blob_that_a_record_names_is_referred_to() {
-    let mut town = Town::of(1).await;
+    let mut town = BlobCluster::of(1).await;
     town.make_ready().await;
     let mut state = town.member(1).coordinator.read(State::clone);
     let circuit = CircuitId::of(&Digest::of(b"component"), &Digest::of(b"params"));

@@ -1,21 +1,21 @@
-//! What the ledger calls for is brought back: after a lost disk, after rot.
+//! Blobs that the ledger refers to are restored after a lost disk and after corruption.
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_ledger::Digest;
 use aureole_store::{Blobs, DepotError};
 
-use crate::town::{Town, channel, until};
+use crate::town::{BlobCluster, channel, until};
 
 /// Puts a blob that one member is about to lose.
-async fn precious(town: &Town) -> Digest {
+async fn precious(town: &BlobCluster) -> Digest {
     let put = town.member(1).replicated.put("precious bytes".into());
     put.await.unwrap()
 }
 
 #[tokio::test]
 async fn a_member_that_lost_its_disk_gets_everything_back() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     let mut named = town.make_ready().await;
     let sealed = town
         .member(1)
@@ -65,7 +65,7 @@ async fn a_member_that_lost_its_disk_gets_everything_back() {
 
 #[tokio::test]
 async fn what_an_event_names_is_pulled_without_waiting_for_a_round() {
-    let mut town = Town::of(2).await;
+    let mut town = BlobCluster::of(2).await;
     let keeper = town.member(2).keep();
     let named = town.make_ready().await;
     let local = town.member(2).replicated.local().clone();
@@ -78,7 +78,7 @@ async fn what_an_event_names_is_pulled_without_waiting_for_a_round() {
 
 #[tokio::test]
 async fn a_flipped_bit_is_never_served_and_is_mended_when_it_is_met() {
-    let town = Town::of(3).await;
+    let town = BlobCluster::of(3).await;
     let digest = precious(&town).await;
     until("on all disks", async || {
         town.holders(&digest).await.len() == 3
@@ -104,7 +104,7 @@ async fn a_flipped_bit_is_never_served_and_is_mended_when_it_is_met() {
 
 #[tokio::test]
 async fn rot_that_nobody_met_is_found_by_rereading() {
-    let town = Town::of(2).await;
+    let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     town.member(2).flip(&digest);
     let keeper = town.member(2).keep();
@@ -119,7 +119,7 @@ async fn rot_that_nobody_met_is_found_by_rereading() {
 
 #[tokio::test]
 async fn what_a_bad_sector_has_taken_comes_from_another_member() {
-    let town = Town::of(2).await;
+    let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     let file = town.member(2).file_of(&digest);
     // Opens, and answers a read as a bad sector does.
@@ -145,7 +145,7 @@ async fn what_a_bad_sector_has_taken_comes_from_another_member() {
 
 #[tokio::test]
 async fn rot_on_every_disk_is_an_error_and_not_an_answer() {
-    let town = Town::of(2).await;
+    let town = BlobCluster::of(2).await;
     let digest = precious(&town).await;
     town.member(1).flip(&digest);
     town.member(2).flip(&digest);
@@ -166,7 +166,7 @@ async fn rot_on_every_disk_is_an_error_and_not_an_answer() {
 
 #[tokio::test]
 async fn a_full_disk_is_not_filled_further_by_repairs() {
-    let mut town = Town::of(2).await;
+    let mut town = BlobCluster::of(2).await;
     let gauge = std::sync::Arc::clone(&town.member(2).gauge);
     let named = town.make_ready().await;
     let local = town.member(2).replicated.local().clone();
@@ -189,7 +189,7 @@ async fn a_full_disk_is_not_filled_further_by_repairs() {
 
 #[tokio::test]
 async fn a_member_that_cannot_look_at_its_disk_says_that_it_lacks_everything() {
-    let mut town = Town::of(2).await;
+    let mut town = BlobCluster::of(2).await;
     let named = town.make_ready().await;
     let file = town.member(2).file_of(&named[0]);
     let folder = file.parent().unwrap();
@@ -206,7 +206,7 @@ async fn a_member_that_cannot_look_at_its_disk_says_that_it_lacks_everything() {
 
 #[tokio::test]
 async fn the_key_of_a_live_task_that_nobody_has_is_missing() {
-    let mut town = Town::of(2).await;
+    let mut town = BlobCluster::of(2).await;
     town.make_ready().await;
     let task = crate::town::task_id(1);
     let sealed = town.member(1).keys.seal(task, secret()).await.unwrap();

@@ -1,5 +1,5 @@
-//! Members that replicate blobs and keys among each other. Each has a ledger of its own, which is
-//! told the same commands: how ledgers agree is another test's business.
+//! A test cluster whose members replicate blobs and keys. Each member has its own ledger and gets
+//! the same commands; other tests cover consensus.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -46,7 +46,7 @@ struct Tcp;
 
 /// Verifies nothing.
 #[derive(Debug)]
-struct Nobody;
+struct NullVerifier;
 
 /// A running member.
 pub(crate) struct Member {
@@ -63,7 +63,7 @@ pub(crate) struct Member {
 }
 
 /// The members.
-pub(crate) struct Town {
+pub(crate) struct BlobCluster {
     pub(crate) dir: TempDir,
     pub(crate) members: BTreeMap<u64, Member>,
     addresses: Arc<Mutex<BTreeMap<u64, String>>>,
@@ -89,7 +89,7 @@ impl Dial for Tcp {
 }
 
 #[tonic::async_trait]
-impl Verifier for Nobody {
+impl Verifier for NullVerifier {
     fn build(&self) -> &str {
         "a test"
     }
@@ -117,7 +117,7 @@ pub(crate) fn channel(address: &str) -> Channel {
     Tcp.channel(address).unwrap()
 }
 
-impl Town {
+impl BlobCluster {
     pub(crate) async fn of(members: u64) -> Self {
         let mut town = Self {
             dir: tempfile::tempdir().unwrap(),
@@ -163,7 +163,7 @@ impl Town {
         let coordinator = Coordinator::start(
             Config::new(id, dir.join("raft")),
             Arc::new(replicated.clone()),
-            Arc::new(Nobody),
+            Arc::new(NullVerifier),
             Arc::new(keys.clone()),
             Arc::new(SystemClock::default()),
             Arc::new(DialNothing),

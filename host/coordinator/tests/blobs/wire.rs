@@ -1,4 +1,4 @@
-//! The services take what is well-formed and refuse the rest.
+//! The replication services accept well-formed requests and refuse the rest.
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
@@ -11,9 +11,9 @@ use std::sync::atomic::Ordering;
 use tonic::Code;
 use tonic::transport::Channel;
 
-use crate::town::{Town, channel};
+use crate::town::{BlobCluster, channel};
 
-fn client(town: &Town, member: u64) -> BlobsClient<Channel> {
+fn client(town: &BlobCluster, member: u64) -> BlobsClient<Channel> {
     BlobsClient::new(channel(&town.member(member).address()))
 }
 
@@ -27,14 +27,14 @@ fn part(digest: &Digest, offset: u64, length: u64) -> v1::GetBlobRequest {
 
 #[tokio::test]
 async fn a_worker_puts_on_a_majority_and_gets_from_whoever_it_asks() {
-    let town = Town::of(3).await;
+    let town = BlobCluster::of(3).await;
     let bytes = Bytes::from(vec![7; 600_000]);
     let digest = Digest::of(&bytes);
     let messages = transfer::put_messages(digest.as_bytes(), &bytes);
     client(&town, 1).put(messages).await.unwrap();
     assert!(town.holders(&digest).await.len() >= 2);
     for member in [1, 2, 3] {
-        // Whoever lacks it pulls it first.
+        // A member that lacks the blob pulls it first.
         town.member(member)
             .replicated
             .local()
@@ -61,7 +61,7 @@ async fn a_worker_puts_on_a_majority_and_gets_from_whoever_it_asks() {
 
 #[tokio::test]
 async fn bytes_that_are_not_those_announced_are_refused() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let (digest, wrong) = (Digest::of(b"right"), Bytes::from_static(b"wrong"));
     let put = async |messages: Vec<v1::PutBlobRequest>| {
         let sent = client(&town, 1).put(futures::stream::iter(messages)).await;
@@ -97,7 +97,7 @@ async fn bytes_that_are_not_those_announced_are_refused() {
 
 #[tokio::test]
 async fn what_is_no_digest_task_or_key_is_refused() {
-    let town = Town::of(1).await;
+    let town = BlobCluster::of(1).await;
     let mut blobs = client(&town, 1);
     let short = v1::GetBlobRequest::default();
     assert_eq!(
@@ -135,7 +135,7 @@ async fn what_is_no_digest_task_or_key_is_refused() {
 
 #[tokio::test]
 async fn a_refusal_carries_the_stable_code() {
-    let mut town = Town::of(3).await;
+    let mut town = BlobCluster::of(3).await;
     let bytes = Bytes::from_static(b"bytes");
     let messages = || transfer::put_messages(Digest::of(&bytes).as_bytes(), &bytes);
     town.member(1).gauge.0.store(0, Ordering::SeqCst);

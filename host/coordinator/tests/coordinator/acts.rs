@@ -1,4 +1,4 @@
-//! What is done to the cluster stands on the trail, under the name of whoever had it done.
+//! Administrative acts on the cluster are recorded on the trail, under the caller's name.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -43,9 +43,9 @@ fn acts(member: &Coordinator) -> Vec<(String, Act)> {
 
 /// Counts the errors that are told of acts.
 #[derive(Clone, Default)]
-struct Complaints(Arc<AtomicUsize>);
+struct ErrorCounter(Arc<AtomicUsize>);
 
-impl Subscriber for Complaints {
+impl Subscriber for ErrorCounter {
     fn enabled(&self, _: &Metadata<'_>) -> bool {
         true
     }
@@ -156,7 +156,7 @@ async fn only_a_member_says_whose_act_it_is() {
 #[tokio::test]
 async fn an_act_that_the_trail_does_not_take_is_logged() {
     let node = Node::new().await;
-    let complaints = Complaints::default();
+    let complaints = ErrorCounter::default();
     let _heard = tracing::subscriber::set_default(complaints.clone());
     let signed = |bytes| Act::CertificateSigned {
         name: "w".repeat(bytes),

@@ -1,4 +1,4 @@
-//! Results: looked at before they are believed.
+//! Workers' results are checked before they are accepted.
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::complete_request::Result as Wire;

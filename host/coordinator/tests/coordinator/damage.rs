@@ -1,4 +1,5 @@
-//! Folders that are damaged, or another's: the member does not start, and says what to do.
+//! A member whose folder is damaged or belongs to another member refuses to start and says what to
+//! do.
 
 use aureole_coordinator::{Founding, LogError, StartError};
 

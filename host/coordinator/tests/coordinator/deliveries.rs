@@ -1,5 +1,5 @@
-//! Leases whose input's key has to be looked for: they hold up nobody else, and come too late for
-//! nobody.
+//! A slow lookup of an input's key delays no other lease, and a lease that ends during the lookup
+//! is not delivered.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What each member's disk lacks, as the status of the group tells it.
+//! The group's status reports what is missing from each member's disk.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -73,7 +73,7 @@ async fn a_member_that_has_read_nothing_yet_does_not_say_that_it_has_everything(
     for id in 1..=3 {
         group.stop(id).await;
     }
-    // Its log is whole, but it has read none of it: nobody has told it what is committed.
+    // Its log is complete but not applied: no leader has told it what is committed.
     group.start(1).await;
     let keeper = keep(&group, 1);
     let mut upkeep = keeper.upkeep();

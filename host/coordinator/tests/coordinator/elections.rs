@@ -41,7 +41,7 @@ async fn any_member_that_has_caught_up_shows_what_was_acknowledged_before() {
     for id in 1..=3 {
         group.stop(id).await;
     }
-    // Its log is whole, but it has read none of it: nobody has told it what is committed.
+    // Its log is complete but not applied: no leader has told it what is committed.
     let alone = group.start(1).await;
     assert!(alone.caught_up().await.is_err());
     group.start(2).await;
@@ -159,7 +159,7 @@ async fn a_leader_without_a_majority_acknowledges_and_shows_nothing() {
     group.submit(numbered(1)).await;
     let old = group.leader().await;
     group.isolate(old.id());
-    // Nobody hears of it: it must not say that it is done.
+    // No other member receives the proposal, so the old leader must not acknowledge it.
     let lost = try_submit(&old, numbered(2)).await.unwrap_err();
     assert!(
         matches!(

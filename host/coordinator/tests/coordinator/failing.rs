@@ -1,8 +1,8 @@
-//! A disk that fails: the leader whose writes are refused by the system stops, acknowledges nothing
-//! more, and is brought up to date when it is started on a disk that works.
+//! A failing disk: a leader whose writes fail stops, acknowledges nothing more, and catches up when
+//! restarted on a working disk.
 //!
-//! The leader is a process of its own under a limit of the size of files (`RLIMIT_FSIZE`), which any
-//! Unix has and which needs no rights; the other members are in this one.
+//! The leader is a separate process with a file size limit (`RLIMIT_FSIZE`), which any Unix has and
+//! which needs no privileges. The other members run in the test's process.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader};
@@ -14,7 +14,7 @@ use aureole_ledger::Outcome;
 use aureole_store::Depot;
 use rustix::process::{Resource, Rlimit, setrlimit};
 
-use crate::group::{Ahead, Group, Wires, numbered, serve, try_submit, until};
+use crate::group::{SkewedClock, Group, Wires, numbered, serve, try_submit, until};
 use crate::kit::make_ready;
 
 /// Names the folder to the child.
@@ -93,7 +93,7 @@ async fn child(dir: &Path, founders: BTreeMap<u64, String>) -> Coordinator {
     config.address = founders[&CHILD].clone();
     config.founding = Founding::Founders(founders);
     let depot = Depot::open(&dir.join("depot-of-the-child")).unwrap();
-    let (clock, wires) = (Ahead::default(), Wires::default());
+    let (clock, wires) = (SkewedClock::default(), Wires::default());
     let served = serve(config, depot, address, clock, wires, |_| {}).await;
     let (member, _served) = served.unwrap();
     member

@@ -54,20 +54,20 @@ struct Wire {
 
 /// A machine's clocks, of which the wall clock is ahead.
 #[derive(Debug, Default)]
-pub(crate) struct Ahead {
+pub(crate) struct SkewedClock {
     clocks: SystemClock,
     by_ms: Millis,
 }
 
 /// A member's place: it may be running or not.
-pub(crate) struct Seat {
+pub(crate) struct MemberSlot {
     pub(crate) address: SocketAddr,
     running: Option<(Coordinator, CancellationToken)>,
 }
 
 /// A group and what it stands on.
 pub(crate) struct Group {
-    pub(crate) seats: BTreeMap<u64, Seat>,
+    pub(crate) seats: BTreeMap<u64, MemberSlot>,
     pub(crate) wires: Wires,
     pub(crate) dir: TempDir,
     /// Snapshots that went over the wires.
@@ -155,7 +155,7 @@ impl AsyncWrite for Wire {
     }
 }
 
-impl Clock for Ahead {
+impl Clock for SkewedClock {
     fn read(&self) -> Reading {
         let reading = self.clocks.read();
         Reading {
@@ -183,7 +183,7 @@ impl Group {
         group
     }
 
-    /// Seats of a group that nobody sits on yet.
+    /// Creates the slots of a group without starting any member.
     pub(crate) async fn seated(members: u64, snapshot_every: u64) -> Self {
         let mut group = Self {
             seats: BTreeMap::new(),
@@ -205,7 +205,7 @@ impl Group {
     /// Makes a seat with an address of its own.
     pub(crate) async fn seat(&mut self, id: u64) -> String {
         let address = SocketAddr::from(([127, 0, 0, 1], free_port().unwrap()));
-        let seat = Seat {
+        let seat = MemberSlot {
             address,
             running: None,
         };
@@ -247,9 +247,9 @@ impl Group {
                 count.fetch_add(1, Ordering::SeqCst);
             }
         };
-        let clock = Ahead {
+        let clock = SkewedClock {
             by_ms: self.ahead_ms.get(&id).copied().unwrap_or_default(),
-            ..Ahead::default()
+            ..SkewedClock::default()
         };
         let wires = self.wires.clone();
         let (coordinator, stop) = serve(config, depot, address, clock, wires, asked).await?;
@@ -309,7 +309,7 @@ impl Group {
         found.await
     }
 
-    /// Proposes a submission to whoever leads until it is acknowledged.
+    /// Proposes a submission to the current leader until it is acknowledged.
     pub(crate) async fn submit(&self, task: TaskId) {
         until("an acknowledgement", || async {
             for (_, member) in self.running() {
@@ -350,7 +350,7 @@ pub(crate) async fn serve(
     config: Config,
     depot: Depot,
     address: SocketAddr,
-    clock: Ahead,
+    clock: SkewedClock,
     wires: Wires,
     asked: impl Fn(&str) + Clone + Send + Sync + 'static,
 ) -> Result<(Coordinator, CancellationToken), StartError> {
@@ -375,7 +375,7 @@ pub(crate) async fn serve(
         }))
         .add_service(coordinator.raft_service())
         .add_service(coordinator.members_service());
-    // On the address before this returns: whoever is started can be added.
+    // Listen before returning, so that a started member can be added at once.
     let incoming = until("the address of a member that just stopped", || async {
         let _on_raft = coordinator.raft_runtime().enter();
         TcpIncoming::bind(address).ok()

@@ -10,7 +10,7 @@ use aureole_coordinator::{Clock, Coordinator, DialNothing, SystemClock};
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::Depot;
 
-use crate::kit::{Nobody, config, make_ready, submit};
+use crate::kit::{NullVerifier, config, make_ready, submit};
 
 /// Names the folder to a child of the test below.
 const FOLDER: &str = "AUREOLE_TEST_KILL_FOLDER";
@@ -27,8 +27,8 @@ async fn open(dir: &Path) -> Coordinator {
     Coordinator::start(
         config,
         depot.into(),
-        Arc::new(Nobody),
-        Arc::new(Nobody),
+        Arc::new(NullVerifier),
+        Arc::new(NullVerifier),
         clock,
         Arc::new(DialNothing),
     )

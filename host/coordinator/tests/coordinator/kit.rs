@@ -1,5 +1,5 @@
-//! A coordinator in a temporary folder, a clock that stands still, a worker by hand and a verifier
-//! that says what it is told.
+//! Test helpers: a coordinator in a temporary folder, a manual clock, a worker driven by the test
+//! and a scripted verifier.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -29,14 +29,14 @@ pub(crate) const KEY: [u8; 32] = [0x5e; 32];
 
 /// Clocks that move when they are told.
 #[derive(Debug)]
-pub(crate) struct Hands {
-    /// Milliseconds on the stopwatch, and on the wall clock as long as nobody sets it.
+pub(crate) struct ManualClock {
+    /// Milliseconds on the monotonic clock, and on the wall clock until a test sets that.
     passed: AtomicU64,
     /// What the wall clock was set by.
     set: AtomicI64,
 }
 
-impl Hands {
+impl ManualClock {
     pub(crate) fn pass(&self, time: Duration) {
         self.passed
             .fetch_add(u64::try_from(time.as_millis()).unwrap(), Ordering::SeqCst);
@@ -48,7 +48,7 @@ impl Hands {
     }
 }
 
-impl Clock for Hands {
+impl Clock for ManualClock {
     fn read(&self) -> Reading {
         let passed = self.passed.load(Ordering::SeqCst);
         Reading {
@@ -135,12 +135,12 @@ pub(crate) type Client = WorkersClient<WorkersServer<WorkersService>>;
 /// A coordinator and what it stands on.
 pub(crate) struct Node {
     pub(crate) coordinator: Coordinator,
-    pub(crate) clock: Arc<Hands>,
+    pub(crate) clock: Arc<ManualClock>,
     pub(crate) depot: Depot,
     pub(crate) dir: TempDir,
 }
 
-/// Looks at the clock often: the clock of these tests moves by itself to nobody's notice.
+/// Polls the clock often: the clock of these tests advances without waking any timer.
 pub(crate) fn config(dir: &Path) -> Config {
     let mut config = Config::new(1, dir.join("raft"));
     config.lease = LEASE;
@@ -148,14 +148,14 @@ pub(crate) fn config(dir: &Path) -> Config {
     config
 }
 
-pub(crate) async fn start(config: Config, depot: Depot, clock: Arc<Hands>) -> Coordinator {
+pub(crate) async fn start(config: Config, depot: Depot, clock: Arc<ManualClock>) -> Coordinator {
     start_with(config, depot, clock, Arc::new(Keys)).await
 }
 
 async fn start_with(
     config: Config,
     depot: Depot,
-    clock: Arc<Hands>,
+    clock: Arc<ManualClock>,
     keys: Arc<dyn InputKeys>,
 ) -> Coordinator {
     Coordinator::start(
@@ -188,7 +188,7 @@ impl Node {
 
     async fn made(change: impl FnOnce(&mut Config), keys: Arc<dyn InputKeys>) -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let clock = Arc::new(Hands {
+        let clock = Arc::new(ManualClock {
             passed: AtomicU64::new(10_000_000),
             set: AtomicI64::new(0),
         });
@@ -489,10 +489,10 @@ pub(crate) fn attempt(task: u8, attempt: u32) -> v1::AttemptId {
 
 /// Verifies nothing and has no keys: for coordinators without workers.
 #[derive(Debug)]
-pub(crate) struct Nobody;
+pub(crate) struct NullVerifier;
 
 #[tonic::async_trait]
-impl Verifier for Nobody {
+impl Verifier for NullVerifier {
     fn build(&self) -> &str {
         "a test"
     }
@@ -515,7 +515,7 @@ impl Verifier for Nobody {
 }
 
 #[tonic::async_trait]
-impl InputKeys for Nobody {
+impl InputKeys for NullVerifier {
     async fn key(&self, _task: TaskId, _input: Digest) -> Result<Option<[u8; 32]>, KeyError> {
         Ok(None)
     }

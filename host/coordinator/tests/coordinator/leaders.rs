@@ -1,4 +1,5 @@
-//! Workers and a group of several members: whom they are sent to, and what a change of leader leaves.
+//! Workers with a group of several members: redirection to the leader, and what survives a change
+//! of leader.
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::workers_client::WorkersClient;

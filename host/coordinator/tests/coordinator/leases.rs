@@ -316,7 +316,7 @@ async fn a_member_whose_clock_is_behind_the_facts_goes_on_from_them() {
     node.clock.set(-3_600_000);
     let node = node.restart().await;
     assert!(node.coordinator.now() >= known);
-    // The new reign renews what it inherits; nobody knows at which moment.
+    // The new leader renews the leases that it inherits, at a moment that the test cannot know.
     for _ in 0..3 * LEASE.as_secs() {
         node.clock.pass(Duration::from_secs(1));
         let queued = |view: &aureole_coordinator::TaskView| view.task.phase() == TaskPhase::Queued;

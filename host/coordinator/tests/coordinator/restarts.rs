@@ -1,4 +1,4 @@
-//! Restarts: the same facts by snapshot and log, and a folder is one coordinator's.
+//! Restarts: snapshot and log restore the same state, and a folder belongs to one coordinator.
 
 use std::sync::Arc;
 
@@ -70,8 +70,8 @@ fn an_abrupt_end_loses_nothing_that_was_acknowledged() {
         aureole_coordinator::Coordinator::start(
             config(dir.path()),
             depot.clone().into(),
-            Arc::new(crate::kit::Nobody),
-            Arc::new(crate::kit::Nobody),
+            Arc::new(crate::kit::NullVerifier),
+            Arc::new(crate::kit::NullVerifier),
             Arc::clone(&clock) as Arc<dyn aureole_coordinator::Clock>,
             Arc::new(aureole_coordinator::DialNothing),
         )
@@ -103,8 +103,8 @@ async fn a_folder_in_use_is_refused() {
     let error = aureole_coordinator::Coordinator::start(
         config(node.dir.path()),
         node.depot.clone().into(),
-        Arc::new(crate::kit::Nobody),
-        Arc::new(crate::kit::Nobody),
+        Arc::new(crate::kit::NullVerifier),
+        Arc::new(crate::kit::NullVerifier),
         Arc::clone(&node.clock) as Arc<dyn aureole_coordinator::Clock>,
         Arc::new(aureole_coordinator::DialNothing),
     )
@@ -132,8 +132,8 @@ async fn a_damaged_snapshot_stops_the_start() {
     let error = aureole_coordinator::Coordinator::start(
         config(node.dir.path()),
         node.depot.clone().into(),
-        Arc::new(crate::kit::Nobody),
-        Arc::new(crate::kit::Nobody),
+        Arc::new(crate::kit::NullVerifier),
+        Arc::new(crate::kit::NullVerifier),
         Arc::clone(&node.clock) as Arc<dyn aureole_coordinator::Clock>,
         Arc::new(aureole_coordinator::DialNothing),
     )

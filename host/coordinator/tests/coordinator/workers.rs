@@ -1,4 +1,4 @@
-//! Workers as the leader knows them: one process a name, what they have, and whom not to trust.
+//! The leader's view of workers: one process per name, their resources, and untrusted workers.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Who is let in, for what, how often: the whole table, each role and no key at all.
+//! Authentication, authorization and rate limits: every route, with each role and without a key.
 
 use std::{net::IpAddr, num::NonZeroU32};
 

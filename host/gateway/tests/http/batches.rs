@@ -1,4 +1,4 @@
-//! Many at once: submissions and verifications, and what their keys mean.
+//! Batches of submissions and verifications, and their idempotency keys.
 
 use aureole_api::rest::{BATCH_PROOFS_MAX, BATCH_TASKS_MAX};
 use base64::{Engine as _, prelude::BASE64_STANDARD};

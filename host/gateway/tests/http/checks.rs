@@ -1,4 +1,4 @@
-//! Having an input checked against a circuit.
+//! Checking an input against a circuit.
 
 use aureole_client::rest::CheckRequest;
 use serde_json::json;

@@ -1,5 +1,5 @@
-//! The console's files: each served as what it is, under a strict policy, complete, and with nothing in
-//! them that the policy forbids or that would be fetched from elsewhere.
+//! The console's files: all are served, with the right media type and a strict content security
+//! policy. None contains anything that the policy forbids or that loads from another origin.
 
 use std::{collections::BTreeSet, fs, path::Path};
 

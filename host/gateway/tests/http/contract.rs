@@ -1,4 +1,4 @@
-//! Every answer that any test of this binary gets is one that the OpenAPI document promises.
+//! Checks every response in this test binary against the OpenAPI document.
 
 use std::sync::LazyLock;
 

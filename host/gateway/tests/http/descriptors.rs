@@ -1,4 +1,4 @@
-//! What the descriptors of the public API say of its messages and methods.
+//! Reads the messages and methods of the public API from its protobuf descriptors.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Server-sent events: what is told, to how many, and to whom not.
+//! Server-sent events: their contents, the limit on subscribers, and access control.
 
 use std::time::{Duration, Instant};
 

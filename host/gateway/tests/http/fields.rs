@@ -1,4 +1,4 @@
-//! What REST takes and shows gRPC does too, field by field.
+//! gRPC accepts and returns the same fields as REST.
 
 use std::collections::BTreeSet;
 

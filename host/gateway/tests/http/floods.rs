@@ -1,5 +1,5 @@
-//! HTTP/2 by hand: floods of frames that cost the sender less than the reader, and what each is answered
-//! with while somebody else asks.
+//! Hand-written HTTP/2: floods of frames that cost the sender less than the receiver. Checks the
+//! gateway's reaction to each while another client sends requests.
 
 use std::{collections::BTreeMap, pin::pin, time::Duration};
 
@@ -26,7 +26,7 @@ const PING: u8 = 6;
 const GOAWAY: u8 = 7;
 const WINDOW: u8 = 8;
 const CONTINUATION: u8 = 9;
-/// A kind that the protocol does not have: whoever reads it skips it.
+/// A frame type that HTTP/2 does not define: receivers skip it.
 const UNKNOWN: u8 = 0xfa;
 
 const END_STREAM: u8 = 1;
@@ -42,7 +42,7 @@ const CALM: u32 = 11;
 
 /// What a peer was told until its connection ended.
 #[derive(Debug, Default)]
-struct Told {
+struct ReceivedFrames {
     /// Frames by their kind.
     frames: BTreeMap<u8, u32>,
     /// The gateway's settings by their number.
@@ -91,7 +91,7 @@ fn hasty() -> Config {
 }
 
 /// Sends frames once, then others over and over, and reads what comes until the gateway ends the connection.
-async fn flood(server: &Server, once: &[u8], again: &[u8]) -> Told {
+async fn flood(server: &Server, once: &[u8], again: &[u8]) -> ReceivedFrames {
     let (reader, mut writer) = server.connect().await.into_split();
     let opening = [PREFACE, &frame(SETTINGS, 0, 0, &[]), once].concat();
     let send = async {
@@ -102,11 +102,11 @@ async fn flood(server: &Server, once: &[u8], again: &[u8]) -> Told {
         // Dropped it would end our half, and the connection with it.
         writer
     };
-    let (_open, told) = tokio::join!(send, Told::read(BufReader::new(reader)));
+    let (_open, told) = tokio::join!(send, ReceivedFrames::read(BufReader::new(reader)));
     told
 }
 
-/// Runs a flood while somebody else asks, who is answered every time.
+/// Runs a flood while another client sends requests, all of which must be answered.
 async fn beside<T>(server: &Server, flood: impl Future<Output = T>) -> T {
     let ended = timeout(PATIENCE, async {
         let mut flood = pin!(flood);
@@ -122,9 +122,9 @@ async fn beside<T>(server: &Server, flood: impl Future<Output = T>) -> T {
     ended
 }
 
-// === impl Told ===
+// === impl ReceivedFrames ===
 
-impl Told {
+impl ReceivedFrames {
     /// Reads to the connection's end; a reset is one as good as another.
     async fn read(mut reader: impl AsyncRead + Unpin) -> Self {
         let mut told = Self::default();

@@ -1,4 +1,4 @@
-//! gRPC that no generated client would send: frames, heads and messages by hand.
+//! gRPC that no generated client would send: hand-written frames, headers and messages.
 
 use aureole_client::rest::TaskState;
 use bytes::Bytes;

@@ -32,9 +32,9 @@ pub(crate) async fn bare(server: &Server) -> Channel {
 
 /// Shows a key with every call.
 #[derive(Clone)]
-pub(crate) struct Shows(&'static str);
+pub(crate) struct KeyInterceptor(&'static str);
 
-impl Interceptor for Shows {
+impl Interceptor for KeyInterceptor {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         let key = format!("Bearer {}", self.0).parse().unwrap();
         request.metadata_mut().insert("authorization", key);
@@ -43,11 +43,11 @@ impl Interceptor for Shows {
 }
 
 /// A connection that shows a key with every call.
-pub(crate) async fn with(server: &Server, key: &'static str) -> InterceptedService<Channel, Shows> {
-    InterceptedService::new(bare(server).await, Shows(key))
+pub(crate) async fn with(server: &Server, key: &'static str) -> InterceptedService<Channel, KeyInterceptor> {
+    InterceptedService::new(bare(server).await, KeyInterceptor(key))
 }
 
-async fn channel(server: &Server) -> InterceptedService<Channel, Shows> {
+async fn channel(server: &Server) -> InterceptedService<Channel, KeyInterceptor> {
     with(server, KEY).await
 }
 
@@ -563,7 +563,7 @@ async fn a_key_opens_the_methods_of_its_role_and_no_other_and_without_one_none_i
         let wanted = ("access.unauthenticated", Code::Unauthenticated);
         assert_eq!(code(&status), wanted, "{nobody:?}");
     }
-    // The author's and the submitter's, and nobody else's.
+    // Only the author's and the submitter's submissions arrived.
     assert_eq!(server.house.0.borrow().submissions.len(), 2);
 }
 
@@ -743,7 +743,7 @@ async fn a_large_message_takes_from_the_budget_until_the_platform_has_it() {
     let refused = tasks.submit_task(large("leaves", None)).await.unwrap_err();
     assert_eq!(code(&refused), ("node.busy", Code::Unavailable));
     server.house.change(|facts| facts.let_go = true);
-    // From here on it waits for its task, and keeps nobody's message out.
+    // From here on the call waits for its task, and does not block other callers' messages.
     server.house.until(|facts| facts.waits == 1).await;
     tasks.submit_task(large("leaves", None)).await.unwrap();
     server.house.change(|facts| {

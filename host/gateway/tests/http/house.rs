@@ -1,4 +1,4 @@
-//! A platform in memory: it keeps what it is given and changes when a test says so.
+//! An in-memory fake platform: it records requests, and tests change its state.
 
 use std::{collections::BTreeMap, net::IpAddr, time::Duration};
 
@@ -84,7 +84,7 @@ pub(crate) struct Facts {
     /// Submissions that asked to be held, until all are let go.
     pub(crate) held: u32,
     pub(crate) let_go: bool,
-    /// Nobody tells of tasks, though they are taken.
+    /// Submissions are accepted, but reading a task fails.
     pub(crate) leaderless: bool,
     pub(crate) unready: bool,
     pub(crate) circuit_bytes: Option<Bytes>,
@@ -95,9 +95,9 @@ pub(crate) struct Facts {
 
 /// The platform.
 #[derive(Debug)]
-pub(crate) struct House(pub(crate) watch::Sender<Facts>);
+pub(crate) struct FakePlatform(pub(crate) watch::Sender<Facts>);
 
-/// What nobody has used.
+/// The usage of a tenant that has used nothing.
 fn usage(tenant: &TenantId) -> Usage {
     Usage {
         tenant: tenant.to_string(),
@@ -116,9 +116,9 @@ fn usage(tenant: &TenantId) -> Usage {
     }
 }
 
-// === impl House ===
+// === impl FakePlatform ===
 
-impl Default for House {
+impl Default for FakePlatform {
     fn default() -> Self {
         let mut facts = Facts::default();
         facts.tasks.insert(DONE.to_owned(), done(task(DONE)));
@@ -129,8 +129,8 @@ impl Default for House {
     }
 }
 
-impl House {
-    /// Changes what the house knows; whoever waits looks again.
+impl FakePlatform {
+    /// Changes the fake platform's state and wakes all waiters.
     pub(crate) fn change(&self, change: impl FnOnce(&mut Facts)) {
         self.0.send_modify(change);
     }
@@ -304,7 +304,7 @@ pub(crate) fn failed(task: Task) -> Task {
 }
 
 #[async_trait]
-impl Perform<PutPlugin> for House {
+impl Perform<PutPlugin> for FakePlatform {
     async fn perform(&self, _: &Caller, upload: PutPlugin) -> Result<(Plugin, bool), Problem> {
         let digest = Digest::of(&upload.component);
         let plugin = plugin(&digest, &upload.component);
@@ -318,7 +318,7 @@ impl Perform<PutPlugin> for House {
 }
 
 #[async_trait]
-impl Perform<ListPlugins> for House {
+impl Perform<ListPlugins> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListPlugins) -> Result<PluginList, Problem> {
         Ok(PluginList {
             plugins: self.0.borrow().plugins.values().cloned().collect(),
@@ -327,14 +327,14 @@ impl Perform<ListPlugins> for House {
 }
 
 #[async_trait]
-impl Perform<ListVersions> for House {
+impl Perform<ListVersions> for FakePlatform {
     async fn perform(&self, caller: &Caller, _: ListVersions) -> Result<PluginList, Problem> {
         self.perform(caller, ListPlugins).await
     }
 }
 
 #[async_trait]
-impl Perform<GetPlugin> for House {
+impl Perform<GetPlugin> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -363,7 +363,7 @@ impl Perform<GetPlugin> for House {
 }
 
 #[async_trait]
-impl Perform<GetCircuit> for House {
+impl Perform<GetCircuit> for FakePlatform {
     async fn perform(&self, _: &Caller, verb: GetCircuit) -> Result<Circuit, Problem> {
         let unknown = || Problem::new(codes::circuit::UNKNOWN, verb.circuit.to_string());
         (verb.circuit.to_string() == CIRCUIT)
@@ -373,7 +373,7 @@ impl Perform<GetCircuit> for House {
 }
 
 #[async_trait]
-impl Perform<DownloadCircuit> for House {
+impl Perform<DownloadCircuit> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -391,7 +391,7 @@ impl Perform<DownloadCircuit> for House {
 }
 
 #[async_trait]
-impl Perform<ListVerifyingKeys> for House {
+impl Perform<ListVerifyingKeys> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListVerifyingKeys) -> Result<VerifyingKeyList, Problem> {
         Ok(VerifyingKeyList {
             keys: vec![verifying_key("votes")],
@@ -401,7 +401,7 @@ impl Perform<ListVerifyingKeys> for House {
 }
 
 #[async_trait]
-impl Perform<GetVerifyingKey> for House {
+impl Perform<GetVerifyingKey> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -415,7 +415,7 @@ impl Perform<GetVerifyingKey> for House {
 }
 
 #[async_trait]
-impl Perform<GetCircuitKey> for House {
+impl Perform<GetCircuitKey> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -426,7 +426,7 @@ impl Perform<GetCircuitKey> for House {
 }
 
 #[async_trait]
-impl Perform<GetContract> for House {
+impl Perform<GetContract> for FakePlatform {
     async fn perform(&self, _: &Caller, _: GetContract) -> Result<Contract, Problem> {
         let digest = "ab".repeat(32);
         Ok(Contract {
@@ -448,7 +448,7 @@ impl Perform<GetContract> for House {
 }
 
 #[async_trait]
-impl Perform<SharePlugin> for House {
+impl Perform<SharePlugin> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -465,7 +465,7 @@ impl Perform<SharePlugin> for House {
 }
 
 #[async_trait]
-impl Perform<RetirePlugin> for House {
+impl Perform<RetirePlugin> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -486,7 +486,7 @@ impl Perform<RetirePlugin> for House {
 }
 
 #[async_trait]
-impl Perform<PutCircuit> for House {
+impl Perform<PutCircuit> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -518,7 +518,7 @@ impl Perform<PutCircuit> for House {
 }
 
 #[async_trait]
-impl Perform<CheckInput> for House {
+impl Perform<CheckInput> for FakePlatform {
     async fn perform(&self, caller: &Caller, check: CheckInput) -> Result<CheckReport, Problem> {
         let (circuit, wait) = (check.circuit, Duration::ZERO);
         self.perform(caller, GetCircuit { circuit, wait }).await?;
@@ -534,7 +534,7 @@ impl Perform<CheckInput> for House {
 }
 
 #[async_trait]
-impl Perform<PublishVerifyingKey> for House {
+impl Perform<PublishVerifyingKey> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -546,7 +546,7 @@ impl Perform<PublishVerifyingKey> for House {
 }
 
 #[async_trait]
-impl Perform<RevokeVerifyingKey> for House {
+impl Perform<RevokeVerifyingKey> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -557,7 +557,7 @@ impl Perform<RevokeVerifyingKey> for House {
 }
 
 #[async_trait]
-impl Perform<ListWorkers> for House {
+impl Perform<ListWorkers> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListWorkers) -> Result<WorkerList, Problem> {
         Ok(WorkerList {
             workers: vec![worker("w-1")],
@@ -566,7 +566,7 @@ impl Perform<ListWorkers> for House {
 }
 
 #[async_trait]
-impl Perform<TrustWorker> for House {
+impl Perform<TrustWorker> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -579,7 +579,7 @@ impl Perform<TrustWorker> for House {
 }
 
 #[async_trait]
-impl Perform<GetMe> for House {
+impl Perform<GetMe> for FakePlatform {
     async fn perform(&self, caller: &Caller, _: GetMe) -> Result<Me, Problem> {
         Ok(Me {
             tenant: caller.tenant.to_string(),
@@ -591,7 +591,7 @@ impl Perform<GetMe> for House {
 }
 
 #[async_trait]
-impl Perform<SubmitTask> for House {
+impl Perform<SubmitTask> for FakePlatform {
     async fn perform(&self, _: &Caller, submission: SubmitTask) -> Result<Task, Problem> {
         assert!(submission.input.get("panic").is_none(), "as the test asked");
         if submission.input.get("hold").is_some() {
@@ -615,7 +615,7 @@ impl Perform<SubmitTask> for House {
 }
 
 #[async_trait]
-impl Perform<GetTask> for House {
+impl Perform<GetTask> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -638,7 +638,7 @@ impl Perform<GetTask> for House {
 }
 
 #[async_trait]
-impl Perform<WatchTask> for House {
+impl Perform<WatchTask> for FakePlatform {
     async fn perform(
         &self,
         _: &Caller,
@@ -659,7 +659,7 @@ impl Perform<WatchTask> for House {
 }
 
 #[async_trait]
-impl Perform<ListTasks> for House {
+impl Perform<ListTasks> for FakePlatform {
     async fn perform(&self, _: &Caller, filter: ListTasks) -> Result<TaskPage, Problem> {
         self.change(|facts| facts.filters.push(filter));
         let tasks = self.0.borrow().tasks.values().rev().cloned().collect();
@@ -671,7 +671,7 @@ impl Perform<ListTasks> for House {
 }
 
 #[async_trait]
-impl Perform<ExplainTask> for House {
+impl Perform<ExplainTask> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -703,7 +703,7 @@ impl Perform<ExplainTask> for House {
 }
 
 #[async_trait]
-impl Perform<CancelTask> for House {
+impl Perform<CancelTask> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -725,7 +725,7 @@ impl Perform<CancelTask> for House {
 }
 
 #[async_trait]
-impl Perform<GetProof> for House {
+impl Perform<GetProof> for FakePlatform {
     async fn perform(&self, caller: &Caller, GetProof { task }: GetProof) -> Result<Blob, Problem> {
         let task = self.perform(caller, GetTask::now(task)).await?;
         let not_done = || Problem::new(codes::task::NOT_DONE, task.state.name());
@@ -739,7 +739,7 @@ impl Perform<GetProof> for House {
 }
 
 #[async_trait]
-impl Perform<VerifyProof> for House {
+impl Perform<VerifyProof> for FakePlatform {
     async fn perform(&self, _: &Caller, request: VerifyProof) -> Result<Verdict, Problem> {
         let valid = request.claim.proof == PROOF;
         self.change(|facts| facts.verifications.push(request.claim));
@@ -753,7 +753,7 @@ impl Perform<VerifyProof> for House {
 }
 
 #[async_trait]
-impl Perform<VerifyProofs> for House {
+impl Perform<VerifyProofs> for FakePlatform {
     async fn perform(&self, _: &Caller, batch: VerifyProofs) -> Result<Vec<Verdict>, Problem> {
         let verdicts = batch.claims.iter().map(|claim| {
             let valid = claim.proof == PROOF;
@@ -769,7 +769,7 @@ impl Perform<VerifyProofs> for House {
 }
 
 #[async_trait]
-impl Perform<GetReceipt> for House {
+impl Perform<GetReceipt> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -781,7 +781,7 @@ impl Perform<GetReceipt> for House {
 }
 
 #[async_trait]
-impl Perform<ReadLog> for House {
+impl Perform<ReadLog> for FakePlatform {
     async fn perform(&self, _: &Caller, read: ReadLog) -> Result<Blob, Problem> {
         let proof = |of, size: Option<u64>| {
             let proof = LogProof {
@@ -831,21 +831,21 @@ fn key(id: KeyId) -> Key {
 }
 
 #[async_trait]
-impl Perform<ListTenants> for House {
+impl Perform<ListTenants> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListTenants) -> Result<TenantList, Problem> {
         Ok(TenantList::default())
     }
 }
 
 #[async_trait]
-impl Perform<GetTenant> for House {
+impl Perform<GetTenant> for FakePlatform {
     async fn perform(&self, _: &Caller, get: GetTenant) -> Result<Tenant, Problem> {
         Ok(tenant(&get.tenant))
     }
 }
 
 #[async_trait]
-impl Perform<PutTenant> for House {
+impl Perform<PutTenant> for FakePlatform {
     async fn perform(&self, _: &Caller, put: PutTenant) -> Result<Tenant, Problem> {
         let shown = tenant(&put.tenant);
         self.change(|facts| facts.tenant_changes.push(put));
@@ -854,21 +854,21 @@ impl Perform<PutTenant> for House {
 }
 
 #[async_trait]
-impl Perform<GetUsage> for House {
+impl Perform<GetUsage> for FakePlatform {
     async fn perform(&self, _: &Caller, get: GetUsage) -> Result<Usage, Problem> {
         Ok(usage(&get.tenant))
     }
 }
 
 #[async_trait]
-impl Perform<ListApiKeys> for House {
+impl Perform<ListApiKeys> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListApiKeys) -> Result<KeyList, Problem> {
         Ok(KeyList::default())
     }
 }
 
 #[async_trait]
-impl Perform<CreateApiKey> for House {
+impl Perform<CreateApiKey> for FakePlatform {
     async fn perform(&self, _: &Caller, create: CreateApiKey) -> Result<CreatedKey, Problem> {
         self.change(|facts| facts.new_keys.push(create.clone()));
         Ok(match create.idempotency_key {
@@ -882,14 +882,14 @@ impl Perform<CreateApiKey> for House {
 }
 
 #[async_trait]
-impl Perform<RevokeApiKey> for House {
+impl Perform<RevokeApiKey> for FakePlatform {
     async fn perform(&self, _: &Caller, revoke: RevokeApiKey) -> Result<Key, Problem> {
         Ok(key(revoke.key))
     }
 }
 
 #[async_trait]
-impl Perform<ListActs> for House {
+impl Perform<ListActs> for FakePlatform {
     async fn perform(&self, _: &Caller, list: ListActs) -> Result<AuditTrail, Problem> {
         self.change(|facts| facts.lists_of_acts.push(list));
         Ok(AuditTrail::default())
@@ -897,14 +897,14 @@ impl Perform<ListActs> for House {
 }
 
 #[async_trait]
-impl Perform<GetOverview> for House {
+impl Perform<GetOverview> for FakePlatform {
     async fn perform(&self, _: &Caller, _: GetOverview) -> Result<Overview, Problem> {
         Ok(overview())
     }
 }
 
 #[async_trait]
-impl Platform for House {
+impl Platform for FakePlatform {
     async fn authenticate(&self, key: &KeyHash, client: IpAddr) -> Result<Option<Caller>, Problem> {
         self.change(|facts| facts.clients.push(client));
         let facts = self.0.borrow();
@@ -1005,7 +1005,7 @@ fn failure(value: Option<String>) -> Failure {
 }
 
 #[async_trait]
-impl Perform<CreateWebhook> for House {
+impl Perform<CreateWebhook> for FakePlatform {
     async fn perform(&self, _: &Caller, create: CreateWebhook) -> Result<Webhook, Problem> {
         let request = create.request;
         let webhook = Webhook {
@@ -1030,7 +1030,7 @@ impl Perform<CreateWebhook> for House {
 }
 
 #[async_trait]
-impl Perform<ListWebhooks> for House {
+impl Perform<ListWebhooks> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListWebhooks) -> Result<WebhookList, Problem> {
         let webhooks = self.0.borrow().webhooks.values().cloned().collect();
         Ok(WebhookList { webhooks })
@@ -1038,7 +1038,7 @@ impl Perform<ListWebhooks> for House {
 }
 
 #[async_trait]
-impl Perform<GetWebhook> for House {
+impl Perform<GetWebhook> for FakePlatform {
     async fn perform(&self, _: &Caller, get: GetWebhook) -> Result<Webhook, Problem> {
         let known = self
             .0
@@ -1051,7 +1051,7 @@ impl Perform<GetWebhook> for House {
 }
 
 #[async_trait]
-impl Perform<DeleteWebhook> for House {
+impl Perform<DeleteWebhook> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -1064,7 +1064,7 @@ impl Perform<DeleteWebhook> for House {
 }
 
 #[async_trait]
-impl Perform<RotateWebhookSecret> for House {
+impl Perform<RotateWebhookSecret> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -1079,7 +1079,7 @@ impl Perform<RotateWebhookSecret> for House {
 }
 
 #[async_trait]
-impl Perform<TestWebhook> for House {
+impl Perform<TestWebhook> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -1096,7 +1096,7 @@ impl Perform<TestWebhook> for House {
 }
 
 #[async_trait]
-impl Perform<ListDeliveries> for House {
+impl Perform<ListDeliveries> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,
@@ -1111,7 +1111,7 @@ impl Perform<ListDeliveries> for House {
 }
 
 #[async_trait]
-impl Perform<ReplayDelivery> for House {
+impl Perform<ReplayDelivery> for FakePlatform {
     async fn perform(
         &self,
         caller: &Caller,

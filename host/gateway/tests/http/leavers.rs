@@ -1,5 +1,5 @@
-//! Callers that leave in the middle of something, a thousand times, where there is room for one: whatever
-//! one of them took is back before the next can begin.
+//! Callers that disconnect in mid-request, a thousand times, with capacity for only one. Each
+//! caller's resources must be released before the next can begin.
 #![cfg(target_os = "linux")]
 
 use std::fs;
@@ -17,7 +17,7 @@ use crate::{
     wire::{PATIENCE, Server, server_with},
 };
 
-/// How often somebody leaves.
+/// How many callers disconnect.
 const LEAVERS: u32 = 1_000;
 
 /// A task that does not end.

@@ -1,5 +1,5 @@
-//! Hostile gRPC over every method that there is: the rows and the descriptors name them, so a new one is
-//! tried as it comes.
+//! Hostile gRPC against every method. The list comes from the route table and the descriptors, so
+//! new methods are covered automatically.
 
 use aureole_gateway::{Access, limits, table};
 use prost_types::field_descriptor_proto::Type;
@@ -56,7 +56,7 @@ async fn every_method_is_closed_to_no_key_a_wrong_key_and_every_other_role() {
     let server = server().await;
     admit_all(&server);
     let unknown = "aur_0000000000000000_7e577e577e577e577e577e577e577e577e577e57";
-    // No message: whoever gets to read it says so.
+    // Not a valid message: a handler that gets as far as decoding it reports that.
     let junk = framed(&[0x0f]);
     for (path, access) in methods() {
         let Access::Roles(roles) = access else {
@@ -65,7 +65,7 @@ async fn every_method_is_closed_to_no_key_a_wrong_key_and_every_other_role() {
                 path.starts_with(SILENT) || (number, &*code) == (3, "request.message"),
                 "{path}: {number} {code}"
             );
-            // Nobody without a key is made room for by the word of a frame.
+            // Without a key, the length that a frame claims must not reserve any memory.
             let over = u32::try_from(limits::OPEN_MESSAGE_MAX).unwrap() + 1;
             let claim = [&[0][..], &over.to_be_bytes()].concat();
             let (number, code) = answered(&server, None, path, &[KIND], &claim).await;

@@ -1,4 +1,5 @@
-//! The document: complete, valid, and the one in the repository; the page that shows it.
+//! The OpenAPI document is complete, valid and equal to the committed copy. Also tests the page
+//! that shows it.
 
 use std::{collections::BTreeSet, fs};
 

@@ -1,4 +1,5 @@
-//! Changes that are meant for one state of a thing, or for none.
+//! Conditional requests: changes that apply only to a given version of a resource, or only if it
+//! does not exist yet.
 
 use crate::{
     house::{AUTH, CIRCUIT},

@@ -1,4 +1,4 @@
-//! Having proofs verified.
+//! Verifying proofs.
 
 use std::collections::BTreeMap;
 

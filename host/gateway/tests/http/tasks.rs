@@ -191,7 +191,8 @@ async fn a_wait_ends_with_the_state_of_that_moment() {
 async fn a_task_whose_end_cannot_be_waited_for_is_accepted_all_the_same() {
     let server = server().await;
     server.house.change(|facts| facts.leaderless = true);
-    // Told that there is no leader, whoever has no idempotency key would have it proved twice.
+    // After a "no leader" error, a client without an idempotency key would retry and have the task
+    // proved twice.
     for (number, path) in ["/api/v1/tasks/merkle?wait=1ms", "/api/v1/tasks?wait=1ms"]
         .into_iter()
         .enumerate()

@@ -1,5 +1,5 @@
-//! Every operation of REST has its method in gRPC, for the same roles; those of webhooks, tenants, keys
-//! and workers by a client of generated code.
+//! Every REST operation has a gRPC method with the same roles. Those for webhooks, tenants, keys
+//! and workers are called through a generated client.
 
 use std::collections::BTreeSet;
 

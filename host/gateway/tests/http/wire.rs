@@ -13,14 +13,14 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::house::{House, KEY};
+use crate::house::{FakePlatform, KEY};
 
 /// No exchange of these tests takes this long; one that does is a hang.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A running gateway with its platform.
 pub(crate) struct Server {
-    pub(crate) house: Arc<House>,
+    pub(crate) house: Arc<FakePlatform>,
     pub(crate) address: SocketAddr,
     pub(crate) client: Client,
     pub(crate) stop: CancellationToken,
@@ -53,7 +53,7 @@ pub(crate) async fn server_with(config: Config) -> Server {
 async fn start(config: Config, rates: Rates) -> Server {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let house = Arc::new(House::default());
+    let house = Arc::new(FakePlatform::default());
     let stop = CancellationToken::new();
     let running = tokio::spawn(aureole_gateway::serve(
         listener,

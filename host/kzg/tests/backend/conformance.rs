@@ -15,7 +15,7 @@ use halo2_axiom::{
 
 use crate::{
     degree::with_max_degree,
-    random::{Made, Spec},
+    random::{SpecCircuit, Spec},
     record,
     stock::Stock,
 };
@@ -58,7 +58,7 @@ fn random_circuits_have_the_key_of_stock_halo2_axiom_and_proofs_pass_both_ways()
 fn compare(seed: u64, prove: bool) {
     let spec = Arc::new(Spec::new(seed));
     let compress = seed.is_multiple_of(3);
-    let made = |known| Made {
+    let made = |known| SpecCircuit {
         spec: Arc::clone(&spec),
         known,
     };

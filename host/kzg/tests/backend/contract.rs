@@ -12,7 +12,7 @@ use crate::{
     conformance::{K as RANDOM_K, params},
     degree::with_max_degree,
     evm::call,
-    random::{Made, Spec},
+    random::{SpecCircuit, Spec},
     record,
     wide::{self, Wide},
 };
@@ -124,7 +124,7 @@ fn contracts_of_random_circuits_accept_their_proofs() {
     with_max_degree(name, 129, || {
         for seed in SEEDS {
             let spec = Arc::new(Spec::new(seed));
-            let made = |known| Made {
+            let made = |known| SpecCircuit {
                 spec: Arc::clone(&spec),
                 known,
             };

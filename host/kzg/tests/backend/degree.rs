@@ -1,4 +1,5 @@
-//! halo2-axiom caps the degree of circuits by an environment variable, which a process has from its start.
+//! halo2-axiom caps the degree of circuits by an environment variable, which must be set when the
+//! process starts.
 
 use std::process::Command;
 

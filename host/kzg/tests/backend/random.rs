@@ -78,7 +78,7 @@ enum Step {
 }
 
 /// An advice cell: column and row.
-type Place = (usize, usize);
+type CellPosition = (usize, usize);
 
 /// What a circuit is.
 #[derive(Clone, Debug, Default)]
@@ -94,18 +94,18 @@ pub(crate) struct Spec {
     lookups: Vec<Lookup>,
     steps: Vec<Step>,
     minimum_degree: Option<usize>,
-    cells: BTreeMap<Place, Fr>,
-    fixed_cells: BTreeMap<Place, Fr>,
+    cells: BTreeMap<CellPosition, Fr>,
+    fixed_cells: BTreeMap<CellPosition, Fr>,
     /// Selector and row.
-    on: Vec<Place>,
-    copies: Vec<(Place, Place)>,
-    constants: Vec<Place>,
-    exposed: Vec<(Place, Place)>,
+    on: Vec<CellPosition>,
+    copies: Vec<(CellPosition, CellPosition)>,
+    constants: Vec<CellPosition>,
+    exposed: Vec<(CellPosition, CellPosition)>,
 }
 
 /// A spec as a circuit, with or without its witness.
 #[derive(Clone, Debug)]
-pub(crate) struct Made {
+pub(crate) struct SpecCircuit {
     pub(crate) spec: Arc<Spec>,
     pub(crate) known: bool,
 }
@@ -297,7 +297,7 @@ impl Spec {
         self.steps = steps;
 
         // Each cell is copied within its own group, shown, held by a constant, or left alone.
-        let mut places: Vec<Place> = self.cells.keys().copied().collect();
+        let mut places: Vec<CellPosition> = self.cells.keys().copied().collect();
         places.retain(|(column, _)| equal.contains(column));
         for left in (1..places.len()).rev() {
             places.swap(left, dice.below(left + 1));
@@ -364,9 +364,9 @@ impl Spec {
     }
 }
 
-// === impl Made ===
+// === impl SpecCircuit ===
 
-impl Circuit<Fr> for Made {
+impl Circuit<Fr> for SpecCircuit {
     type Config = Config;
     type FloorPlanner = SimpleFloorPlanner;
     type Params = Arc<Spec>;

@@ -207,7 +207,7 @@ fn the_same_circuit_under_other_parameters_has_a_key_of_its_own() {
     let circuit = recorded(&square(3));
     let forgeable = |params| VerifyingKeys::new(Arc::clone(&circuit), params).unwrap();
     let ceremony = VerifyingKeys::new(Arc::clone(&circuit), kept.get(K).unwrap()).unwrap();
-    // Made twice, they are the same: everybody knows their secret.
+    // Generating them twice gives the same parameters: their secret is public.
     assert_eq!(forgeable(params(K)).digest(), forgeable(params(K)).digest());
     assert_ne!(forgeable(params(K)).digest(), ceremony.digest());
 }

@@ -1,4 +1,4 @@
-//! Stock halo2-axiom: nothing here is ours.
+//! Stock halo2-axiom, without any of our code.
 
 use halo2_axiom::{
     halo2curves::bn256::{Bn256, Fr, G1Affine},

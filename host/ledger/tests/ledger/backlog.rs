@@ -1,4 +1,4 @@
-//! What waits, in numbers.
+//! Statistics of the backlog of waiting tasks.
 
 use std::collections::BTreeMap;
 

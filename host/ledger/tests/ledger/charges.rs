@@ -1,4 +1,4 @@
-//! What leases are charged: corrected at every end of an attempt, in the window that they began in.
+//! Charges for leases: corrected whenever an attempt ends, in the window in which the lease began.
 
 use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::{

@@ -1,4 +1,5 @@
-//! Circuits: prepared once, waited for, rejected with those who wait.
+//! Circuits: each is prepared once, tasks wait for it, and a rejected circuit fails the waiting
+//! tasks.
 
 use aureole_ledger::{
     CircuitId, CircuitState, Completion, Outcome, PluginState, Problem, Refusal, TaskPhase, codes,

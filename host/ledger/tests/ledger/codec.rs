@@ -242,8 +242,9 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
     );
 }
 
-/// Whoever adds a variant adds to the last number, or, when a release has that level, raises `LEVEL`. A
-/// command whose meaning is in a variant inside it has that one's level: see `Command::level`.
+/// When you add a variant, increase the last number, or raise `LEVEL` if that level is already
+/// released. A command whose meaning depends on a variant inside it has that variant's level: see
+/// `Command::level`.
 #[test]
 fn each_level_has_its_commands_and_what_stands_in_them() {
     has_variants::<Command>([34, 36, 36, 37, 38]);

@@ -1,4 +1,4 @@
-//! Deadlines, and second attempts at what would miss them.
+//! Deadlines, and second attempts at tasks that would miss them.
 
 use aureole_ledger::commands::{ExpireTask, LeaseTask, RenewLeases};
 use aureole_ledger::limits::{ATTEMPT_RECORDS_MAX, STRAGGLER_FACTOR};

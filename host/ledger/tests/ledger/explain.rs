@@ -1,4 +1,4 @@
-//! Explanations and estimates: why a task waits, for how long, and on what that rests.
+//! Explanations and estimates: why a task waits, for how long, and what the estimate is based on.
 
 use aureole_ledger::commands::CompleteTask;
 use aureole_ledger::limits::{MEMORY_ASSUMED_BYTES, MEMORY_CORRECTION_MAX, WORK_UNIT_NANOS};

@@ -1,7 +1,7 @@
 //! What holds after any sequence of commands: each promise is one test.
 //!
-//! Commands come from a small world, so that they meet: three plugins, two parameter sets, six tasks,
-//! three workers. Most name the current attempt, some a wrong one.
+//! Commands draw on a small set of objects, so that they interact: three plugins, two parameter
+//! sets, six tasks, three workers. Most name the current attempt, some a wrong one.
 
 use std::collections::BTreeMap;
 

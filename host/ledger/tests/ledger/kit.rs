@@ -1,4 +1,4 @@
-//! Short words for the stories: a ledger with a clock that stands still until told.
+//! Test helpers: a ledger with a manual clock.
 
 use aureole_ledger::commands::{
     CancelTask, CompleteTask, ExpireLease, FailAttempt, LeaseTask, RegisterCircuit, RegisterPlugin,

@@ -1,4 +1,4 @@
-//! Plans: what is due, in which order, to whom.
+//! Plans: which work is due, in which order, and for which worker.
 
 use aureole_ledger::commands::{LeaseTask, SubmitTask};
 use aureole_ledger::limits::{MEMORY_ASSUMED_BYTES, PLAN_MAX};

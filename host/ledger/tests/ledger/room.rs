@@ -1,4 +1,4 @@
-//! What of a tenant changes, and the room that its plugins and circuits take.
+//! Updates to a tenant, and how its plugins and circuits count against its quotas.
 
 use aureole_ledger::commands::{
     FailAttempt, LeaseTask, PutTenant, RegisterCircuit, RegisterPlugin, RetirePlugin, SharePlugin,

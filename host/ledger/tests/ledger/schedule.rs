@@ -1,4 +1,4 @@
-//! Scheduling: who is next, where it goes, with how many threads.
+//! Scheduling: which task is next, on which worker, with how many threads.
 
 use aureole_ledger::commands::{
     CompleteTask, ForgetTasks, LeaseTask, RaiseLevel, RenewLeases, ReserveWorker, SetWeight,

@@ -1,4 +1,4 @@
-//! The ledger's time: steady, never back, right in the long run.
+//! The ledger's time is steady, never goes back, and converges to the real time.
 
 use std::time::Duration;
 

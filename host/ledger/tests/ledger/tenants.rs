@@ -514,7 +514,8 @@ fn nobody_comes_in_the_place_of_another_who_shares_a_plugin_of_the_name() {
         let _ = ledger.apply(&offer);
     }
     assert_eq!(latest(&ledger), Some(digest("acmes next")));
-    // Whoever shares asks nobody. It is a higher version, and other bytes under a version that is known.
+    // Sharing needs no consent from other tenants. Publish a higher version, and different bytes
+    // under a known version.
     publish(&mut ledger, "beta", "betas", "9.9.9", 3);
     publish(&mut ledger, "beta", "betas old", "1.0.0", 4);
     for component in ["betas", "betas old"] {

@@ -1,4 +1,5 @@
-//! The trail of administrative acts: what is kept, until when, and what the archive is to have.
+//! The trail of administrative acts: which entries are kept, for how long, and which go to the
+//! archive.
 
 use aureole_ledger::commands::{
     ArchiveActs, MarkArchive, PutTenant, RecordAct, RevokeVerifyingKey, TrustWorker,

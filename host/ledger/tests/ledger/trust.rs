@@ -1,4 +1,4 @@
-//! Quarantine: three proofs that do not verify, and nothing more until an operator says so.
+//! Quarantine: after three invalid proofs a worker gets no leases until an operator lifts it.
 
 use aureole_ledger::commands::{ForgetTasks, TrustWorker};
 use aureole_ledger::limits::{DISTRUSTED_MAX, INVALID_PROOFS_MAX};

@@ -1,4 +1,5 @@
-//! Subscriptions: who is told of what, until it is settled, and never of another's.
+//! Webhook subscriptions: which events each gets, pending until settled, and never for another
+//! tenant's task.
 
 use aureole_ledger::commands::{
     CancelTask, ChangeWebhook, CreateWebhook, DeleteWebhook, ExpireTask, PutTenant, RaiseLevel,
@@ -347,7 +348,7 @@ fn another_tenants_subscription_is_as_unknown_as_none() {
             assert_eq!(refusal.code(), "webhook.unknown");
         }
     }
-    // Its own subscription tells nobody of a stranger's task.
+    // A tenant's subscription cannot deliver another tenant's task.
     let foreign = ledger.replay_command(1, "default", task_id(1));
     assert!(matches!(
         ledger.refusal(&foreign),
@@ -513,8 +514,8 @@ fn play(ledger: &mut Ledger, circuit: CircuitId, step: &Step) {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
-    /// What ended while somebody wanted to hear of it stays pending until it is settled, and no
-    /// subscription ever holds a stranger's task; a snapshot has the same orders.
+    /// The event of a task that ended while a subscription wanted it stays pending until it is
+    /// settled. No subscription ever holds another tenant's task. A snapshot has the same orders.
     #[test]
     fn events_are_neither_lost_nor_told_to_strangers(steps in steps()) {
         let (mut ledger, circuit) = Ledger::with_circuit();

@@ -1,4 +1,4 @@
-//! Keys stay warm within their budget and are told apart by what they are keys of.
+//! The key cache stays within its budget and keeps the keys of different circuits apart.
 
 use std::sync::Arc;
 

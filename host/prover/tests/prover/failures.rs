@@ -1,4 +1,4 @@
-//! What an unsatisfied witness is told: names and places, no values.
+//! The diagnosis of an unsatisfied witness gives names and locations, but no values.
 
 use aureole_ir::PublicInput;
 use aureole_prover::{

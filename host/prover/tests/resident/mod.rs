@@ -1,4 +1,4 @@
-//! What this process has resident, as Linux tells it.
+//! This process's resident memory, as Linux reports it.
 
 /// A line of `/proc/self/status` in bytes: `VmRSS` now, `VmHWM` at the peak.
 pub(crate) fn memory(label: &str) -> u64 {

@@ -11,7 +11,7 @@ use proptest::prelude::*;
 use crate::kit::{checkpoint, hashes, heads, leaf, written};
 
 type Tiles = BTreeMap<Tile, Vec<u8>>;
-type Found = AuditError<std::convert::Infallible>;
+type AuditFailure = AuditError<std::convert::Infallible>;
 
 /// An honest log of a size, and its checkpoint.
 fn log(size: u64) -> (Tiles, Checkpoint) {
@@ -28,7 +28,7 @@ fn edit(tiles: &mut Tiles, bundle: Tile, change: impl FnOnce(&mut Vec<Vec<u8>>))
     *bytes = encode_bundle(&entries).unwrap();
 }
 
-fn found(tiles: &Tiles, checkpoint: &Checkpoint) -> Found {
+fn found(tiles: &Tiles, checkpoint: &Checkpoint) -> AuditFailure {
     audit(tiles, checkpoint, None).unwrap_err()
 }
 

@@ -1,4 +1,4 @@
-//! Keys and whom to trust: the published text forms, secrets that do not show, refusals.
+//! Keys and trusted signers: the published text forms, redaction of secrets, refusals.
 
 use aureole_receipts::limits::KEYS_MAX;
 use aureole_receipts::{KeyError, SignerKey, TrustError, TrustedKeys, VerifierKey};

@@ -1,4 +1,4 @@
-//! What the tests share: leaves, keys, a shelf of tiles, and the RFC's definitions word for word.
+//! Test helpers: leaves, keys, reference tiles, and the RFC's definitions word for word.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -95,12 +95,12 @@ pub(crate) fn written(leaves: impl IntoIterator<Item = Leaf>) -> (Writer, BTreeM
 }
 
 /// All tiles of all sizes of one log, cut by the specification's formula from every hash.
-pub(crate) struct Shelf {
+pub(crate) struct ReferenceTiles {
     levels: Vec<Vec<Hash>>,
     entries: Vec<Vec<u8>>,
 }
 
-impl Shelf {
+impl ReferenceTiles {
     pub(crate) fn of(leaves: &[Leaf]) -> Self {
         let mut levels = vec![leaves.iter().map(Leaf::hash).collect::<Vec<_>>()];
         while levels.last().unwrap().len() >= 256 {
@@ -114,7 +114,7 @@ impl Shelf {
     }
 }
 
-impl TileReader for Shelf {
+impl TileReader for ReferenceTiles {
     type Error = Infallible;
 
     fn read(&self, tile: &Tile) -> Result<Option<Vec<u8>>, Infallible> {

@@ -1,4 +1,4 @@
-//! Signed notes: the specification's examples, several signatures, and what is no note.
+//! Signed notes: the specification's examples, several signatures, and malformed notes.
 
 use aureole_receipts::limits::{NOTE_BYTES_MAX, SIGNATURES_MAX};
 use aureole_receipts::{Note, NoteError, SignerKey, TrustError, TrustedKeys};

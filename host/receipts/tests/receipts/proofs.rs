@@ -12,7 +12,7 @@ use aureole_receipts::{
 };
 use proptest::prelude::*;
 
-use crate::kit::{Shelf, hashes, heads, leaf, rfc};
+use crate::kit::{ReferenceTiles, hashes, heads, leaf, rfc};
 
 /// Every size up to here is tried whole. Past two full tiles and their hash above.
 const SIZES: u64 = 600;
@@ -21,7 +21,7 @@ const SIZES: u64 = 600;
 const LARGE: u64 = 70_000;
 
 struct Big {
-    shelf: Shelf,
+    shelf: ReferenceTiles,
     hashes: Vec<Hash>,
     heads: Vec<Head>,
 }
@@ -30,7 +30,7 @@ static BIG: LazyLock<Big> = LazyLock::new(|| {
     let leaves: Vec<Leaf> = (0..LARGE).map(leaf).collect();
     let hashes: Vec<Hash> = leaves.iter().map(Leaf::hash).collect();
     Big {
-        shelf: Shelf::of(&leaves),
+        shelf: ReferenceTiles::of(&leaves),
         heads: heads(&hashes),
         hashes,
     }

@@ -1,4 +1,5 @@
-//! Tiles and bundles: the specification's paths and counts, strictly; what a log of a size has.
+//! Tiles and bundles: the specification's paths and counts, strictly, and the tiles of a log of
+//! each size.
 
 use std::collections::BTreeMap;
 

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use aureole_receipts::{Hash, Leaf, Tile, TileReader, Tree, Writer, tiles_of};
 
-use crate::kit::{Shelf, hashes, leaf, tree, written};
+use crate::kit::{ReferenceTiles, hashes, leaf, tree, written};
 
 #[test]
 fn at_every_size_the_tiles_are_those_of_the_specification() {
     let leaves: Vec<Leaf> = (0..600).map(leaf).collect();
-    let shelf = Shelf::of(&leaves);
+    let shelf = ReferenceTiles::of(&leaves);
     let mut writer = Writer::new();
     let mut full = BTreeMap::new();
     for (size, leaf) in (1..).zip(&leaves) {

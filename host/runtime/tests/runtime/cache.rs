@@ -1,4 +1,4 @@
-//! Compiled code that somebody else wrote, or wrote into.
+//! The code cache against entries that were planted or tampered with.
 
 use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! What a plugin may not say of itself.
+//! Invalid plugin descriptions.
 
 use aureole_runtime::Error;
 

@@ -1,4 +1,4 @@
-//! What every archive does, whatever it is made of: each check runs on SQLite and on PostgreSQL.
+//! Behaviour that all archives share: each check runs on SQLite and on PostgreSQL.
 
 use std::time::Duration;
 
@@ -53,7 +53,7 @@ async fn an_archive_has_an_id_for_good_and_a_mark_that_only_its_own_history_rais
     assert_eq!(new.through, 0);
     let first = archive.raise_mark(new).await.unwrap().unwrap();
     assert_eq!((first.archive, first.through), (new.archive, 1));
-    // Whoever knows less of it goes on from where it is.
+    // A caller with an older mark continues from the archive's current one.
     let second = archive.raise_mark(new).await.unwrap().unwrap();
     assert_eq!(second.through, 2);
     archive.close().await;

@@ -1,4 +1,4 @@
-//! PostgreSQL killed under load: what was acknowledged is there once.
+//! PostgreSQL killed under load: every acknowledged write is stored exactly once.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

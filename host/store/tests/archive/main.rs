@@ -1,4 +1,4 @@
-//! The archive: one suite for both databases, and what each of them does of its own.
+//! The archive: one suite for both databases, and tests specific to each.
 
 #![allow(
     clippy::unwrap_used,

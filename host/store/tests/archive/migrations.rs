@@ -1,4 +1,4 @@
-//! Migrations: told before they are run, run by several at once, never run backwards.
+//! Migrations: listed before they run, safe to run concurrently, never run backwards.
 
 use aureole_store::{
     ArchiveError, ArchivePlace, PostgresConfig, SchemaStep, migrate, open_archive, schema_steps,

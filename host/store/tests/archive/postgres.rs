@@ -1,4 +1,4 @@
-//! What is PostgreSQL's own: addresses, passwords, settings, and a server that is not there or takes no writes.
+//! Specific to PostgreSQL: URLs, passwords, settings, and a server that is down or read-only.
 
 use std::time::{Duration, Instant};
 
@@ -46,7 +46,7 @@ async fn a_server_that_is_not_there_is_an_outage_and_no_reason_not_to_start() {
     drop(listener);
     let place = at(&format!("postgres://aureole@127.0.0.1:{port}/history"));
     let archive = open_archive(&place).await.unwrap();
-    // The breaker judges by several calls; after them nobody waits.
+    // The circuit breaker opens after several failed calls; later calls do not wait.
     let mut resting = false;
     for _ in 0..8 {
         let error = archive.put_tasks(&[task(1)]).await.unwrap_err();

@@ -1,4 +1,5 @@
-//! A PostgreSQL server that is lost without a word: its machine has no power, and another takes its place.
+//! A PostgreSQL server that vanishes without closing its connections: its machine loses power, and
+//! another server replaces it.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What is SQLite's own: a file that is none, and a file's text forms.
+//! Specific to SQLite: a file that is not a database, and the text form of cursors.
 
 use aureole_store::{ArchiveError, ArchivePlace, Cursor, open_archive};
 

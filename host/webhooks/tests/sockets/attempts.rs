@@ -1,4 +1,5 @@
-//! One attempt: what is sent, what counts as taken, and where it does not go.
+//! One delivery attempt: what is sent, which responses count as success, and which addresses are
+//! refused.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::oneshot;
 
-use crate::kit::{KEY, PATIENCE, Receiver, Told, rules, sender};
+use crate::kit::{KEY, PATIENCE, Receiver, ScriptedResolver, rules, sender};
 
 fn letter() -> Letter<'static> {
     Letter {
@@ -164,7 +165,7 @@ async fn a_name_that_leads_inside_after_it_was_checked_is_not_connected_to() {
         ports,
         ..Rules::default()
     };
-    let resolver = Told::new(&["1.1.1.1", "127.0.0.1"]);
+    let resolver = ScriptedResolver::new(&["1.1.1.1", "127.0.0.1"]);
     let sender = Sender::new(rules, resolver.clone(), None).unwrap();
     let url = format!("https://rebound.example:{}/", receiver.address.port());
     sender.check(&url).await.unwrap();
@@ -185,8 +186,8 @@ async fn a_name_that_leads_inside_after_it_was_checked_is_not_connected_to() {
 #[tokio::test]
 async fn a_name_is_looked_up_once_and_what_it_led_to_is_connected_to() {
     let receiver = Receiver::good().await;
-    // A second look-up in the same attempt would lead where nobody listens.
-    let resolver = Told::new(&["127.0.0.1", "127.9.9.9"]);
+    // A second lookup in the same attempt would return an address with no listener.
+    let resolver = ScriptedResolver::new(&["127.0.0.1", "127.9.9.9"]);
     let sender = Sender::new(rules(&[&receiver]), resolver.clone(), None).unwrap();
     let url = format!("http://hooks.internal:{}/", receiver.address.port());
     assert_eq!(sender.send(&url, &letter()).await.unwrap(), 204);
@@ -197,7 +198,7 @@ async fn a_name_is_looked_up_once_and_what_it_led_to_is_connected_to() {
 
 #[tokio::test]
 async fn a_name_that_leads_nowhere_is_said_when_it_is_checked_and_when_it_is_used() {
-    let sender = Sender::new(Rules::default(), Told::new(&[]), None).unwrap();
+    let sender = Sender::new(Rules::default(), ScriptedResolver::new(&[]), None).unwrap();
     let denied = sender.check("https://nowhere.example/").await.unwrap_err();
     assert_eq!(denied, Denied::Nowhere);
     let error = sender.send("https://nowhere.example/", &letter()).await;
@@ -223,7 +224,7 @@ async fn what_a_name_leads_to_is_not_told_to_whoever_makes_a_webhook() {
         ports: [80, 443].into_iter().collect(),
         ..Rules::default()
     };
-    let told = |answers: &[&str]| Sender::new(rules.clone(), Told::new(answers), None).unwrap();
+    let told = |answers: &[&str]| Sender::new(rules.clone(), ScriptedResolver::new(answers), None).unwrap();
     let (inside, public, nowhere) = (told(&["10.1.2.3"]), told(&["1.1.1.1"]), told(&[]));
     let denied = [
         inside.check("https://db.internal/").await.unwrap_err(),

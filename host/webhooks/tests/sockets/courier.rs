@@ -1,4 +1,5 @@
-//! Deliveries until they are taken or given up, and whom a bad receiver does not hold up.
+//! Deliveries are retried until they are accepted or given up, and a bad receiver does not delay
+//! others.
 
 use std::collections::BTreeSet;
 use std::future::Future as _;
@@ -13,7 +14,7 @@ use aureole_ledger::{Failure, Settlement, TaskId};
 use aureole_webhooks::limits::TRIALS_MAX;
 use aureole_webhooks::{Courier, Denied, Letter, Resolve, ResolveError, Rules, SendError, Sender};
 
-use crate::kit::{KEY, Receiver, Shelf, millis, round, rules, task, webhook};
+use crate::kit::{KEY, Receiver, MemoryOutbox, millis, round, rules, task, webhook};
 
 /// Longer than any of these stories.
 const NEVER: Duration = Duration::from_secs(600);
@@ -43,7 +44,7 @@ async fn a_dead_receiver_holds_up_nobody() {
         Receiver::answering("HTTP/1.1 500 X\r\ncontent-length: 0\r\n\r\n").await,
     );
     let good = Receiver::good().await;
-    let shelf = Shelf::new(vec![
+    let shelf = MemoryOutbox::new(vec![
         (webhook(1), silent.url(), tasks(1, 40)),
         (webhook(2), failing.url(), tasks(50, 40)),
         (webhook(3), good.url(), tasks(100, 40)),
@@ -67,7 +68,7 @@ async fn a_dead_receiver_holds_up_nobody() {
 #[tokio::test]
 async fn a_receiver_that_fails_for_ever_gets_the_same_events_again_until_they_are_given_up() {
     let failing = Receiver::answering("HTTP/1.1 500 X\r\ncontent-length: 0\r\n\r\n").await;
-    let shelf = Shelf::new(vec![(webhook(1), failing.url(), tasks(1, 2))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), failing.url(), tasks(1, 2))]);
     let round = round(&shelf, rules(&[&failing]), Duration::from_secs(3));
     failing.until(|got| got.len() >= 5).await;
     let progress = round.courier.progress(webhook(1), task(1));
@@ -97,7 +98,7 @@ async fn a_receiver_that_comes_back_gets_what_waited() {
             .unwrap();
     })
     .await;
-    let shelf = Shelf::new(vec![(webhook(1), back.url(), tasks(1, 12))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), back.url(), tasks(1, 12))]);
     let _round = round(&shelf, rules(&[&back]), NEVER);
     let settled = shelf.until(|settled| settled.len() == 12).await;
     let done = Settlement::Delivered { status: 200 };
@@ -118,7 +119,7 @@ async fn what_waited_for_longer_than_it_would_be_tried_is_tried_all_the_same() {
             .unwrap();
     })
     .await;
-    let shelf = Shelf::new(vec![
+    let shelf = MemoryOutbox::new(vec![
         (webhook(1), good.url(), tasks(1, 12)),
         (webhook(2), late.url(), tasks(50, 12)),
     ]);
@@ -144,7 +145,7 @@ async fn a_receiver_that_is_gone_is_disabled_and_gets_what_waited_once_it_is_ena
     })
     .await;
     let other = Receiver::good().await;
-    let shelf = Shelf::new(vec![
+    let shelf = MemoryOutbox::new(vec![
         (webhook(1), gone.url(), tasks(1, 1)),
         (webhook(2), other.url(), Vec::new()),
     ]);
@@ -177,7 +178,7 @@ async fn a_receiver_that_is_gone_is_disabled_and_gets_what_waited_once_it_is_ena
 #[tokio::test]
 async fn what_is_held_for_a_disabled_receiver_is_given_up_by_its_age() {
     let gone = Receiver::good().await;
-    let shelf = Shelf::new(vec![(webhook(1), gone.url(), tasks(1, 2))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), gone.url(), tasks(1, 2))]);
     shelf.set_disabled(webhook(1), true);
     let _round = round(&shelf, rules(&[&gone]), Duration::from_millis(50));
     let settled = shelf.until(|settled| settled.len() == 2).await;
@@ -190,7 +191,7 @@ async fn what_is_held_for_a_disabled_receiver_is_given_up_by_its_age() {
 async fn a_receiver_is_left_alone_for_as_long_as_it_asks() {
     let busy = "HTTP/1.1 503 X\r\nretry-after: 600\r\ncontent-length: 0\r\n\r\n";
     let busy = Receiver::answering(busy).await;
-    let shelf = Shelf::new(vec![(webhook(1), busy.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), busy.url(), tasks(1, 1))]);
     let round = round(&shelf, rules(&[&busy]), NEVER);
     busy.until(|got| got.len() == 1).await;
     let progress = loop {
@@ -206,7 +207,7 @@ async fn a_receiver_is_left_alone_for_as_long_as_it_asks() {
 #[tokio::test]
 async fn an_event_for_a_receiver_that_is_gone_and_cannot_be_disabled_is_given_up() {
     let gone = Receiver::answering("HTTP/1.1 410 Gone\r\ncontent-length: 0\r\n\r\n").await;
-    let shelf = Shelf::new(vec![(webhook(1), gone.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), gone.url(), tasks(1, 1))]);
     *shelf.lose.lock().unwrap() = 1;
     let _round = round(&shelf, rules(&[&gone]), NEVER);
     let settled = shelf.until(|settled| settled.len() == 1).await;
@@ -218,7 +219,7 @@ async fn an_event_for_a_receiver_that_is_gone_and_cannot_be_disabled_is_given_up
 #[tokio::test]
 async fn what_was_delivered_and_not_written_down_is_delivered_again_under_its_id() {
     let good = Receiver::good().await;
-    let shelf = Shelf::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     *shelf.lose.lock().unwrap() = 2;
     let _round = round(&shelf, rules(&[&good]), NEVER);
     shelf.until(|settled| settled.len() == 1).await;
@@ -229,7 +230,7 @@ async fn what_was_delivered_and_not_written_down_is_delivered_again_under_its_id
 #[tokio::test]
 async fn an_event_without_a_task_is_given_up_unsent() {
     let good = Receiver::good().await;
-    let shelf = Shelf::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     shelf.forgotten.lock().unwrap().push(task(1));
     let _round = round(&shelf, rules(&[&good]), NEVER);
     let settled = shelf.until(|settled| settled.len() == 1).await;
@@ -241,7 +242,7 @@ async fn an_event_without_a_task_is_given_up_unsent() {
 #[tokio::test]
 async fn a_letter_is_signed_at_the_wall_clocks_time_whatever_the_facts_have() {
     let good = Receiver::good().await;
-    let shelf = Shelf::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     // More than the five minutes that receivers bear with.
     *shelf.ahead.lock().unwrap() = 400_000;
     let _round = round(&shelf, rules(&[&good]), NEVER);
@@ -255,7 +256,7 @@ async fn a_letter_is_signed_at_the_wall_clocks_time_whatever_the_facts_have() {
 #[tokio::test]
 async fn only_who_leads_delivers() {
     let good = Receiver::good().await;
-    let shelf = Shelf::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), good.url(), tasks(1, 1))]);
     *shelf.leads.lock().unwrap() = false;
     let round = round(&shelf, rules(&[&good]), NEVER);
     // It has looked at least once more when it is asked again.
@@ -276,7 +277,7 @@ async fn more_trials_than_may_run_at_a_time_are_refused_before_the_resolver_is_a
         longest: NEVER,
         give_up: NEVER,
     };
-    let courier = Courier::new(Shelf::new(Vec::new()), sender, schedule);
+    let courier = Courier::new(MemoryOutbox::new(Vec::new()), sender, schedule);
     let mut trials: Vec<_> = (0..TRIALS_MAX)
         .map(|_| Box::pin(courier.check("https://slow.example/")))
         .collect();
@@ -312,7 +313,7 @@ async fn an_event_that_somebody_asks_for_again_does_not_wait() {
             .unwrap();
     })
     .await;
-    let shelf = Shelf::new(vec![(webhook(1), failing.url(), tasks(1, 1))]);
+    let shelf = MemoryOutbox::new(vec![(webhook(1), failing.url(), tasks(1, 1))]);
     let schedule = aureole_webhooks::Schedule {
         first: NEVER,
         longest: NEVER,

@@ -1,4 +1,4 @@
-//! Receivers on the loopback interface, a resolver that says what it is told, an outbox in memory.
+//! Test helpers: receivers on the loopback interface, a scripted resolver, an in-memory outbox.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -34,13 +34,13 @@ pub(crate) fn task(number: u8) -> TaskId {
 
 /// What a receiver got.
 #[derive(Clone, Debug)]
-pub(crate) struct Got {
+pub(crate) struct ReceivedRequest {
     pub(crate) line: String,
     pub(crate) fields: BTreeMap<String, String>,
     pub(crate) body: Vec<u8>,
 }
 
-impl Got {
+impl ReceivedRequest {
     /// Whether the signature is that of the key, over what came.
     pub(crate) fn is_signed(&self, key: &SigningKey) -> bool {
         let seconds = self.fields["webhook-timestamp"].parse().unwrap();
@@ -54,7 +54,7 @@ impl Got {
 }
 
 /// Reads one request.
-pub(crate) async fn request(stream: &mut (impl AsyncRead + Unpin)) -> Option<Got> {
+pub(crate) async fn request(stream: &mut (impl AsyncRead + Unpin)) -> Option<ReceivedRequest> {
     let mut bytes = Vec::new();
     let end = loop {
         if let Some(at) = bytes.windows(4).position(|four| four == b"\r\n\r\n") {
@@ -77,13 +77,13 @@ pub(crate) async fn request(stream: &mut (impl AsyncRead + Unpin)) -> Option<Got
     while body.len() < length {
         stream.read_buf(&mut body).await.ok()?;
     }
-    Some(Got { line, fields, body })
+    Some(ReceivedRequest { line, fields, body })
 }
 
 /// A receiver; dropping it closes it.
 pub(crate) struct Receiver {
     pub(crate) address: SocketAddr,
-    got: watch::Receiver<Vec<Got>>,
+    got: watch::Receiver<Vec<ReceivedRequest>>,
     connections: watch::Receiver<u32>,
     server: JoinHandle<()>,
 }
@@ -163,7 +163,7 @@ impl Receiver {
     }
 
     /// What came, once it is what is waited for.
-    pub(crate) async fn until(&self, enough: impl FnMut(&Vec<Got>) -> bool) -> Vec<Got> {
+    pub(crate) async fn until(&self, enough: impl FnMut(&Vec<ReceivedRequest>) -> bool) -> Vec<ReceivedRequest> {
         let mut got = self.got.clone();
         let waited = tokio::time::timeout(Duration::from_secs(20), got.wait_for(enough)).await;
         waited.expect("it never came").unwrap().clone()
@@ -172,12 +172,12 @@ impl Receiver {
 
 /// Says for each look-up what it is told to, the last thing for ever.
 #[derive(Default)]
-pub(crate) struct Told {
+pub(crate) struct ScriptedResolver {
     answers: Mutex<Vec<Vec<IpAddr>>>,
     pub(crate) asked: Mutex<Vec<String>>,
 }
 
-impl Told {
+impl ScriptedResolver {
     pub(crate) fn new(answers: &[&str]) -> Arc<Self> {
         let answers = answers.iter().rev();
         Arc::new(Self {
@@ -188,7 +188,7 @@ impl Told {
 }
 
 #[async_trait]
-impl Resolve for Told {
+impl Resolve for ScriptedResolver {
     async fn resolve(&self, name: &str, _: u16) -> Result<Vec<IpAddr>, ResolveError> {
         self.asked.lock().unwrap().push(name.to_owned());
         let mut answers = self.answers.lock().unwrap();
@@ -211,14 +211,14 @@ pub(crate) fn rules(receivers: &[&Receiver]) -> Rules {
 }
 
 pub(crate) fn sender(rules: Rules) -> Sender {
-    let resolver = Told::new(&[&Ipv4Addr::LOCALHOST.to_string()]);
+    let resolver = ScriptedResolver::new(&[&Ipv4Addr::LOCALHOST.to_string()]);
     Sender::new(rules, resolver, None)
         .unwrap()
         .with_patience(PATIENCE)
 }
 
 /// Events in memory; the state of each, and how many settlements are still to be lost.
-pub(crate) struct Shelf {
+pub(crate) struct MemoryOutbox {
     endpoints: Mutex<Vec<Endpoint>>,
     settled: watch::Sender<Vec<(WebhookId, TaskId, Settlement, u32)>>,
     pub(crate) lose: Mutex<u32>,
@@ -228,7 +228,7 @@ pub(crate) struct Shelf {
     pub(crate) ahead: Mutex<Millis>,
 }
 
-impl Shelf {
+impl MemoryOutbox {
     pub(crate) fn new(endpoints: Vec<(WebhookId, String, Vec<TaskId>)>) -> Arc<Self> {
         let since = millis();
         let endpoint = |(webhook, url, tasks): (WebhookId, String, Vec<TaskId>)| Endpoint {
@@ -302,7 +302,7 @@ pub(crate) fn millis() -> Millis {
 }
 
 #[async_trait]
-impl Outbox for Shelf {
+impl Outbox for MemoryOutbox {
     fn pending(&self) -> Option<Vec<Endpoint>> {
         self.leads
             .lock()
@@ -363,7 +363,7 @@ impl Drop for Round {
 }
 
 /// Sends a shelf's events, with waits of milliseconds, giving up after `give_up`.
-pub(crate) fn round(shelf: &Arc<Shelf>, rules: Rules, give_up: Duration) -> Round {
+pub(crate) fn round(shelf: &Arc<MemoryOutbox>, rules: Rules, give_up: Duration) -> Round {
     let schedule = Schedule {
         first: Duration::from_millis(10),
         longest: Duration::from_millis(80),

@@ -12,7 +12,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 
-use crate::kit::{KEY, Told, request};
+use crate::kit::{KEY, ScriptedResolver, request};
 
 /// A receiver with a certificate for a name, and the file of the authority that gave it.
 async fn receiver(name: &str) -> (SocketAddr, tempfile::NamedTempFile) {
@@ -63,7 +63,7 @@ fn rules(port: u16) -> Rules {
 async fn send(name_of_certificate: &str, trusted: bool) -> Result<u16, SendError> {
     let (address, file) = receiver(name_of_certificate).await;
     let file = trusted.then(|| file.path());
-    let sender = Sender::new(rules(address.port()), Told::new(&["127.0.0.1"]), file).unwrap();
+    let sender = Sender::new(rules(address.port()), ScriptedResolver::new(&["127.0.0.1"]), file).unwrap();
     let letter = Letter {
         id: "evt_1",
         body: "{}".into(),
@@ -89,7 +89,7 @@ async fn a_certificate_for_another_name_or_of_nobody_is_refused() {
 #[test]
 fn a_file_of_authorities_that_is_none_is_refused() {
     let new = |path: &std::path::Path| {
-        Sender::new(Rules::default(), Told::new(&[]), Some(path)).unwrap_err()
+        Sender::new(Rules::default(), ScriptedResolver::new(&[]), Some(path)).unwrap_err()
     };
     let missing = new(std::path::Path::new("/nowhere/ca.pem"));
     assert!(matches!(missing, TrustError::File { .. }), "{missing}");

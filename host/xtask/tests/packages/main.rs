@@ -1,5 +1,5 @@
-//! What people install: each package, made of this build's binary, is put into an empty place and makes a proof
-//! there.
+//! The installable packages: each is made from this build's binary, installed into an empty
+//! location, and makes a proof there.
 
 #[cfg(target_os = "linux")]
 mod debian;

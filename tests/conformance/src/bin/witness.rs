@@ -1,11 +1,12 @@
 //! `witness N`: what the sandbox adds to building a witness.
 //!
-//! In one run, turn by turn, N witnesses of `merkle` at depth 32, which is all Poseidon, are built
-//! by the author's code in this process and by its component in the sandbox, each from the JSON
-//! input to the bytes that a prover takes. Then one proof tells what share of the whole that is.
-//! Beside them the least call there is, `describe`: an instance from the pool, which is timed by itself, a
-//! call, its end. And what handing over a large witness takes, over copying its bytes once: two plugins of a
-//! few instructions fill the same memory, and one of them gives it away.
+//! Builds N witnesses of `merkle` at depth 32, which is all Poseidon, alternating between the
+//! author's code in this process and its component in the sandbox. Each is timed from the JSON
+//! input to the bytes that a prover takes. One proof then shows what share of the total that is.
+//!
+//! Also measures the smallest call, `describe`: taking an instance from the pool (timed
+//! separately), the call, and its end. And it compares handing over a large witness with copying
+//! its bytes once: two tiny plugins fill the same memory, and only one of them returns it.
 //!
 //! The last line is one JSON object; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]

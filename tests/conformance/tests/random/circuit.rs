@@ -26,7 +26,7 @@ pub(crate) fn with_spec<T>(spec: &Spec, run: impl FnOnce() -> T) -> T {
 
 /// The circuit of a spec.
 #[derive(Debug)]
-pub(crate) struct Made<P> {
+pub(crate) struct SpecCircuit<P> {
     spec: Arc<Spec>,
     known: bool,
     planner: PhantomData<P>,
@@ -44,9 +44,9 @@ pub(crate) struct Config {
     tables: Vec<Vec<TableColumn>>,
 }
 
-// === impl Made ===
+// === impl SpecCircuit ===
 
-impl<P> Made<P> {
+impl<P> SpecCircuit<P> {
     pub(crate) fn new(spec: Arc<Spec>, known: bool) -> Self {
         Self {
             spec,
@@ -108,7 +108,7 @@ impl<P> Made<P> {
     }
 }
 
-impl<P: FloorPlanner> Circuit<Fp> for Made<P> {
+impl<P: FloorPlanner> Circuit<Fp> for SpecCircuit<P> {
     type Config = Config;
     type FloorPlanner = P;
 

@@ -1,5 +1,5 @@
-//! Circuits that nobody wrote: hundreds a run, each with the key that stock halo2 gives it and
-//! proved both ways.
+//! Randomly generated circuits, hundreds per run. Each must have the key that stock halo2 gives it,
+//! and proofs must verify both ways.
 //!
 //! The first line of a failure has the seed of the one circuit that differs:
 //! `AUREOLE_SEED=N cargo test -p aureole-conformance --test random` makes it again, alone. Then
@@ -33,7 +33,7 @@ use halo2_proofs::{
 };
 use pasta_curves::Fp;
 
-use circuit::{Made, with_spec};
+use circuit::{SpecCircuit, with_spec};
 use spec::Spec;
 
 /// Circuits of one run.
@@ -81,7 +81,7 @@ fn try_seed(seed: u64) {
 
 fn compare<P: FloorPlanner>(seed: u64) -> anyhow::Result<()> {
     let mut spec = Spec::new(seed);
-    let unsolved = Made::<P>::new(Arc::new(spec.clone()), false);
+    let unsolved = SpecCircuit::<P>::new(Arc::new(spec.clone()), false);
     let annotations = with_spec(&spec, || record::annotations(&unsolved))?;
     spec.solve(&annotations)?;
     let spec = Arc::new(spec);
@@ -89,8 +89,8 @@ fn compare<P: FloorPlanner>(seed: u64) -> anyhow::Result<()> {
 }
 
 fn compare_solved<P: FloorPlanner>(spec: &Arc<Spec>) -> anyhow::Result<()> {
-    let empty = Made::<P>::new(Arc::clone(spec), false);
-    let filled = || Made::<P>::new(Arc::clone(spec), true);
+    let empty = SpecCircuit::<P>::new(Arc::clone(spec), false);
+    let filled = || SpecCircuit::<P>::new(Arc::clone(spec), true);
     let recorded = record::circuit(&empty, K::Auto, spec.public_inputs())?;
     let k = recorded.k;
     let circuit = recorded
@@ -102,7 +102,7 @@ fn compare_solved<P: FloorPlanner>(spec: &Arc<Spec>) -> anyhow::Result<()> {
     let instance = spec.instance();
     let witness = record::witness(&filled(), circuit.circuit(), &instance)?;
     let mock = MockProver::run(k, &filled(), instance.clone())?.verify();
-    // A cell that nobody assigned is zero, here and there; the tool warns of it.
+    // An unassigned cell is zero on both sides; the tool warns of it.
     let wrong = mock.err().into_iter().flatten().find(|failure| {
         !matches!(
             failure,

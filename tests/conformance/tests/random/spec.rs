@@ -1,4 +1,4 @@
-//! What a made-up circuit is, as data drawn from a seed.
+//! The description of a random circuit, as data drawn from a seed.
 //!
 //! Every constraint is `guard * (expression - balance)` with a fixed column of its own for the
 //! balance, and every lookup's input likewise: whatever the witness, [`Spec::solve`] makes both
@@ -95,7 +95,7 @@ pub(crate) enum Step {
 }
 
 /// A region's cell.
-pub(crate) type Place = (usize, usize);
+pub(crate) type CellPosition = (usize, usize);
 
 /// A made-up circuit.
 #[derive(Clone, Debug)]
@@ -113,9 +113,9 @@ pub(crate) struct Spec {
     pub(crate) steps: Vec<Step>,
     pub(crate) minimum_degree: Option<usize>,
     pub(crate) regions: Vec<Region>,
-    pub(crate) copies: Vec<(Place, Place)>,
+    pub(crate) copies: Vec<(CellPosition, CellPosition)>,
     /// A cell, an instance column and a row, which no public input may name.
-    pub(crate) exposed: Vec<(Place, usize, usize)>,
+    pub(crate) exposed: Vec<(CellPosition, usize, usize)>,
     /// By balance, region and offset.
     pub(crate) solved: BTreeMap<(usize, usize, usize), Fp>,
 }
@@ -364,7 +364,7 @@ impl Spec {
             .steps
             .iter()
             .any(|step| matches!(step, Step::Constants(_)));
-        let places: Vec<Place> = (0..self.regions.len())
+        let places: Vec<CellPosition> = (0..self.regions.len())
             .flat_map(|region| {
                 (0..self.regions[region].cells.len()).map(move |cell| (region, cell))
             })
@@ -374,8 +374,8 @@ impl Spec {
             return;
         }
         // Copies join places into classes; a class has one value, that of its first exposure.
-        let mut class: BTreeMap<Place, Place> = places.iter().map(|at| (*at, *at)).collect();
-        let find = |class: &BTreeMap<Place, Place>, mut at: Place| {
+        let mut class: BTreeMap<CellPosition, CellPosition> = places.iter().map(|at| (*at, *at)).collect();
+        let find = |class: &BTreeMap<CellPosition, CellPosition>, mut at: CellPosition| {
             while class[&at] != at {
                 at = class[&at];
             }
@@ -390,7 +390,7 @@ impl Spec {
             let (root, other) = (find(&class, left), find(&class, right));
             class.insert(other, root);
         }
-        let mut values: BTreeMap<Place, Fp> = BTreeMap::new();
+        let mut values: BTreeMap<CellPosition, Fp> = BTreeMap::new();
         let mut taken = BTreeSet::new();
         for _ in 0..dice.below(4) {
             let at = places[dice.below(places.len())];

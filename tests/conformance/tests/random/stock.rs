@@ -1,4 +1,4 @@
-//! What stock halo2 itself says of the circuits that a node refuses: the facts behind the table in
+//! How stock halo2 treats the circuits that a node refuses: the facts behind the table in
 //! `plugins/ir/README.md`.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

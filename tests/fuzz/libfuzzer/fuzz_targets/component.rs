@@ -1,4 +1,4 @@
-//! libFuzzer's way into [`aureole_fuzz::component`].
+//! libFuzzer's entry point for [`aureole_fuzz::component`].
 #![no_main]
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| aureole_fuzz::component(bytes));

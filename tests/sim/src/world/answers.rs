@@ -1,4 +1,4 @@
-//! What the coordinator of the simulated world answers to messages.
+//! How the simulated coordinator answers messages.
 
 use aureole_ledger::commands::{
     CancelTask, CompleteTask, ExpireLease, FailAttempt, RenewLeases, SubmitTask,

@@ -35,7 +35,7 @@ impl World {
         debug_assert!(self.now == now, "time passes between events only");
     }
 
-    /// How long an attempt takes on its worker, which nobody knows beforehand.
+    /// How long an attempt takes on its worker. The scheduler does not know this in advance.
     fn duration(&mut self, task: TaskId, threads: u32) -> Millis {
         let kind = self.node.state.task(&task).map(|task| task.kind);
         let expected = kind.map_or(1_000, |kind| {

@@ -1,5 +1,6 @@
-//! What grows has an end: attempts of a task and what is kept of them, leases in a renewal, events that
-//! wait, acts that are kept. Quotas have a file of their own; a plan's length the world looks at itself.
+//! Everything that grows is bounded: a task's attempts and their records, leases in a renewal,
+//! pending events, kept acts. Quotas have their own file, and the simulation itself checks a plan's
+//! length.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,4 +1,4 @@
-//! P14: cancel means cancel, and a cancel never un-finishes.
+//! P14: a cancelled task stays cancelled, and a cancel never undoes a finished task.
 
 use std::collections::BTreeMap;
 

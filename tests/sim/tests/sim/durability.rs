@@ -1,4 +1,4 @@
-//! No acknowledged task is lost: it is known from then on, and ends when the storm is over.
+//! No acknowledged task is lost: the ledger keeps it, and it finishes once the faults stop.
 
 use std::collections::BTreeSet;
 

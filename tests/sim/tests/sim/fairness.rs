@@ -1,7 +1,7 @@
-//! P20: while a tenant's first task could be leased, nobody who has something running is served.
+//! P20: while a tenant's first task could be leased, no tenant with a running task gets a lease.
 //!
-//! So whoever floods delays a newcomer until a slot is free, which is the end of one running task.
-//! Only workers that could run the newcomer's task count.
+//! So a flooding tenant delays a newcomer only until one running task ends and frees a slot. Only
+//! workers that could run the newcomer's task count.
 
 use std::collections::BTreeSet;
 

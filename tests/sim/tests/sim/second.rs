@@ -1,4 +1,5 @@
-//! A task has two attempts at most, on two workers, and the second beside a first one only.
+//! A task has at most two attempts at a time, on two workers, and a second attempt runs only beside
+//! a first.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,10 +1,10 @@
-//! Every end of a task is told to those who want to hear it, once and as it was, whatever crashes.
+//! Every finished task is reported to its subscribers, once and accurately, despite crashes.
 
 use aureole_ledger::{EventKind, State, TaskKind, TaskRecord};
 use aureole_sim::{FLOOD, Invariant, Profile, Step, WEBHOOK, World, runs};
 
 #[derive(Default)]
-struct Telling;
+struct EventDelivery;
 
 fn is_told_of(task: &TaskRecord) -> bool {
     matches!(task.kind, TaskKind::Prove { .. }) && task.tenant.as_str() == FLOOD
@@ -29,7 +29,7 @@ fn agrees(state: &State) -> Result<(), String> {
     Ok(())
 }
 
-impl Invariant for Telling {
+impl Invariant for EventDelivery {
     fn step(&mut self, step: &Step<'_>) -> Result<(), String> {
         agrees(step.state)
     }
@@ -47,5 +47,5 @@ impl Invariant for Telling {
 
 #[test]
 fn every_end_of_a_task_is_told() -> Result<(), String> {
-    runs::<Telling>("every_end_of_a_task_is_told", Profile::STORM, 100).map(drop)
+    runs::<EventDelivery>("every_end_of_a_task_is_told", Profile::STORM, 100).map(drop)
 }

@@ -1,8 +1,9 @@
-//! No proof is taken that does not verify: none of a task that is done, none in the log of receipts,
-//! and who brings three gets no more leases.
+//! An invalid proof is never accepted: no finished task has one, and the log of proofs has none. A
+//! worker that sends three gets no more leases.
 //!
-//! What verifies is said by the world here; that the real verifier stands before the ledger is shown in
-//! `host/coordinator` and by `tests/tests/hostile/liars.rs`.
+//! Here the simulation decides which proofs are valid. `host/coordinator` and
+//! `tests/tests/hostile/liars.rs` show that the real verifier runs before the ledger accepts a
+//! proof.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! A member that was cut off, killed or far behind stands where the others stand soon after the
-//! storm, and none gives up.
+//! A member that was cut off, killed or far behind catches up soon after the faults end, and no
+//! member gives up.
 
 use aureole_simnet::{Action, History, Plan, every_run, run};
 

@@ -1,5 +1,5 @@
-//! What was committed does not change: a member that applied an entry has the same facts after it in
-//! every later life, and goes back within a life never.
+//! Committed entries never change: a member has the same state after an entry across all its
+//! restarts, and never goes back while it runs.
 
 use std::collections::BTreeMap;
 

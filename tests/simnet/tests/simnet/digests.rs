@@ -1,4 +1,4 @@
-//! Members that applied the same entry have the same facts, at every moment that was seen.
+//! Members that applied the same entry have the same state, at every observed moment.
 
 use std::collections::BTreeMap;
 

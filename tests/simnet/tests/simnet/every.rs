@@ -1,4 +1,4 @@
-//! Holds an invariant against every schedule.
+//! Checks an invariant against every schedule.
 
 use aureole_simnet::{History, every_run};
 

@@ -1,5 +1,5 @@
-//! The checkers see: a member whose disk forgets what it acknowledged, which no real one may, breaks
-//! its group, and the invariants say so.
+//! Tests the checkers: a member whose disk loses acknowledged writes, which a real one must never
+//! do, breaks its group, and the invariants detect it.
 
 use std::collections::BTreeSet;
 

@@ -1,8 +1,8 @@
-//! Leaders follow each other in one order, that of their terms and, in a term, of their ids: no member
-//! ever follows one that comes before one it followed, not after a restart either.
+//! Leaders are ordered by term, then by id. No member ever follows a leader that is earlier in this
+//! order than one it has followed, even after a restart.
 //!
-//! openraft orders leaders by term and id, unless built otherwise: in a term a member with a higher id
-//! may be elected after one with a lower, which then leads no more. A leader is a term and an id.
+//! This is openraft's default order: within a term, a member with a higher id may be elected after
+//! one with a lower id, which then stops leading. So a leader is identified by term and id.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! A seed is a schedule: lived through again, the same happens at the same times.
+//! Runs are deterministic: the same seed gives the same events at the same times.
 
 use aureole_simnet::{Plan, run};
 

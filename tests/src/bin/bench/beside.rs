@@ -1,4 +1,5 @@
-//! A program with stock halo2 that runs beside a bench, and answers each line with a line. `AUREOLE_STOCK` names it.
+//! A helper program with stock halo2 that runs beside a bench and answers each line with a line.
+//! `AUREOLE_STOCK` names it.
 
 use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -6,13 +7,13 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 
-pub(crate) struct Beside {
+pub(crate) struct StockProcess {
     child: Child,
     input: ChildStdin,
     output: BufReader<ChildStdout>,
 }
 
-impl Beside {
+impl StockProcess {
     pub(crate) fn start(arguments: &[&OsStr]) -> anyhow::Result<Self> {
         let program = std::env::var_os("AUREOLE_STOCK")
             .context("AUREOLE_STOCK names no program; `cargo xtask bench` builds one")?;
@@ -45,7 +46,7 @@ impl Beside {
     }
 }
 
-impl Drop for Beside {
+impl Drop for StockProcess {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();

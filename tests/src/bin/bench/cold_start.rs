@@ -1,14 +1,16 @@
-//! `cold-start N`: from the upload of a plugin to its first proof in hand, over doing it by hand.
+//! `cold-start N`: the time from uploading a plugin to receiving its first proof, relative to doing
+//! the same by hand.
 //!
-//! By hand is: parameters read from disk, `keygen_vk`, `keygen_pk`, `create_proof`, of the author's
-//! native circuit. The platform also compiles the component, inspects it, records the circuit twice
-//! and checks it. Every round has a node and an upload of its own. Measured for a small circuit, whose
-//! component takes longer to compile than its proof to make, and for a proof of about a second.
+//! By hand means reading parameters from disk, `keygen_vk`, `keygen_pk` and `create_proof` on the
+//! author's native circuit. The platform also compiles the component, inspects it, records the
+//! circuit twice and checks it. Every round has a new node and upload. Measures a small circuit,
+//! whose component takes longer to compile than to prove, and a proof of about a second.
 //!
-//! Then first proofs of two workers of one cluster, each alone. The first worker's runs from the upload:
-//! inspection, the verifier's keys, its own, the proof. Then it loses its folder and starts anew, and its
-//! proof runs from the submission: it fetches and compiles the component, makes keys and proves. So does
-//! that of the second worker, which has never had anything; its time stands over both of the first's.
+//! Then measures the first proofs of two workers of one cluster, each alone. The first worker is
+//! timed from the upload: inspection, the verifier's keys, its own keys, the proof. It then loses
+//! its folder, restarts and is timed from the submission: it fetches and compiles the component,
+//! makes keys and proves. The second worker starts empty and is timed from the submission too. Its
+//! time is reported relative to both times of the first.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -32,7 +34,7 @@ const WAIT: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_millis(20);
 
 /// Milliseconds of first proofs.
-struct Firsts {
+struct FirstProofTimes {
     /// The first worker's, from the upload.
     uploaded: f64,
     /// The first worker's without anything on its disk, from the submission.
@@ -79,7 +81,7 @@ pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
     let large = size::<Workload>(&Subject::workload()?, rounds).await?;
     let (mut over_first, mut over_cold) = (Vec::new(), Vec::new());
     for round in 1..=rounds {
-        let Firsts {
+        let FirstProofTimes {
             uploaded,
             again,
             second,
@@ -146,7 +148,7 @@ async fn size<P: Plugin>(subject: &Subject, rounds: u32) -> anyhow::Result<Value
 }
 
 /// First proofs of two workers of a new cluster, of which never more than one runs.
-async fn two_workers(subject: &Subject) -> anyhow::Result<Firsts> {
+async fn two_workers(subject: &Subject) -> anyhow::Result<FirstProofTimes> {
     let layout = Layout {
         workers: 2,
         threads: u32::try_from(std::thread::available_parallelism()?.get())?,
@@ -172,7 +174,7 @@ async fn two_workers(subject: &Subject) -> anyhow::Result<Firsts> {
     cluster.server_mut(&one)?.kill()?;
     until_joined(&client, 0).await?;
     let second = alone(&mut cluster, &client, &other, subject).await?;
-    Ok(Firsts {
+    Ok(FirstProofTimes {
         uploaded,
         again,
         second,

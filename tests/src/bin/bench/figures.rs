@@ -1,4 +1,4 @@
-//! Figures out of many measurements.
+//! Summary statistics of measurements.
 
 use anyhow::Context as _;
 

@@ -8,7 +8,7 @@ use aureole_client::rest::CircuitRequest;
 use aureole_tests::{Node, Options, fixture};
 use serde_json::{Value, json};
 
-use crate::beside::Beside;
+use crate::beside::StockProcess;
 use crate::figures::{median, rounded};
 use crate::overhead::{WAIT, parts, submitted};
 
@@ -38,7 +38,7 @@ pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
     let circuit = client.circuit(&circuit.id, WAIT).await?;
     let gas = circuit.contract.context("the circuit has no contract")?.gas;
 
-    let mut beside = Beside::start(&[])?;
+    let mut beside = StockProcess::start(&[])?;
     let requests = ["stock", "prover", "verify 1", &format!("verify {BATCH}")];
     let (mut times, mut proofs) = (requests.map(|_| Vec::new()), Vec::new());
     for _ in 0..WARM_UP + rounds {

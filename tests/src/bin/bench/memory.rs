@@ -1,14 +1,14 @@
-//! `memory N`: the most memory a worker has resident while it proves, over stock halo2; and what was
-//! estimated for the circuit, over what the worker's prover took.
+//! `memory N`: a worker's peak resident memory while proving, relative to stock halo2; and the
+//! circuit's memory estimate, relative to what the worker's prover used.
 //!
-//! Stock halo2 is a process of its own for each k of `workload`: parameters, keys, N proofs. The worker's
-//! prover is a process as well, and its peak over the same is the main figure. The whole worker is told
-//! beside it, process by process. Their peaks are added, though they are not at the same moment, and
-//! pages that processes share count for each.
+//! Stock halo2 runs as a separate process for each k of `workload`: parameters, keys, N proofs. The
+//! worker's prover is a process too, and its peak over the same work is the main figure. The whole
+//! worker is also reported, process by process. Those peaks are summed although they occur at
+//! different moments, and shared pages count once for each process.
 //!
-//! The estimate is what circuits are admitted and tasks are placed by, against the same worker's memory
-//! that the ledger hears of later: all that the prover child has resident at its peak. It is compared for
-//! circuits of several shapes, each in a worker of its own.
+//! The platform admits circuits and places tasks by the estimate. The ledger later learns the
+//! measured value: the peak resident memory of the prover child. The two are compared for circuits
+//! of several shapes, each in its own worker.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,9 +1,9 @@
 //! `overhead N`: what the platform adds to a proof, for a small one, for a deep Merkle path, and for one
 //! of a second or more on two cores.
 //!
-//! Three coordinators and a warm worker on loopback; from before the submission to the proof's bytes
-//! in hand, over stock `create_proof` with all threads. Building the witness counts on the platform's
-//! side alone: the stock side has its circuit assigned before the clock starts.
+//! Uses three coordinators and a warm worker on loopback. The time from submission to receiving the
+//! proof's bytes is divided by that of stock `create_proof` with all threads. Building the witness
+//! counts only for the platform: the stock side assigns its circuit before the clock starts.
 
 use std::time::{Duration, Instant};
 
@@ -30,9 +30,9 @@ struct Subject {
 const PARTS: [&str; 5] = ["queue", "witness", "check", "prove", "verify"];
 
 /// One proof of the platform, in milliseconds.
-pub(crate) struct Through {
+pub(crate) struct ProofTiming {
     pub(crate) whole: f64,
-    /// As [`PARTS`], then what is none of them: HTTP, commits to disk, the download.
+    /// As [`PARTS`], then the remainder: HTTP, commits to disk, the download.
     parts: Vec<f64>,
 }
 
@@ -148,7 +148,7 @@ async fn size<P: Plugin>(client: &Client, subject: &Subject, rounds: u32) -> any
 }
 
 /// Prints and returns the median of each part of the proofs.
-pub(crate) fn parts(proofs: &[Through]) -> anyhow::Result<serde_json::Map<String, Value>> {
+pub(crate) fn parts(proofs: &[ProofTiming]) -> anyhow::Result<serde_json::Map<String, Value>> {
     let mut parts = serde_json::Map::new();
     for (index, name) in PARTS.into_iter().chain(["rest"]).enumerate() {
         let of_each = proofs.iter().filter_map(|through| through.parts.get(index));
@@ -164,7 +164,7 @@ pub(crate) async fn submitted(
     client: &Client,
     circuit: &str,
     input: &Value,
-) -> anyhow::Result<(Vec<u8>, Through)> {
+) -> anyhow::Result<(Vec<u8>, ProofTiming)> {
     let request = TaskRequest {
         circuit: Some(circuit.to_owned()),
         input: input.clone(),
@@ -193,5 +193,5 @@ pub(crate) async fn submitted(
     ];
     let mut parts: Vec<f64> = told.map(Option::unwrap_or_default).to_vec();
     parts.push(whole - parts.iter().sum::<f64>());
-    Ok((proof, Through { whole, parts }))
+    Ok((proof, ProofTiming { whole, parts }))
 }

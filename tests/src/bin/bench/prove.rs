@@ -1,11 +1,13 @@
 //! `prove N`: one proof with warm keys, the platform's prover beside stock `create_proof`.
 //!
-//! Three ways by turns, all with all threads: the platform's prover on the recorded circuit; stock
-//! `create_proof` in this process, which has the same field arithmetic in assembly; and stock as
-//! `halo2_proofs` is built where nobody asks for assembly, in a process of its own (the example `stock`
-//! of the prover, whose path `AUREOLE_STOCK` gives). Beside them stands a physical limit: the
-//! multiplications that the protocol's multiexponentiations, transforms and opening take with the best
-//! algorithms known to us, at this machine's measured time for one.
+//! Alternates between three provers, all with all threads. The first is the platform's, on the
+//! recorded circuit. The second is stock `create_proof` in this process, with the same field
+//! arithmetic in assembly. The third is a default build of `halo2_proofs` without assembly, in its
+//! own process (the prover's example `stock`, at the path in `AUREOLE_STOCK`).
+//!
+//! Also reports a physical limit: the number of multiplications in the protocol's
+//! multiexponentiations, transforms and opening with the best algorithms known to us, times this
+//! machine's measured time for one.
 
 use std::hint::black_box;
 use std::time::Instant;
@@ -18,7 +20,7 @@ use aureole_tests::{Native, merkle_input, params_dir};
 use pasta_curves::Fq;
 use serde_json::{Value, json};
 
-use crate::beside::Beside;
+use crate::beside::StockProcess;
 use crate::figures::{median, rounded};
 
 /// Levels of the small tree (k = 10), and of one whose proof takes a second or so on two cores.
@@ -64,7 +66,7 @@ fn size(depth: u32, rounds: u32, multiplication: f64) -> anyhow::Result<Value> {
     let witness = aureole_sdk::native::witness::<Merkle>(&circuit_params.to_string(), &input)?;
     check(&circuit, &witness)?;
     backend.proving(&circuit)?;
-    let mut portable = Beside::start(&[depth.to_string().as_ref(), folder.as_ref()])?;
+    let mut portable = StockProcess::start(&[depth.to_string().as_ref(), folder.as_ref()])?;
     let arithmetic = portable.line()?;
     ensure!(arithmetic == "portable", "stock halo2 runs on {arithmetic}");
     let (mut ours, mut assembly, mut plain) = (Vec::new(), Vec::new(), Vec::new());

@@ -1,4 +1,4 @@
-//! `throughput N`: proofs a second with a deep queue, over a loop of stock `create_proof`.
+//! `throughput N`: proofs per second with a deep queue, relative to a loop of stock `create_proof`.
 //!
 //! The loop gives each proof all threads, as a program around stock halo2 does. The platform's worker
 //! has as many slots as the machine has cores and chooses the threads of a proof by the queue. The

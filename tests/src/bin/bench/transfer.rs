@@ -1,12 +1,12 @@
-//! `transfer N`: 32 MiB of a witness from the plugin in its child process to the child process that
-//! proves, over one copy of them.
+//! `transfer N`: the time to move a 32 MiB witness from the plugin's child process to the prover's,
+//! relative to one copy of those bytes.
 //!
-//! The way is a node's own, through real children: out of the plugin's memory into memory that the node
-//! lends, which the prover has sealed and maps with all its pages. Two plugins of a few instructions fill
-//! the same memory; one gives it away, the other a witness of a row. The prover is asked to check what came
-//! against a circuit of another shape, which it refuses without looking at a value: what remains of the
-//! difference between the two plugins is the way of 32 MiB. The copy is one `memcpy` into memory that is
-//! there already.
+//! It takes a node's own path, through real children: from the plugin's memory into shared memory
+//! from the node, which is sealed and which the prover maps with all its pages. Two tiny plugins
+//! fill the same memory; one returns it, the other returns a witness of one row. The prover checks
+//! the witness against a circuit of another shape, and refuses it without reading a value. So the
+//! difference between the two plugins is the transfer of 32 MiB. The copy is one `memcpy` into
+//! memory that is already allocated.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -27,7 +27,7 @@ const BYTES: usize = 32 << 20;
 const WARM_UP: u32 = 2;
 
 /// A sandbox child, a prover child, and who speaks to both.
-struct House {
+struct ChildPools {
     depot: Depot,
     sandboxes: Sandboxes,
     provers: Provers,
@@ -37,7 +37,7 @@ struct House {
 
 pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
     let folder = tempfile::tempdir()?;
-    let house = House::open(folder.path()).await?;
+    let house = ChildPools::open(folder.path()).await?;
     let fills =
         "(memory.fill (i32.const 131072) (i32.const 1) (i32.const 33554432)) i32.const 1920";
     let keeps = Parts {
@@ -91,9 +91,9 @@ fn millis(time: Duration) -> f64 {
     time.as_secs_f64() * 1e3
 }
 
-// === impl House ===
+// === impl ChildPools ===
 
-impl House {
+impl ChildPools {
     async fn open(folder: &Path) -> anyhow::Result<Self> {
         let command = ChildCommand {
             program: binary()?,

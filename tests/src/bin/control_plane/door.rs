@@ -1,8 +1,9 @@
-//! The way to the leader over a socket: single gRPC calls on loopback, as gateways and workers make them.
+//! Reaching the leader over a socket: unary gRPC calls on loopback, as gateways and workers make
+//! them.
 //!
-//! The service is the desk's of the internal protocol. Its one verb here brings a command as the log has
-//! it, which the leader proposes; a gateway's verb is larger, and what a desk does before it proposes
-//! is not done. Connections are few, as between gateways and leaders.
+//! The service is `Desk` of the internal protocol. Here its only verb carries a log command, which
+//! the leader proposes. A gateway's verb is larger, and a real desk does more work before it
+//! proposes. There are few connections, as between gateways and leaders.
 
 use std::net::SocketAddr;
 
@@ -31,23 +32,23 @@ const VERB: &str = "propose";
 struct Proposals(Coordinator);
 
 /// A served leader, and the connections to it. Dropping it ends the service.
-pub(crate) struct Door {
+pub(crate) struct LeaderService {
     connections: Vec<DeskClient<Channel>>,
     serving: JoinHandle<Result<(), tonic::transport::Error>>,
 }
 
 /// How a client reaches the leader.
 #[derive(Clone)]
-pub(crate) enum Way {
+pub(crate) enum LeaderRoute {
     /// In its process.
     Here(Coordinator),
     /// By a connection.
     There(DeskClient<Channel>),
 }
 
-// === impl Door ===
+// === impl LeaderService ===
 
-impl Door {
+impl LeaderService {
     /// Serves a leader on a free port and connects to it.
     pub(crate) async fn open(leader: Coordinator) -> anyhow::Result<Self> {
         let incoming = TcpIncoming::bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
@@ -68,21 +69,21 @@ impl Door {
     }
 
     /// A way for each of so many clients, over the connections in turn.
-    pub(crate) fn ways(&self, clients: usize) -> Vec<Way> {
+    pub(crate) fn ways(&self, clients: usize) -> Vec<LeaderRoute> {
         let connections = self.connections.iter().cycle().take(clients);
-        connections.cloned().map(Way::There).collect()
+        connections.cloned().map(LeaderRoute::There).collect()
     }
 }
 
-impl Drop for Door {
+impl Drop for LeaderService {
     fn drop(&mut self) {
         self.serving.abort();
     }
 }
 
-// === impl Way ===
+// === impl LeaderRoute ===
 
-impl Way {
+impl LeaderRoute {
     /// Has a command committed and applied; fails when it is refused.
     pub(crate) async fn propose(&self, command: impl Into<Command>) -> anyhow::Result<()> {
         match self {

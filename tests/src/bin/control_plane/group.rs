@@ -1,5 +1,5 @@
-//! Three coordinators in one process, each with a log on disk and its own runtime, over loopback TCP.
-//! What has ended is forgotten, as it is in a cluster whose archive has it.
+//! Three coordinators in one process, each with a log on disk and its own runtime, over loopback
+//! TCP. Finished tasks are dropped, as in a cluster that has archived them.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -27,7 +27,7 @@ use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Channel, Endpoint, Server};
 
 use crate::Queue;
-use crate::door::{Door, Way};
+use crate::door::{LeaderService, LeaderRoute};
 
 /// How long the members are given to find a leader.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -45,7 +45,7 @@ pub(crate) struct Group {
 /// A client of the leader.
 #[derive(Clone)]
 pub(crate) struct Client {
-    way: Way,
+    way: LeaderRoute,
     worker: WorkerId,
     /// Tasks of all clients that have ended, and are not forgotten yet.
     ended: Arc<Mutex<Vec<TaskId>>>,
@@ -76,10 +76,10 @@ impl Dial for Plain {
 
 /// For tasks that do nothing: no proof is verified and no input has a key.
 #[derive(Debug)]
-struct Nobody;
+struct NullVerifier;
 
 #[tonic::async_trait]
-impl Verifier for Nobody {
+impl Verifier for NullVerifier {
     fn build(&self) -> &str {
         "a test"
     }
@@ -98,7 +98,7 @@ impl Verifier for Nobody {
 }
 
 #[tonic::async_trait]
-impl InputKeys for Nobody {
+impl InputKeys for NullVerifier {
     async fn key(&self, _task: TaskId, _input: Digest) -> Result<Option<[u8; 32]>, KeyError> {
         Ok(None)
     }
@@ -124,7 +124,7 @@ impl Group {
             memory_bytes: 0,
             work: 0,
         };
-        Self::with(facts, Arc::new(Nobody), Arc::new(Nobody)).await
+        Self::with(facts, Arc::new(NullVerifier), Arc::new(NullVerifier)).await
     }
 
     /// A group that has a circuit, and a verifier for its proofs.
@@ -159,7 +159,7 @@ impl Group {
             members.push(served(started.await?, address.parse()?)?);
         }
         let leader = leader(&members).await?;
-        make_ready(&Way::Here(leader.clone()), facts).await?;
+        make_ready(&LeaderRoute::Here(leader.clone()), facts).await?;
         Ok(Self {
             members,
             leader,
@@ -194,16 +194,16 @@ impl Group {
     }
 
     /// Serves the leader to clients that come over a socket.
-    pub(crate) async fn door(&self) -> anyhow::Result<Door> {
-        Door::open(self.leader.clone()).await
+    pub(crate) async fn door(&self) -> anyhow::Result<LeaderService> {
+        LeaderService::open(self.leader.clone()).await
     }
 
     /// A client in the leader's process.
     pub(crate) fn client(&self) -> Client {
-        self.client_by(Way::Here(self.leader.clone()))
+        self.client_by(LeaderRoute::Here(self.leader.clone()))
     }
 
-    pub(crate) fn client_by(&self, way: Way) -> Client {
+    pub(crate) fn client_by(&self, way: LeaderRoute) -> Client {
         Client {
             way,
             worker: WorkerId::new("bench").unwrap_or_else(|_| unreachable!("the name is short")),
@@ -238,7 +238,7 @@ impl Group {
             actor: "bench".to_owned(),
             now: 1,
         };
-        Way::Here(self.leader.clone()).propose(command).await
+        LeaderRoute::Here(self.leader.clone()).propose(command).await
     }
 
     pub(crate) async fn stop(&self) {
@@ -284,7 +284,7 @@ fn circuit() -> CircuitId {
 }
 
 /// Registers a plugin with a circuit, as its inspection would.
-async fn make_ready(leader: &Way, facts: CircuitFacts) -> anyhow::Result<()> {
+async fn make_ready(leader: &LeaderRoute, facts: CircuitFacts) -> anyhow::Result<()> {
     let (task, worker) = (fresh()?, WorkerId::new("inspector")?);
     let component = Digest::of(b"component");
     let register = RegisterPlugin {
@@ -306,7 +306,7 @@ async fn make_ready(leader: &Way, facts: CircuitFacts) -> anyhow::Result<()> {
     leader.propose(complete(task, worker, inspected)).await
 }
 
-/// A task that nobody else has.
+/// A new, unique task id.
 pub(crate) fn fresh() -> anyhow::Result<TaskId> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).context("the system has no randomness")?;

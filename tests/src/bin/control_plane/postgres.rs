@@ -118,7 +118,7 @@ impl Queue for Client {
         self.connection
             .execute(&self.submit, &[&circuit, &digest])
             .await?;
-        // Somebody else may have taken this client's task; then it takes another's.
+        // Another client may have leased this client's task; this one then leases a different task.
         let leased = self.connection.query_opt(&self.lease, &[&"bench"]).await?;
         if let Some(row) = leased {
             let id: i64 = row.try_get(0)?;

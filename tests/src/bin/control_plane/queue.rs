@@ -1,10 +1,10 @@
 //! What a task costs while many wait: the same three members, with 1,000, 10,000 and 100,000 tasks in
 //! the queue.
 //!
-//! At each depth the clients put tasks through, submitted, leased and completed, while the queue stands;
-//! then each step by itself: so many more tasks are all submitted, then all leased, then all completed.
-//! The clients are in the leader's process. Beside the rates: what the log of one member grew by for each
-//! task, and what a member takes of memory without tasks and with all of them.
+//! At each depth, the clients submit, lease and complete tasks while the queue stays that deep.
+//! Then each step is measured alone: a set of tasks is submitted, then leased, then completed. The
+//! clients are in the leader's process. Also reports the growth of one member's log per task, and a
+//! member's memory without tasks and with all of them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -159,7 +159,8 @@ impl Memory {
     }
 }
 
-/// Submits so many tasks that stay. Nobody notes which: a list would count as the members' memory.
+/// Submits `tasks` tasks that stay queued. Their ids are not kept: a list would count as the
+/// members' memory.
 async fn fill(group: &Group, clients: u32, tasks: u32) -> anyhow::Result<()> {
     let left = Arc::new(AtomicU32::new(tasks));
     let mut filling = JoinSet::new();
@@ -182,7 +183,7 @@ async fn fill(group: &Group, clients: u32, tasks: u32) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// So many tasks that nobody has submitted yet.
+/// Returns `tasks` new task ids.
 fn some(tasks: u32) -> anyhow::Result<Vec<TaskId>> {
     (0..tasks).map(|_| fresh()).collect()
 }

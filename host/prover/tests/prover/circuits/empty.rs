@@ -1,4 +1,4 @@
-//! The least circuit: it has nothing to prove, and still keys and proofs.
+//! The smallest circuit: it has nothing to prove, but still has keys and proofs.
 
 use aureole_ir::PublicInput;
 use halo2_proofs::{
