@@ -1,4 +1,5 @@
-//! The internal wire: what workers ask of the coordinators. Generated, but for what must not be.
+//! The generated types of the internal gRPC API, and hand-written `Debug` for messages with
+//! secrets.
 //!
 //! The types mirror `proto/aureole/internal/v1/`. Nothing is validated here: the receiver converts
 //! each message into checked types before use.
@@ -18,7 +19,7 @@ use std::fmt;
 #[path = "generated/aureole.internal.v1.rs"]
 pub mod v1;
 
-/// Shows everything but the key: debug output ends in logs.
+/// Hides the key, because debug output ends up in logs.
 impl fmt::Debug for v1::Prove {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Prove")

@@ -1,9 +1,9 @@
-//! Strict JSON: the one reader of requests and of users' files. It refuses what other readers disagree on.
+//! Strict JSON, for requests and users' files. It refuses input that other parsers disagree on.
 //!
 //! Refused: bytes that are not UTF-8, anything after the value, equal keys in one object, nesting over
 //! [`DEPTH_MAX`], more than [`VALUES_MAX`] values, numbers that would lose digits. A byte-order mark is
 //! skipped, as RFC 8259 allows. A whole number is an integer however it is written (`5.0`, `5e0`), as JSON
-//! Schema has it. The result is a [`Value`]; [`typed`] makes a type of it and names the place of a misfit.
+//! Schema has it. The result is a [`Value`]; [`typed`] converts it and names the path of a mismatch.
 
 mod shape;
 
@@ -19,8 +19,8 @@ use crate::{
     codes::{Code, json},
 };
 
-/// Nesting of a document. Real inputs have under ten levels; serde_json's own 128 and the stack of a
-/// thread are far away.
+/// The maximum nesting depth. Real inputs have under ten levels. This is far below serde_json's own
+/// limit of 128 and what a thread's stack allows.
 pub const DEPTH_MAX: u32 = 64;
 
 /// Values in a document. A value takes 32 bytes in memory and may take two on the wire, so a body of the
@@ -34,29 +34,29 @@ const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 /// Reads a document.
 ///
 /// # Errors
-/// Every code of the family `json` but those of [`typed`].
+/// Every code of the family `json` except those of [`typed`].
 pub fn read(bytes: &[u8]) -> Result<Value, Problem> {
     if matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
-        return Err(Problem::new(json::ENCODING, "it is UTF-16, not UTF-8"));
+        return Err(Problem::new(json::ENCODING, "the text is UTF-16, not UTF-8"));
     }
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let place = format!("byte {} is not UTF-8", error.valid_up_to());
         Problem::new(json::ENCODING, place)
     })?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let notes = Notes::default();
+    let state = ReadState::default();
     let mut reader = serde_json::Deserializer::from_str(text);
     let value = Strict {
-        notes: &notes,
+        state: &state,
         place: &JsonPointer::Root,
         depth: 0,
     }
     .deserialize(&mut reader)
     .and_then(|value| reader.end().map(|()| value));
-    value.map_err(|error| notes.fault.into_inner().unwrap_or_else(|| syntax(&error)))
+    value.map_err(|error| state.fault.into_inner().unwrap_or_else(|| syntax(&error)))
 }
 
-/// Makes a type of a document.
+/// Converts a document into a type.
 ///
 /// # Errors
 /// `json.unknown_field`, `json.missing_field` or `json.type`, with the path.
@@ -110,24 +110,24 @@ fn push_step(pointer: &mut String, step: &str) {
     pointer.push_str(&step.replace('~', "~0").replace('/', "~1"));
 }
 
-/// What the visitors of one document have seen.
+/// The number of values read so far in one document, and the first problem.
 #[derive(Default)]
-struct Notes {
+struct ReadState {
     values: RefCell<u32>,
     fault: RefCell<Option<Problem>>,
 }
 
-/// The way from the root to a value, on the stack of the reading.
+/// The path from the root to a value, as a linked list on the stack.
 enum JsonPointer<'a> {
     Root,
     Key(&'a JsonPointer<'a>, &'a str),
     Index(&'a JsonPointer<'a>, usize),
 }
 
-/// Reads one value at a place.
+/// Reads the value at one path.
 #[derive(Clone, Copy)]
 struct Strict<'a> {
-    notes: &'a Notes,
+    state: &'a ReadState,
     place: &'a JsonPointer<'a>,
     depth: u32,
 }
@@ -151,15 +151,15 @@ impl JsonPointer<'_> {
 // === impl Strict ===
 
 impl Strict<'_> {
-    /// Keeps the first problem and gives serde something to stop with.
+    /// Records the first problem and returns an error that stops serde.
     fn refuse<E: serde::de::Error>(&self, code: Code, detail: String, at: &JsonPointer<'_>) -> E {
         let problem = Problem::new(code, detail).at(at.pointer());
-        self.notes.fault.borrow_mut().get_or_insert(problem);
+        self.state.fault.borrow_mut().get_or_insert(problem);
         E::custom(code.code)
     }
 
     fn count<E: serde::de::Error>(&self) -> Result<(), E> {
-        let mut values = self.notes.values.borrow_mut();
+        let mut values = self.state.values.borrow_mut();
         *values = values.saturating_add(1);
         if *values > VALUES_MAX {
             let detail = format!("more than {VALUES_MAX} values");
@@ -222,10 +222,10 @@ impl<'de> Visitor<'de> for Strict<'_> {
             true => Some(Number::from(value as i64)),
             false => Number::from_f64(value),
         };
-        // JSON has no other.
+        // JSON has only finite numbers.
         number
             .map(Value::Number)
-            .ok_or_else(|| E::custom("no finite number"))
+            .ok_or_else(|| E::custom("the number is not finite"))
     }
 
     fn visit_str<E>(self, value: &str) -> Result<Value, E> {
@@ -242,7 +242,7 @@ impl<'de> Visitor<'de> for Strict<'_> {
         loop {
             let place = JsonPointer::Index(self.place, values.len());
             let item = Strict {
-                notes: self.notes,
+                state: self.state,
                 place: &place,
                 depth,
             };
@@ -259,11 +259,11 @@ impl<'de> Visitor<'de> for Strict<'_> {
         while let Some(key) = entries.next_key::<String>()? {
             let place = JsonPointer::Key(self.place, &key);
             if map.contains_key(&key) {
-                let detail = "the key stands twice in its object".to_owned();
+                let detail = "the key appears twice in its object".to_owned();
                 return Err(self.refuse(json::DUPLICATE_KEY, detail, &place));
             }
             let item = Strict {
-                notes: self.notes,
+                state: self.state,
                 place: &place,
                 depth,
             };

@@ -11,7 +11,7 @@ use tonic::metadata::MetadataValue;
 
 pub use self::search::LeaderSearch;
 
-/// Marks the refusal of a member that does not lead.
+/// Marks the refusal of a member that is not the leader.
 const NOT_LEADER: &str = "aureole-not-leader";
 /// The leader's address, where it is known.
 const LEADER: &str = "aureole-leader";
@@ -24,7 +24,7 @@ pub const ADDRESS_BYTES_MAX: usize = 253 + 6;
 /// Members named in one refusal. A group has three or five, twice that during a change.
 pub const COORDINATORS_MAX: usize = 16;
 
-/// Where to go instead.
+/// The addresses to try instead.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Redirect {
     /// The leader; `None` during an election.
@@ -58,7 +58,7 @@ impl Redirect {
             (COORDINATORS, Some(coordinators.join(","))),
         ];
         for (key, value) in listed {
-            // An address has no character that a header may not have.
+            // A valid address is always a valid header value.
             if let Some(Ok(value)) = value.map(|value| MetadataValue::try_from(value.as_str())) {
                 metadata.insert(key, value);
             }
@@ -66,7 +66,7 @@ impl Redirect {
         status
     }
 
-    /// Reads a refusal; `None` when it is about something else.
+    /// Reads a redirect from a status; `None` for any other error.
     #[must_use]
     pub fn of(status: &Status) -> Option<Self> {
         let metadata = status.metadata();
@@ -86,7 +86,7 @@ impl Redirect {
     }
 }
 
-/// Says whether a text can be a `host:port`: bounded, a port, and nothing that a host cannot have.
+/// Whether a text can be a `host:port`: limited length, a port, and only characters of host names.
 #[must_use]
 pub fn is_address(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else {

@@ -1,4 +1,5 @@
-//! The wire: generated protobuf types, the documents of the REST API, and the table of error codes.
+//! Wire types: generated protobuf types, the documents of the REST API, and the table of error
+//! codes.
 
 pub mod codes;
 pub mod internal;

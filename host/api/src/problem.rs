@@ -97,14 +97,14 @@ impl Problem {
         }
     }
 
-    /// Names the place: a JSON pointer into the body, or into the input.
+    /// Sets the path: a JSON pointer into the body or the input.
     #[must_use]
     pub fn at(mut self, path: impl AsRef<str>) -> Self {
         self.0.path = Some(clean(path.as_ref(), PATH_MAX));
         self
     }
 
-    /// Names the task that met the problem.
+    /// Sets the affected task.
     #[must_use]
     pub fn of_task(mut self, task: impl fmt::Display) -> Self {
         self.0.task = Some(task.to_string());
@@ -162,7 +162,7 @@ impl Problem {
         &self.0.detail
     }
 
-    /// A JSON pointer to the place.
+    /// A JSON pointer to the wrong value.
     pub fn path(&self) -> Option<&str> {
         self.0.path.as_deref()
     }

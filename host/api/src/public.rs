@@ -1,4 +1,4 @@
-//! The public API in gRPC: its descriptors, by which the gateway serves it, and typed clients.
+//! The public gRPC API: typed clients, and the descriptors that the gateway serves it from.
 //!
 //! The code of messages and clients is generated from `proto/aureole/v1/`. `Debug` of messages with secrets is
 //! written by hand.
@@ -21,7 +21,7 @@ pub mod v1;
 /// The descriptors of the public API's files.
 pub const DESCRIPTORS: &[u8] = include_bytes!("generated/aureole.v1.bin");
 
-/// Shows what is asked for but not the input: debug output ends in logs.
+/// Hides the input, because debug output ends up in logs.
 impl fmt::Debug for v1::SubmitTaskRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SubmitTaskRequest")
@@ -32,7 +32,7 @@ impl fmt::Debug for v1::SubmitTaskRequest {
     }
 }
 
-/// Shows what is named, which is no secret.
+/// Shows the circuit or plugin, which is not secret.
 impl fmt::Debug for v1::submit_task_request::Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -42,7 +42,7 @@ impl fmt::Debug for v1::submit_task_request::Target {
     }
 }
 
-/// Shows how many there are.
+/// Shows only the number of tasks.
 impl fmt::Debug for v1::SubmitTasksRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SubmitTasksRequest")
@@ -61,7 +61,7 @@ impl fmt::Debug for v1::CheckInputRequest {
     }
 }
 
-/// Leaves out what cells may hold.
+/// Leaves out the failures, which may contain cell values.
 impl fmt::Debug for v1::CheckInputReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("CheckInputReply")

@@ -1,4 +1,4 @@
-//! Blobs as streams of messages, and what a refusal to store one says.
+//! Sending blobs as message streams, and the error codes of failed transfers.
 //!
 //! A blob is sent in chunks of [`CHUNK_BYTES`], after its length. The receiver counts the bytes and
 //! checks the digest; this module does not.
@@ -10,8 +10,8 @@ use tonic::{Code, Status, Streaming};
 
 use crate::internal::v1::{BlobChunk, BlobHead, PutBlobRequest};
 
-/// Bytes in one message: a sixteenth of the 4 MiB that a receiver takes, so that a stream shares a
-/// connection fairly with short calls.
+/// Bytes in one message: a sixteenth of the 4 MiB that a receiver accepts, so that a stream shares
+/// a connection fairly with short calls.
 pub const CHUNK_BYTES: usize = 256 << 10;
 
 /// The stable code of a refusal.
@@ -20,7 +20,7 @@ const CODE: &str = "aureole-code";
 /// A received blob.
 #[derive(Clone, Debug)]
 pub struct Upload {
-    /// What its digest is said to be.
+    /// The digest that the sender claims.
     pub digest: Vec<u8>,
     /// Its bytes, as many as were announced.
     pub bytes: Bytes,
@@ -42,7 +42,7 @@ pub fn put_messages(
     stream::iter(std::iter::once(head).chain(rest))
 }
 
-/// The messages that send a part of a blob; at least one, which tells the whole's length.
+/// The messages that send a part of a blob. There is at least one, which carries the total length.
 pub fn chunks(
     total: u64,
     bytes: &Bytes,
@@ -52,7 +52,7 @@ pub fn chunks(
     stream::iter(all.map(move |bytes| Ok(BlobChunk { total, bytes })))
 }
 
-/// Reads the head of a blob that is being sent: what its digest is said to be, and its length.
+/// Reads the head of an incoming blob: its claimed digest and its length.
 ///
 /// # Errors
 /// `INVALID_ARGUMENT` without a head, `OUT_OF_RANGE` above `max` bytes, and the stream's own.
@@ -62,16 +62,16 @@ pub async fn read_head(
 ) -> Result<BlobHead, Status> {
     let first = stream.message().await?;
     let head = first.and_then(|first| first.head);
-    let head = head.ok_or_else(|| Status::invalid_argument("a blob comes without its head"))?;
+    let head = head.ok_or_else(|| Status::invalid_argument("the blob's first message has no head"))?;
     if head.total > max {
         let total = head.total;
-        let told = format!("the blob has {total} bytes, {max} are taken");
+        let told = format!("the blob has {total} bytes; the limit is {max}");
         return Err(Status::out_of_range(told));
     }
     Ok(head)
 }
 
-/// Reads the bytes behind a head.
+/// Reads the bytes that follow a head.
 ///
 /// # Errors
 /// `INVALID_ARGUMENT` if there are fewer or more than announced, and the stream's own.
@@ -100,7 +100,7 @@ pub async fn read_body(
     })
 }
 
-/// Reads a part of at most `length` bytes, and the whole's length.
+/// Reads a part of at most `length` bytes, and the blob's total length.
 ///
 /// # Errors
 /// `INTERNAL` if there are more bytes, or none at all, and the stream's own.
@@ -110,7 +110,7 @@ pub async fn read_part(
 ) -> Result<(u64, Bytes), Status> {
     let first = stream.message().await?;
     let mut chunk =
-        first.ok_or_else(|| Status::internal("a part of a blob comes without bytes"))?;
+        first.ok_or_else(|| Status::internal("the stream of a blob ended without bytes"))?;
     let total = chunk.total;
     let mut bytes = BytesMut::new();
     loop {
@@ -131,7 +131,7 @@ pub async fn read_part(
 #[must_use]
 pub fn refusal(status: Code, code: &str, message: impl Into<String>) -> Status {
     let mut refusal = Status::new(status, message);
-    // A code has no character that a header may not have.
+    // A code is always a valid header value.
     if let Ok(code) = MetadataValue::try_from(code) {
         refusal.metadata_mut().insert(CODE, code);
     }

@@ -1,5 +1,5 @@
-//! A document as serde reads it, but that a struct is an object and nothing else: by itself serde
-//! takes an array too, by position, at any depth.
+//! A deserializer that accepts only an object for a struct. By default serde also accepts an array,
+//! by position, at any depth.
 
 use serde::{
     Deserializer,
@@ -11,7 +11,7 @@ use serde::{
 };
 use serde_json::{Error, Value};
 
-/// A value that was read strictly and is to become a type.
+/// A strictly parsed value, ready to be converted into a type.
 pub(super) struct Shaped(pub(super) Value);
 
 impl<'de> IntoDeserializer<'de, Error> for Shaped {

@@ -1,4 +1,4 @@
-//! What the strict reading takes and refuses.
+//! Which documents the strict reader accepts and refuses.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
 use serde_json::{Value, json};
@@ -73,7 +73,7 @@ fn a_key_that_stands_twice_is_refused_with_its_path() {
     let problem = refusal(r#"{"a":[{},{"x/y":1,"b":2,"x/y":1}]}"#);
     assert!(problem.is(json::DUPLICATE_KEY));
     assert_eq!(problem.path(), Some("/a/1/x~1y"));
-    // An escape does not make another key of it.
+    // An escaped spelling is the same key.
     assert!(refusal(r#"{"a":1,"\u0061":2}"#).is(json::DUPLICATE_KEY));
 }
 

@@ -1,5 +1,5 @@
-//! The search for the leader by a process that is no coordinator: it asks one coordinator after
-//! another, and next the one that a refusal names.
+//! How a gateway or worker finds the leader: it tries the coordinators in turn, and follows
+//! redirects.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -11,11 +11,11 @@ use super::{COORDINATORS_MAX, Redirect, is_address};
 pub struct LeaderSearch {
     /// The configured addresses. They are never forgotten: the whole group may have moved.
     seeds: Vec<String>,
-    known: Mutex<Known>,
+    known: Mutex<SearchState>,
 }
 
 #[derive(Debug, Default)]
-struct Known {
+struct SearchState {
     /// The coordinator that answered as the leader, or that another one named.
     leader: Option<String>,
     /// The members, as last reported by one of them.
@@ -58,7 +58,7 @@ impl LeaderSearch {
         self.lock().addresses(&self.seeds)
     }
 
-    /// Notes that an address answered as the leader.
+    /// Records that an address answered as the leader.
     pub fn follow(&self, address: &str) {
         let mut known = self.lock();
         if known.leader.as_deref() != Some(address) {
@@ -70,7 +70,7 @@ impl LeaderSearch {
         }
     }
 
-    /// Notes that an address does not lead, or, without a redirect, that it failed to answer.
+    /// Records that an address is not the leader or, without a redirect, that it did not answer.
     pub fn doubt(&self, address: &str, redirect: Option<Redirect>) {
         let mut known = self.lock();
         if known.leader.as_deref() == Some(address) {
@@ -88,19 +88,20 @@ impl LeaderSearch {
         }
     }
 
-    /// Notes the addresses of the members. Invalid ones are left out, and an empty list is ignored.
+    /// Records the addresses of the members. Invalid ones are left out, and an empty list is
+    /// ignored.
     pub fn learn(&self, members: &[String]) {
         self.lock().learn(members);
     }
 
-    fn lock(&self) -> MutexGuard<'_, Known> {
+    fn lock(&self) -> MutexGuard<'_, SearchState> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-// === impl Known ===
+// === impl SearchState ===
 
-impl Known {
+impl SearchState {
     fn learn(&mut self, members: &[String]) {
         let members = members.iter().filter(|address| is_address(address));
         let members: Vec<String> = members.take(COORDINATORS_MAX).cloned().collect();
@@ -124,7 +125,7 @@ impl Known {
 
 #[cfg(test)]
 mod tests {
-    //! One address is enough; a lost leader is left; each coordinator has its turn.
+    //! One address is enough, a lost leader is dropped, and every coordinator is tried.
 
     use super::{LeaderSearch, Redirect};
 

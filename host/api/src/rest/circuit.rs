@@ -81,7 +81,7 @@ pub struct Circuit {
     /// The estimated memory for its keys and a proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub estimate: Option<Value>,
-    /// What the contract takes on Ethereum that verifies its proofs. Missing if none can.
+    /// The cost of the Ethereum contract that verifies its proofs. Missing if no contract can.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contract: Option<ContractCost>,
     /// Why it was rejected.
@@ -89,7 +89,7 @@ pub struct Circuit {
     pub problem: Option<Problem>,
 }
 
-/// What a contract takes on Ethereum, and what its proofs depend on.
+/// A contract's cost on Ethereum, and the parameters that its proofs depend on.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct ContractCost {
@@ -123,7 +123,7 @@ pub struct Contract {
     /// Digest of the verifying key that it contains.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub key_digest: String,
-    /// What it takes on Ethereum.
+    /// Its cost on Ethereum.
     pub cost: ContractCost,
 }
 
@@ -193,7 +193,7 @@ pub struct Shape {
 // === impl Circuit ===
 
 impl Circuit {
-    /// Whether waiting can still change it.
+    /// Whether the preparation has ended.
     pub fn is_settled(&self) -> bool {
         self.state != CircuitState::Preparing
     }

@@ -32,8 +32,8 @@ pub(crate) const INSTANT: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{
 /// Standard base64 with padding.
 pub(crate) const BASE64: &str = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$";
 
-/// Writes a submission as one of two: of a circuit, or of a plugin with or without parameters. Each form is whole:
-/// generators of clients make a type of each, and look at nothing beside them.
+/// Rewrites the schema of a submission as a `oneOf`: a circuit, or a plugin with optional
+/// parameters. Each alternative is complete, because client generators ignore fields outside it.
 pub(crate) fn one_target(schema: &mut Schema) {
     let form = |title: &str, target: &str, without: &[&str]| {
         let mut form = schema.clone();
@@ -59,7 +59,7 @@ pub(crate) fn one_target(schema: &mut Schema) {
     *schema = whole;
 }
 
-/// Takes null out of what an optional field may be.
+/// Removes null from the allowed values of an optional field.
 fn never_null(field: &mut Value) {
     let Some(field) = field.as_object_mut() else {
         return;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The place of a task's proof in the log of proofs.
+/// The position of a task's proof in the log of proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct TaskReceipt {

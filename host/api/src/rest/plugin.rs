@@ -117,7 +117,7 @@ impl Plugin {
         self.digest.parse().ok()
     }
 
-    /// Whether waiting can still change it.
+    /// Whether the inspection has ended.
     pub fn is_settled(&self) -> bool {
         self.state != PluginState::Inspecting
     }

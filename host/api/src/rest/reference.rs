@@ -49,13 +49,13 @@ impl PluginRef {
         })
     }
 
-    /// Whether the reference can mean one plugin only, now and later.
+    /// Whether the reference always means the same single plugin.
     pub fn is_exact(&self) -> bool {
         !matches!(self, Self::Name { version: None, .. })
     }
 }
 
-/// Checks the shape only; what a version means is the ledger's business.
+/// Checks only the syntax; the ledger interprets versions.
 fn is_version(text: &str) -> bool {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'-' | b'+');
     text.len() <= VERSION_MAX

@@ -1,14 +1,14 @@
 //! A publisher's signature of a component, in the header of the upload.
 //!
-//! `aureole-signature: ed25519:<public key, hex>:<signature, hex>`. This room writes and reads the
-//! text; the node verifies it.
+//! `aureole-signature: ed25519:<public key, hex>:<signature, hex>`. This crate formats and parses
+//! the header; the node verifies it.
 
 use std::{fmt, str::FromStr};
 
 /// The header of a signed upload.
 pub const SIGNATURE_HEADER: &str = "aureole-signature";
 
-/// What is signed is this and the digest, so that a signature means nothing anywhere else.
+/// The signed message is this prefix and the digest, so a signature is useless in other contexts.
 const DOMAIN: &[u8] = b"aureole component v1\0";
 
 /// An Ed25519 signature of a component's digest; not verified yet.
@@ -92,7 +92,7 @@ impl std::error::Error for SignatureError {}
 
 #[cfg(test)]
 mod tests {
-    //! The text reads back, and nothing else reads.
+    //! A signature survives a round trip, and other texts are refused.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use super::*;

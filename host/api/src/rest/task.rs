@@ -198,7 +198,7 @@ pub struct Task {
     /// The proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<ProofRecord>,
-    /// The proof's place in the log of proofs.
+    /// The proof's position in the log of proofs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<TaskReceipt>,
     /// Why it failed.
@@ -281,7 +281,7 @@ impl fmt::Display for Stage {
 // === impl Timings ===
 
 impl Timings {
-    /// Microseconds, as the ledger keeps them, in the milliseconds of the wire.
+    /// Converts the ledger's microseconds to the API's milliseconds.
     #[allow(
         clippy::cast_precision_loss,
         reason = "exact below 2^53 microseconds, which are 285 years"

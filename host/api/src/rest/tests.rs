@@ -1,4 +1,4 @@
-//! What is promised of the documents.
+//! Guarantees of the REST documents.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
 use serde_json::json;

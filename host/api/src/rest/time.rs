@@ -8,7 +8,7 @@ use std::{
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// The last instant that has a form: 9999-12-31T23:59:59.999Z.
+/// The latest time that RFC 3339 can express: 9999-12-31T23:59:59.999Z.
 const MILLIS_MAX: u64 = 253_402_300_799_999;
 
 /// Milliseconds since the Unix epoch, written as `2026-01-31T12:00:00.000Z`.
@@ -22,7 +22,7 @@ pub struct TimestampError;
 // === impl Timestamp ===
 
 impl Timestamp {
-    /// From milliseconds since the epoch; later than the year 9999 counts as its end.
+    /// From milliseconds since the epoch, clamped to the end of the year 9999.
     pub const fn from_millis(millis: u64) -> Self {
         Self(if millis > MILLIS_MAX {
             MILLIS_MAX
