@@ -1,5 +1,5 @@
-//! What the API is, as an OpenAPI 3.1 document: written from the table of operations, the types of
-//! `aureole-api` and the table of codes, never by hand.
+//! The OpenAPI 3.1 document. It is generated from the table of operations, the types of
+//! `aureole-api` and the table of error codes.
 //!
 //! ```text
 //! routes ──┐ (one operation each: a test walks both)
@@ -36,7 +36,7 @@ pub(crate) use page::{page, script, style};
 use crate::routes;
 use operation::Operation;
 
-/// Every operation, in the order of the document, with the roles of its row.
+/// Every operation, in document order, with the roles from the route table.
 fn operations() -> Vec<Operation> {
     let mut operations = [
         plugins::operations(),
@@ -65,8 +65,8 @@ pub fn document() -> Value {
     write::document(&operations())
 }
 
-/// The codes that an operation may answer with, by its method and path as the router has it;
-/// `None` for a route that the document does not have.
+/// The error codes that an operation can return, by method and router path; `None` for a route that
+/// is not in the document.
 #[must_use]
 pub fn codes_of(method: &Method, path: &str) -> Option<Vec<Code>> {
     let operations = operations();
@@ -74,7 +74,7 @@ pub fn codes_of(method: &Method, path: &str) -> Option<Vec<Code>> {
     operations.iter().find(is_meant).map(Operation::codes)
 }
 
-/// `/openapi.json`: the document, written once.
+/// `/openapi.json`: the document, serialised once.
 pub(crate) async fn file() -> Response {
     static BYTES: LazyLock<Bytes> =
         LazyLock::new(|| serde_json::to_vec(&document()).unwrap_or_default().into());

@@ -1,4 +1,4 @@
-//! Circuits in the document.
+//! OpenAPI operations for circuits.
 
 use aureole_api::{
     codes::{circuit, node, plugin, request},
@@ -10,7 +10,7 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, facts, families, stored},
+    refusals::{OF_COMPONENTS, node_errors, families, storage_errors},
     tasks::input,
 };
 
@@ -24,8 +24,9 @@ fn put() -> Operation {
     Operation::new(TAG, "putCircuit", Method::POST, "/api/v1/circuits")
         .says(
             "Registers a circuit",
-            "A plugin with parameters: a worker builds it and makes its keys. The circuit's id is \
-             computed from both, so registering it again changes nothing.",
+            "A circuit is a plugin with parameters. A worker builds it and makes its keys. Its \
+             id is computed from the plugin and the parameters, so registering it again changes \
+             nothing.",
         )
         .with(parameters::wait("30 s"))
         .with(parameters::idempotency_key(parameters::KEY_OF_CONTENT))
@@ -37,14 +38,14 @@ fn put() -> Operation {
         .answers::<Circuit>(
             200,
             &[Header::Location],
-            "It was here already, and is ready.",
+            "The circuit already existed and is ready.",
         )
-        .answers::<Circuit>(201, &[Header::Location], "It is new, and ready.")
-        .answers::<Circuit>(202, &[Header::Location], "It is still being prepared.")
+        .answers::<Circuit>(201, &[Header::Location], "The circuit is new and ready.")
+        .answers::<Circuit>(202, &[Header::Location], "The circuit is still being prepared.")
         .refuses(families(OF_COMPONENTS))
         .refuses(families(&["task"]))
-        .refuses(facts())
-        .refuses(stored())
+        .refuses(node_errors())
+        .refuses(storage_errors())
         .refuses([node::NO_WORKER])
         .leads_to("showCircuit", "circuit", "$response.body#/id")
         .leads_to("downloadCircuit", "circuit", "$response.body#/id")
@@ -60,15 +61,16 @@ fn show() -> Operation {
     )
     .says(
         "Shows a circuit",
-        "Shape, digests and lints are there once it is ready; `wait` waits for that.",
+        "Shape, digests and lints are included once the circuit is ready. Use `wait` to wait for \
+         that.",
     )
     .with(parameters::circuit())
-    .with(parameters::wait("no time"))
+    .with(parameters::wait("no wait"))
     .with(parameters::if_none_match())
     .answers::<Circuit>(200, &[Header::Etag], "The circuit.")
-    .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+    .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
     .refuses([circuit::UNKNOWN])
-    .refuses(facts())
+    .refuses(node_errors())
 }
 
 fn ir() -> Operation {
@@ -80,7 +82,8 @@ fn ir() -> Operation {
     )
     .says(
         "Downloads a circuit",
-        "Its canonical bytes, which with a proof and public inputs verify anywhere.",
+        "Returns the circuit's canonical bytes. With them, a proof and its public inputs can be \
+         verified offline.",
     )
     .with(parameters::circuit())
     .with(parameters::if_none_match())
@@ -96,11 +99,11 @@ fn ir() -> Operation {
         "",
         Shape::Empty,
         &[Header::Etag],
-        "The caller has them.",
+        "Not modified.",
     )
     .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
     .refuses(families(OF_COMPONENTS))
-    .refuses(facts())
+    .refuses(node_errors())
 }
 
 fn contract() -> Operation {
@@ -111,12 +114,12 @@ fn contract() -> Operation {
         "/api/v1/circuits/{circuit}/contract",
     )
     .says(
-        "Writes a circuit's contract",
-        "A contract that verifies the circuit's proofs on Ethereum and chains like it. Only circuits over BN254 have \
-         one.",
+        "Returns a circuit's verifier contract",
+        "The contract verifies the circuit's proofs on Ethereum and compatible chains. Only \
+         circuits over BN254 have one.",
     )
     .with(parameters::circuit())
-    .answers::<Contract>(200, &[], "The contract, and what it takes on the chain.")
+    .answers::<Contract>(200, &[], "The contract and its cost on the chain.")
     .refuses([
         circuit::UNKNOWN,
         circuit::NOT_READY,
@@ -124,7 +127,7 @@ fn contract() -> Operation {
         circuit::NO_CONTRACT,
     ])
     .refuses(families(OF_COMPONENTS))
-    .refuses(facts())
+    .refuses(node_errors())
 }
 
 fn check() -> Operation {
@@ -136,13 +139,13 @@ fn check() -> Operation {
     )
     .says(
         "Checks an input",
-        "Whether the input satisfies the circuit, without a task and without a trace: neither \
-             the input nor what its cells hold is kept.",
+        "Checks whether the input satisfies the circuit. No task is created, and neither the \
+         input nor the cell values are stored.",
     )
     .with(parameters::circuit())
-    .takes::<CheckRequest>("The input, and whether the report shows what cells hold.")
+    .takes::<CheckRequest>("The input, and whether the report includes cell values.")
     .example("merkle", json!({"input": input()}))
-    .answers::<CheckReport>(200, &[], "What holds and what does not.")
+    .answers::<CheckReport>(200, &[], "The result, with the failed constraints.")
     .refuses([
         circuit::UNKNOWN,
         circuit::NOT_READY,

@@ -1,4 +1,4 @@
-//! The node itself in the document: its codes, its health, and this document.
+//! OpenAPI operations for the node itself: error codes, health, this document and the console.
 
 use aureole_api::{
     codes::{Code, request},
@@ -13,38 +13,38 @@ use super::{
 
 const TAG: &str = "node";
 
-/// The headers of what can be asked for again.
+/// The headers of a cacheable response.
 const ETAG: &[Header] = &[Header::Etag];
 
 pub(super) fn operations() -> Vec<Operation> {
     let get = |id, path| Operation::new(TAG, id, Method::GET, path);
     let mut operations = vec![
         get("listErrors", "/api/v1/errors")
-            .says("Lists every stable code", "")
+            .says("Lists all error codes", "")
             .answers::<CodeTable>(200, &[], "The codes."),
         get("showError", "/api/v1/errors/{code}")
             .says(
-                "Explains a code",
-                "The `type` of a problem document leads here.",
+                "Explains an error code",
+                "The `type` of a problem document links here.",
             )
             .with(parameters::code())
             .answers::<Code>(200, &[], "The code.")
             .refuses([request::ROUTE]),
         get("live", "/health/live")
-            .says("Says that the process answers", "")
-            .answers::<Live>(200, &[], "It does."),
+            .says("Checks that the process is running", "")
+            .answers::<Live>(200, &[], "The process is running."),
         get("ready", "/health/ready")
-            .says("Says whether the node takes work", "")
-            .answers::<Health>(200, &[], "It does.")
-            .answers::<Health>(503, &[], "It does not; `checks` say what is missing."),
+            .says("Checks whether the node accepts work", "")
+            .answers::<Health>(200, &[], "The node is ready.")
+            .answers::<Health>(503, &[], "The node is not ready; `checks` shows why."),
         get("openapi", "/openapi.json")
-            .says("Is this document", "")
+            .says("Returns this document", "")
             .replies(200, "application/json", Shape::Json, &[], "OpenAPI 3.1."),
         get("docs", "/docs")
-            .says("Shows this document to people", "Needs no other server.")
+            .says("Shows this document as a web page", "The page loads nothing from other servers.")
             .replies(200, "text/html; charset=utf-8", Shape::Text, &[], "A page."),
         get("docsScript", "/docs/page.js")
-            .says("Is the script of the page", "")
+            .says("Returns the script of the `/docs` page", "")
             .replies(
                 200,
                 "text/javascript; charset=utf-8",
@@ -53,7 +53,7 @@ pub(super) fn operations() -> Vec<Operation> {
                 "A script.",
             ),
         get("docsStyle", "/docs/page.css")
-            .says("Is the style of the page", "")
+            .says("Returns the style sheet of the `/docs` page", "")
             .replies(
                 200,
                 "text/css; charset=utf-8",
@@ -66,11 +66,11 @@ pub(super) fn operations() -> Vec<Operation> {
     operations
 }
 
-/// The console, which is no part of the API and stands here so that every route does.
+/// The console is not part of the API. It is listed so that the document has every route.
 fn console() -> [Operation; 3] {
     let get = |id, path| Operation::new(TAG, id, Method::GET, path);
     let file = get("consoleFile", "/console/{*file}")
-        .says("Is a script, a style sheet or the icon of the console", "")
+        .says("Returns a script, a style sheet or the icon of the console", "")
         .with(parameters::console_file())
         .with(parameters::if_none_match());
     let kinds = [
@@ -82,17 +82,17 @@ fn console() -> [Operation; 3] {
         file.replies(200, media, Shape::Text, ETAG, "A file.")
     });
     [
-        get("root", "/").says("Leads to the console", "").replies(
+        get("root", "/").says("Redirects to the console", "").replies(
             307,
             "",
             Shape::Empty,
             &[Header::Location],
-            "It is there.",
+            "A redirect to `/console`.",
         ),
         get("console", "/console")
             .says(
                 "Shows the console",
-                "A page that uses this API with the key of whoever looks at it.",
+                "A web page that calls this API with the key that the user enters.",
             )
             .with(parameters::if_none_match())
             .replies(
@@ -102,7 +102,7 @@ fn console() -> [Operation; 3] {
                 ETAG,
                 "A page.",
             )
-            .replies(304, "", Shape::Empty, ETAG, "The caller has it."),
-        file.replies(304, "", Shape::Empty, ETAG, "The caller has it."),
+            .replies(304, "", Shape::Empty, ETAG, "Not modified."),
+        file.replies(304, "", Shape::Empty, ETAG, "Not modified."),
     ]
 }

@@ -1,4 +1,4 @@
-//! One operation in words and types, as the tables of the document write it down.
+//! The description of one API operation, and its builder.
 
 use aureole_api::codes::Code;
 use axum::http::Method;
@@ -7,14 +7,14 @@ use serde_json::Value;
 
 use crate::Access;
 
-/// A verb of the API.
+/// An operation of the API.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
     /// Its name, which generated clients use.
     pub(crate) id: &'static str,
-    /// `GET` stands for `HEAD` too.
+    /// `GET` includes `HEAD`.
     pub(crate) method: Method,
-    /// Whom it is for, as its row of the table of routes says.
+    /// The required roles, from the route table.
     pub(crate) access: Access,
     /// The path with its parameters in braces, as the router has it.
     pub(crate) path: &'static str,
@@ -22,7 +22,7 @@ pub(crate) struct Operation {
     pub(crate) tag: &'static str,
     /// One line.
     pub(crate) summary: &'static str,
-    /// The rest.
+    /// The longer text.
     pub(crate) description: &'static str,
     pub(crate) parameters: Vec<Parameter>,
     pub(crate) body: Option<Body>,
@@ -31,12 +31,12 @@ pub(crate) struct Operation {
     pub(crate) links: Vec<Link>,
 }
 
-/// A parameter of a path, a query or a head.
+/// A path, query or header parameter.
 #[derive(Clone, Debug)]
 pub(crate) struct Parameter {
     pub(crate) name: &'static str,
     /// `path`, `query` or `header`.
-    pub(crate) place: &'static str,
+    pub(crate) location: &'static str,
     pub(crate) description: String,
     pub(crate) schema: Value,
     pub(crate) example: Option<Value>,
@@ -52,10 +52,10 @@ pub(crate) struct Body {
     pub(crate) examples: Vec<(&'static str, Value)>,
 }
 
-/// What a body holds.
+/// The content of a body.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Shape {
-    /// A document of a type.
+    /// JSON of a given type.
     Type(fn(&mut SchemaGenerator) -> Schema),
     /// Any JSON value.
     Json,
@@ -67,7 +67,7 @@ pub(crate) enum Shape {
     Empty,
 }
 
-/// An answer that is no refusal.
+/// A response that is not a problem document.
 #[derive(Clone, Debug)]
 pub(crate) struct Reply {
     pub(crate) status: u16,
@@ -77,16 +77,16 @@ pub(crate) struct Reply {
     pub(crate) headers: &'static [Header],
 }
 
-/// A header of an answer.
+/// A response header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Header {
     /// Where the resource is.
     Location,
-    /// The validator of what is answered.
+    /// The validator of the response body.
     Etag,
 }
 
-/// Where an answer's id leads.
+/// An OpenAPI link: another operation that takes an id from the response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Link {
     pub(crate) operation: &'static str,
@@ -97,7 +97,7 @@ pub(crate) struct Link {
 // === impl Operation ===
 
 impl Operation {
-    /// A verb by its name, method and path.
+    /// Creates an operation from its name, method and path.
     pub(super) fn new(
         tag: &'static str,
         id: &'static str,
@@ -199,12 +199,12 @@ impl Operation {
         self
     }
 
-    /// The path as the document writes it: the rest of a path is a parameter like others there.
+    /// The path in OpenAPI syntax, where a wildcard is an ordinary parameter.
     pub(super) fn written_path(&self) -> String {
         self.path.replace("{*", "{")
     }
 
-    /// Every code that it may answer with: its own and those of every request of its kind.
+    /// Every error code that it can return: its own, and those common to operations of its kind.
     pub(crate) fn codes(&self) -> Vec<Code> {
         let mut codes = self.refusals.clone();
         codes.extend(super::refusals::of_kind(self));
@@ -226,8 +226,9 @@ impl Header {
 
     pub(super) const fn says(self) -> &'static str {
         match self {
-            Self::Location => "Where what was made is: a path on this node.",
-            Self::Etag => "Changes with what is answered; goes into If-None-Match and If-Match.",
+            Self::Location => "The path of the resource on this node.",
+            Self::Etag => "Changes when the response changes. Use it in If-None-Match and \
+                If-Match.",
         }
     }
 }

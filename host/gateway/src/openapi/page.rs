@@ -1,11 +1,12 @@
-//! The page that shows the document to people: three files of ours, no other server.
+//! The `/docs` page, which renders the OpenAPI document. It consists of three embedded files.
 
 use axum::{
     http::header,
     response::{IntoResponse, Response},
 };
 
-/// What the page may do: run its own script, take its own style and icon, and speak with this node.
+/// The content security policy: the page may load files only from this node, and call only this
+/// node.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
     connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 

@@ -1,4 +1,4 @@
-//! The parameters that several operations have, with the limits that the edge enforces.
+//! Parameters that several operations share, with the limits that the gateway enforces.
 
 use aureole_api::rest::{PluginRef, TaskState, Timestamp};
 use schemars::{JsonSchema, SchemaGenerator, generate::SchemaSettings};
@@ -8,23 +8,23 @@ use super::operation::Parameter;
 use crate::limits;
 
 fn parameter(
-    place: &'static str,
+    location: &'static str,
     name: &'static str,
     description: impl Into<String>,
     schema: Value,
 ) -> Parameter {
     Parameter {
         name,
-        place,
+        location,
         description: description.into(),
         schema,
         example: None,
-        required: place == "path",
+        required: location == "path",
     }
 }
 
-/// The schema of a type that refers to no other.
-fn alone<T: JsonSchema>() -> Value {
+/// The schema of a type, with all subschemas inlined.
+fn inline_schema<T: JsonSchema>() -> Value {
     let settings =
         SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     T::json_schema(&mut SchemaGenerator::new(settings)).to_value()
@@ -55,7 +55,7 @@ pub(super) fn key() -> Parameter {
     parameter("path", "key", "The public part of a key.", schema)
 }
 
-/// A tenant's name, wherever it stands.
+/// The pattern of a tenant's name.
 const TENANT: &str = "^[a-z0-9-]{1,63}$";
 
 pub(super) fn tenant() -> Parameter {
@@ -77,7 +77,7 @@ pub(super) fn name() -> Parameter {
     parameter("path", "name", "The name of a verifying key.", schema)
 }
 
-/// A tile's path below `tile/`, slashes and all.
+/// A tile's path below `tile/`, including slashes.
 pub(super) fn tile() -> Parameter {
     let schema = json!({"type": "string", "pattern": "^[a-z0-9]+(/[a-z0-9.]+)+$"});
     Parameter {
@@ -86,7 +86,7 @@ pub(super) fn tile() -> Parameter {
     }
 }
 
-/// A file of the console by its path below `/console/`, slashes and all.
+/// A console file's path below `/console/`, including slashes.
 pub(super) fn console_file() -> Parameter {
     let schema = json!({"type": "string", "pattern": "^[a-z0-9-]+(/[a-z0-9-]+)*\\.[a-z]+$"});
     Parameter {
@@ -100,7 +100,7 @@ pub(super) fn console_file() -> Parameter {
     }
 }
 
-/// A number of leaves, or one of them.
+/// A number of leaves, or a leaf index.
 pub(super) fn number(name: &'static str, text: &'static str, required: bool) -> Parameter {
     let schema = json!({"type": "integer", "minimum": 0, "maximum": u64::MAX});
     Parameter {
@@ -117,7 +117,7 @@ pub(super) fn plugin() -> Parameter {
             "path",
             "plugin",
             "A plugin: its name (the newest ready version), name@version, or its digest.",
-            alone::<PluginRef>(),
+            inline_schema::<PluginRef>(),
         )
     }
 }
@@ -140,12 +140,12 @@ pub(super) fn name_and_version() -> [Parameter; 2] {
 
 pub(super) fn wait(default: &'static str) -> Parameter {
     let text = format!(
-        "How long the answer may wait for the end, as a duration with its unit, at most {} s, of which \
-         the node waits {}; {default} unless asked for.",
+        "How long to wait for the result: a duration with its unit, at most {} s. The node \
+         responds after {} s at the latest. Default: {default}.",
         limits::WAIT_ASKED_MAX.as_secs(),
         limits::WAIT_MAX.as_secs()
     );
-    // Hours, weeks and spaces are read too; the schema says what is of use.
+    // The gateway also accepts hours, weeks and spaces; the schema shows only the useful forms.
     let schema = json!({"type": "string", "pattern": "^(0|([0-9]|[1-5][0-9]|60)s)$"});
     Parameter {
         example: Some("5s".into()),
@@ -160,12 +160,12 @@ pub(super) fn state() -> Parameter {
 
 pub(super) fn of_plugin() -> Parameter {
     let text = "Tasks of this plugin only.";
-    parameter("query", "plugin", text, alone::<PluginRef>())
+    parameter("query", "plugin", text, inline_schema::<PluginRef>())
 }
 
 pub(super) fn limit() -> Parameter {
     let text = format!(
-        "How many at most; {} unless asked for.",
+        "The maximum number of items. Default: {}.",
         limits::PAGE_DEFAULT
     );
     let schema = json!({"type": "integer", "minimum": 1, "maximum": limits::PAGE_MAX});
@@ -174,7 +174,7 @@ pub(super) fn limit() -> Parameter {
 
 pub(super) fn before_act() -> Parameter {
     let schema = json!({"type": "integer", "minimum": 0});
-    let text = "Only acts before this number: the `next` of the page before.";
+    let text = "Only acts before this number: the `next` of the previous page.";
     parameter("query", "before", text, schema)
 }
 
@@ -183,18 +183,19 @@ pub(super) fn before() -> Parameter {
         "type": "string",
         "pattern": format!("^[A-Za-z0-9._-]{{1,{}}}$", limits::CURSOR_MAX),
     });
-    let text = "The `next` of the page before.";
+    let text = "The `next` of the previous page.";
     parameter("query", "before", text, schema)
 }
 
-/// What the key means for a task.
-pub(super) const KEY_OF_TASK: &str = "Names the submission: the same key with the same request answers the same task, with \
-     another request 409. It is remembered until 24 hours after the task's end; of a tenant that ends \
-     more than 250,000 tasks in that time, the newest so many.";
+/// The description of the Idempotency-Key for a task.
+pub(super) const KEY_OF_TASK: &str = "Makes the request repeatable. The same key with the same \
+    request returns the same task; with another request it returns 409. The key is remembered \
+    until 24 hours after the task ends, for at most the newest 250,000 finished tasks of a \
+    tenant.";
 
-/// What the key means where a thing's id is computed from its content.
-pub(super) const KEY_OF_CONTENT: &str = "Taken and checked for its form; it changes nothing, for the same content has the same id and \
-     is made once.";
+/// The description of the Idempotency-Key for a resource whose id is computed from its content.
+pub(super) const KEY_OF_CONTENT: &str = "Accepted and validated, but it has no effect: the same \
+    content always has the same id and is created once.";
 
 pub(super) fn idempotency_key(text: &'static str) -> Parameter {
     let schema = json!({
@@ -205,18 +206,18 @@ pub(super) fn idempotency_key(text: &'static str) -> Parameter {
 }
 
 pub(super) fn if_none_match() -> Parameter {
-    let text = "ETags that the caller has: 304 when one of them is still right.";
+    let text = "ETags of the client's cached copies. Returns 304 if one of them is current.";
     parameter("header", "If-None-Match", text, json!({"type": "string"}))
 }
 
-/// For a change that should make something.
-pub(super) fn if_none_here() -> Parameter {
-    let text = "`*` for a change that is to make something: 412 when it is here already.";
+/// `If-None-Match` for a request that must only create.
+pub(super) fn if_not_exists() -> Parameter {
+    let text = "Send `*` to create only. Returns 412 if the resource already exists.";
     parameter("header", "If-None-Match", text, json!({"type": "string"}))
 }
 
 pub(super) fn if_match() -> Parameter {
-    let text = "ETags of what the caller has seen: 412 when it has changed since.";
+    let text = "ETags that the client has read. Returns 412 if the resource has changed since.";
     parameter("header", "If-Match", text, json!({"type": "string"}))
 }
 
@@ -225,7 +226,8 @@ pub(super) fn batch_key() -> Parameter {
         "type": "string",
         "pattern": format!("^[!-~]{{1,{}}}$", limits::BATCH_KEY_MAX),
     });
-    let text = "Each item's key is this one and its place in the batch.";
+    let text = "Makes the request repeatable. Each item's key is this key, a dash and the item's \
+        index.";
     parameter("header", "Idempotency-Key", text, schema)
 }
 
@@ -248,25 +250,25 @@ pub(super) fn of_code() -> Parameter {
 }
 
 pub(super) fn since() -> Parameter {
-    let text = "Tasks submitted at this instant or later.";
-    parameter("query", "since", text, alone::<Timestamp>())
+    let text = "Only tasks submitted at this time or later.";
+    parameter("query", "since", text, inline_schema::<Timestamp>())
 }
 
 pub(super) fn until() -> Parameter {
-    let text = "Tasks submitted before this instant.";
-    parameter("query", "until", text, alone::<Timestamp>())
+    let text = "Only tasks submitted before this time.";
+    parameter("query", "until", text, inline_schema::<Timestamp>())
 }
 
 pub(super) fn sort() -> Parameter {
     let schema = json!({"type": "string", "enum": ["newest", "oldest", "ended"]});
-    let text = "Which tasks come first: by when they were submitted the newest, unless asked for, or the \
-                oldest; or those that ended last, and none that has not: without state, plugin, circuit, \
-                code, since and until.";
+    let text = "The order. `newest` (the default) and `oldest` sort by submission time. `ended` \
+        lists only finished tasks, latest end first, and cannot be combined with state, plugin, \
+        circuit, code, since or until.";
     parameter("query", "sort", text, schema)
 }
 
 pub(super) fn last_event_id() -> Parameter {
-    let text = "The id of the last event that the reader has.";
+    let text = "The id of the last event that the client received.";
     parameter("header", "Last-Event-ID", text, json!({"type": "string"}))
 }
 
@@ -274,7 +276,7 @@ pub(super) fn code() -> Parameter {
     let schema = json!({"type": "string", "pattern": "^[a-z_]+(\\.[a-z_]+)?$"});
     Parameter {
         example: Some("task.unknown".into()),
-        ..parameter("path", "code", "A stable code.", schema)
+        ..parameter("path", "code", "An error code.", schema)
     }
 }
 

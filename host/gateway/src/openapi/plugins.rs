@@ -1,4 +1,4 @@
-//! Plugins in the document.
+//! OpenAPI operations for plugins.
 
 use aureole_api::{
     codes::{node, plugin, request},
@@ -9,7 +9,7 @@ use axum::http::Method;
 use super::{
     operation::{Body, Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, facts, families, stored},
+    refusals::{OF_COMPONENTS, node_errors, families, storage_errors},
 };
 
 const TAG: &str = "plugins";
@@ -22,21 +22,21 @@ pub(super) fn operations() -> Vec<Operation> {
         Operation::new(TAG, "listPlugins", Method::GET, "/api/v1/plugins")
             .says(
                 "Lists plugins",
-                "By name and version, without their schemas.",
+                "Sorted by name and version, without their schemas.",
             )
             .answers::<PluginList>(200, &[], "All plugins.")
-            .refuses(facts()),
+            .refuses(node_errors()),
         Operation::new(
             TAG,
             "listVersions",
             Method::GET,
             "/api/v1/plugins/{plugin}/versions",
         )
-        .says("Lists a plugin's versions", "The newest stands first.")
+        .says("Lists a plugin's versions", "Newest first.")
         .with(parameters::plugin())
         .answers::<PluginList>(200, &[], "All versions, without their schemas.")
         .refuses([plugin::UNKNOWN])
-        .refuses(facts()),
+        .refuses(node_errors()),
         show("showPlugin", "/api/v1/plugins/{plugin}").with(parameters::plugin()),
         show("showPluginVersion", "/api/v1/plugins/{plugin}/{version}")
             .with(name)
@@ -54,9 +54,9 @@ fn put() -> Operation {
     Operation::new(TAG, "putPlugin", Method::POST, "/api/v1/plugins")
         .says(
             "Uploads a plugin",
-            "The body is a WebAssembly component. It is stored, inspected by a worker, and takes \
-             tasks when it is ready. A component's digest is its identity: uploading it again \
-             changes nothing.",
+            "The body is a WebAssembly component. The cluster stores it and a worker inspects \
+             it. The plugin accepts tasks once it is ready. The component's digest identifies \
+             it, so uploading it again changes nothing.",
         )
         .with(parameters::wait("30 s"))
         .with(parameters::idempotency_key(parameters::KEY_OF_CONTENT))
@@ -67,12 +67,12 @@ fn put() -> Operation {
             shape: Shape::Bytes,
             examples: Vec::new(),
         })
-        .answers::<Plugin>(200, &[Header::Location], "It was here already.")
-        .answers::<Plugin>(201, &[Header::Location], "It is new, and ready.")
-        .answers::<Plugin>(202, &[Header::Location], "It is still being inspected.")
+        .answers::<Plugin>(200, &[Header::Location], "The plugin already existed.")
+        .answers::<Plugin>(201, &[Header::Location], "The plugin is new and ready.")
+        .answers::<Plugin>(202, &[Header::Location], "The plugin is still being inspected.")
         .refuses(families(OF_COMPONENTS))
-        .refuses(facts())
-        .refuses(stored())
+        .refuses(node_errors())
+        .refuses(storage_errors())
         .refuses([node::NO_WORKER, request::TOO_LARGE])
         .refuses(families(&["task"]))
         .leads_to("showPlugin", "plugin", "$response.body#/digest")
@@ -83,28 +83,28 @@ fn show(id: &'static str, path: &'static str) -> Operation {
     Operation::new(TAG, id, Method::GET, path)
         .says(
             "Shows a plugin",
-            "With its schemas, default parameters and what is odd about it. While it is being \
-             inspected, `wait` waits for the end of that.",
+            "Includes its schemas, default parameters and warnings. Use `wait` to wait for the \
+             end of the inspection.",
         )
-        .with(parameters::wait("no time"))
+        .with(parameters::wait("no wait"))
         .with(parameters::if_none_match())
         .answers::<Plugin>(200, &[Header::Etag], "The plugin.")
-        .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+        .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
         .refuses([plugin::UNKNOWN])
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn retire(id: &'static str, path: &'static str) -> Operation {
     Operation::new(TAG, id, Method::DELETE, path)
         .says(
             "Retires a plugin",
-            "It takes nothing new; what it has proved stays. The reference names one version, or \
-             is a digest. Retiring twice is no error.",
+            "The plugin gets no new circuits or tasks; its proofs stay available. Name one \
+             version or a digest. Retiring it again is allowed.",
         )
         .with(parameters::if_match())
-        .answers::<Plugin>(200, &[], "The plugin as it stands now.")
+        .answers::<Plugin>(200, &[], "The retired plugin.")
         .refuses([plugin::UNKNOWN, plugin::NOT_READY, plugin::REJECTED])
         .refuses([plugin::NOT_YOURS])
         .refuses([request::PRECONDITION])
-        .refuses(facts())
+        .refuses(node_errors())
 }

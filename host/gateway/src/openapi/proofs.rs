@@ -1,4 +1,4 @@
-//! Verification in the document.
+//! OpenAPI operations for verifying proofs.
 
 use aureole_api::{
     codes::{node, proof, request},
@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{
     operation::Operation,
-    refusals::{OF_COMPONENTS, facts, families},
+    refusals::{OF_COMPONENTS, node_errors, families},
 };
 
 const TAG: &str = "proofs";
@@ -20,13 +20,13 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses([node::VERIFIER_FAILED, proof::ENCODING, request::ID])
             .refuses(families(OF_COMPONENTS))
             .refuses(families(&["public_inputs"]))
-            .refuses(facts())
+            .refuses(node_errors())
     };
     let one = Operation::new(TAG, "verifyProof", Method::POST, "/api/v1/proofs/verify")
         .says(
             "Verifies a proof",
-            "Under the circuit's key, for exactly these public inputs. A proof that does not \
-             verify is an answer; text that is no proof is refused.",
+            "Verifies the proof with the circuit's key and exactly these public inputs. An \
+             invalid proof gives 200 with `valid: false`; a malformed one gives an error.",
         )
         .takes::<VerifyRequest>("The circuit, the public inputs and the proof.")
         .example(
@@ -46,8 +46,9 @@ pub(super) fn operations() -> Vec<Operation> {
     )
     .says(
         "Verifies many proofs of one circuit",
-        "They share the work. When all verify, one multi-exponentiation says so; when one does \
-             not, each is looked at by itself, so that every item has its own verdict.",
+        "This is faster than one by one: a single multi-exponentiation confirms a batch of valid \
+         proofs. If it fails, each proof is verified separately, so every item has its own \
+         verdict.",
     )
     .takes::<VerifyBatchRequest>("The circuit, and each proof with its public inputs.")
     .answers::<VerifyBatchReport>(200, &[], "The verdicts, in the order given.");

@@ -1,4 +1,4 @@
-//! Receipts, the log of accepted proofs and verifying keys in the document.
+//! OpenAPI operations for receipts, the log of proofs and verifying keys.
 
 use aureole_api::{
     codes::{Code, log, quota, request, task, verifying_key},
@@ -13,12 +13,12 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, OF_TASKS, facts, families},
+    refusals::{OF_COMPONENTS, OF_TASKS, node_errors, families},
 };
 
 const TAG: &str = "receipts";
 
-/// What every reading of the log may meet.
+/// The error codes of every read of the log.
 const OF_LOG: [Code; 2] = [log::EMPTY, log::UNAVAILABLE];
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -43,17 +43,17 @@ fn receipt() -> Operation {
         .refuses([task::UNKNOWN, task::NO_PROOF, log::UNAVAILABLE])
         .refuses([verifying_key::REVOKED])
         .refuses(families(OF_TASKS))
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
-/// A reading that has a validator.
+/// A read of the log that has an ETag.
 fn read(id: &'static str, path: &'static str, media: &'static str, shape: Shape) -> Operation {
     Operation::new(TAG, id, Method::GET, path)
         .with(parameters::if_none_match())
-        .replies(200, media, shape, &[Header::Etag], "What the log has.")
-        .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+        .replies(200, media, shape, &[Header::Etag], "The requested part of the log.")
+        .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
         .refuses(OF_LOG)
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn log_itself() -> [Operation; 3] {
@@ -66,12 +66,12 @@ fn log_itself() -> [Operation; 3] {
         ),
         read("logKey", "/api/v1/log/key", text, Shape::Text).says(
             "Shows the key that verifies checkpoints",
-            "As signed notes write a verifier's key.",
+            "In the verifier key format of C2SP signed notes.",
         ),
         read("tile", "/api/v1/log/tile/{*tile}", bytes, Shape::Bytes)
             .says(
                 "Downloads a tile, or a bundle of entries",
-                "By its path as C2SP tlog-tiles has it. It never changes.",
+                "The path follows C2SP tlog-tiles. The content never changes.",
             )
             .with(parameters::tile())
             .refuses([log::TILE]),
@@ -85,32 +85,32 @@ fn proofs() -> [Operation; 2] {
             .answers::<LogProof>(
                 200,
                 &[Header::Etag],
-                "The proof, and a checkpoint to check it by.",
+                "The proof, and a checkpoint to check it against.",
             )
-            .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+            .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
             .refuses(OF_LOG)
             .refuses([log::BEYOND])
-            .refuses(facts())
+            .refuses(node_errors())
     };
     let number = parameters::number;
     [
         of("inclusion", "/api/v1/log/inclusion")
-            .says("Proves that the log has a leaf", "RFC 9162, section 2.1.3.")
-            .with(number("index", "The leaf.", true))
+            .says("Proves that the log contains a leaf", "RFC 9162, section 2.1.3.")
+            .with(number("index", "The index of the leaf.", true))
             .with(number(
                 "size",
-                "Of which log; the newest unless given.",
+                "The size of the log to prove against. Default: the newest.",
                 false,
             )),
         of("consistency", "/api/v1/log/consistency")
             .says(
-                "Proves that one log goes on as another",
+                "Proves that the log only grew between two sizes",
                 "RFC 9162, section 2.1.4.",
             )
-            .with(number("from", "The size that the log had.", true))
+            .with(number("from", "The earlier size of the log.", true))
             .with(number(
                 "to",
-                "The size that it has; the newest unless given.",
+                "The later size of the log. Default: the newest.",
                 false,
             )),
     ]
@@ -126,29 +126,29 @@ fn names() -> [Operation; 3] {
             "/api/v1/verifying-keys",
         )
         .says(
-            "Lists the names that keys are published under",
-            "The caller's tenant's; an administrator sees all. With the revocations of keys that the \
-             caller can use, so that whoever verifies offline can keep the list.",
+            "Lists the names of published verifying keys",
+            "Lists the names of the caller's tenant; an administrator sees all. Also lists the \
+             revocations of keys that the caller can use, which offline verifiers can store.",
         )
         .answers::<VerifyingKeyList>(200, &[], "Published names and revoked keys.")
-        .refuses(facts()),
+        .refuses(node_errors()),
         Operation::new(TAG, "showVerifyingKey", Method::GET, one)
             .says("Shows the keys under a name", "Newest first.")
             .with(parameters::name())
             .with(parameters::if_none_match())
             .answers::<VerifyingKey>(200, &[Header::Etag], "The keys.")
-            .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has them.")
+            .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
             .refuses([verifying_key::UNKNOWN])
-            .refuses(facts()),
+            .refuses(node_errors()),
         Operation::new(TAG, "publishVerifyingKey", Method::PUT, one)
             .says(
                 "Publishes a circuit's key, or rotates to it",
-                "It becomes the current one under the tenant's name; those before it go on verifying. \
-                 The same again changes nothing.",
+                "The key becomes the current one under this name of the tenant. Earlier keys \
+                 still verify their proofs. Repeating the request changes nothing.",
             )
             .with(parameters::name())
             .with(parameters::if_match())
-            .with(parameters::if_none_here())
+            .with(parameters::if_not_exists())
             .takes::<VerifyingKeyRequest>("The circuit.")
             .example(
                 "zero",
@@ -159,7 +159,7 @@ fn names() -> [Operation; 3] {
             .refuses([verifying_key::REVOKED, verifying_key::UNKNOWN])
             .refuses(families(OF_COMPONENTS))
             .refuses([request::ID, request::PRECONDITION])
-            .refuses(facts()),
+            .refuses(node_errors()),
     ]
 }
 
@@ -169,7 +169,7 @@ fn of_circuits() -> [Operation; 2] {
             .with(parameters::circuit())
             .refuses(families(OF_COMPONENTS))
             .refuses([verifying_key::UNKNOWN])
-            .refuses(facts())
+            .refuses(node_errors())
     };
     [
         of(
@@ -179,8 +179,8 @@ fn of_circuits() -> [Operation; 2] {
         )
         .says(
             "Shows a circuit's verifying key",
-            "Its digest, its names and whether it is revoked; the key itself is made from the \
-             circuit's bytes.",
+            "Returns the key's digest, its names and whether it is revoked. A verifier makes the \
+             key itself from the circuit's bytes.",
         )
         .answers::<CircuitKey>(200, &[], "The key."),
         of(
@@ -190,11 +190,11 @@ fn of_circuits() -> [Operation; 2] {
         )
         .says(
             "Revokes a circuit's key",
-            "For good: proofs under it are valid nowhere, and tasks that wait for one fail. \
-             Revoking twice is no error, and the first reason stays.",
+            "This is permanent: all proofs under the key become invalid, and tasks that wait for \
+             such a proof fail. Revoking it again is allowed and keeps the first reason.",
         )
         .takes::<RevocationRequest>("The reason.")
-        .answers::<CircuitKey>(200, &[], "The key as it stands now.")
+        .answers::<CircuitKey>(200, &[], "The revoked key.")
         .refuses([verifying_key::REASON]),
     ]
 }

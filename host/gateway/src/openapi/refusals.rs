@@ -1,4 +1,4 @@
-//! Which codes an operation may answer with.
+//! The error codes that an operation can return.
 
 use aureole_api::codes::{self, Code, access, json, node, plugin, request};
 
@@ -6,26 +6,27 @@ use crate::Access;
 
 use super::operation::{Operation, Shape};
 
-/// Those that every request of an operation's kind may meet, whatever the operation does.
+/// The codes that follow from an operation's access, parameters and body, regardless of what it
+/// does.
 pub(super) fn of_kind(operation: &Operation) -> Vec<Code> {
     let mut codes = vec![node::INTERNAL];
     if !operation.path.starts_with("/health/") {
         codes.push(node::BUSY);
     }
     if operation.access != Access::Open {
-        // Who asks is the leader's to say where this process does not know.
+        // The gateway asks the leader about a key that it does not know.
         codes.extend([access::UNAUTHENTICATED, access::FORBIDDEN, access::RATE]);
         codes.extend([access::CONCURRENCY, access::UNKNOWN_KEYS]);
         // Tokens need the keys of their issuer.
         codes.push(access::ISSUER_AWAY);
         codes.extend([node::NO_LEADER, node::UPGRADING]);
     }
-    let has = |place| operation.parameters.iter().any(|p| p.place == place);
+    let has = |location| operation.parameters.iter().any(|p| p.location == location);
     if has("path") {
         codes.extend([request::ROUTE, request::PATH, request::ID]);
     }
     if operation.path.starts_with("/api/") {
-        // A query may hold no parameter that the operation does not have.
+        // Unknown query parameters are refused.
         codes.push(request::QUERY);
     }
     for parameter in &operation.parameters {
@@ -52,7 +53,7 @@ pub(super) fn of_kind(operation: &Operation) -> Vec<Code> {
     codes
 }
 
-/// A body that is no JSON that is taken.
+/// The codes of a body that the strict JSON reader refuses.
 fn syntax() -> [Code; 7] {
     [
         request::TOO_LARGE,
@@ -70,19 +71,20 @@ fn form() -> [Code; 3] {
     [json::UNKNOWN_FIELD, json::MISSING_FIELD, json::TYPE]
 }
 
-/// What a call that reads or writes facts may meet: no leader, a start, an end, a disk, an archive.
-pub(super) fn facts() -> impl Iterator<Item = Code> {
+/// The codes of any call that reads or changes the cluster's state: no leader, a node that is
+/// starting or stopping, a disk or archive failure.
+pub(super) fn node_errors() -> impl Iterator<Item = Code> {
     families(&["node"])
 }
 
-/// What a call that stores something for a tenant may meet beside [`facts`].
-pub(super) fn stored() -> impl Iterator<Item = Code> {
+/// The codes of a call that stores something for a tenant, in addition to [`node_errors`].
+pub(super) fn storage_errors() -> impl Iterator<Item = Code> {
     let own = [codes::circuit::LEDGER, access::TENANT_SUSPENDED];
     families(&["quota"]).chain(own)
 }
 
-/// Every code of some families: what a plugin, a circuit or an input may be refused for once it is
-/// worked on, or what a task may have failed with.
+/// Every code of the given families. Work on a plugin, circuit, input or task can fail with any of
+/// them.
 pub(super) fn families(names: &'static [&'static str]) -> impl Iterator<Item = Code> {
     codes::all()
         .filter(|code| {
@@ -92,12 +94,12 @@ pub(super) fn families(names: &'static [&'static str]) -> impl Iterator<Item = C
         .copied()
 }
 
-/// What work on a component may end with.
+/// The code families of failed work on a component.
 pub(super) const OF_COMPONENTS: &[&str] = &[
     "plugin", "circuit", "ir", "params", "limits", "sandbox", "prover",
 ];
 
-/// What a proof may end with.
+/// The code families of a failed proving task.
 pub(super) const OF_TASKS: &[&str] = &[
     "plugin", "circuit", "ir", "params", "limits", "sandbox", "prover", "input", "witness", "task",
     "proof", "node",

@@ -1,4 +1,4 @@
-//! Tasks in the document.
+//! OpenAPI operations for tasks.
 
 use aureole_api::{
     Problem,
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{
     operation::{Body, Header, Operation, Shape},
     parameters,
-    refusals::{OF_TASKS, facts, families, stored},
+    refusals::{OF_TASKS, node_errors, families, storage_errors},
 };
 
 const TAG: &str = "tasks";
@@ -31,7 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// An input that the plugin `merkle` takes: its leaves have 32 bytes.
+/// A valid input for the plugin `merkle`: its leaves have 32 bytes.
 pub(super) fn input() -> Value {
     let leaves = ["1", "2"].map(|digit| format!("0x{}", digit.repeat(64)));
     json!({"leaves": leaves, "leaf_index": 0})
@@ -45,25 +45,25 @@ fn submit() -> Operation {
     Operation::new(TAG, "submitTask", Method::POST, "/api/v1/tasks")
         .says(
             "Submits a task",
-            "Answers as soon as the task is stored, and with `wait` when it has ended: then with its own \
-             problem if it failed. An input that does not fit the plugin's schema is refused at once and \
-             leaves no task.",
+            "Responds as soon as the task is stored. With `wait`, it responds when the task has \
+             ended, and returns the task's error if it failed. An input that does not match the \
+             plugin's schema is refused at once, and no task is created.",
         )
-        .with(parameters::wait("no time"))
+        .with(parameters::wait("no wait"))
         .with(parameters::idempotency_key(parameters::KEY_OF_TASK))
         .takes::<TaskRequest>("A circuit or a plugin, and the input.")
         .example("merkle", request())
         .answers::<Task>(
             200,
             &[Header::Location],
-            "It has ended: done, or cancelled.",
+            "The task is done or cancelled.",
         )
-        .answers::<Task>(202, &[Header::Location], "It goes on.")
+        .answers::<Task>(202, &[Header::Location], "The task was accepted.")
         .refuses([request::ID, request::IDEMPOTENCY_CONFLICT])
         .refuses(families(OF_TASKS))
         .refuses([verifying_key::REVOKED])
-        .refuses(facts())
-        .refuses(stored())
+        .refuses(node_errors())
+        .refuses(storage_errors())
         .leads_to("showTask", "task", "$response.body#/id")
         .leads_to("cancelTask", "task", "$response.body#/id")
         .leads_to("explainTask", "task", "$response.body#/id")
@@ -77,7 +77,8 @@ fn submit_to() -> Operation {
     Operation::new(TAG, "prove", Method::POST, "/api/v1/tasks/{task}")
         .says(
             "Proves with a plugin's default circuit",
-            "The path names the plugin and the body is the input; the answer waits for the proof.",
+            "The path names the plugin, and the body is the input. The request waits for the \
+             proof.",
         )
         .with(super::operation::Parameter {
             name: "task",
@@ -94,14 +95,14 @@ fn submit_to() -> Operation {
         .answers::<Task>(
             200,
             &[Header::Location],
-            "It has ended: done, or cancelled.",
+            "The task is done or cancelled.",
         )
-        .answers::<Task>(202, &[Header::Location], "It goes on.")
+        .answers::<Task>(202, &[Header::Location], "The task was accepted.")
         .refuses([request::IDEMPOTENCY_CONFLICT])
         .refuses(families(OF_TASKS))
         .refuses([verifying_key::REVOKED])
-        .refuses(facts())
-        .refuses(stored())
+        .refuses(node_errors())
+        .refuses(storage_errors())
         .leads_to("showTask", "task", "$response.body#/id")
         .leads_to("downloadProof", "task", "$response.body#/id")
 }
@@ -110,15 +111,15 @@ fn batch() -> Operation {
     Operation::new(TAG, "submitTasks", Method::POST, "/api/v1/tasks:batch")
         .says(
             "Submits many tasks",
-            "Each item is accepted or refused by itself; an item that can be no submission \
-             refuses the batch whole, with its place. With an \
-             Idempotency-Key each item has the key and its place as its own, so that a batch that \
-             was cut off can be sent again.",
+            "Each item is accepted or refused on its own. If an item is malformed, the whole \
+             batch is refused, and the error names the item's index. With an Idempotency-Key, \
+             each item gets its own key from that key and its index, so an interrupted batch can \
+             be sent again.",
         )
         .with(parameters::batch_key())
         .takes::<BatchRequest>("The submissions.")
         .example("merkle", json!({"tasks": [request(), request()]}))
-        .answers::<BatchReport>(200, &[], "What came of each item.")
+        .answers::<BatchReport>(200, &[], "The result of each item.")
         .refuses([request::BATCH, request::ID, task::TARGET, task::PRIORITY])
 }
 
@@ -126,15 +127,16 @@ fn list() -> Operation {
     Operation::new(TAG, "listTasks", Method::GET, "/api/v1/tasks")
         .says(
             "Lists tasks",
-            "A page in the order asked for; `next` leads to the one after it. The order holds \
-             while tasks are added.",
+            "Returns one page in the requested order. Pass `next` as `before` to get the next \
+             page. The order is stable while tasks are added.",
         )
         .with(parameters::state())
         .with(parameters::of_plugin())
         .with(parameters::of_circuit())
         .with(parameters::of_code())
         .with(parameters::of_tenant(
-            "Tasks of this tenant only. Another's are an administrator's to see; others are shown none.",
+            "Tasks of this tenant only. Only an administrator sees another tenant's tasks; other \
+             callers get an empty list.",
         ))
         .with(parameters::since())
         .with(parameters::until())
@@ -143,36 +145,38 @@ fn list() -> Operation {
         .with(parameters::before())
         .answers::<TaskPage>(200, &[], "A page of tasks.")
         .refuses([plugin::UNKNOWN])
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn show() -> Operation {
     Operation::new(TAG, "showTask", Method::GET, "/api/v1/tasks/{task}")
         .says(
             "Shows a task",
-            "With its proof and public inputs when it is done; `wait` waits for its end.",
+            "Includes the proof and public inputs once the task is done. Use `wait` to wait for \
+             its end.",
         )
         .with(parameters::task())
-        .with(parameters::wait("no time"))
+        .with(parameters::wait("no wait"))
         .with(parameters::if_none_match())
         .answers::<Task>(200, &[Header::Etag], "The task.")
-        .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+        .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
         .refuses([task::UNKNOWN])
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn cancel() -> Operation {
     Operation::new(TAG, "cancelTask", Method::DELETE, "/api/v1/tasks/{task}")
         .says(
             "Cancels a task",
-            "What runs is stopped. Cancelling twice is no error; what has finished stays finished.",
+            "Stops the task if it is running. Cancelling it again is allowed. A finished task \
+             cannot be cancelled.",
         )
         .with(parameters::task())
         .with(parameters::if_match())
-        .answers::<Task>(200, &[], "The task as it stands now.")
+        .answers::<Task>(200, &[], "The cancelled task.")
         .refuses([task::UNKNOWN, task::FINISHED, task::NOT_CANCELLABLE])
         .refuses([request::PRECONDITION])
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn explain() -> Operation {
@@ -183,13 +187,14 @@ fn explain() -> Operation {
         "/api/v1/tasks/{task}/explain",
     )
     .says(
-        "Says why a task waits",
-        "What it waits for, who is before it, and when it should start and end.",
+        "Explains why a task waits",
+        "Shows what the task waits for, how many tasks are ahead of it, and when it should start \
+         and end.",
     )
     .with(parameters::task())
-    .answers::<Explanation>(200, &[], "Its state.")
+    .answers::<Explanation>(200, &[], "The explanation.")
     .refuses([task::UNKNOWN, task::FINISHED])
-    .refuses(facts())
+    .refuses(node_errors())
 }
 
 fn proof() -> Operation {
@@ -201,7 +206,7 @@ fn proof() -> Operation {
     )
     .says(
         "Downloads a proof",
-        "The bytes; a task that failed answers with its own problem.",
+        "Returns the proof's bytes, or the task's error if it failed.",
     )
     .with(parameters::task())
     .with(parameters::if_none_match())
@@ -212,13 +217,13 @@ fn proof() -> Operation {
         &[Header::Etag],
         "The proof.",
     )
-    .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+    .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
     .refuses(families(OF_TASKS))
     .refuses([verifying_key::REVOKED])
-    .refuses(facts())
+    .refuses(node_errors())
 }
 
-/// One server-sent event, by its fields.
+/// The schema of one server-sent event.
 fn event(schemas: &mut SchemaGenerator) -> Schema {
     let of = |name: &str, data: Value| {
         let data = json!({
@@ -247,10 +252,11 @@ fn events() -> Operation {
     Operation::new(TAG, "watchTask", Method::GET, "/api/v1/tasks/{task}/events")
         .says(
             "Watches a task",
-            "Server-sent events: `task` with where it stands and an estimate of what remains, at \
-             once and whenever that changes; `lagged`, `problem` or `stopping` before an early \
-             end. The stream ends after the task has. A comment every few seconds shows that it \
-             lives. With Last-Event-ID an event that the reader has is not sent again.",
+            "Streams server-sent events. `task` has the task's state and the estimated remaining \
+             time; it is sent at once and after every change. The stream ends when the task \
+             ends. If it ends early, the last event is `lagged`, `problem` or `stopping`. A \
+             comment is sent every few seconds as a heartbeat. With Last-Event-ID, that event is \
+             not sent again.",
         )
         .with(parameters::task())
         .with(parameters::last_event_id())
@@ -266,8 +272,8 @@ fn events() -> Operation {
             "",
             Shape::Empty,
             &[],
-            "It has ended, and the reader knows.",
+            "The task has ended, and the client already has the last event.",
         )
         .refuses([task::UNKNOWN])
-        .refuses(facts())
+        .refuses(node_errors())
 }

@@ -1,4 +1,4 @@
-//! Who asks, and tenants, their keys and the trail, in the document.
+//! OpenAPI operations for the caller's identity, tenants, API keys and the audit trail.
 
 use aureole_api::{
     codes::{access, circuit, request},
@@ -13,7 +13,7 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, facts, families},
+    refusals::{OF_COMPONENTS, node_errors, families},
 };
 
 const TAG: &str = "tenants";
@@ -28,87 +28,88 @@ pub(super) fn operations() -> Vec<Operation> {
 fn me() -> Operation {
     Operation::new(TAG, "me", Method::GET, "/api/v1/me")
         .says(
-            "Says who asks",
-            "The tenant and role of the key, and what the tenant has used and may.",
+            "Shows the caller's identity",
+            "Returns the key's tenant and role, and the tenant's usage and quotas.",
         )
         .answers::<Me>(200, &[], "The caller.")
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn share() -> Operation {
     let path = "/api/v1/plugins/{plugin}/visibility";
     Operation::new(TAG, "sharePlugin", Method::PUT, path)
         .says(
-            "Says who may use a plugin",
-            "Beside the tenant that uploaded it: nobody, tenants by name, or everybody, which is \
-             an administrator's to say.",
+            "Sets which tenants may use a plugin",
+            "A plugin is private to the tenant that uploaded it, shared with named tenants, or \
+             public. Only an administrator may make it public.",
         )
         .with(parameters::plugin())
         .with(parameters::if_match())
-        .takes::<Sharing>("Who.")
+        .takes::<Sharing>("The visibility, and the tenants to share with.")
         .example("shared", json!({"visibility": "shared", "with": ["acme"]}))
-        .answers::<Plugin>(200, &[], "The plugin as it is shared now.")
+        .answers::<Plugin>(200, &[], "The updated plugin.")
         .refuses(families(OF_COMPONENTS))
         .refuses([access::TENANT_UNKNOWN, access::TENANT_FIELD])
         .refuses([request::PRECONDITION])
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn audit() -> Operation {
     Operation::new(TAG, "audit", Method::GET, "/api/v1/admin/audit")
         .says(
-            "Shows the trail of administrative acts",
-            "Newest first: an auditor's are those that concern its tenant. All that ever were, where \
-             there is an archive.",
+            "Shows the audit trail",
+            "Lists administrative acts, newest first. An auditor sees those that concern its \
+             tenant. With an archive, the trail is complete.",
         )
         .with(parameters::before_act())
         .with(parameters::limit())
         .answers::<AuditTrail>(200, &[], "A page of acts.")
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn overview() -> Operation {
     Operation::new(TAG, "overview", Method::GET, "/api/v1/admin/overview")
         .says(
-            "Shows the cluster at one moment",
-            "What waits and for whom, who works, who leads and how far the others are behind.",
+            "Shows the state of the cluster",
+            "Shows the queue and each tenant's load, the workers, the leader, and how far each \
+             follower is behind.",
         )
         .answers::<Overview>(200, &[], "The cluster, as its leader sees it.")
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn tenants() -> [Operation; 4] {
     let of = |id, method, path| {
         Operation::new(TAG, id, method, path)
             .with(parameters::tenant())
-            .refuses(facts())
+            .refuses(node_errors())
     };
     let one = "/api/v1/admin/tenants/{tenant}";
     [
         Operation::new(TAG, "listTenants", Method::GET, "/api/v1/admin/tenants")
-            .says("Lists tenants", "By name, each with its weight and quotas.")
+            .says("Lists tenants", "Sorted by name, each with its weight and quotas.")
             .answers::<TenantList>(200, &[], "All tenants.")
-            .refuses(facts()),
+            .refuses(node_errors()),
         of("showTenant", Method::GET, one)
             .says("Shows a tenant", "")
             .with(parameters::if_none_match())
             .answers::<Tenant>(200, &[Header::Etag], "The tenant.")
-            .replies(304, "", Shape::Empty, &[Header::Etag], "The caller has it.")
+            .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
             .refuses([access::TENANT_UNKNOWN]),
         of("putTenant", Method::PUT, one)
             .says(
-                "Makes or changes a tenant",
-                "What is absent stays as it is. A tenant that is suspended accepts nothing new, \
-                 and its keys open nothing.",
+                "Creates or changes a tenant",
+                "Missing fields keep their value. A suspended tenant gets no new work, and its \
+                 keys are refused.",
             )
             .with(parameters::if_match())
-            .with(parameters::if_none_here())
+            .with(parameters::if_not_exists())
             .takes::<TenantRequest>("Weight, quotas, and whether it is suspended.")
             .example(
                 "quotas",
                 json!({"weight": 200, "quotas": {"live_tasks": 500, "core_seconds": 7200}}),
             )
-            .answers::<Tenant>(200, &[], "The tenant as it is now.")
+            .answers::<Tenant>(200, &[], "The updated tenant.")
             .refuses([access::TENANT_FIELD, access::TENANT_DEFAULT])
             .refuses([access::TENANT_UNKNOWN, circuit::LEDGER])
             .refuses([request::PRECONDITION]),
@@ -117,8 +118,8 @@ fn tenants() -> [Operation; 4] {
             Method::GET,
             "/api/v1/admin/tenants/{tenant}/usage",
         )
-        .says("Shows what a tenant has used", "")
-        .answers::<Usage>(200, &[], "Use beside quotas.")
+        .says("Shows a tenant's usage", "")
+        .answers::<Usage>(200, &[], "The usage and the quotas.")
         .refuses([access::TENANT_UNKNOWN]),
     ]
 }
@@ -128,25 +129,25 @@ fn keys() -> [Operation; 3] {
     [
         Operation::new(TAG, "listKeys", Method::GET, all)
             .says(
-                "Lists keys",
-                "By their public parts; the secrets are kept nowhere.",
+                "Lists API keys",
+                "Shows their public parts. The secrets are not stored.",
             )
             .with(parameters::of_tenant("Keys of this tenant only."))
             .answers::<KeyList>(200, &[], "The keys.")
             .refuses([request::ID])
-            .refuses(facts()),
+            .refuses(node_errors()),
         Operation::new(TAG, "createKey", Method::POST, all)
             .says(
-                "Makes a key",
-                "The answer holds the key itself, this once. Asked again it makes another one, unless \
-                 an Idempotency-Key names it.",
+                "Creates an API key",
+                "Only this response contains the key itself. Repeating the request creates \
+                 another key, unless it has the same Idempotency-Key.",
             )
             .with(parameters::idempotency_key(
-                "Names the key: for 24 hours the same name with the same request answers the same one, \
-                 secret and all, so draw it at random. With another request, or later, it is refused \
-                 with 409.",
+                "Makes the request repeatable. For 24 hours, the same value with the same \
+                 request returns the same API key including its secret, so choose a random \
+                 value. With another request, or later, it returns 409.",
             ))
-            .takes::<KeyRequest>("Whose, and what it lets its holder do.")
+            .takes::<KeyRequest>("The key's tenant and role.")
             .example(
                 "ci",
                 json!({"tenant": "default", "role": "submitter", "label": "ci"}),
@@ -155,16 +156,16 @@ fn keys() -> [Operation; 3] {
             .refuses([request::ID, access::TENANT_UNKNOWN, access::TENANT_FIELD])
             .refuses([access::KEY_EXISTS, circuit::LEDGER])
             .refuses([request::IDEMPOTENCY_CONFLICT])
-            .refuses(facts())
+            .refuses(node_errors())
             .leads_to("revokeKey", "key", "$response.body#/key/id"),
         Operation::new(TAG, "revokeKey", Method::DELETE, "/api/v1/admin/keys/{key}")
             .says(
-                "Revokes a key",
-                "It opens nothing from now on. Revoking twice is no error.",
+                "Revokes an API key",
+                "The key stops working at once. Revoking it again is allowed.",
             )
             .with(parameters::key())
-            .answers::<Key>(200, &[], "The key as it stands now.")
+            .answers::<Key>(200, &[], "The revoked key.")
             .refuses([access::KEY_UNKNOWN])
-            .refuses(facts()),
+            .refuses(node_errors()),
     ]
 }

@@ -1,4 +1,4 @@
-//! Webhooks and workers in the document.
+//! OpenAPI operations for webhooks and workers.
 
 use aureole_api::{
     codes::{circuit, webhook, worker},
@@ -10,7 +10,7 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::facts,
+    refusals::node_errors,
 };
 
 const TAG: &str = "webhooks";
@@ -22,12 +22,12 @@ pub(super) fn operations() -> Vec<Operation> {
     all
 }
 
-/// A verb on one webhook.
+/// An operation on one webhook.
 fn of(id: &'static str, method: Method, path: &'static str) -> Operation {
     Operation::new(TAG, id, method, path)
         .with(parameters::webhook())
         .refuses([webhook::UNKNOWN])
-        .refuses(facts())
+        .refuses(node_errors())
 }
 
 fn hooks() -> Vec<Operation> {
@@ -35,14 +35,15 @@ fn hooks() -> Vec<Operation> {
     vec![
         Operation::new(TAG, "createWebhook", Method::POST, all)
             .says(
-                "Makes a webhook",
-                "Ends of the tenant's proofs are sent to the URL, signed as Standard Webhooks has \
-                 it. The secret stands in this answer only.",
+                "Creates a webhook",
+                "When a proving task of the tenant ends, an event is sent to the URL, signed \
+                 according to Standard Webhooks. Only this response contains the secret.",
             )
             .with(parameters::idempotency_key(
-                "Names the webhook: the same key with the same request answers the same one.",
+                "Makes the request repeatable: the same key with the same request returns the \
+                 same webhook.",
             ))
-            .takes::<WebhookRequest>("Where to, and what.")
+            .takes::<WebhookRequest>("The receiver's URL and the events to send.")
             .example(
                 "ends",
                 json!({"url": "https://hooks.example/aureole", "events": ["task.done"]}),
@@ -51,23 +52,23 @@ fn hooks() -> Vec<Operation> {
             .refuses([webhook::OFF, webhook::URL_DENIED, webhook::EVENTS])
             .refuses([webhook::LIMIT, webhook::EXISTS, webhook::UNKNOWN])
             .refuses([circuit::LEDGER])
-            .refuses(facts())
+            .refuses(node_errors())
             .leads_to("showWebhook", "webhook", "$response.body#/id")
             .leads_to("listDeliveries", "webhook", "$response.body#/id")
             .leads_to("deleteWebhook", "webhook", "$response.body#/id"),
         Operation::new(TAG, "listWebhooks", Method::GET, all)
             .says("Lists the tenant's webhooks", "")
             .answers::<WebhookList>(200, &[], "The webhooks.")
-            .refuses(facts()),
+            .refuses(node_errors()),
         of("showWebhook", Method::GET, one)
             .says("Shows a webhook", "")
             .answers::<Webhook>(200, &[], "The webhook."),
         of("deleteWebhook", Method::DELETE, one)
             .says(
-                "Ends a webhook",
-                "What was to be delivered is not any more.",
+                "Deletes a webhook",
+                "Its pending events are dropped.",
             )
-            .replies(204, "", Shape::Empty, &[], "It is gone."),
+            .replies(204, "", Shape::Empty, &[], "The webhook was deleted."),
         of(
             "testWebhook",
             Method::POST,
@@ -75,11 +76,11 @@ fn hooks() -> Vec<Operation> {
         )
         .says(
             "Sends a test event",
-            "Once, and says what came of it: what the receiver refuses is an answer too. A receiver that \
-             answered 410 has disabled its webhook; when it takes a test event, the webhook is enabled again \
-             and what waits is sent.",
+            "Sends one event and reports the result. A failed delivery also gives 200. A webhook \
+             is disabled when its receiver responds with 410. A delivered test event enables it \
+             again, and its pending events are sent.",
         )
-        .answers::<WebhookTest>(200, &[], "What came of it.")
+        .answers::<WebhookTest>(200, &[], "The result of the delivery.")
         .refuses([webhook::OFF]),
         of(
             "rotateWebhookSecret",
@@ -87,9 +88,9 @@ fn hooks() -> Vec<Operation> {
             "/api/v1/webhooks/{webhook}/secret",
         )
         .says(
-            "Makes a new secret",
-            "It stands in this answer only. For a day events are signed with the one before as well, so give \
-             the new one to the receiver in that time.",
+            "Replaces a webhook's secret",
+            "Only this response contains the new secret. For a day, events are also signed with \
+             the previous one, so give the new one to the receiver in that time.",
         )
         .answers::<Webhook>(200, &[], "The webhook, with its new secret."),
     ]
@@ -103,7 +104,7 @@ fn deliveries() -> [Operation; 2] {
             "/api/v1/webhooks/{webhook}/deliveries",
         )
         .says(
-            "Lists what is to be delivered, and what came of the rest",
+            "Lists a webhook's pending and ended deliveries",
             "",
         )
         .answers::<DeliveryList>(200, &[], "The deliveries."),
@@ -113,11 +114,11 @@ fn deliveries() -> [Operation; 2] {
             "/api/v1/webhooks/{webhook}/deliveries/{task}/replay",
         )
         .says(
-            "Delivers the end of a task again",
-            "One that waits is tried at once; one that was given up begins anew.",
+            "Sends a task's event again",
+            "A pending delivery is tried at once. One that was given up starts again.",
         )
         .with(parameters::task())
-        .answers::<Delivery>(202, &[], "It is on its way.")
+        .answers::<Delivery>(202, &[], "The delivery is scheduled.")
         .refuses([webhook::OFF, webhook::DELIVERY_UNKNOWN, circuit::LEDGER]),
     ]
 }
@@ -126,9 +127,9 @@ fn workers() -> [Operation; 2] {
     let tag = "node";
     [
         Operation::new(tag, "listWorkers", Method::GET, "/api/v1/workers")
-            .says("Lists the workers that are joined or in quarantine", "")
+            .says("Lists the workers that are connected or in quarantine", "")
             .answers::<WorkerList>(200, &[], "The workers.")
-            .refuses(facts()),
+            .refuses(node_errors()),
         Operation::new(
             tag,
             "trustWorker",
@@ -137,11 +138,11 @@ fn workers() -> [Operation; 2] {
         )
         .says(
             "Ends a worker's quarantine",
-            "A worker is put there after three proofs that did not verify.",
+            "A worker is put into quarantine after three invalid proofs.",
         )
         .with(parameters::worker())
-        .answers::<WorkerList>(200, &[], "The workers as they stand now.")
+        .answers::<WorkerList>(200, &[], "The updated list of workers.")
         .refuses([worker::UNKNOWN])
-        .refuses(facts()),
+        .refuses(node_errors()),
     ]
 }

@@ -1,4 +1,4 @@
-//! The table of operations as one JSON document.
+//! Generates the JSON document from the table of operations.
 
 use std::collections::BTreeMap;
 
@@ -10,12 +10,12 @@ use crate::Access;
 
 use super::operation::{Body, Operation, Parameter, Reply, Shape};
 
-const ABOUT: &str = "Submits work to a node or a cluster that proves it. Answers are JSON whatever \
-    `accept` says. But for health, codes and this document every operation asks for an API key, of \
-    one of the roles that it names. Every refusal is a problem document with a stable code; each operation lists \
-    the codes that it answers with.";
+const ABOUT: &str = "Submit tasks to a node or cluster and get proofs. Responses are JSON \
+    regardless of `accept`. Except for health, error codes and this document, every operation \
+    needs an API key with one of the roles that it lists. Every error is a problem document with \
+    a stable code, and each operation lists its codes.";
 
-/// The groups, in the order they are shown in.
+/// The groups, in display order.
 const TAGS: [&str; 8] = [
     "plugins", "circuits", "tasks", "proofs", "receipts", "webhooks", "tenants", "node",
 ];
@@ -23,17 +23,17 @@ const TAGS: [&str; 8] = [
 /// The name of the one security scheme.
 const KEY: &str = "key";
 
-/// The codes that an operation may answer with under a status.
+/// The extension field that lists the error codes of one status.
 const CODES: &str = "x-codes";
 
-/// Where the schemas of types stand.
+/// The location of the types' schemas.
 const SCHEMAS: &str = "/components/schemas";
 
 /// Turns types into schemas that refer to the document's components.
 struct Schemas {
-    /// Of what is sent: a field with a default need not be there.
+    /// For requests: a field with a default is optional.
     requests: SchemaGenerator,
-    /// Of what is answered: a field that is always written is there.
+    /// For responses: a field that is always written is required.
     answers: SchemaGenerator,
 }
 
@@ -67,7 +67,7 @@ pub(super) fn document(operations: &[Operation]) -> Value {
                 "type": "http",
                 "scheme": "bearer",
                 "bearerFormat": "aur_...",
-                "description": "An API key, in one Authorization header and nowhere else.",
+                "description": "An API key. It is accepted only in a single Authorization header.",
             }},
         },
     })
@@ -90,11 +90,12 @@ impl Schemas {
         }
     }
 
-    /// The schemas of all types met so far.
+    /// The schemas of all types used so far.
     fn components(mut self) -> Map<String, Value> {
         let mut all = self.answers.take_definitions(true);
         for (name, schema) in self.requests.take_definitions(true) {
-            // A type of both ways has its looser form: what is answered fits what is sent.
+            // A type used in both directions gets the looser request schema, which responses match
+            // too.
             all.insert(name, schema);
         }
         all
@@ -168,7 +169,7 @@ impl Schemas {
                 written["links"] = links.clone().into();
             }
             match responses.get_mut(&answer.status) {
-                // The same in another medium.
+                // The same status with another media type.
                 Some(known) => {
                     known["content"][answer.media] = written["content"][answer.media].take();
                 }
@@ -225,8 +226,8 @@ impl Schemas {
         written
     }
 
-    /// The refusals of one status: a problem document with one of these codes. They stand beside its schema:
-    /// generators of clients make one type of all problems then.
+    /// The errors of one status: a problem document with one of these codes. The codes are listed
+    /// outside the schema, so that client generators make one type for all problems.
     fn refusal(&mut self, codes: &[Code]) -> Value {
         let problem = self.answers.subschema_for::<Problem>().to_value();
         let names: Vec<&str> = codes.iter().map(|code| code.code).collect();
@@ -244,7 +245,7 @@ impl Schemas {
 fn parameter(parameter: &Parameter) -> Value {
     let mut written = json!({
         "name": parameter.name,
-        "in": parameter.place,
+        "in": parameter.location,
         "description": parameter.description,
         "required": parameter.required,
         "schema": parameter.schema,
@@ -255,8 +256,8 @@ fn parameter(parameter: &Parameter) -> Value {
     written
 }
 
-/// Writes the words that a text may be as one `enum`, and what each means into the description: many generators of
-/// clients read a `oneOf` of constants as one type a word.
+/// Rewrites a `oneOf` of string constants as one `enum`, and moves their meanings into the
+/// description. Many client generators would make one type for each constant.
 fn as_enum(schema: &mut Schema) {
     if let Some(word) = schema.remove("const") {
         schema.insert("enum".to_owned(), json!([word]));
@@ -283,13 +284,14 @@ fn as_enum(schema: &mut Schema) {
     schema.insert("enum".to_owned(), words.into());
 }
 
-/// A constant text with what it means.
+/// A string constant and its description.
 fn word(option: &Value) -> Option<(String, Option<String>)> {
     let text = |name: &str| option.get(name).and_then(Value::as_str).map(str::to_owned);
     Some((text("const")?, text("description")))
 }
 
-/// The schema of what has no type. Bytes as they are have none in OpenAPI 3.1: a `string` would be text.
+/// The schema of an untyped body. Raw bytes have no `type` in OpenAPI 3.1: `string` would mean
+/// text.
 fn plain(shape: Shape) -> Value {
     match shape {
         Shape::Bytes => json!({"contentMediaType": "application/octet-stream"}),

@@ -1,4 +1,4 @@
-// Shows /openapi.json. All text of the document goes into text nodes: nothing of it is run.
+// Renders /openapi.json. All text from the document goes into text nodes, so it cannot run as code.
 "use strict";
 
 const element = (name, attributes = {}, ...children) => {
@@ -9,7 +9,7 @@ const element = (name, attributes = {}, ...children) => {
 };
 const byId = (id) => document.getElementById(id);
 
-// A schema in one line; references lead to the list at the end.
+// A schema in one line. A reference shows its name, which the list of schemas at the end explains.
 const brief = (schema) => {
   if (!schema || Object.keys(schema).length === 0) return "any";
   if (schema.$ref) return schema.$ref.split("/").pop();
@@ -62,7 +62,7 @@ const responses = (operation) =>
       element("td", {}, text));
   }));
 
-// A form that sends the request with what was filled in.
+// A form that sends the request with the entered values.
 const trial = (method, path, operation) => {
   const inputs = (operation.parameters || []).map((parameter) => {
     const input = element("input", { placeholder: String(parameter.example ?? "") });
@@ -109,7 +109,7 @@ const trial = (method, path, operation) => {
 const show = (path, method, operation) => {
   const body = operation.requestBody && Object.entries(operation.requestBody.content)
     .map(([kind, media]) => `${kind}: ${brief(media.schema)}`).join(", ");
-  const role = operation["x-roles"] ? element("p", {}, "For: ", element("code", {}, operation["x-roles"].join(", "))) : undefined;
+  const role = operation["x-roles"] ? element("p", {}, "Roles: ", element("code", {}, operation["x-roles"].join(", "))) : undefined;
   const made = element("details", { id: operation.operationId },
     element("summary", {},
       element("span", { class: "method" }, method.toUpperCase()),
