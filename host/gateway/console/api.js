@@ -1,6 +1,5 @@
-// The REST API and nothing else: one function for JSON, one for bytes, one for uploads, one for
-// server-sent events. The key is in this module's memory and in the tab's sessionStorage; it goes into
-// the Authorization header and nowhere else, never into a URL.
+// The client of the REST API: JSON, bytes, uploads and server-sent events. The key is kept in this module and
+// in the tab's sessionStorage. It is sent only in the Authorization header, never in a URL.
 
 const STORED = "aureole.key";
 const BASE = "/api/v1";
@@ -47,7 +46,7 @@ const problemOf = (status, text) => {
   try {
     const body = JSON.parse(text);
     if (body && typeof body.code === "string") return new Problem(body);
-  } catch { /* no problem document: said below */ }
+  } catch { /* not a problem document: reported below */ }
   return new Problem({ code: "console.answer", title: "the answer does not come from the API", status, detail: text.slice(0, 200) });
 };
 
@@ -87,14 +86,14 @@ export const post = (path, body, signal) => call("POST", path, { text: JSON.stri
 export const replace = (path, body, signal) => call("PUT", path, { text: JSON.stringify(body), signal });
 export const remove = (path, signal) => call("DELETE", path, { signal });
 
-// A document that answers 503 and is one all the same.
+// The health document, which is also the body of a 503.
 export const health = async (signal) => {
   const answer = await reach("/health/ready", { signal });
   const body = await answer.text();
   try {
     const found = JSON.parse(body);
     if (Array.isArray(found.checks)) return found;
-  } catch { /* something between answered: said below */ }
+  } catch { /* a proxy answered: reported below */ }
   throw problemOf(answer.status, body);
 };
 
@@ -103,13 +102,13 @@ export const text = async (path, signal) => (await send("GET", path, { signal })
 export const blob = async (path, signal) =>
   new Uint8Array(await (await send("GET", path, { signal })).arrayBuffer());
 
-// A path with a query of what is set.
+// A path with a query; empty values are left out.
 export const withQuery = (path, query) => {
   const set = Object.entries(query).filter(([, value]) => value !== undefined && value !== "");
   return set.length === 0 ? path : `${path}?${new URLSearchParams(set)}`;
 };
 
-// Sends a component and tells how much of it has left; fetch cannot tell that.
+// Uploads a component and reports the progress, which fetch cannot do.
 export const upload = (file, told) => new Promise((resolve, reject) => {
   const request = new XMLHttpRequest();
   request.open("POST", `${BASE}/plugins?wait=0s`);
@@ -124,7 +123,7 @@ export const upload = (file, told) => new Promise((resolve, reject) => {
   request.send(file);
 });
 
-// The events of one block of a stream's text.
+// Parses one block of an event stream.
 const eventOf = (block) => {
   const event = { name: "message", data: "" };
   for (const line of block.split("\n")) {

@@ -20,7 +20,7 @@ import { badge, button, dismiss, heading, problemBox, say } from "./ui.js";
 
 const ADMIN = ["admin"];
 
-// All pages. `name` is the first part of the path, `below` pages have an id behind it, `listed` ones are in
+// All pages. `name` is the first part of the path, `below` pages have an id after it, `listed` ones are in
 // the navigation, and `roles` limits which users see a page.
 const PAGES = [
   { name: "", title: "Overview", show: overview, listed: true },
@@ -149,7 +149,7 @@ onRefused((problem) => {
 
 window.addEventListener("hashchange", () => showPage(false));
 document.getElementById("skip").addEventListener("click", (event) => {
-  // The fragment is the page's place, so the link moves the focus itself.
+  // The fragment selects the page, so the link must not change it. Move the focus directly.
   event.preventDefault();
   main.focus();
 });

@@ -1,8 +1,8 @@
-// Drawings of numbers as SVG: no library, colours from the style sheet, each with its figures in words.
+// SVG charts without a library. Colours come from the style sheet, and each chart has a text label.
 
 import { svg } from "./dom.js";
 
-// Bars side by side, each made of parts from below: `bars` is a list of lists of `[class, value]`.
+// A stacked bar chart. `columns` has one list of `[class, value]` for each bar, from the bottom up.
 export const bars = (label, columns, names, height = 96) => {
   const top = Math.max(1, ...columns.map((parts) => parts.reduce((sum, [, value]) => sum + value, 0)));
   const width = 6;

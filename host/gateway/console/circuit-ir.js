@@ -1,6 +1,6 @@
-// Reads a circuit's canonical bytes (`aureole circuit1`, as plugins/ir writes them): the gates, the
-// lookups and the layout, for formulas and the picture. Whatever the bytes are, it ends with a circuit
-// or an error: every read is within the bytes, and nothing recurses.
+// Reads a circuit's canonical bytes (`aureole circuit1`, as plugins/ir writes them): the gates, lookups and
+// layout, for the formulas and the picture. Any input gives a circuit or an error: every read is
+// bounds-checked, and there is no recursion.
 
 const MAGIC = "aureole circuit1";
 
@@ -42,14 +42,14 @@ class Reader {
     return new TextDecoder().decode(this.bytes.subarray(at, at + length));
   }
 
-  // `least` bytes stand behind each entry, so a count cannot ask for more memory than was sent.
+  // Each entry has at least `least` bytes, so a forged count cannot allocate more than was sent.
   list(least, read) {
     const count = this.u32();
     if (count * least > this.bytes.length - this.at) throw new Error("the circuit's bytes end too early");
     return Array.from({ length: count }, () => read(this));
   }
 
-  // Records of 32-bit words, of which the first `words` are read; the rest of a record is left.
+  // Reads the first `words` 32-bit words of each record, and skips the rest.
   records(size, words) {
     const count = this.u32();
     const at = this.take(count * size);
@@ -94,7 +94,7 @@ const system = (r) => ({
   minimumDegree: r.tag() === 1 ? r.u32() : undefined,
 });
 
-// A circuit from its bytes. Of the layout the places are read, not the values in them.
+// Decodes a circuit. It reads the positions of the layout's cells, not their values.
 export const decode = (bytes) => {
   const r = new Reader(bytes);
   const magic = r.take(16);
@@ -134,7 +134,7 @@ export const under = (circuit, root, most) => {
   return [...seen].sort((a, b) => a - b);
 };
 
-// Rows that a proof does not use for itself: they blind it. As halo2 counts them.
+// The number of rows that are not reserved for blinding, as halo2 counts them.
 export const usableRows = (circuit) => {
   const each = new Map();
   for (const { column } of circuit.queries.advice) each.set(column, (each.get(column) ?? 0) + 1);

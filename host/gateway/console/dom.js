@@ -1,9 +1,9 @@
-// Elements from plain calls. Text only ever becomes text nodes: nothing here parses HTML, so what a
-// plugin or a tenant wrote can be shown and never run.
+// Helpers that build elements. Text always becomes text nodes and is never parsed as HTML, so text from a
+// plugin or tenant cannot run.
 
 const SVG = "http://www.w3.org/2000/svg";
 
-// What the style sheet reads as `var(--...)`: the policy allows no style in attributes.
+// Attributes that become CSS variables, because the content security policy forbids style attributes.
 const DRAWN = ["share", "from", "hue"];
 
 // Sets attributes; `on...` takes a function, `true` an empty attribute; absent values are left out.
@@ -33,11 +33,10 @@ export const h = (name, attributes, ...children) =>
 export const svg = (name, attributes, ...children) =>
   fill(set(document.createElementNS(SVG, name), attributes), children);
 
-// What makes a control the same one in a part that was drawn anew.
+// Identifies a control across redraws.
 const trait = (element) => [element.localName, element.id, element.getAttribute("href"), element.getAttribute("aria-label"), element.matches("a, button") && element.textContent].join("\n");
 
-// Replaces what an element holds. Where that is the same drawn anew, the reader stays where they were: at
-// the control that had the focus, and as far to the side as a table was scrolled.
+// Replaces an element's children. It restores the focus and the horizontal scroll position of tables.
 export const put = (parent, ...children) => {
   const active = document.activeElement;
   const focused = active !== parent && parent.contains(active) ? trait(active) : undefined;

@@ -9,7 +9,7 @@ export const bytes = (count) => {
   if (count === undefined || count === null) return "–";
   let value = Number(count);
   let unit = 0;
-  // What rounds to 1024 of a unit is one of the next.
+  // A value that rounds to 1024 uses the next unit.
   while (value >= 1023.5 && unit < UNITS.length - 1) {
     value /= 1024;
     unit += 1;
@@ -31,7 +31,7 @@ export const span = (millis) => {
   if (millis < 999.5) return `${Math.round(millis)} ms`;
   if (millis < 9_995) return `${(millis / 1000).toFixed(2)} s`;
   if (millis < 59_950) return `${(millis / 1000).toFixed(1)} s`;
-  // Rounded before it is taken apart, or 299.6 s were 4 min 60 s.
+  // Round before splitting, or 299.6 s would become 4 min 60 s.
   const seconds = Math.round(millis / 1000);
   if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
   const minutes = Math.round(millis / 60_000);
@@ -46,7 +46,7 @@ const ago = (instant, now) => {
   return millis > 0 ? `${text} ago` : `in ${text}`;
 };
 
-// An instant of the API: how long ago, with the whole of it as a tooltip.
+// A timestamp as relative time, with the full time as a tooltip.
 export const when = (text) => {
   if (!text) return "–";
   const instant = new Date(text);
@@ -54,7 +54,7 @@ export const when = (text) => {
   return h("time", { datetime: text, title: instant.toLocaleString("sv") }, ago(instant, Date.now()));
 };
 
-// A digest or id that is too long for a table, whole in the tooltip.
+// Shortens a digest or id for a table, with the full text as a tooltip.
 export const short = (text, head = 12) => {
   if (!text) return "–";
   const shown = text.length > head + 6 ? `${text.slice(0, head)}…` : text;

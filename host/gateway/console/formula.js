@@ -1,6 +1,6 @@
-// Gates and lookups as formulas: infix, `a0` for advice column 0, `f` fixed, `i` instance, `s` a
-// selector, `a0[+1]` the row below. Selectors that are factors of the whole stand in front. The same
-// form as `aureole plugin inspect` prints.
+// Gates and lookups as infix formulas: `a0` is advice column 0, `f` fixed, `i` instance, `s` a selector,
+// `a0[+1]` the row below. Selectors that are factors of the whole expression come first. `aureole plugin
+// inspect` prints the same form.
 
 import { under } from "./circuit-ir.js";
 
@@ -28,7 +28,7 @@ const constant = (value, modulus) => {
   return atom(`0x${digits.slice(0, 6)}..${digits.slice(58)}`);
 };
 
-// Factors with equal ones as a power.
+// Joins factors, and writes repeated ones as a power.
 const powers = (factors) => {
   const counted = new Map();
   for (const factor of factors) counted.set(factor, (counted.get(factor) ?? 0) + 1);
@@ -88,7 +88,7 @@ const form = (circuit, root) => {
   return of(root);
 };
 
-// A text without the parentheses around all of it.
+// Removes parentheses that enclose the whole text.
 const bare = (whole) => {
   if (!whole.startsWith("(") || !whole.endsWith(")") || whole === "(...)") return whole;
   const inner = whole.slice(1, -1);
@@ -111,7 +111,7 @@ export const polynomial = (circuit, root) => {
   return { when, polynomial: rest.length === 1 && !made.negative ? bare(text(whole)) : text(whole) };
 };
 
-// A lookup: on each row the inputs stand together in the table.
+// A lookup: on each row, the tuple of inputs must be a row of the table.
 export const lookup = (circuit, { inputs, table }) => ({
   inputs: inputs.map((root) => text(form(circuit, root))),
   table: table.map((column) => `f${column}`),

@@ -7,7 +7,7 @@
 //   selectors where they are on
 //   names     of regions, each beside the first region that has it
 //
-// Where a row has less than a point of height a point stands for several, paler where not all are used.
+// If there are more rows than pixels, one pixel covers several rows. It is paler if only some are used.
 
 import { under } from "./circuit-ir.js";
 import { h } from "./dom.js";
@@ -16,20 +16,21 @@ import { number } from "./format.js";
 const TOP = 16;
 const HEIGHT = 460;
 const GAP = 14;
-// What the columns may take of the picture's width, without names and with them.
+// The width for the columns, and the part of it that region names take if there are any.
 const ACROSS = 900;
 const NAMES = 280;
-// Between the names of two regions, and the characters of one: of a longer one the end, which is its own.
+// The line height and maximum length of region names. A longer name shows its end, which is the distinctive
+// part.
 const LINE = 14;
 const NAME_CHARS = 36;
 
-// What a kind of columns is called where it is narrow; as in formulas.
+// Labels for narrow column groups, as in formulas.
 const SHORT = { advice: "a", fixed: "f", instance: "i", selector: "s" };
-// Cells that are looked at for the picture, so that the largest circuit does not hold up the page.
+// The maximum number of cells to visit, so that a large circuit does not block the page.
 const TOUCHES_MAX = 20_000_000;
 const HUES = [205, 28, 130, 285, 350, 175, 55, 240, 95, 320];
 
-// How often each point of a column is used, and by what: one counter for each row of points.
+// How often each pixel row of a column is used, and by which gate.
 class Column {
   constructor(points) {
     this.used = new Float32Array(points);
@@ -60,7 +61,7 @@ const rowsOf = (circuit) => {
   return rows;
 };
 
-// The last row with something in it, and one.
+// The index of the last used row, plus one.
 const height = (circuit) => {
   let last = Math.max(1, ...circuit.publicInputs.map((input) => input.rows));
   const look = (list, words, places) => {
@@ -94,8 +95,7 @@ const make = (circuit) => {
   return { rows, points, per, kinds, touch };
 };
 
-// The cells that gates and lookups read; a cell that several read is counted once. Says whether all of
-// them could be looked at.
+// Draws the cells that gates and lookups read, each once. Returns false if there were too many.
 const drawReads = (circuit, picture) => {
   const on = rowsOf(circuit);
   const users = [...circuit.gates.map((gate) => gate.constraints.map((each) => each.expression)),
@@ -135,9 +135,8 @@ const drawRest = (circuit, { kinds, rows, touch }) => {
   }
 };
 
-// Where the names of regions stand: each beside the first region that has it, but further down where
-// another is in its way, and further up where the picture ends. As many as there is room for, those that
-// take most rows.
+// Positions the region names. Each is beside its first region, moved down to avoid overlaps and up to stay in
+// the picture. If not all fit, those with the most rows are shown.
 export const placed = (regions, rows) => {
   const largest = [...regions].sort((a, b) => b.rows - a.rows).slice(0, Math.floor(HEIGHT / LINE));
   const names = largest.sort((a, b) => a.first_row - b.first_row).map((region) => {
@@ -211,7 +210,7 @@ const paint = (canvas, { kinds, points, per, rows, names }, dark) => {
   write(pen, names, x - GAP, ink);
 };
 
-// The picture with its legend, drawn anew when the reader turns dark mode on or off.
+// The picture with its legend, redrawn when the user switches dark mode.
 export const layout = (circuit, regions, signal) => {
   const picture = make(circuit);
   picture.names = placed(regions, picture.rows);

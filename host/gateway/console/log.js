@@ -22,7 +22,7 @@ export const leafHash = (leaf) => sha256(join(
   big(leaf.finished_ms),
 ));
 
-// The root that a leaf's hash and its siblings lead to; nothing where the proof has another length.
+// Computes the root from a leaf's hash and its siblings; undefined if the proof has the wrong length.
 export const rootOf = (leaf, index, size, siblings) => {
   let [at, last] = [BigInt(index), BigInt(size) - 1n];
   if (at > last) return undefined;
@@ -66,8 +66,7 @@ export const grew = (older, newer, hashes) => {
 
 const leaves = (size) => `${size} ${size === 1n ? "leaf" : "leaves"}`;
 
-// What an earlier checkpoint and a newer one say by themselves; nothing where it takes a proof that the
-// log only grew.
+// Compares two checkpoints directly; undefined if that needs a consistency proof.
 export const compared = (older, newer) => {
   if (older.origin !== newer.origin) return { name: `This is another log than at the last check: that was ${older.origin}.`, ok: false };
   if (older.size === newer.size) return { name: "No new leaves since the last check in this tab.", ok: same(older.root, newer.root) };
@@ -76,7 +75,7 @@ export const compared = (older, newer) => {
   return undefined;
 };
 
-// A signed checkpoint in its parts.
+// Parses a signed checkpoint.
 export const checkpoint = (note) => {
   const cut = note.indexOf("\n\n");
   if (cut < 0) throw new Error("the checkpoint has no signatures");
@@ -105,7 +104,7 @@ export const isSigned = async (opened, keyText) => {
   }
 };
 
-// What the leaf says of public inputs, from the receipt's opening.
+// The leaf's commitment to the public inputs, computed from the receipt's opening.
 export const committed = (opening) =>
   hex(sha256(join(utf8.encode("aureole public inputs v1"), unhex(opening.salt), unhex(opening.public_inputs))));
 

@@ -19,7 +19,7 @@ export class Recent {
 
   async page(query) { return get(withQuery("tasks", query), this.signal); }
 
-  // Reads what ended, the last end first, until one that is known or too long ago.
+  // Reads finished tasks, latest first, until it reaches a known task or one that is too old.
   async read({ limit, pages }) {
     const oldest = Date.now() - this.millis;
     let before;
@@ -38,7 +38,7 @@ export class Recent {
 
   async load() { await this.read(FIRST); }
 
-  // Every later look.
+  // Every update after the first load.
   async refresh() {
     const [newest, queued, running] = await Promise.all([
       this.page({ limit: SHOWN }),
@@ -52,7 +52,7 @@ export class Recent {
     this.running = running.tasks;
   }
 
-  // Whether all that ended in that time was counted.
+  // Whether all tasks that ended in the period were counted.
   get whole() { return this.missed === undefined; }
 
   ended() { return [...this.done.values()]; }

@@ -11,7 +11,7 @@ const DEPTH_MAX = 8;
 const PROPERTIES_MAX = 64;
 const ITEMS_MAX = 256;
 
-// Follows references within the schema and takes the one real choice out of `anyOf [T, null]`.
+// Resolves references within the schema, and unwraps `anyOf [T, null]` to T.
 const resolve = (schema, root, left = 16) => {
   if (schema === true || schema === undefined || typeof schema !== "object" || left === 0) return {};
   if (typeof schema.$ref === "string" && schema.$ref.startsWith("#")) {
@@ -51,7 +51,7 @@ const hints = (schema) => [
   schema.pattern && `Form: ${schema.pattern.slice(0, 120)}`,
 ].filter(Boolean).join(" ");
 
-// An example of a text by what its pattern looks like; hexadecimal strings are what circuits take.
+// An example string for a pattern. It supports hexadecimal strings, which circuits usually take.
 const sample = (schema) => {
   if (Array.isArray(schema.examples) && schema.examples.length > 0) return schema.examples[0];
   const digits = /^\^?0x\[[0-9a-fA-F-]+\]\{(\d+)(?:,\d+)?\}\$?$/.exec(schema.pattern ?? "");
@@ -97,7 +97,7 @@ const typed = (name, schema, given, required, isNumber) => {
   const text = () => {
     const value = isNumber ? control.value.trim() : control.value;
     if (value === "" && (!required || isNumber)) return undefined;
-    // What is no number goes as a text: the node says what is wrong with it, and where.
+    // An invalid number is sent as a string, so that the node reports the error with its path.
     return isNumber && /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/.test(value) ? value : JSON.stringify(value);
   };
   const example = () => {
@@ -133,7 +133,7 @@ const listed = (name, schema, given, context) => {
   return { element, text, example, at };
 };
 
-// An object that may be left out asks for none of its fields, and is left out while they are empty.
+// In an optional object no field is required, and the object is left out while all fields are empty.
 const grouped = (name, schema, given, needed, context) => {
   const required = new Set(needed ? schema.required ?? [] : []);
   const parts = Object.entries(schema.properties ?? {}).slice(0, PROPERTIES_MAX).map(([key, inner]) => [
@@ -154,7 +154,7 @@ const grouped = (name, schema, given, needed, context) => {
   return { element, text, at, example: () => parts.forEach(([, part]) => part.example?.()) };
 };
 
-// One of several forms: the reader chooses which.
+// One of several variants, which the user selects.
 const varied = (name, schema, given, required, context) => {
   const options = schema.oneOf ?? schema.anyOf;
   const place = h("div", {});
@@ -187,8 +187,8 @@ const node = (name, written, given, required, context) => {
   return raw(label, schema, given);
 };
 
-// The form of a schema: its element, the JSON text that it says, an example where it is empty, and where
-// a JSON pointer of a refusal leads.
+// Builds the form for a schema. `text` returns its JSON, `example` fills the empty fields, and `mark`
+// highlights the field at an error's JSON pointer.
 export const schemaForm = (schema, given) => {
   const made = node("input", schema ?? {}, given, true, { root: schema ?? {}, depth: 0, top: true });
   const mark = (pointer) => {

@@ -1,5 +1,5 @@
-// SHA-256. The browser's own is only there in secure contexts, and a console inside a network is often
-// reached by plain HTTP; what is checked in the page must not depend on that.
+// SHA-256. Browsers offer their own only in secure contexts, but an internal console is often served over
+// plain HTTP. The page's checks must work there too.
 
 const primes = (count) => {
   const found = [];

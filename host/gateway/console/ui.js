@@ -3,7 +3,7 @@
 import { explained } from "./api.js";
 import { fresh, h, put } from "./dom.js";
 
-// Which colour a state has; the word always stands beside it.
+// The colour of each state. A badge always shows the state's name too.
 const TONES = {
   done: "good", ready: "good", ok: "good", current: "good", joined: "good", satisfied: "good", valid: "good", delivered: "good", leader: "good",
   running: "busy", inspecting: "busy", preparing: "busy", queued: "wait", draining: "wait", superseded: "wait", pending: "wait", learner: "wait",
@@ -47,7 +47,7 @@ export const heading = (title, ...beside) => h("div", { class: "heading" }, h("h
 export const button = (text, onclick, kind, more) =>
   h("button", { type: "button", class: kind, onclick, ...more }, text);
 
-// What a dialog is for: Enter in one of its fields presses it too.
+// A dialog's main button: Enter in one of its fields presses it too.
 export const submit = (text, onclick, kind) => button(text, onclick, kind, { type: "submit" });
 
 export const link = (text, place) => h("a", { href: `#/${place}` }, text);
@@ -83,14 +83,14 @@ export const doing = async (control, place, act) => {
   }
 };
 
-// A dialog over the page: the browser keeps the focus inside, closes it with Escape and gives the focus
-// back to what opened it. `make` gets the function that closes it and returns what it holds.
+// A modal dialog. The browser keeps the focus inside and closes it on Escape; the focus then returns to the
+// opener. `make` gets a function that closes the dialog, and returns its content.
 export const dialog = (title, make) => {
   const id = fresh("dialog");
   const opener = document.activeElement;
   const box = h("dialog", { "aria-labelledby": id });
   const close = () => box.close();
-  // Nothing is sent by the form itself, and what is wrong with a field the node says in words.
+  // The form is never submitted natively. The node validates the fields and explains errors.
   const form = h("form", { novalidate: true, onsubmit: (event) => event.preventDefault() }, make(close));
   box.append(h("h2", { id }, title), form);
   box.addEventListener("close", () => {
@@ -135,7 +135,7 @@ export const meter = (name, used, limit, show) => h("div", { class: "meter" },
     : [h("meter", { min: 0, max: Math.max(limit, 1), value: Math.min(used, limit), high: limit * 0.8, "aria-label": name }),
       h("span", { class: "quiet" }, `${show(used)} of ${show(limit)}`)]);
 
-// Puts bytes into the reader's downloads.
+// Saves bytes as a download.
 export const save = (name, content, type = "application/octet-stream") => {
   const url = URL.createObjectURL(new Blob([content], { type }));
   const anchor = h("a", { href: url, download: name, class: "hidden-text" }, name);
@@ -145,14 +145,14 @@ export const save = (name, content, type = "application/octet-stream") => {
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 };
 
-// A list of checks that were made, each with how it ended.
+// A list of checks with their results.
 export const checklist = (checks) => h("ul", { class: "checks" }, checks.map(({ name, ok, note }) =>
   h("li", { class: ok === true ? "good" : ok === false ? "bad" : "wait" },
     h("span", { class: "mark", "aria-hidden": "true" }, ok === true ? "✓" : ok === false ? "✗" : "–"),
     h("span", {}, h("span", { class: "hidden-text" }, ok === true ? "passed: " : ok === false ? "failed: " : "not checked: "), name,
       note && h("span", { class: "quiet" }, ` ${note}`)))));
 
-// JSON for people, folded away.
+// Indented JSON in a collapsed section.
 export const folded = (title, value) => h("details", {}, h("summary", {}, title),
   h("pre", { tabindex: "0" }, typeof value === "string" ? value : JSON.stringify(value, null, 2)));
 

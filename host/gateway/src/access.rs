@@ -1,5 +1,5 @@
-//! Who may do what: every row of the table of routes names the roles it asks for, and no handler of
-//! a row runs, nor is a byte of a body read, before its caller is known.
+//! Authentication and authorisation. Every route names its required roles. The caller is checked
+//! before the handler runs and before any of the body is read.
 //!
 //! ```text
 //! Authorization ▸ one? ▸ a key, or a token ▸ Platform ▸ caller ▸ rate ▸ role ▸ at once? ▸ handler
@@ -24,28 +24,28 @@ use axum::{
 
 use crate::{answer::Refusal, client_address::Client, limits::CREDENTIAL_MAX, shared::Shared};
 
-/// Whom a route is for.
+/// Which callers may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Access {
-    /// Anybody, without a key.
+    /// No key is needed.
     Open,
     /// Callers with one of these roles.
     Roles(&'static [Role]),
 }
 
-/// For callers who may use a verb.
+/// The roles that a verb requires.
 pub(crate) const fn of<V: Verb>() -> Access {
     Access::Roles(V::ROLES)
 }
 
-/// What a guard knows of its route.
+/// The state of one route's guard.
 #[derive(Clone)]
 pub(crate) struct Guard {
     pub(crate) shared: Shared,
     pub(crate) access: Access,
 }
 
-/// Lets a request through to a route, with its caller, or refuses it.
+/// Adds the caller to a request and passes it on, or refuses it.
 pub(crate) async fn guard(
     State(guard): State<Guard>,
     mut request: Request,
@@ -58,13 +58,13 @@ pub(crate) async fn guard(
     let caller = identify(&guard.shared, request.headers(), client).await?;
     caller.check_role(roles)?;
     let most = guard.shared.config.tenant_requests_max;
-    let at_work = guard.shared.at_work.take(&caller.tenant, most);
-    let _at_work = at_work.map_err(too_many_at_once)?;
+    let tenant_requests = guard.shared.tenant_requests.take(&caller.tenant, most);
+    let _tenant_slot = tenant_requests.map_err(too_many_at_once)?;
     request.extensions_mut().insert(caller);
     Ok(next.run(request).await)
 }
 
-/// Who sent these headers from an address, if it may ask now.
+/// Authenticates the caller and applies its rate limit.
 async fn identify(
     shared: &Shared,
     headers: &HeaderMap,
@@ -73,7 +73,8 @@ async fn identify(
     let credential = bearer(headers).ok_or_else(unauthenticated)?;
     let caller = match ApiKey::parse(credential) {
         Some(key) => {
-            // Every connection has one; those without share what one address may ask.
+            // Every connection has an address. Requests without one would share a single address's
+            // limit.
             let client = client.map_or(IpAddr::V6(Ipv6Addr::UNSPECIFIED), |Client(client)| client);
             shared.platform.authenticate(&key.hash(), client).await?
         }
@@ -90,17 +91,17 @@ async fn identify(
 
 fn too_many(wait: Duration) -> Problem {
     let seconds = wait.as_millis().div_ceil(1000).max(1);
-    let detail = "the tenant or the key has used up its requests of this second";
+    let detail = "the tenant or the key has exceeded its limit of requests per second";
     let seconds = u32::try_from(seconds).unwrap_or(u32::MAX);
     Problem::new(codes::access::RATE, detail).retry_after(seconds)
 }
 
 fn too_many_at_once(count: u32) -> Problem {
-    let detail = format!("the tenant has {count} requests in work, the most it may");
+    let detail = format!("the tenant has {count} requests in progress, which is its limit");
     Problem::new(codes::access::CONCURRENCY, detail).retry_after(1)
 }
 
-/// The credential of the one Authorization header.
+/// The bearer credential, if there is exactly one Authorization header.
 fn bearer(headers: &HeaderMap) -> Option<&str> {
     let mut values = headers.get_all(header::AUTHORIZATION).iter();
     let value = values.next()?.to_str().ok()?;

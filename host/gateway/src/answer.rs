@@ -1,7 +1,7 @@
-//! Domain results to responses: the one file where a problem meets HTTP.
+//! Turns results and problems into HTTP responses.
 //!
-//! A handler's refusal travels as an extension of an empty response; [`render`] writes it once the
-//! request's id is known. So no answer leaves without one, and nothing else writes error bodies.
+//! A handler's error is carried as an extension of an empty response. [`render`] writes the body
+//! once the request id is known. So every error has an id, and no other code writes error bodies.
 
 use aureole_api::{MEDIA_TYPE, Problem, codes};
 use aureole_ledger::Digest;
@@ -13,15 +13,15 @@ use axum::{
 };
 use serde::Serialize;
 
-/// What a handler gives.
+/// The result of a handler.
 pub(crate) type Answer = Result<Response, Refusal>;
 
-/// A problem on its way out.
+/// A problem that will become a response.
 #[derive(Clone, Debug)]
 pub(crate) struct Refusal(pub(crate) Problem);
 
-/// Whether the request has created what it is answered with, as an extension of the response. Messages of gRPC say
-/// it in a field, also while the status is 202.
+/// A response extension: whether the request created the resource. gRPC replies report this in a
+/// field, even when the status is 202.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Created(pub(crate) bool);
 
@@ -81,10 +81,10 @@ fn status(problem: &Problem) -> StatusCode {
     StatusCode::from_u16(problem.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
 }
 
-/// A document with a validator of its bytes; `304` when the caller has it.
+/// A JSON response with an ETag of its bytes; `304` if the client's copy is current.
 ///
 /// # Errors
-/// When the document cannot be written, which is a fault of ours.
+/// When the document cannot be serialised, which is a bug.
 pub(crate) fn document(document: &impl Serialize, request: &HeaderMap) -> Answer {
     let bytes = written(document)?;
     let tag = entity_tag(&Digest::of(&bytes));
@@ -99,11 +99,11 @@ pub(crate) fn document(document: &impl Serialize, request: &HeaderMap) -> Answer
     Ok((headers, kind, bytes).into_response())
 }
 
-/// The state of a document that a change is meant for. `If-Match` names the state that the caller has seen;
-/// `If-None-Match: *` says that the document must not exist yet.
+/// Reads the preconditions of a change. `If-Match` names the state that the client has seen;
+/// `If-None-Match: *` means that the document must not exist yet.
 ///
-/// The leader judges the condition together with the change. A leader of release 646502ce does not, so the document,
-/// `current`, is looked at here too.
+/// The leader checks the condition atomically with the change. A leader of release 646502ce does
+/// not, so the gateway also checks it against `current`.
 ///
 /// # Errors
 /// Those of [`Condition::check`].
@@ -127,12 +127,12 @@ pub(crate) async fn condition<T: Serialize>(
 
 fn written(document: &impl Serialize) -> Result<Vec<u8>, Problem> {
     serde_json::to_vec(document).map_err(|error| {
-        tracing::error!(%error, "an answer cannot be written");
-        Problem::new(codes::node::INTERNAL, "the answer cannot be written")
+        tracing::error!(%error, "could not serialise a response");
+        Problem::new(codes::node::INTERNAL, "the node could not serialise the response")
     })
 }
 
-/// Whole bytes with their digest as the validator; `304` when the caller has them.
+/// A binary response with its digest as the ETag; `304` if the client's copy is current.
 pub(crate) fn blob(blob: Blob, request: &HeaderMap) -> Response {
     let tag = entity_tag(&blob.digest);
     let headers = [
@@ -146,12 +146,12 @@ pub(crate) fn blob(blob: Blob, request: &HeaderMap) -> Response {
     (headers, kind, blob.bytes).into_response()
 }
 
-/// Whether one of a header's validators is this one; `*` is every one.
+/// Whether a header lists this ETag, or `*`.
 pub(crate) fn names(request: &HeaderMap, header: &HeaderName, tag: &str) -> bool {
     tags(request, header).any(|each| each == tag || each == "*")
 }
 
-/// The validators in a header.
+/// The ETags in a header.
 fn tags<'a>(request: &'a HeaderMap, header: &HeaderName) -> impl Iterator<Item = &'a str> {
     let values = request.get_all(header).into_iter();
     let lists = values.filter_map(|value| value.to_str().ok());

@@ -1,4 +1,4 @@
-//! Reading bodies: media type, encoding, size and time are checked before and while bytes come.
+//! Reads request bodies. Media type and encoding are checked first, size and time while reading.
 
 use std::{error::Error, iter, mem, pin::pin, time::Duration};
 
@@ -21,64 +21,64 @@ use tokio::time::{Instant, timeout};
 
 use crate::{
     Caller,
-    budget::{Taken, Weight},
+    budget::{Reservation, Weight},
     extract::MessageFields,
     json,
     shared::Shared,
 };
 
-/// A body as JSON. What it has taken from the budget is held as long as this lives.
+/// A parsed JSON body. It holds its memory reservation until it is dropped.
 #[derive(Debug)]
 pub(crate) struct JsonBody {
     pub(crate) value: Value,
-    pub(crate) taken: Taken,
+    pub(crate) reservation: Reservation,
 }
 
-/// Reads a JSON body. A call of gRPC has its body already.
+/// Reads a JSON body. For a gRPC call, the body is already in the request's extensions.
 ///
 /// # Errors
-/// A header that is not taken (415), too many bytes (413), too slow (408), a busy node (503), or
-/// what [`json::read_anywhere`] refuses.
+/// An unsupported header (415), too many bytes (413), a timeout (408), a busy node (503), or the
+/// errors of [`json::read_anywhere`].
 pub(crate) async fn read_json(shared: &Shared, mut body: Request) -> Result<JsonBody, Problem> {
     if let Some(fields) = body.extensions_mut().get_mut::<MessageFields>() {
         let value = mem::take(&mut fields.body);
-        let taken = taken_by(shared, body.extensions());
-        return Ok(JsonBody { value, taken });
+        let reservation = reservation_of(shared, body.extensions());
+        return Ok(JsonBody { value, reservation });
     }
     check_media_type(body.headers(), &["application/json"])?;
     let max = shared.config.json_max;
     let over = move || {
         Problem::new(
             request::TOO_LARGE,
-            format!("a JSON body has at most {max} bytes"),
+            format!("the JSON body is larger than the limit of {max} bytes"),
         )
     };
     let declared = declared_length(body.headers());
     if declared.is_some_and(|declared| declared > max) {
         return Err(over());
     }
-    let taken = taken_by(shared, body.extensions());
+    let reservation = reservation_of(shared, body.extensions());
     let chunks = chunks(shared, body.into_body(), max, over);
-    let bytes = whole(budgeted(taken.clone(), chunks, Weight::of_json)).await?;
+    let bytes = whole(budgeted(reservation.clone(), chunks, Weight::of_json)).await?;
     let value = json::read_anywhere(bytes).await?;
-    Ok(JsonBody { value, taken })
+    Ok(JsonBody { value, reservation })
 }
 
-/// What a request has taken from the budget: nothing yet, except for a call of gRPC, whose message has come. It counts
-/// for the caller's tenant.
-pub(crate) fn taken_by(shared: &Shared, request: &Extensions) -> Taken {
-    let of_call = request.get::<Taken>().cloned();
+/// The request's memory reservation, charged to the caller's tenant. It is empty, except for a gRPC
+/// call whose message has already arrived.
+pub(crate) fn reservation_of(shared: &Shared, request: &Extensions) -> Reservation {
+    let of_call = request.get::<Reservation>().cloned();
     of_call.unwrap_or_else(|| {
         let caller = request.get::<Caller>();
         shared.bodies.open(caller.map(|caller| &caller.tenant))
     })
 }
 
-/// The body of a gRPC call, of at most `max` bytes, its pauses and whole bounded in time, and its weight taken from
-/// the budget as it comes. A refusal is an error of the body.
+/// Wraps the body of a gRPC call. It enforces `max` bytes and the timeouts, and reserves memory as
+/// data arrives. A violation becomes an error of the body.
 pub(crate) fn bounded<E>(
     shared: &Shared,
-    taken: Taken,
+    reservation: Reservation,
     body: Body,
     max: u64,
     refusal: impl Fn(&Problem) -> E + Send + Sync + 'static,
@@ -89,41 +89,41 @@ where
     let over = move || {
         Problem::new(
             request::TOO_LARGE,
-            format!("a call has at most {max} bytes"),
+            format!("the call is larger than the limit of {max} bytes"),
         )
     };
     // A message holds JSON as text.
-    let bounded = budgeted(taken, chunks(shared, body, max, over), Weight::of_json);
+    let bounded = budgeted(reservation, chunks(shared, body, max, over), Weight::of_json);
     Body::from_stream(bounded.map(move |chunk| chunk.map_err(|problem| refusal(&problem))))
 }
 
-/// The same chunks, with what they weigh taken from the budget as they come.
+/// Passes the chunks on, and reserves memory for each as it arrives.
 fn budgeted(
-    taken: Taken,
+    reservation: Reservation,
     chunks: impl Stream<Item = Result<Bytes, Problem>> + Send + 'static,
     weigh: fn(Weight, &[u8]) -> Weight,
 ) -> impl Stream<Item = Result<Bytes, Problem>> + Send + 'static {
-    let state = (Box::pin(chunks), taken, Weight::default());
-    stream::unfold(state, move |(mut chunks, taken, weight)| async move {
+    let state = (Box::pin(chunks), reservation, Weight::default());
+    stream::unfold(state, move |(mut chunks, reservation, weight)| async move {
         let chunk = chunks.next().await?;
         let weight = match &chunk {
             Ok(chunk) => weigh(weight, chunk),
             Err(_) => weight,
         };
-        let chunk = chunk.and_then(|chunk| taken.reach(weight).map(|()| chunk));
-        Some((chunk, (chunks, taken, weight)))
+        let chunk = chunk.and_then(|chunk| reservation.grow_to(weight).map(|()| chunk));
+        Some((chunk, (chunks, reservation, weight)))
     })
 }
 
-/// Reads a component. What it has taken from the budget is held as long as the second value lives.
+/// Reads a component. Its memory stays reserved until the second value is dropped.
 ///
 /// # Errors
-/// A header that is not taken (415), too many bytes (413), too slow (408), a busy node (503), or a signature that
-/// does not read (422).
+/// An unsupported header (415), too many bytes (413), a timeout (408), a busy node (503), or a
+/// malformed signature (422).
 pub(crate) async fn read_component(
     shared: &Shared,
     body: Request,
-) -> Result<(PutPlugin, Taken), Problem> {
+) -> Result<(PutPlugin, Reservation), Problem> {
     check_media_type(
         body.headers(),
         &["application/wasm", "application/octet-stream"],
@@ -132,7 +132,7 @@ pub(crate) async fn read_component(
     let over = move || {
         Problem::new(
             plugin::TOO_LARGE,
-            format!("a component has at most {max} bytes"),
+            format!("the component is larger than the limit of {max} bytes"),
         )
     };
     let declared = declared_length(body.headers());
@@ -140,14 +140,14 @@ pub(crate) async fn read_component(
         return Err(over());
     }
     let signature = signature(body.headers())?;
-    let taken = taken_by(shared, body.extensions());
+    let reservation = reservation_of(shared, body.extensions());
     let chunks = chunks(shared, body.into_body(), max, over);
-    let component = whole(budgeted(taken.clone(), chunks, Weight::of_bytes)).await?;
+    let component = whole(budgeted(reservation.clone(), chunks, Weight::of_bytes)).await?;
     let upload = PutPlugin {
         component,
         signature,
     };
-    Ok((upload, taken))
+    Ok((upload, reservation))
 }
 
 /// Puts the chunks of a body together.
@@ -168,7 +168,7 @@ fn signature(headers: &HeaderMap) -> Result<Option<ComponentSignature>, Problem>
         return Ok(None);
     };
     if values.next().is_some() {
-        return Err(malformed(format!("{SIGNATURE_HEADER} stands twice")));
+        return Err(malformed(format!("{SIGNATURE_HEADER} is given twice")));
     }
     let text = value.to_str().unwrap_or_default();
     let read = text
@@ -177,7 +177,7 @@ fn signature(headers: &HeaderMap) -> Result<Option<ComponentSignature>, Problem>
     Ok(Some(read))
 }
 
-/// The body's data, at most `max` bytes of it, each pause and the whole bounded in time. The
+/// Streams at most `max` bytes of the body, with timeouts for each pause and for the whole. The
 /// stream ends after its first error.
 fn chunks(
     shared: &Shared,
@@ -226,7 +226,7 @@ async fn next(
             None => return Ok(None),
             Some(Err(error)) => {
                 tracing::debug!(%error, "a body ended early");
-                // An upload over gRPC ends with the problem of a message.
+                // In a gRPC upload, the cause may be the problem of a malformed message.
                 let error: &(dyn Error + 'static) = &error;
                 let causes = iter::successors(Some(error), |&error| error.source());
                 let mut problems = causes.filter_map(|error| error.downcast_ref::<Problem>());
@@ -253,15 +253,15 @@ fn declared_length(headers: &HeaderMap) -> Option<u64> {
         .ok()
 }
 
-/// Refuses compressed bodies and media types that the route does not take.
-fn check_media_type(headers: &HeaderMap, taken: &[&str]) -> Result<(), Problem> {
+/// Refuses compressed bodies, and media types that the route does not accept.
+fn check_media_type(headers: &HeaderMap, accepted: &[&str]) -> Result<(), Problem> {
     if lone(headers, &header::CONTENT_ENCODING)?
         .is_some_and(|encoding| !encoding.eq_ignore_ascii_case("identity"))
     {
         let detail = "the body has a Content-Encoding; send it uncompressed";
         return Err(Problem::new(request::CONTENT_ENCODING, detail));
     }
-    let wanted = taken.join(" or ");
+    let wanted = accepted.join(" or ");
     let refuse = |what: &str| {
         let detail = format!("{what}; this route takes -H 'content-type: {wanted}'");
         Err(Problem::new(request::CONTENT_TYPE, detail))
@@ -271,11 +271,11 @@ fn check_media_type(headers: &HeaderMap, taken: &[&str]) -> Result<(), Problem> 
     };
     let mut parts = given.split(';').map(str::trim);
     let essence = parts.next().unwrap_or_default();
-    if !taken
+    if !accepted
         .iter()
-        .any(|taken| essence.eq_ignore_ascii_case(taken))
+        .any(|accepted| essence.eq_ignore_ascii_case(accepted))
     {
-        return refuse("the content type is another one");
+        return refuse("the content type is not supported");
     }
     let utf8 = |part: &str| match part.split_once('=') {
         Some((key, value)) if key.trim().eq_ignore_ascii_case("charset") => {
@@ -289,7 +289,7 @@ fn check_media_type(headers: &HeaderMap, taken: &[&str]) -> Result<(), Problem> 
     Ok(())
 }
 
-/// A header that may be given once, as text.
+/// The text of a header that may be given only once.
 fn lone<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Result<Option<&'a str>, Problem> {
     let mut values = headers.get_all(name).iter();
     let first = values.next();

@@ -1,7 +1,8 @@
-//! The memory that bodies take together: so much over all, and half of it of one tenant.
+//! The memory budget for request bodies. It has a total, and one tenant may use half of it.
 //!
-//! A body takes as it comes, by what it is in memory and not by its length alone. What finds nothing left is
-//! refused with `node.busy`, never queued: a reader that waits holds a connection.
+//! A body reserves memory as it arrives, by its estimated size in memory rather than its length.
+//! When the budget is used up, the request is refused with `node.busy`. It is never queued, because
+//! a waiting request holds a connection.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -11,26 +12,26 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::shares::{Share, Shares};
 
-/// Bodies up to this weight take nothing, so that a few large ones that come in slowly cannot shut everybody
-/// out.
+/// Bodies up to this weight reserve nothing, so that a few large, slow uploads cannot block all
+/// requests.
 const FREE: u64 = 64 * 1024;
 
-/// What an object counts for beside its brace. A value takes up to sixteen times its text in memory; the first
-/// entry of an object makes room for eleven, which takes 632 bytes however short it is.
+/// The extra weight of an object. A value needs up to sixteen times its text in memory. An object's
+/// first entry allocates space for eleven, which is 632 bytes however short the entry is.
 const OBJECT: u64 = 39;
 
-/// Likewise of a list: its first entry makes room for four, of 128 bytes.
+/// The extra weight of a list: its first entry allocates space for four, which is 128 bytes.
 const LIST: u64 = 7;
 
-/// What a field of a gRPC message counts for beside its bytes. An empty text in a list takes two bytes, and 144 in
-/// memory until the handler has its type.
+/// The extra weight of a field in a gRPC message. An empty string in a list has two bytes on the
+/// wire, and 144 in memory until the handler has converted it.
 const FIELD: u64 = 8;
 
-/// What objects and lists of one body count for at the most. An object with an entry is two values, and no
-/// document has more than so many; braces in a text take nothing.
+/// The maximum extra weight of one body. An object with an entry is two values, and a document has
+/// at most `VALUES_MAX`. Further braces can only be inside strings, where they allocate nothing.
 const ROOM_MAX: u64 = VALUES_MAX as u64 / 2 * OBJECT;
 
-/// What may still be taken; clones share it.
+/// The remaining budget; clones share it.
 #[derive(Clone, Debug)]
 pub(crate) struct Budget {
     all: Arc<Semaphore>,
@@ -38,21 +39,22 @@ pub(crate) struct Budget {
     of_tenant_max: u32,
 }
 
-/// What a request has taken; clones share it. It is given back with the last of them, or before.
+/// The memory reserved by one request; clones share it. It is released explicitly, or when the last
+/// clone is dropped.
 #[derive(Clone, Debug)]
-pub(crate) struct Taken {
+pub(crate) struct Reservation {
     budget: Budget,
-    held: Arc<Mutex<Held>>,
+    held: Arc<Mutex<Permits>>,
 }
 
 #[derive(Debug)]
-struct Held {
+struct Permits {
     of_all: Option<OwnedSemaphorePermit>,
-    /// Nothing for a call that needs no key.
+    /// `None` for a call that needs no key.
     of_tenant: Option<Share<TenantId>>,
 }
 
-/// How heavy a body is as far as it has come.
+/// The estimated memory cost of the part of a body read so far.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Weight {
     bytes: u64,
@@ -71,27 +73,27 @@ impl Budget {
         }
     }
 
-    /// Begins a body that has taken nothing yet.
-    pub(crate) fn open(&self, tenant: Option<&TenantId>) -> Taken {
-        let held = Held {
+    /// Creates an empty reservation.
+    pub(crate) fn open(&self, tenant: Option<&TenantId>) -> Reservation {
+        let held = Permits {
             of_all: None,
             of_tenant: tenant.map(|tenant| self.of_tenants.open(tenant)),
         };
-        Taken {
+        Reservation {
             budget: self.clone(),
             held: Arc::new(Mutex::new(held)),
         }
     }
 }
 
-// === impl Taken ===
+// === impl Reservation ===
 
-impl Taken {
-    /// Takes what a body of such a weight needs beyond what it has.
+impl Reservation {
+    /// Grows the reservation to cover a body of this weight.
     ///
     /// # Errors
-    /// `node.busy`, when the tenant has its half or nothing is left.
-    pub(crate) fn reach(&self, weight: Weight) -> Result<(), Problem> {
+    /// `node.busy`, when the tenant's half or the whole budget is used up.
+    pub(crate) fn grow_to(&self, weight: Weight) -> Result<(), Problem> {
         let mut held = self.held();
         let has = held.of_all.as_ref();
         let has = has.map_or(0, OwnedSemaphorePermit::num_permits) as u64;
@@ -109,7 +111,8 @@ impl Taken {
         if let Some(of_tenant) = &mut held.of_tenant {
             let grown = of_tenant.grow(wanted, self.budget.of_tenant_max);
             grown.map_err(|_| {
-                let detail = "large bodies of your tenant have all the memory that one may take";
+                let detail = "your tenant's large bodies have reached their memory limit; try \
+                    again later";
                 Problem::new(node::BUSY, detail)
             })?;
         }
@@ -120,16 +123,16 @@ impl Taken {
         Ok(())
     }
 
-    /// Gives all of it back: nobody here has the body any more.
-    pub(crate) fn give_back(&self) {
+    /// Releases the whole reservation, once the gateway no longer holds the body.
+    pub(crate) fn release(&self) {
         let mut held = self.held();
         held.of_all = None;
         if let Some(of_tenant) = &mut held.of_tenant {
-            of_tenant.give_back();
+            of_tenant.release();
         }
     }
 
-    fn held(&self) -> MutexGuard<'_, Held> {
+    fn held(&self) -> MutexGuard<'_, Permits> {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -137,7 +140,7 @@ impl Taken {
 // === impl Weight ===
 
 impl Weight {
-    /// The weight with more bytes that stay bytes.
+    /// Adds raw bytes.
     pub(crate) fn of_bytes(self, more: &[u8]) -> Self {
         Self {
             bytes: self.bytes.saturating_add(more.len() as u64),
@@ -145,7 +148,7 @@ impl Weight {
         }
     }
 
-    /// The weight with more text that is, or holds, JSON.
+    /// Adds text that is or contains JSON.
     pub(crate) fn of_json(self, more: &[u8]) -> Self {
         let room = more.iter().map(|byte| match byte {
             b'{' => OBJECT,
@@ -158,7 +161,7 @@ impl Weight {
         }
     }
 
-    /// The weight with so many fields of a gRPC message.
+    /// Adds `count` fields of a gRPC message.
     pub(crate) fn with_fields(self, count: u32) -> Self {
         let room = u64::from(count) * FIELD;
         Self {
@@ -174,7 +177,7 @@ impl Weight {
 
 #[cfg(test)]
 mod tests {
-    //! Who has how much, and what weighs how much.
+    //! The tenants' shares of the budget, and the weights of bodies.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use crate::limits::{JSON_IN_FLIGHT_MAX, JSON_MAX};
@@ -193,22 +196,22 @@ mod tests {
         let budget = Budget::new(1000);
         let (greedy, other) = ("greedy".parse().unwrap(), "other".parse().unwrap());
         let [first, second] = [(); 2].map(|()| budget.open(Some(&greedy)));
-        first.reach(bytes(FREE + 200)).unwrap();
-        first.reach(bytes(FREE + 400)).unwrap();
+        first.grow_to(bytes(FREE + 200)).unwrap();
+        first.grow_to(bytes(FREE + 400)).unwrap();
         assert_eq!(
-            second.reach(bytes(FREE + 101)).unwrap_err().code(),
+            second.grow_to(bytes(FREE + 101)).unwrap_err().code(),
             "node.busy"
         );
-        second.reach(bytes(FREE + 100)).unwrap();
-        second.reach(bytes(FREE)).unwrap();
+        second.grow_to(bytes(FREE + 100)).unwrap();
+        second.grow_to(bytes(FREE)).unwrap();
         let beside = budget.open(Some(&other));
-        beside.reach(bytes(FREE + 500)).unwrap();
-        // Nothing is left over all.
-        assert!(budget.open(None).reach(bytes(FREE + 1)).is_err());
-        first.give_back();
-        second.reach(bytes(FREE + 500)).unwrap();
+        beside.grow_to(bytes(FREE + 500)).unwrap();
+        // The whole budget is used up.
+        assert!(budget.open(None).grow_to(bytes(FREE + 1)).is_err());
+        first.release();
+        second.grow_to(bytes(FREE + 500)).unwrap();
         drop((first, second, beside));
-        budget.open(None).reach(bytes(FREE + 1000)).unwrap();
+        budget.open(None).grow_to(bytes(FREE + 1000)).unwrap();
     }
 
     #[test]
@@ -225,6 +228,6 @@ mod tests {
         assert_eq!(heaviest.total(), JSON_MAX + ROOM_MAX);
         let budget = Budget::new(JSON_IN_FLIGHT_MAX);
         let tenant = "tenant".parse().unwrap();
-        budget.open(Some(&tenant)).reach(heaviest).unwrap();
+        budget.open(Some(&tenant)).grow_to(heaviest).unwrap();
     }
 }

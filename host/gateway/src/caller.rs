@@ -1,4 +1,4 @@
-//! The caller of a request whose route asks for one: `access` has put it there.
+//! Extracts the caller that `access` has added to the request.
 
 use aureole_api::{Problem, codes};
 use axum::{
@@ -13,7 +13,7 @@ impl FromRequestParts<Shared> for Caller {
     type Rejection = Response;
 
     async fn from_request_parts(parts: &mut Parts, _: &Shared) -> Result<Self, Response> {
-        let unguarded = || Problem::new(codes::node::INTERNAL, "the route asked for no caller");
+        let unguarded = || Problem::new(codes::node::INTERNAL, "the handler needs a caller, but its route does not authenticate one");
         let caller = parts.extensions.get::<Self>().cloned();
         caller.ok_or_else(|| Refusal(unguarded()).into_response())
     }

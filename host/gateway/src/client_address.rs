@@ -1,32 +1,34 @@
-//! Who speaks: the peer of a connection, or whom a proxy names that the configuration trusts.
+//! The client's address: the connection's peer, or the address that a trusted proxy reports.
 //!
-//! `X-Forwarded-For` is anybody's word. It counts only from a trusted proxy, and only as far as
-//! trusted proxies wrote it: each appends whom it saw, so the list is read from its end.
+//! Any client can forge `X-Forwarded-For`. So it is used only from a trusted proxy, and only the
+//! entries that trusted proxies wrote. Each proxy appends its peer, so the list is read from the
+//! end.
 
 use std::net::{IpAddr, Ipv6Addr};
 
 use axum::http::{HeaderMap, HeaderName};
 use ipnet::IpNet;
 
-/// Whom proxies say they saw.
+/// The header in which proxies list their peers.
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// Where a connection comes from, as an extension of its requests.
+/// A request extension: the address of the connection's peer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Peer(pub(crate) IpAddr);
 
-/// Where a request comes from, as far as that is known, as an extension of it.
+/// A request extension: the client's address, as far as it is known.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Client(pub(crate) IpAddr);
 
-/// The address of the caller. An IPv4 address within IPv6 is the IPv4 address.
+/// The client's address. An IPv4-mapped IPv6 address becomes the IPv4 address.
 pub(crate) fn of(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> IpAddr {
     let is_trusted = |address: IpAddr| trusted.iter().any(|range| range.contains(&address));
     let mut address = peer.to_canonical();
     let named: Vec<&str> = headers
         .get_all(FORWARDED_FOR)
         .iter()
-        // What does not read ends the walk, and hides nothing behind it.
+        // An unreadable line must stop the search. Skipping it would expose forged entries before
+        // it.
         .map(|value| value.to_str().unwrap_or("?"))
         .flat_map(|list| list.split(','))
         .collect();
@@ -42,7 +44,7 @@ pub(crate) fn of(peer: IpAddr, headers: &HeaderMap, trusted: &[IpNet]) -> IpAddr
     address
 }
 
-/// What one subscriber has: an IPv4 address, or the 64 bits of an IPv6 network.
+/// The network of one subscriber: an IPv4 address, or an IPv6 /64 prefix.
 #[must_use]
 pub fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
@@ -56,7 +58,7 @@ pub fn network(address: IpAddr) -> IpAddr {
 
 #[cfg(test)]
 mod tests {
-    //! Whose word counts.
+    //! Which entries of `X-Forwarded-For` are trusted.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use axum::http::HeaderValue;
@@ -72,7 +74,7 @@ mod tests {
             ("10.0.0.1", None, "10.0.0.1"),
             ("10.0.0.1", Some("203.0.113.9"), "203.0.113.9"),
             ("::ffff:10.0.0.1", Some("::ffff:203.0.113.9"), "203.0.113.9"),
-            // What the caller wrote itself stands before what the proxy appended.
+            // Entries that the client wrote come before the one that the proxy appended.
             ("10.0.0.1", Some("127.0.0.1, 203.0.113.9"), "203.0.113.9"),
             (
                 "10.0.0.1",
@@ -81,7 +83,7 @@ mod tests {
             ),
             ("fd00::1", Some("2001:db8::1 ,10.9.9.9"), "2001:db8::1"),
             ("10.0.0.1", Some("10.0.0.2, 10.0.0.3"), "10.0.0.2"),
-            // What is no address ends the walk where it was still known.
+            // An entry that is not an address stops the search at the last known address.
             ("10.0.0.1", Some("203.0.113.9, unknown"), "10.0.0.1"),
             ("10.0.0.1", Some("203.0.113.9:80, 10.0.0.2"), "10.0.0.2"),
             ("10.0.0.1", Some(""), "10.0.0.1"),
@@ -99,7 +101,7 @@ mod tests {
         let peer = "10.0.0.1".parse().unwrap();
         assert_eq!(of(peer, &two, &trusted).to_string(), "203.0.113.9");
         assert_eq!(of(peer, &two, &[]).to_string(), "10.0.0.1");
-        // A line that does not read hides nothing behind it.
+        // An unreadable line stops the search too.
         let unreadable = HeaderValue::from_bytes(b"\xff, 203.0.113.9").unwrap();
         two.append(FORWARDED_FOR, unreadable);
         assert_eq!(of(peer, &two, &trusted).to_string(), "10.0.0.1");

@@ -1,4 +1,4 @@
-//! The gateway's settings: limits of bytes, counts and time. `Default` is what a node runs with.
+//! The gateway's settings: limits on sizes, counts and times. A node starts from `Default`.
 
 use std::time::Duration;
 
@@ -7,24 +7,24 @@ use ipnet::IpNet;
 
 use crate::limits;
 
-/// What the gateway refuses and how long it waits.
+/// The gateway's limits and timeouts.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Bytes of an uploaded component.
     pub component_max: u64,
     /// Bytes of a JSON body.
     pub json_max: u64,
-    /// Bytes of bodies being read or worked on at the same time, over all requests; half of them for one
-    /// tenant.
+    /// Total bytes of the bodies being read or processed, over all requests. One tenant may use
+    /// half.
     pub json_in_flight_max: u64,
-    /// Connections at a time; one more gets 503.
+    /// Concurrent connections; further ones get 503.
     pub connections_max: u32,
-    /// Connections at a time of one address, or one IPv6 network of 64 bits, but for the trusted proxies;
-    /// one more gets 503.
+    /// Concurrent connections from one address or IPv6 /64 network; further ones get 503. Trusted
+    /// proxies are exempt.
     pub connections_of_address_max: u32,
-    /// Requests in work at a time; one more gets 503.
+    /// Concurrent requests; further ones get 503.
     pub requests_max: u32,
-    /// Requests of one tenant in work at a time; one more gets 429.
+    /// Concurrent requests of one tenant; further ones get 429.
     pub tenant_requests_max: u32,
     /// How long the head of a connection's first request may take.
     pub head_timeout: Duration,
@@ -32,25 +32,25 @@ pub struct Config {
     pub idle_timeout: Duration,
     /// How long a body may pause.
     pub body_pause_max: Duration,
-    /// How long a body may take in all.
+    /// How long a body may take in total.
     pub body_time_max: Duration,
-    /// How long answered bytes may take to leave.
+    /// How long sending a finished response may take.
     pub flush_time_max: Duration,
-    /// How long requests in work may go on after a stop was asked for.
+    /// How long running requests may continue after shutdown begins.
     pub drain_time_max: Duration,
-    /// Watchers of tasks at a time; one more gets 503.
+    /// Concurrent task watchers; further ones get 503.
     pub watchers_max: u32,
-    /// How long a task is watched with a token before its watcher has to come again.
+    /// How long a client may watch a task with a token before it must reconnect.
     pub token_watch_max: Duration,
     /// How long a stream of events may be silent before a comment is sent.
     pub heartbeat: Duration,
-    /// How long a stream that goes on may not be read before its connection counts as idle.
+    /// How long a client may stop reading a stream before its connection counts as idle.
     pub stream_stall_max: Duration,
-    /// Proxies whose word on who calls counts, and who may have every connection.
+    /// Proxies whose `X-Forwarded-For` is trusted. They are exempt from the limit per address.
     pub trusted_proxies: Vec<IpNet>,
-    /// Where answers are counted. Default silent.
+    /// The metrics of responses. The default records nothing.
     pub meters: HttpMeters,
-    /// The wait of a registration or named submission that asks for none.
+    /// The default `wait` of uploads, registrations and `POST /tasks/{plugin}`.
     pub wait_default: Duration,
 }
 

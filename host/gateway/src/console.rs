@@ -1,9 +1,8 @@
-//! The console: a page for people at `/console`, of the files in `host/gateway/console`, which stand in
-//! the binary. It speaks with this node's REST API and with nothing else; nothing is built, and nothing
-//! is fetched from elsewhere.
+//! Serves the web console at `/console`. Its files in `host/gateway/console` are embedded in the
+//! binary. It calls only this node's REST API, has no build step, and loads nothing from elsewhere.
 //!
-//! The policy lets it run its own scripts and take its own styles, and nothing that stands in the page
-//! itself; so a text that a tenant wrote has no way to be run, even if it were taken for markup.
+//! The content security policy allows only the console's own script and style files, and no inline
+//! code. So a tenant's text cannot run, even if it were parsed as markup.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -20,13 +19,13 @@ use crate::{
     extract::Segment,
 };
 
-/// Where the console is.
-const PLACE: &str = "/console";
+/// The console's path.
+const PATH: &str = "/console";
 
-/// What the page itself is called among the files.
+/// The file name of the page itself.
 const PAGE: &str = "index.html";
 
-/// What a page of the console may do.
+/// The content security policy.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
     img-src 'self' blob: data:; connect-src 'self'; form-action 'none'; frame-ancestors 'none'; \
     base-uri 'none'";
@@ -37,7 +36,7 @@ macro_rules! files {
     };
 }
 
-/// Every file, by its path below [`PLACE`].
+/// Every file, by its path below [`PATH`].
 const FILES: [(&str, &str); 34] = files![
     "index.html" "style.css" "parts.css" "icon.svg"
     "api.js" "app.js" "charts.js" "circuit-ir.js" "dom.js" "format.js" "formula.js" "layout.js"
@@ -48,7 +47,7 @@ const FILES: [(&str, &str); 34] = files![
     "pages/webhooks.js" "pages/workers.js"
 ];
 
-/// A file as it is answered.
+/// A file, ready to be served.
 struct File {
     kind: &'static str,
     text: &'static str,
@@ -64,13 +63,13 @@ static BY_NAME: LazyLock<BTreeMap<&'static str, File>> = LazyLock::new(|| {
     each.collect()
 });
 
-/// `/`: people who come by the name of the node alone are meant for the console.
+/// `/`: redirects to the console.
 pub(crate) async fn root() -> Response {
-    let place = [
-        (header::LOCATION, PLACE),
+    let headers = [
+        (header::LOCATION, PATH),
         (header::CACHE_CONTROL, "no-cache"),
     ];
-    (StatusCode::TEMPORARY_REDIRECT, place).into_response()
+    (StatusCode::TEMPORARY_REDIRECT, headers).into_response()
 }
 
 /// The page.
@@ -81,7 +80,7 @@ pub(crate) async fn page(headers: HeaderMap) -> Answer {
 /// A script, a style sheet or the icon.
 pub(crate) async fn file(segment: Segment, headers: HeaderMap) -> Answer {
     match segment.text() {
-        // The page has one address, so that what is relative to it is, too.
+        // The page has only one URL, so that relative links always resolve the same way.
         PAGE => Err(unknown().into()),
         name => answer(name, &headers),
     }
@@ -91,7 +90,7 @@ fn answer(name: &str, request: &HeaderMap) -> Answer {
     let file = BY_NAME.get(name).ok_or_else(unknown)?;
     let headers = [
         (header::ETAG, file.tag.as_str()),
-        // Kept, and asked for again: a page and its scripts are of one build.
+        // Revalidate on every load: the page and its scripts must come from the same build.
         (header::CACHE_CONTROL, "no-cache"),
         (header::CONTENT_SECURITY_POLICY, POLICY),
         (header::REFERRER_POLICY, "no-referrer"),

@@ -1,4 +1,4 @@
-//! What happens to every request, whatever its route: an id, a slot, a net under panics, one log
+//! Middleware for every request: assigns an id, takes a slot, catches panics, and writes one log
 //! line without bodies, queries or values.
 
 use std::{panic::AssertUnwindSafe, sync::Arc};
@@ -26,7 +26,7 @@ use crate::{
     shared::Shared,
 };
 
-/// The header that names a request, both ways.
+/// The header with the request id, in requests and responses.
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 /// The routes of gRPC's health service.
@@ -42,7 +42,7 @@ pub(crate) async fn run(
     let id = request_id(request.headers());
     let method = request.method().clone();
     let is_grpc = grpc::is_grpc(request.headers());
-    // The template, not the path: a path is the caller's text.
+    // Log the route's template, because the path is text from the client.
     let route = request.extensions().get::<MatchedPath>().cloned();
     let route = route.as_ref().map_or("none", MatchedPath::as_str);
     let peer = request.extensions().get::<Peer>().copied();
@@ -93,7 +93,7 @@ pub(crate) async fn run(
         .entry(header::CACHE_CONTROL)
         .or_insert(HeaderValue::from_static("no-store"));
     let _entered = span.enter();
-    // A failed call of gRPC is a 200 to HTTP, and none to who counts.
+    // A failed gRPC call has HTTP status 200, so metrics use the problem's status.
     let status = problem.as_ref().map(Problem::status);
     let status = status.and_then(|status| StatusCode::from_u16(status).ok());
     let status = status.unwrap_or_else(|| response.status());
@@ -106,13 +106,13 @@ pub(crate) async fn run(
     response
 }
 
-/// Takes a slot, and turns a panic into an answer. Health needs no slot: a busy node is alive.
+/// Takes a slot, and turns a panic into a 500. Health checks need no slot: a busy node is alive.
 async fn guarded(shared: &Shared, route: &str, request: Request, next: Next) -> Response {
     let _slot = match Arc::clone(&shared.requests).try_acquire_owned() {
         Ok(slot) => Some(slot),
         Err(_) if route.starts_with("/health/") || route.starts_with(GRPC_HEALTH) => None,
         Err(_) => {
-            let busy = Problem::new(codes::node::BUSY, "this node has too many requests in work");
+            let busy = Problem::new(codes::node::BUSY, "this node has too many requests in progress");
             return Refusal(busy).into_response();
         }
     };
@@ -125,12 +125,12 @@ async fn guarded(shared: &Shared, route: &str, request: Request, next: Next) -> 
     }
 }
 
-/// The words of a refusal stay out of the log unless the fault is ours.
+/// An error's detail is logged only for status 500.
 fn log(response: &Response, problem: Option<&Problem>, start: Instant) {
     let status = response.status().as_u16();
     let millis = start.elapsed().as_secs_f64() * 1000.0;
     let code = problem.map_or("", Problem::code);
-    // A failed call of gRPC is a 200 to HTTP.
+    // A failed gRPC call has HTTP status 200.
     if status == 500 || problem.is_some_and(|problem| problem.status() == 500) {
         let detail = problem.map_or("", Problem::detail);
         tracing::error!(status, code, detail, millis, "answered");
@@ -155,9 +155,9 @@ fn is_harmless(id: &str) -> bool {
 
 fn fresh_id() -> String {
     let mut bytes = [0; 16];
-    // Without randomness the id is still an id; it names the request in one log only.
+    // Without randomness the id is all zeros. That is tolerable: it only labels log lines.
     if getrandom::fill(&mut bytes).is_err() {
-        tracing::error!("the operating system gives no randomness");
+        tracing::error!("could not get random bytes from the operating system");
     }
     format!("req_{}", hex::encode(bytes))
 }

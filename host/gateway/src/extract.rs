@@ -1,4 +1,4 @@
-//! Text of a request's path, query and headers, parsed into types that cannot be wrong.
+//! Parses a request's path, query and headers into validated types.
 
 use std::{mem, str::FromStr, time::Duration};
 
@@ -23,25 +23,25 @@ use crate::{answer::Refusal, limits};
 /// The header of an idempotent submission.
 pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
-/// A query of which every key is known and stands once.
+/// A query in which every key is known and appears once.
 #[derive(Debug)]
-pub(crate) struct Asked<T>(pub(crate) T);
+pub(crate) struct StrictQuery<T>(pub(crate) T);
 
-/// What a message of gRPC has in place of a path, a query and a body, as an extension of the request.
+/// A request extension: the fields of a gRPC message that replace the path, query and body.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MessageFields {
-    /// The segments of the path that vary, in their order.
+    /// The path parameters, in order.
     pub(crate) path: Vec<Segment>,
     /// The query: texts by name.
     pub(crate) query: Map<String, Value>,
     pub(crate) body: Value,
 }
 
-/// A segment of a path that varies, decoded.
+/// A decoded path parameter.
 #[derive(Clone, Debug)]
 pub(crate) struct Segment {
     text: String,
-    /// Where a message of gRPC has it.
+    /// The field that it came from, in a gRPC message.
     field: Option<String>,
 }
 
@@ -56,12 +56,12 @@ pub(crate) struct Event {
     pub(crate) task: TaskId,
 }
 
-/// A query that asks for nothing.
+/// A query without parameters.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Nothing {}
+pub(crate) struct NoParameters {}
 
-/// A query that may ask to wait.
+/// A query with an optional `wait`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Wait {
@@ -84,7 +84,7 @@ pub(crate) struct Page {
     limit: Option<String>,
 }
 
-/// A query of the trail.
+/// A query of the audit trail.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Acts {
@@ -92,7 +92,7 @@ pub(crate) struct Acts {
     limit: Option<String>,
 }
 
-impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
+impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for StrictQuery<T> {
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Refusal> {
@@ -140,7 +140,7 @@ impl<S: Sync + Send> FromRequestParts<S> for Event {
     }
 }
 
-/// The segments of a path that vary.
+/// The path parameters.
 async fn segments<const N: usize, S: Sync + Send>(
     parts: &mut Parts,
     state: &S,
@@ -156,7 +156,7 @@ async fn segments<const N: usize, S: Sync + Send>(
     };
     let count = segments.len();
     segments.try_into().map_err(|_| {
-        let detail = format!("the path has {count} segments that vary, not {N}");
+        let detail = format!("the path has {count} parameters, expected {N}");
         Problem::new(request::PATH, detail)
     })
 }
@@ -164,7 +164,7 @@ async fn segments<const N: usize, S: Sync + Send>(
 // === impl Segment ===
 
 impl Segment {
-    /// A segment that a message of gRPC has in a field, which a JSON pointer names.
+    /// A path parameter from a field of a gRPC message. Errors point to that field.
     pub(crate) fn of_field(field: &str, text: String) -> Self {
         let field = Some(field.to_owned());
         Self { text, field }
@@ -218,7 +218,8 @@ impl Segment {
 // === impl Wait ===
 
 impl Wait {
-    /// How long to wait, when nothing is asked for `default`; never longer than proxies do.
+    /// The requested wait, or `default`. It is capped so that the node responds before proxies time
+    /// out.
     pub(crate) fn or(&self, default: Duration) -> Result<Duration, Problem> {
         let Some(text) = &self.wait else {
             return Ok(default);
@@ -241,22 +242,22 @@ impl Wait {
 // === impl Acts ===
 
 impl Acts {
-    /// Before which number, and how many.
+    /// The `before` number and the page size.
     pub(crate) fn page(self) -> Result<(Option<u64>, u32), Problem> {
         let before = self.before.map(|text| {
             let number = text.parse().ok();
-            number.ok_or_else(|| refused("before", "is the number of an act"))
+            number.ok_or_else(|| refused("before", "must be the number of an act"))
         });
         Ok((before.transpose()?, page_limit(self.limit)?))
     }
 }
 
-/// How many things a page shows.
+/// The page size.
 fn page_limit(text: Option<String>) -> Result<u32, Problem> {
     let max = limits::PAGE_MAX;
     text.map_or(Ok(limits::PAGE_DEFAULT), |text| {
         let limit = text.parse().ok().filter(|limit| (1..=max).contains(limit));
-        limit.ok_or_else(|| refused("limit", format!("is a number from 1 to {max}")))
+        limit.ok_or_else(|| refused("limit", format!("must be a number from 1 to {max}")))
     })
 }
 
@@ -269,7 +270,7 @@ impl Page {
             check_cursor(before)?;
         }
         let circuit: Option<Result<CircuitId, _>> = self.circuit.map(|text| {
-            let form = "is cir_ and 32 lower-case hex digits";
+            let form = "must be cir_ and 32 lower-case hex digits";
             text.parse().map_err(|_| refused("circuit", form))
         });
         in_order(ListTasks {
@@ -295,8 +296,8 @@ impl Page {
     }
 }
 
-/// Refuses a list by end that is narrowed: history keeps that order for all tasks that the caller sees, and
-/// would be read from end to end for a few of them.
+/// Refuses `sort=ended` with filters. The archive keeps that order only for all tasks that the
+/// caller sees, so a filter would scan the whole history.
 fn in_order(filter: ListTasks) -> Result<ListTasks, Problem> {
     let narrowed = filter.state.is_some()
         || filter.plugin.is_some()
@@ -305,7 +306,7 @@ fn in_order(filter: ListTasks) -> Result<ListTasks, Problem> {
         || filter.since.is_some()
         || filter.until.is_some();
     if filter.sort == Sort::Ended && narrowed {
-        let with = "ended goes without state, plugin, circuit, code, since and until";
+        let with = "ended cannot be combined with state, plugin, circuit, code, since or until";
         return Err(refused("sort", with));
     }
     Ok(filter)
@@ -321,17 +322,18 @@ fn state(text: &str) -> Result<TaskState, Problem> {
         .find(|state| state.name() == text);
     known.ok_or_else(|| {
         let all = TaskState::ALL.map(TaskState::name).join(", ");
-        refused("state", format!("is one of {all}"))
+        refused("state", format!("must be one of {all}"))
     })
 }
 
-/// Refuses what can be no code. One that no table has is let through: history may know older ones.
+/// Checks only a code's syntax. Unknown codes are accepted, because the history may have older
+/// ones.
 fn code(text: String) -> Result<String, Problem> {
     let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b"._".contains(&b);
     if (1..=CODE_BYTES_MAX).contains(&text.len()) && text.bytes().all(allowed) {
         return Ok(text);
     }
-    let what = "is a code of GET /api/v1/errors, such as task.deadline";
+    let what = "must be a code from GET /api/v1/errors, such as task.deadline";
     Err(refused("code", what))
 }
 
@@ -346,7 +348,7 @@ fn plugin(text: &str) -> Result<PluginRef, Problem> {
 }
 
 fn instant(name: &str, text: &str) -> Result<Millis, Problem> {
-    // A plus that is not escaped arrives as a space, and no instant has one.
+    // An unescaped plus arrives as a space, and a timestamp never contains a space.
     let instant: Result<Timestamp, _> = text.replace(' ', "+").parse();
     instant
         .map(Timestamp::millis)
@@ -358,16 +360,16 @@ fn sort(text: &str) -> Result<Sort, Problem> {
         "newest" => Ok(Sort::Newest),
         "oldest" => Ok(Sort::Oldest),
         "ended" => Ok(Sort::Ended),
-        _ => Err(refused("sort", "is newest, oldest or ended")),
+        _ => Err(refused("sort", "must be newest, oldest or ended")),
     }
 }
 
-/// Refuses what cannot be a cursor; what one means is the platform's business.
+/// Checks only a cursor's syntax; the platform interprets it.
 fn check_cursor(text: &str) -> Result<(), Problem> {
     if is_cursor(text) {
         return Ok(());
     }
-    let detail = "before is no cursor of this API";
+    let detail = "before is not a valid cursor; use the `next` of the previous page";
     Err(Problem::new(request::CURSOR, detail))
 }
 
@@ -381,7 +383,7 @@ pub(crate) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, Pro
     key_of_at_most(headers, limits::IDEMPOTENCY_KEY_MAX)
 }
 
-/// The key of a batch, from which those of its items are made.
+/// The key of a batch. Its items' keys are derived from it.
 pub(crate) fn batch_key(headers: &HeaderMap) -> Result<Option<String>, Problem> {
     key_of_at_most(headers, limits::BATCH_KEY_MAX)
 }
@@ -404,13 +406,14 @@ fn is_key(text: &str, max: u32) -> bool {
 }
 
 fn malformed_key(max: u32) -> Problem {
-    let detail = format!("Idempotency-Key is given once, 1 to {max} visible characters");
+    let detail = format!("Idempotency-Key must be given once and have 1 to {max} visible \
+        characters");
     Problem::new(request::IDEMPOTENCY_KEY, detail)
 }
 
 #[cfg(test)]
 mod tests {
-    //! How long an answer may wait.
+    //! The limits of `wait`.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use std::time::Duration;

@@ -39,7 +39,7 @@ const OPEN_MAX: usize = limits::OPEN_MESSAGE_MAX as usize;
 
 /// The service of `grpc.health.v1`.
 #[derive(Clone)]
-struct Wire(Shared);
+struct HealthService(Shared);
 
 /// Whether a request is gRPC, so that its refusal is a gRPC status.
 pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
@@ -50,7 +50,7 @@ pub(crate) fn is_grpc(headers: &HeaderMap) -> bool {
 pub(crate) fn health() -> MethodRouter<Shared> {
     routing::post(
         |State(shared): State<Shared>, request: Request| async move {
-            let server = HealthServer::new(Wire(shared.clone()));
+            let server = HealthServer::new(HealthService(shared.clone()));
             let server = server.max_decoding_message_size(OPEN_MAX);
             call(&shared, server, request, limits::OPEN_MESSAGE_MAX).await
         },
@@ -68,7 +68,7 @@ fn described() -> reflection::server::Builder<'static> {
 }
 
 /// Logs malformed descriptors. They are part of the program, and tests read them.
-fn undescribed(error: &reflection::server::Error) -> MethodRouter<Shared> {
+fn log_malformed_descriptors(error: &reflection::server::Error) -> MethodRouter<Shared> {
     tracing::error!(%error, "the descriptors of the API are malformed");
     MethodRouter::new()
 }
@@ -82,7 +82,7 @@ pub(crate) fn reflection() -> MethodRouter<Shared> {
                 call(&shared, server, request, limits::OPEN_MESSAGE_MAX).await
             },
         ),
-        Err(error) => undescribed(&error),
+        Err(error) => log_malformed_descriptors(&error),
     }
 }
 
@@ -95,32 +95,32 @@ pub(crate) fn reflection_v1alpha() -> MethodRouter<Shared> {
                 call(&shared, server, request, limits::OPEN_MESSAGE_MAX).await
             },
         ),
-        Err(error) => undescribed(&error),
+        Err(error) => log_malformed_descriptors(&error),
     }
 }
 
-/// Has a tonic service answer, within the limits of every request.
+/// Calls a tonic service, with the limits that apply to every request.
 async fn call<S>(shared: &Shared, server: S, request: Request, max: u64) -> Response
 where
     S: Service<Request<tonic::body::Body>, Error = Infallible> + Send,
     S::Future: Send,
     S::Response: IntoResponse,
 {
-    let patience = match admit(request.headers()) {
-        Ok(patience) => patience,
+    let time_limit = match admit(request.headers()) {
+        Ok(time_limit) => time_limit,
         Err(problem) => return Refusal(problem).into_response(),
     };
     let (mut parts, body) = request.into_parts();
-    // The message lives longer than the body. Its memory counts until the answer, or until the handler gives it
-    // back because the platform has the input.
-    let taken = body::taken_by(shared, &parts.extensions);
-    parts.extensions.insert(taken.clone());
-    let body = body::bounded(shared, taken.clone(), body, max, status::of);
+    // The message outlives the body. Its memory stays reserved until the response, or until the
+    // handler releases it because the platform has the input.
+    let reservation = body::reservation_of(shared, &parts.extensions);
+    parts.extensions.insert(reservation.clone());
+    let body = body::bounded(shared, reservation.clone(), body, max, status::of);
     let request = Request::from_parts(parts, tonic::body::Body::new(body));
     let answer = server.oneshot(request);
-    let answered = match patience {
+    let answered = match time_limit {
         None => answer.await,
-        Some(patience) => match timeout(patience, answer).await {
+        Some(time_limit) => match timeout(time_limit, answer).await {
             Ok(answered) => answered,
             Err(_) => {
                 let late = Problem::new(request::DEADLINE, "grpc-timeout has passed");
@@ -128,12 +128,12 @@ where
             }
         },
     };
-    drop(taken);
+    drop(reservation);
     let Ok(answered) = answered;
     status::settle(answered.into_response())
 }
 
-/// Checks the head of a call, and returns how long its caller waits.
+/// Checks a call's headers, and returns its `grpc-timeout`.
 fn admit(headers: &HeaderMap) -> Result<Option<Duration>, Problem> {
     let kind = headers.get(header::CONTENT_TYPE);
     let known: [&[u8]; 2] = [b"application/grpc", b"application/grpc+proto"];
@@ -145,7 +145,7 @@ fn admit(headers: &HeaderMap) -> Result<Option<Duration>, Problem> {
         return Ok(None);
     };
     let read = text.to_str().ok().and_then(grpc_timeout);
-    let detail = "grpc-timeout is 1 to 8 digits and one of H M S m u n";
+    let detail = "grpc-timeout must be 1 to 8 digits and one of H M S m u n";
     read.map(Some)
         .ok_or_else(|| Problem::new(request::WAIT, detail))
 }
@@ -168,12 +168,12 @@ fn grpc_timeout(text: &str) -> Option<Duration> {
     })
 }
 
-/// The caller, as the guard has found it.
+/// The caller that the guard has authenticated.
 fn caller<T>(request: &tonic::Request<T>) -> Result<Caller, Problem> {
     let unguarded = || {
         Problem::new(
             aureole_api::codes::node::INTERNAL,
-            "the route asked for no caller",
+            "the handler needs a caller, but its route does not authenticate one",
         )
     };
     request

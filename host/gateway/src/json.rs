@@ -1,4 +1,4 @@
-//! JSON bodies, read strictly and without holding up the runtime.
+//! Parses JSON bodies strictly, without blocking the async runtime.
 
 use aureole_api::{Problem, codes::node, json::read};
 use bytes::Bytes;
@@ -6,8 +6,8 @@ use serde_json::Value;
 
 pub(crate) use aureole_api::json::typed;
 
-/// Documents up to this size are read where the request runs; longer ones, which take more than
-/// about a millisecond, on a thread that may block.
+/// Documents up to this size are parsed inline. Longer ones take more than about a millisecond, and
+/// are parsed on a blocking thread.
 const INLINE: usize = 64 * 1024;
 
 /// Reads a document.
@@ -18,7 +18,7 @@ pub(crate) async fn read_anywhere(bytes: Bytes) -> Result<Value, Problem> {
     anywhere(bytes.len(), move || read(&bytes)).await
 }
 
-/// Has so many bytes read.
+/// Runs `read` inline or on a blocking thread, depending on the input's `length`.
 ///
 /// # Errors
 /// Those of `read`.
@@ -31,5 +31,5 @@ pub(crate) async fn anywhere<T: Send + 'static>(
     }
     let read = tokio::task::spawn_blocking(read);
     read.await
-        .map_err(|_| Problem::new(node::INTERNAL, "the reader of a document ended early"))?
+        .map_err(|_| Problem::new(node::INTERNAL, "the thread that parses the request failed"))?
 }

@@ -1,7 +1,7 @@
-//! REST and gRPC over one trait: requests to verbs, answers and errors to responses.
+//! The REST and gRPC server: it turns requests into verbs, and their results into responses.
 //!
 //! Start with [`Platform`], which performs the verbs of `host/verbs`, and [`serve`], the accept loop.
-//! A request passes `edge` (id, slot, panic net, log line), `routes` (the table), `access` (who may), `extract` and
+//! A request passes `edge` (id, slot, panics, log line), `routes` (the table), `access` (roles), `extract` and
 //! `body` (text to types, within limits), the platform, and `answer` (results to responses). `grpc` turns a message
 //! into the same request, and the answer into a message.
 

@@ -1,7 +1,7 @@
-//! How many requests a tenant, and each of its keys, may make: a bucket of tokens for each.
+//! Rate limits: a token bucket for each tenant and for each of its keys.
 //!
-//! The buckets stand in this process's memory and are lost with it, which gives nobody more than one
-//! bucket anew. A store that gateways share goes behind the same trait.
+//! The buckets are in this process's memory, so a restart gives each caller at most one extra full
+//! bucket. A store shared between gateways implements the same trait.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -14,25 +14,25 @@ use governor::{Quota, RateLimiter};
 
 use crate::{Caller, limits};
 
-/// Says who may ask now.
+/// Decides whether a caller is within its rate limit.
 ///
-/// Obligations of an implementation: it answers fast, it fails open (a caller with a valid key is
-/// never refused because a store is gone), and it tells callers apart by tenant and credential only.
+/// An implementation must answer fast and fail open: an unavailable store never causes a refusal.
+/// It distinguishes callers only by tenant and credential.
 #[async_trait]
 pub trait Limiter: Send + Sync + 'static {
     /// Counts one request.
     ///
     /// # Errors
-    /// How long until the next would be let through.
+    /// The time until the next request would be admitted.
     async fn admit(&self, caller: &Caller) -> Result<(), Duration>;
 }
 
-/// Requests a second; a bucket holds as many as come in a second. `None` is no limit.
+/// Requests per second. A bucket holds one second's worth. `None` means no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rates {
-    /// Of all keys of a tenant together.
+    /// For all keys of a tenant together.
     pub tenant: Option<NonZeroU32>,
-    /// Of one key.
+    /// For one key.
     pub key: Option<NonZeroU32>,
 }
 
@@ -88,7 +88,7 @@ fn buckets<K: Clone + Eq + std::hash::Hash>(rate: NonZeroU32) -> Buckets<K> {
 }
 
 fn take<K: Clone + Eq + std::hash::Hash>(buckets: &Buckets<K>, key: &K) -> Result<(), Duration> {
-    // Full buckets say nothing that a new one would not; as many stay as the ledger has keys.
+    // A full bucket equals a new one, so it can be dropped. The others are at most one per key.
     if buckets.len() > limits::BUCKETS_MAX as usize {
         buckets.retain_recent();
     }

@@ -1,61 +1,62 @@
-//! Every number the gateway refuses by, each with its reason. [`crate::Config`] starts from these.
+//! All limits of the gateway, each with its reason. They are the defaults of [`crate::Config`].
 
 use std::time::Duration;
 
-/// Bytes of a component. The largest first-party plugin has well under one MiB; Orchard's circuit
-/// compiled for the sandbox has 1.6. The same limit stands in the ledger.
+/// Bytes of a component. The largest first-party plugin is well under 1 MiB; Orchard's circuit
+/// compiled for the sandbox is 1.6 MiB. The ledger has the same limit.
 pub const COMPONENT_MAX: u64 = 8 * 1024 * 1024;
 
 /// Bytes of a JSON body: 65,536 leaves of a Merkle tree take 4.5 MB.
 pub const JSON_MAX: u64 = 8 * 1024 * 1024;
 
-/// Bytes of bodies that are read or worked on at the same time: eight of the largest, four of them of one
-/// tenant. Past it a body is refused with `node.busy`, never queued, because a reader that waits holds a
+/// Total bytes of the bodies being read or processed: eight of the largest, four for one tenant.
+/// Further bodies are refused with `node.busy`, not queued, because a waiting request holds a
 /// connection.
 pub const JSON_IN_FLIGHT_MAX: u64 = 64 * 1024 * 1024;
 
-/// How long an answer waits for what it tells. Proxies cut at 60 s, and answer 504 in the node's place.
+/// The longest that a request waits for a result. Proxies time out at 60 s and return their own
+/// 504.
 pub const WAIT_MAX: Duration = Duration::from_secs(50);
 
-/// How long a caller may ask to wait; it is answered after [`WAIT_MAX`] at the latest.
+/// The largest `wait` that a client may send. It gets a response after [`WAIT_MAX`] at the latest.
 pub const WAIT_ASKED_MAX: Duration = Duration::from_secs(60);
 
-/// The wait of `POST /plugins`, `POST /circuits` and `POST /tasks/{name}` when none is asked for:
-/// long enough for keys and a proof at k = 14, so that the plain call gives the whole answer.
+/// The default wait of `POST /plugins`, `POST /circuits` and `POST /tasks/{name}`. It is long
+/// enough for keys and a proof at k = 14, so that a plain call returns the result.
 pub const WAIT_DEFAULT: Duration = Duration::from_secs(30);
 
-/// Connections at a time. A thousand callers with two threads of proving behind them wait anyway;
-/// past it a connection gets 503 and is closed.
+/// Concurrent connections. With two proving threads, a thousand clients would have to wait anyway.
+/// Further connections get 503 and are closed.
 pub const CONNECTIONS_MAX: u32 = 1024;
 
-/// Connections of one address at a time: half of all, so that nobody without a key takes every one. Proxies
-/// that the configuration trusts speak for many and may have them all.
+/// Concurrent connections from one address: half of all, so that one unauthenticated client cannot
+/// take them all. Trusted proxies carry many clients and are exempt.
 pub const CONNECTIONS_OF_ADDRESS_MAX: u32 = CONNECTIONS_MAX / 2;
 
-/// Requests in work at a time over all connections; HTTP/2 carries several on one. Past it a
-/// request gets 503. Health is exempt.
+/// Concurrent requests over all connections; HTTP/2 carries several on one. Further requests get
+/// 503. Health checks are exempt.
 pub const REQUESTS_MAX: u32 = 2048;
 
-/// Requests of one tenant in work at a time, those that wait for a task included: half of all, so that
-/// nobody takes every slot.
+/// Concurrent requests of one tenant, including those that wait for a task: half of all, so that
+/// one tenant cannot take every slot.
 pub const REQUESTS_OF_TENANT_MAX: u32 = REQUESTS_MAX / 2;
 
 /// Streams of one HTTP/2 connection: a browser or client library needs a few.
 pub const STREAMS_MAX: u32 = 32;
 
-/// Requests of one HTTP/2 connection that were taken back before the gateway has looked at them. They
-/// cost their sender nothing and do not count as streams; a caller that changes its mind takes back
-/// a few. One more ends the connection.
+/// Streams of one HTTP/2 connection that the client reset before the gateway accepted them. They
+/// cost the client nothing and do not count as open streams. A normal client cancels only a few.
+/// Exceeding the limit closes the connection.
 pub const RESETS_MAX: usize = 20;
 
-/// Streams of one HTTP/2 connection that the gateway has refused or reset for a fault of the peer's, over its
-/// whole life. A client that has not read our settings yet opens a hundred streams at once, of
-/// which two thirds are refused; ten such clients may share a proxy's connection. One more ends it.
+/// Streams that the gateway has refused or reset for a peer's error, over the life of one HTTP/2
+/// connection. A client that has not read our settings yet opens a hundred streams at once, and two
+/// thirds are refused. Ten such clients may share a proxy's connection. Exceeding the limit closes
+/// it.
 pub const REFUSALS_MAX: usize = 1024;
 
-/// Bytes that an HTTP/2 peer may send before anybody reads them, on a stream and on all of a connection's
-/// together: all connections at once can have a quarter of a GiB of it lie here. At a tenth of a second
-/// from one end to the other and back, 2.5 MB a second still come in.
+/// The HTTP/2 flow-control window, for each stream and for the whole connection. All connections
+/// together can buffer 256 MiB. With a round trip of 100 ms, it still allows 2.5 MB per second.
 pub const WINDOW: u32 = 256 * 1024;
 
 /// How long the head of a connection's first request may take.
@@ -74,22 +75,22 @@ pub const HEADERS_MAX: u32 = 64;
 /// How long a body may pause.
 pub const BODY_PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// How long a body may take in all: 8 MiB at about half a megabit a second.
+/// How long a body may take in total: 8 MiB at about half a megabit per second.
 pub const BODY_TIME_MAX: Duration = Duration::from_secs(120);
 
-/// How long an answered request's bytes may take to leave before the connection is dropped.
+/// How long sending a finished response may take before the connection is dropped.
 pub const FLUSH_TIME_MAX: Duration = Duration::from_secs(60);
 
-/// How long requests in work may go on after a stop was asked for. Waits are cut short at once,
-/// so only an upload takes time.
+/// How long running requests may continue after shutdown begins. Waits end at once, so only uploads
+/// need this time.
 pub const DRAIN_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Bytes of an Authorization header. A key has 61; a token of an identity provider has one or two
 /// KiB.
 pub const CREDENTIAL_MAX: u32 = 8 * 1024;
 
-/// Requests a second of one key: two orders over what a console and its scripts ask for, and what
-/// a gateway on two cores answers without making others wait.
+/// Requests per second for one key. This is a hundred times what a console and its scripts need,
+/// and a gateway on two cores handles it without delaying other callers.
 pub const KEY_RATE: u32 = 1_000;
 
 /// Requests a second of all keys of a tenant together: two keys at full speed.
@@ -105,59 +106,57 @@ pub const CURSOR_MAX: u32 = 128;
 /// Longest Idempotency-Key.
 pub const IDEMPOTENCY_KEY_MAX: u32 = 128;
 
-/// Longest Idempotency-Key of a batch: with a dash and the place of an item it is still one.
+/// Longest Idempotency-Key of a batch: it leaves space for a dash and the item's index.
 pub const BATCH_KEY_MAX: u32 = IDEMPOTENCY_KEY_MAX - 4;
 
-/// Submissions of one batch that are worked on at a time: enough to fill the log's batches, few
-/// enough that a batch is one of many callers.
+/// Submissions of one batch that run concurrently: enough to fill the Raft log's batches, and few
+/// enough not to crowd out other callers.
 pub const BATCH_AT_ONCE: u32 = 16;
 
-/// Watchers of tasks at a time, over all tasks; one more is `node.busy`. Each holds a connection
-/// and a few hundred bytes.
+/// Concurrent watchers over all tasks; further ones get `node.busy`. Each holds a connection and a
+/// few hundred bytes.
 pub const WATCHERS_MAX: u32 = 2048;
 
-/// Watchers of one tenant at a time: half of all, so that nobody takes every place.
+/// Concurrent watchers of one tenant: half of all, so that one tenant cannot take every slot.
 pub const WATCHERS_OF_TENANT_MAX: u32 = WATCHERS_MAX / 2;
 
-/// Watchers of health at a time, in places of their own: it needs no key. A balancer takes one for
-/// each of its connections.
+/// Concurrent health watchers. They need no key, so they have separate slots. A load balancer uses
+/// one for each of its connections.
 pub const HEALTH_WATCHERS_MAX: u32 = 32;
 
-/// How long health is watched in one call: a watcher that is still there calls again.
+/// How long one call watches health. The client then calls again.
 pub const HEALTH_WATCH_MAX: Duration = Duration::from_secs(600);
 
-/// How long a task is watched with a token of an identity provider, which may have ended meanwhile:
-/// the watcher comes again with a fresh one.
+/// How long a client may watch a task with a token of an identity provider. The token may have
+/// expired by then, so the client must reconnect with a fresh one.
 pub const TOKEN_WATCH_MAX: Duration = Duration::from_secs(300);
 
-/// The least time between two events of a watched task that are not its end: people see no
-/// difference, and a task that changes all the time is told twenty times a second.
+/// The minimum time between two events of a task, except for its last. People do not notice the
+/// delay, and a task causes at most twenty events per second.
 pub const EVENTS_APART: Duration = Duration::from_millis(50);
 
-/// Looks within that time, for the end of the task, which is told at once. A task that is proved in
-/// such a moment has four changes.
+/// How many changes are checked within that time, so that the task's end is reported at once. A
+/// task that is proved so quickly has four changes.
 pub const LOOKS_APART: u32 = 4;
 
-/// Events that wait for a watcher that reads slowly; with one more it is dropped. A task has about
-/// ten.
+/// Events queued for a slow watcher; beyond this the watcher is dropped. A task has about ten.
 pub const EVENTS_BEHIND_MAX: u32 = 16;
 
-/// How often a watched task's estimate is made anew while nothing else changes.
+/// How often a watched task's estimate is refreshed while nothing else changes.
 pub const ESTIMATE_EVERY: Duration = Duration::from_secs(5);
 
-/// How long a stream may be silent before a comment shows that it lives. Proxies cut at 30 s and
-/// more.
+/// How long a stream may be silent before a heartbeat comment is sent. Proxies time out after 30 s
+/// or more.
 pub const HEARTBEAT: Duration = Duration::from_secs(10);
 
-/// How long a stream that goes on may not be read before its connection counts as idle: three
+/// How long a client may stop reading a stream before its connection counts as idle: three
 /// heartbeats.
 pub const STREAM_STALL_MAX: Duration = Duration::from_secs(30);
 
-/// Longest Last-Event-ID that is looked at; ours have under forty characters.
+/// Longest Last-Event-ID that is used; ours have under forty characters.
 pub const EVENT_ID_MAX: u32 = 64;
 
-/// Bytes of a gRPC message: what gRPC libraries take unless told otherwise. A larger input goes over
-/// REST.
+/// Bytes of a gRPC message: the default limit of gRPC libraries. Larger inputs must use REST.
 pub const MESSAGE_MAX: u64 = 4 * 1024 * 1024 + 5;
 
 /// Fields of a gRPC message, counted before it is decoded: ten batches of tasks, or more public inputs
@@ -171,18 +170,17 @@ pub const OPEN_MESSAGE_MAX: u64 = 16 * 1024;
 /// Bytes of the messages of one upload: the largest component, and the frames around its parts.
 pub const UPLOAD_MESSAGES_MAX: u64 = COMPONENT_MAX + COMPONENT_MAX / 4;
 
-/// Bytes in a part of a download over gRPC: far below what a message may have, and few enough
-/// frames.
+/// Bytes in one part of a gRPC download: far below the message limit, without needing many frames.
 pub const PART_BYTES: u32 = 256 * 1024;
 
-/// Characters of a problem's detail in a gRPC status: percent-encoded they take up to twelve bytes
-/// each, and clients take 16 KiB of head.
+/// Characters of a problem's detail in a gRPC status. Percent-encoded, each takes up to twelve
+/// bytes, and clients accept 16 KiB of headers.
 pub const GRPC_DETAIL_MAX: u32 = 1024;
 
 /// Longest request id that is echoed.
 pub const REQUEST_ID_MAX: u32 = 64;
 
-/// Tasks in a page: at most, and when the caller names no number.
+/// The maximum number of items in a page.
 pub const PAGE_MAX: u32 = 200;
-/// See [`PAGE_MAX`].
+/// The default number of items in a page.
 pub const PAGE_DEFAULT: u32 = 50;

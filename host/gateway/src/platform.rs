@@ -1,4 +1,4 @@
-//! The one trait the gateway sees: a node that performs verbs, in types that cannot be wrong.
+//! The gateway's only interface to the node: a trait that performs verbs with validated arguments.
 //!
 //! The gateway parses ids, references, durations and bounds at its edge; behind this trait no text of a request is
 //! parsed again. The gateway knows nothing of consensus, storage, sandboxes or provers.
@@ -9,18 +9,20 @@ use async_trait::async_trait;
 use aureole_api::{Problem, rest::Health};
 use aureole_verbs::{Caller, KeyHash, PerformAll};
 
-/// What a node does for the gateway: every verb, by the obligations of [`Perform`](aureole_verbs::Perform), and
-/// what comes before there is a caller.
+/// The node's services for the gateway: every verb, under the contract of
+/// [`Perform`](aureole_verbs::Perform), plus authentication and health.
 #[async_trait]
 pub trait Platform: PerformAll {
-    /// The caller that holds a key; `None` when the key is unknown, has another secret, or was revoked. A problem
-    /// only when that cannot be found out, or when too many invalid keys came from the client's address.
+    /// The caller for an API key; `None` if the key is unknown, revoked or has the wrong secret.
+    /// Fails only if the key cannot be checked, or too many invalid keys came from the client's
+    /// address.
     async fn authenticate(&self, key: &KeyHash, client: IpAddr) -> Result<Option<Caller>, Problem>;
 
-    /// The caller that bears a token of an identity provider; `None` when the token is invalid. A problem only
-    /// when that cannot be found out.
+    /// The caller for a token of an identity provider; `None` if the token is invalid. Fails only
+    /// if the token cannot be checked.
     async fn authenticate_token(&self, token: &str) -> Result<Option<Caller>, Problem>;
 
-    /// Whether the node takes work: answers within a few seconds, whatever is cut.
+    /// Whether the node accepts work. Returns within a few seconds, even if dependencies are
+    /// unreachable.
     async fn health(&self) -> Health;
 }

@@ -1,4 +1,4 @@
-//! The table of routes. A handler reads its request, calls the platform once, and gives its answer.
+//! The route table. A handler parses its request, calls the platform once, and builds the response.
 
 mod admin;
 mod batch;
@@ -50,7 +50,8 @@ struct Row {
     rpc: Option<&'static str>,
 }
 
-/// Every route; `HEAD` goes with each `GET`. A row that asks for roles serves only callers of these roles.
+/// Every route; each `GET` also serves `HEAD`. A row with roles serves only callers with one of
+/// them.
 fn rows() -> Vec<Row> {
     let mut rows = node();
     rows.extend(work());
@@ -367,7 +368,7 @@ fn administration() -> Vec<Row> {
     ]
 }
 
-/// The methods of gRPC that no handler of REST answers.
+/// The gRPC methods that have no REST handler.
 fn methods() -> Vec<Row> {
     use Access::Open;
     vec![
@@ -387,7 +388,7 @@ fn methods() -> Vec<Row> {
     ]
 }
 
-/// The table as others see it: method, path and whom it is for.
+/// The method, path and required roles of every route.
 pub fn table() -> impl Iterator<Item = (Method, &'static str, Access)> {
     rows()
         .into_iter()
@@ -443,7 +444,7 @@ where
     row(Method::DELETE, path, access, routing::delete(handler))
 }
 
-/// A method of gRPC.
+/// A gRPC method.
 fn method(path: &'static str, access: Access, handler: MethodRouter<Shared>) -> Row {
     row(Method::POST, path, access, handler)
 }
@@ -466,7 +467,7 @@ const fn row(
 // === impl Row ===
 
 impl Row {
-    /// Has the handler answer a method of gRPC too.
+    /// Also serves a gRPC method with this handler.
     fn rpc(self, path: &'static str) -> Self {
         let rpc = Some(path);
         Self { rpc, ..self }
@@ -484,7 +485,7 @@ impl Row {
 async fn no_route() -> Refusal {
     Refusal(Problem::new(
         request::ROUTE,
-        "the path is none of this API's routes",
+        "the API has no route with this path",
     ))
 }
 

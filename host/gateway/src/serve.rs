@@ -1,13 +1,13 @@
-//! The accept loop: connections in, within limits, until asked to stop.
+//! The accept loop: accepts connections within the limits until shutdown.
 //!
-//! `axum::serve` sets no timer, so a peer that never ends its request's head would stay for ever;
-//! this loop has its own deadlines. It outlives every failure of `accept`: without file
-//! descriptors it pauses and tries again.
+//! `axum::serve` sets no timeouts, so a peer that never finishes its request's head would stay
+//! forever. This loop has its own deadlines. It survives every failure of `accept`: when file
+//! descriptors run out, it pauses and retries.
 //!
 //! ```text
 //! accept ▸ slot? ─no─▸ 503, close            (none is left, or none for this address)
 //!             └─yes─▸ connection ▸ router ▸ Platform
-//! stop ▸ no more accepts ▸ waits cut short ▸ requests in work end ▸ (drain_time_max) drop
+//! stop ▸ no more accepts ▸ waits cut short ▸ running requests end ▸ (drain_time_max) drop
 //! ```
 
 mod connection;
@@ -22,7 +22,7 @@ use tokio::{net::TcpListener, time::sleep};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 pub(crate) use self::stream::Streaming;
-use self::{connection::Connections, refuse::Refuser, slots::Slots};
+use self::{connection::Connections, refuse::BusyResponder, slots::Slots};
 use crate::{Config, Limiter, Platform, routes, shared::Shared};
 
 /// The first pause after `accept` failed; it doubles up to [`PAUSE_MAX`].
@@ -34,7 +34,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 /// Serves the API on a listener until `shutdown` resolves; returns when every connection has
 /// ended, which takes at most [`Config::drain_time_max`] from then.
 ///
-/// The caller sees no error: what can fail is one connection's, or passes.
+/// It returns no error: failures are temporary or affect only one connection.
 pub async fn serve(
     listener: TcpListener,
     platform: Arc<dyn Platform>,
@@ -47,7 +47,7 @@ pub async fn serve(
     let slots = Slots::new(&config);
     let shared = Shared::new(platform, limiter, config.clone(), stopping.clone());
     let connections = Connections::new(routes::router(shared), &config, stopping.clone());
-    let refuser = Refuser::new();
+    let busy_responder = BusyResponder::new();
     let mut shutdown = pin!(shutdown);
     let mut pause = PAUSE_FIRST;
     loop {
@@ -61,12 +61,12 @@ pub async fn serve(
                 pause = PAUSE_FIRST;
                 match slots.take(peer.ip()) {
                     Some(slot) => tasks.spawn(connections.run(stream, peer.ip(), slot)),
-                    None => tasks.spawn(refuser.run(stream)),
+                    None => tasks.spawn(busy_responder.run(stream)),
                 };
             }
             Err(error) if is_of_one_connection(&error) => {}
             Err(error) => {
-                tracing::warn!(%error, ?pause, "no connection could be accepted");
+                tracing::warn!(%error, ?pause, "could not accept a connection");
                 tokio::select! {
                     () = &mut shutdown => break,
                     () = sleep(pause) => pause = (pause * 2).min(PAUSE_MAX),
@@ -83,7 +83,7 @@ pub async fn serve(
     {
         tracing::warn!(
             connections = tasks.len(),
-            "connections are dropped unfinished"
+            "the drain time is over; dropping the remaining connections"
         );
         connections.drop_all();
         tasks.wait().await;

@@ -1,4 +1,4 @@
-//! What every request reaches: the platform, the settings, the budgets.
+//! The state shared by all requests: the platform, the settings and the budgets.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,13 +15,13 @@ use crate::{Config, Limiter, Platform, budget::Budget, shares::Shares, watch::Hu
 pub(crate) struct Shared {
     pub(crate) platform: Arc<dyn Platform>,
     pub(crate) config: Arc<Config>,
-    /// What bodies may still take of the memory.
+    /// The memory budget for request bodies.
     pub(crate) bodies: Budget,
-    /// How often callers may ask.
+    /// The rate limiter.
     pub(crate) limiter: Arc<dyn Limiter>,
-    /// Requests that tenants have in work.
-    pub(crate) at_work: Shares<TenantId>,
-    /// Requests that may still be taken.
+    /// The number of active requests of each tenant.
+    pub(crate) tenant_requests: Shares<TenantId>,
+    /// The free request slots.
     pub(crate) requests: Arc<Semaphore>,
     /// The tasks that are watched.
     pub(crate) hub: Hub,
@@ -40,7 +40,7 @@ impl Shared {
         Self {
             platform,
             limiter,
-            at_work: Shares::default(),
+            tenant_requests: Shares::default(),
             bodies: Budget::new(config.json_in_flight_max),
             requests: Arc::new(Semaphore::new(config.requests_max as usize)),
             hub: Hub::new(config.watchers_max),
@@ -68,8 +68,8 @@ impl Shared {
         }
     }
 
-    /// Has a verb performed. When the gateway stops while the verb waits, it is performed again without a wait:
-    /// the caller gets the state of that moment, not a broken connection.
+    /// Performs a verb. If the gateway stops while the verb waits, it is performed again without a
+    /// wait, so the client gets the current state instead of a broken connection.
     pub(crate) async fn perform<V: Verb>(
         &self,
         caller: &Caller,

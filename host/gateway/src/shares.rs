@@ -1,4 +1,4 @@
-//! What each tenant, or each address, has taken of something that all have together, so that none takes it
+//! Counts how much of a shared resource each tenant or address holds, so that one cannot take it
 //! all.
 
 use std::{
@@ -6,15 +6,15 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// Counts by who has them; clones share them. Who has nothing is not in it.
+/// The count of each owner; clones share them. Owners with a count of zero are removed.
 #[derive(Debug)]
 pub(crate) struct Shares<K>(Arc<Mutex<BTreeMap<K, u32>>>);
 
-/// What somebody has; dropped, it is given back.
+/// An amount that one owner holds, released on drop.
 #[derive(Debug)]
 pub(crate) struct Share<K: Ord> {
     shares: Shares<K>,
-    whose: K,
+    owner: K,
     count: u32,
 }
 
@@ -33,27 +33,27 @@ impl<K> Default for Shares<K> {
 }
 
 impl<K: Ord> Shares<K> {
-    /// Takes one for somebody who may have so many.
+    /// Takes one unit for an owner whose limit is `max`.
     ///
     /// # Errors
-    /// How many they have, when those are all they may.
-    pub(crate) fn take(&self, whose: &K, max: u32) -> Result<Share<K>, u32>
+    /// The owner's current count, if it is at the limit.
+    pub(crate) fn take(&self, owner: &K, max: u32) -> Result<Share<K>, u32>
     where
         K: Clone,
     {
-        let mut share = self.open(whose);
+        let mut share = self.open(owner);
         share.grow(1, max)?;
         Ok(share)
     }
 
-    /// A share of nothing, which may grow.
-    pub(crate) fn open(&self, whose: &K) -> Share<K>
+    /// An empty share, which can grow.
+    pub(crate) fn open(&self, owner: &K) -> Share<K>
     where
         K: Clone,
     {
         Share {
             shares: self.clone(),
-            whose: whose.clone(),
+            owner: owner.clone(),
             count: 0,
         }
     }
@@ -66,32 +66,32 @@ impl<K: Ord> Shares<K> {
 // === impl Share ===
 
 impl<K: Ord> Share<K> {
-    /// Takes so many more for somebody who may have `max` in all their shares.
+    /// Adds `more`, if all of the owner's shares together stay within `max`.
     ///
     /// # Errors
-    /// How many they have, when those leave less.
+    /// The owner's current count, if `more` would exceed the limit.
     pub(crate) fn grow(&mut self, more: u32, max: u32) -> Result<(), u32>
     where
         K: Clone,
     {
         let mut taken = self.shares.lock();
-        let has = taken.get(&self.whose).copied().unwrap_or(0);
+        let has = taken.get(&self.owner).copied().unwrap_or(0);
         let wanted = has.saturating_add(more);
         if wanted > max {
             return Err(has);
         }
-        taken.insert(self.whose.clone(), wanted);
+        taken.insert(self.owner.clone(), wanted);
         self.count = self.count.saturating_add(more);
         Ok(())
     }
 
-    /// Gives back what it has.
-    pub(crate) fn give_back(&mut self) {
+    /// Releases the whole share.
+    pub(crate) fn release(&mut self) {
         let mut taken = self.shares.lock();
-        if let Some(count) = taken.get_mut(&self.whose) {
+        if let Some(count) = taken.get_mut(&self.owner) {
             *count = count.saturating_sub(self.count);
             if *count == 0 {
-                taken.remove(&self.whose);
+                taken.remove(&self.owner);
             }
         }
         self.count = 0;
@@ -100,13 +100,13 @@ impl<K: Ord> Share<K> {
 
 impl<K: Ord> Drop for Share<K> {
     fn drop(&mut self) {
-        self.give_back();
+        self.release();
     }
 }
 
 #[cfg(test)]
 mod tests {
-    //! Whose share is whose.
+    //! Owners are counted separately.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use aureole_ledger::TenantId;
@@ -136,7 +136,7 @@ mod tests {
         assert_eq!(second.grow(5, 10), Err(6));
         second.grow(4, 10).unwrap();
         shares.open(&other).grow(10, 10).unwrap();
-        first.give_back();
+        first.release();
         assert_eq!(second.grow(7, 10), Err(4));
         drop((first, second));
         assert!(shares.lock().is_empty());

@@ -1,4 +1,4 @@
-//! A request for a proof as a submission to the platform, and the wait for its result.
+//! Turns a request for a proof into a submission, and waits for its result.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use aureole_api::{
 use aureole_ledger::{Priority, TaskId};
 use aureole_verbs::{Caller, GetTask, SubmitTask, Target};
 
-use crate::{budget::Taken, shared::Shared};
+use crate::{budget::Reservation, shared::Shared};
 
-/// Checks what a request asks for.
+/// Validates a request and converts it into a submission.
 ///
 /// # Errors
-/// `task.target`, `task.priority` or `request.id`, with the place.
+/// `task.target`, `task.priority` or `request.id`, with the path.
 pub(crate) fn submission(
     asked: TaskRequest,
     idempotency_key: Option<String>,
@@ -30,31 +30,31 @@ pub(crate) fn submission(
     })
 }
 
-/// The id of a task or webhook to be made. Every try to make it has the same id, so it is made once.
+/// A random id for a new task or webhook. All retries use the same id, so it is created only once.
 pub(crate) fn fresh_id<T>(from_bytes: impl FnOnce([u8; 16]) -> T) -> Result<T, Problem> {
     let mut id = [0; 16];
     getrandom::fill(&mut id).map_err(|error| {
-        tracing::error!(%error, "no randomness for an id");
-        Problem::new(node::INTERNAL, "no randomness for an id")
+        tracing::error!(%error, "could not get random bytes for an id");
+        Problem::new(node::INTERNAL, "could not get random bytes for an id")
     })?;
     Ok(from_bytes(id))
 }
 
-/// Submits, and waits for the task's end as long as is asked for.
+/// Submits a task, and waits up to `wait` for its end.
 ///
 /// # Errors
-/// What the platform refuses the submission for. A failed wait is not an error: the task was accepted, and a client
-/// that is told otherwise sends it again and has it proved twice.
+/// The platform's refusal of the submission. A failed wait is not an error: the task was accepted,
+/// and a client that got an error would send it again and have it proved twice.
 pub(crate) async fn submit_and_wait(
     shared: &Shared,
     caller: &Caller,
     submission: SubmitTask,
     wait: Duration,
-    taken: &Taken,
+    reservation: &Reservation,
 ) -> Result<Task, Problem> {
     let task = shared.perform(caller, submission).await?;
-    // The platform has the input: a request that waits keeps no room from others.
-    taken.give_back();
+    // The platform has the input, so release its memory before waiting.
+    reservation.release();
     if task.state.is_final() || wait.is_zero() {
         return Ok(task);
     }
@@ -64,7 +64,7 @@ pub(crate) async fn submit_and_wait(
     let ended = shared.perform(caller, GetTask { task: id, wait });
     match ended.await {
         Err(problem) if problem.status() >= 500 => {
-            tracing::debug!(code = problem.code(), "a task's end was not waited for");
+            tracing::debug!(code = problem.code(), "waiting for a task failed");
             Ok(task)
         }
         ended => ended,
@@ -93,7 +93,7 @@ fn target(asked: &TaskRequest) -> Result<Target, Problem> {
             circuit.parse().map(Target::Circuit).map_err(malformed)
         }
         (Some(_), None, Some(_)) => {
-            let detail = "a circuit has its params already; params go with plugin";
+            let detail = "params is allowed only with plugin; a circuit already has its parameters";
             Err(Problem::new(task::TARGET, detail).at("/params"))
         }
         (Some(_), Some(_), _) => {

@@ -1,15 +1,16 @@
-//! Watched tasks: one question to the platform for all who watch a task with one credential, and a
-//! bounded queue for each of them.
+//! Watching tasks. All watchers of a task with the same credential share one poller, which queries
+//! the platform. Each watcher has a bounded queue.
 //!
 //! ```text
-//! watch ▸ platform.task (may the caller?) ▸ hub ─ first of this task? ▸ spawn keeper
-//! keeper ▸ platform.task_change ▸ explain ▸ broadcast ▸ Subscription ▸ SSE or gRPC
+//! watch ▸ GetTask (checks access) ▸ hub ─ first of this task? ▸ spawn poller
+//! poller ▸ WatchTask ▸ ExplainTask ▸ broadcast ▸ Subscription ▸ SSE or gRPC
 //! ```
 //!
-//! A keeper ends with its task, or when its last watcher leaves. A subscription that falls behind by more
-//! than [`limits::EVENTS_BEHIND_MAX`] events is told so, and ends: what it missed it can ask for.
+//! A poller stops when its task ends or its last watcher leaves. A subscription that falls more
+//! than [`limits::EVENTS_BEHIND_MAX`] events behind gets `lagged` and ends. The client can then ask
+//! for the current state.
 
-pub(crate) mod places;
+pub(crate) mod slots;
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -30,38 +31,38 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use self::places::{Place, Places};
+use self::slots::{WatcherSlot, WatcherSlots};
 use crate::{limits, shared::Shared};
 
 /// The tasks that are watched.
 #[derive(Clone)]
 pub(crate) struct Hub {
     watched: Arc<Mutex<BTreeMap<Key, Watched>>>,
-    pub(crate) places: Places,
+    pub(crate) slots: WatcherSlots,
 }
 
-/// What is watched with a credential; no two share a keeper, for one may be revoked.
+/// Tenant, credential and task. Each credential has its own poller, because it may be revoked.
 type Key = (TenantId, String, TaskId);
 
-/// A task with a keeper.
+/// A task with a poller.
 struct Watched {
-    keeper: Arc<()>,
-    latest: Option<Note>,
-    notes: broadcast::Sender<Note>,
+    poller: Arc<()>,
+    latest: Option<Update>,
+    updates: broadcast::Sender<Update>,
 }
 
-/// What a watcher is told.
+/// An update for a watcher.
 #[derive(Clone, Debug)]
-pub(crate) enum Note {
-    /// Where the task stands, and the name of that.
-    Stands {
+pub(crate) enum Update {
+    /// The task's current state, with its event id.
+    State {
         id: String,
         event: Arc<TaskEvent>,
         last: bool,
     },
-    /// Nothing new.
-    Alive,
-    /// The watcher was too slow and has missed some; nothing follows.
+    /// A heartbeat.
+    Heartbeat,
+    /// The watcher was too slow and missed events. The stream ends.
     Lagged { missed: u64 },
     /// The task cannot be watched further.
     Problem(Box<Problem>),
@@ -72,32 +73,32 @@ pub(crate) enum Note {
 /// One watcher.
 #[derive(Debug)]
 pub(crate) struct Subscription {
-    first: VecDeque<Note>,
-    notes: Option<broadcast::Receiver<Note>>,
-    /// The standing that a watcher who comes back has seen; it is not told again.
+    first: VecDeque<Update>,
+    updates: Option<broadcast::Receiver<Update>>,
+    /// The id of the last event that a reconnecting client has seen. That event is not sent again.
     resumed: Option<String>,
     heartbeat: Duration,
-    /// When it has to come again with a fresh credential.
+    /// When the client must reconnect with a fresh token.
     ends: Option<Instant>,
     stopping: CancellationToken,
 }
 
-/// Takes a task off the list when its keeper ends, however it ends.
-struct Kept {
+/// Removes a task from the hub when its poller ends for any reason.
+struct PollerGuard {
     hub: Hub,
-    keeper: Arc<()>,
+    poller: Arc<()>,
     key: Key,
 }
 
-// === impl Kept ===
+// === impl PollerGuard ===
 
-impl Drop for Kept {
+impl Drop for PollerGuard {
     fn drop(&mut self) {
         let mut watched = self.hub.watched();
-        // A later keeper of the same task is none of ours.
+        // Do not remove the entry of a later poller for the same task.
         if watched
             .get(&self.key)
-            .is_some_and(|known| Arc::ptr_eq(&known.keeper, &self.keeper))
+            .is_some_and(|known| Arc::ptr_eq(&known.poller, &self.poller))
         {
             watched.remove(&self.key);
         }
@@ -110,80 +111,82 @@ impl Hub {
     pub(crate) fn new(watchers_max: u32) -> Self {
         Self {
             watched: Arc::default(),
-            places: Places::new(watchers_max),
+            slots: WatcherSlots::new(watchers_max),
         }
     }
 
-    /// Watches a task that the caller may see; the place is the answer's to hold.
+    /// Watches a task that the caller may see. The response must hold the returned slot.
     ///
     /// # Errors
-    /// `node.busy` when all places are taken, and what the platform says of the task.
+    /// `node.busy` when all slots are taken, or the platform's error for the task.
     pub(crate) async fn watch(
         &self,
         shared: &Shared,
         caller: &Caller,
         task: TaskId,
-    ) -> Result<(Subscription, Place), Problem> {
-        let place = self.places.take(&caller.tenant)?;
+    ) -> Result<(Subscription, WatcherSlot), Problem> {
+        let slot = self.slots.take(&caller.tenant)?;
         let now = shared.perform(caller, GetTask::now(task)).await?;
-        let (latest, notes) = if now.state.is_final() {
-            (Some(stands(shared, caller, task, &now).await), None)
+        let (latest, updates) = if now.state.is_final() {
+            (Some(state_update(shared, caller, task, &now).await), None)
         } else {
-            let (latest, notes) = self.join(shared, caller, task);
-            (latest, Some(notes))
+            let (latest, updates) = self.join(shared, caller, task);
+            (latest, Some(updates))
         };
-        // A key is looked at with every question; a token was, once, when it came.
+        // A key is checked again with every query. A token is checked only once, on arrival.
         let is_token = matches!(caller.credential, Credential::Token(_));
         let subscription = Subscription {
             first: latest.into_iter().collect(),
-            notes,
+            updates,
             resumed: None,
             heartbeat: shared.config.heartbeat,
             ends: is_token.then(|| Instant::now() + shared.config.token_watch_max),
             stopping: shared.stopping.clone(),
         };
-        Ok((subscription, place))
+        Ok((subscription, slot))
     }
 
-    /// The last note of a task's keeper, and those to come. The first to join starts the keeper.
+    /// The poller's latest update, and a receiver for later ones. The first watcher starts the
+    /// poller.
     fn join(
         &self,
         shared: &Shared,
         caller: &Caller,
         task: TaskId,
-    ) -> (Option<Note>, broadcast::Receiver<Note>) {
+    ) -> (Option<Update>, broadcast::Receiver<Update>) {
         let credential = caller.credential.to_string();
         let key = (caller.tenant.clone(), credential, task);
         let mut watched = self.watched();
         if let Some(known) = watched.get(&key) {
-            return (known.latest.clone(), known.notes.subscribe());
+            return (known.latest.clone(), known.updates.subscribe());
         }
-        let (notes, receiver) = broadcast::channel(limits::EVENTS_BEHIND_MAX as usize);
-        let keeper = Arc::new(());
+        let (updates, receiver) = broadcast::channel(limits::EVENTS_BEHIND_MAX as usize);
+        let poller = Arc::new(());
         let fresh = Watched {
-            keeper: Arc::clone(&keeper),
+            poller: Arc::clone(&poller),
             latest: None,
-            notes,
+            updates,
         };
         watched.insert(key.clone(), fresh);
         drop(watched);
-        let kept = Kept {
+        let guard = PollerGuard {
             hub: self.clone(),
-            keeper,
+            poller,
             key,
         };
-        tokio::spawn(keep(shared.clone(), caller.clone(), kept));
+        tokio::spawn(poll_task(shared.clone(), caller.clone(), guard));
         (None, receiver)
     }
 
-    /// Tells every watcher of a task. Returns `false` and forgets the task after its last note or watcher.
-    fn tell(&self, key: &Key, note: Note, last: bool) -> bool {
+    /// Sends an update to all watchers of a task. Removes the task and returns `false` if this was
+    /// the last update or no watcher is left.
+    fn publish(&self, key: &Key, update: Update, last: bool) -> bool {
         let mut watched = self.watched();
         let Some(known) = watched.get_mut(key) else {
             return false;
         };
-        known.latest = Some(note.clone());
-        let heard = known.notes.send(note).is_ok();
+        known.latest = Some(update.clone());
+        let heard = known.updates.send(update).is_ok();
         let goes_on = heard && !last;
         if !goes_on {
             watched.remove(key);
@@ -202,53 +205,53 @@ impl fmt::Debug for Hub {
     }
 }
 
-/// Follows one task and tells of it until it has ended or its last watcher has left.
-async fn keep(shared: Shared, caller: Caller, kept: Kept) {
-    let task = kept.key.2;
+/// Polls one task and publishes updates until it has ended or its last watcher has left.
+async fn poll_task(shared: Shared, caller: Caller, guard: PollerGuard) {
+    let task = guard.key.2;
     let mut seen: Option<Seen> = None;
-    let mut told = Instant::now();
+    let mut published_at = Instant::now();
     loop {
         let found = match &seen {
             None => shared.perform(&caller, GetTask::now(task)).await,
             Some(seen) => {
                 tokio::select! {
-                    found = next_standing(&shared, &caller, task, *seen, told) => found,
+                    found = next_state(&shared, &caller, task, *seen, published_at) => found,
                     () = shared.stopping.cancelled() => return,
                 }
             }
         };
-        let (note, last) = match found {
+        let (update, last) = match found {
             Ok(found) => {
                 seen = Some(Seen::of(&found));
-                let note = stands(&shared, &caller, task, &found).await;
-                (note, found.state.is_final())
+                let update = state_update(&shared, &caller, task, &found).await;
+                (update, found.state.is_final())
             }
-            Err(problem) => (Note::Problem(Box::new(problem)), true),
+            Err(problem) => (Update::Problem(Box::new(problem)), true),
         };
-        told = Instant::now();
-        if !shared.hub.tell(&kept.key, note, last) {
+        published_at = Instant::now();
+        if !shared.hub.publish(&guard.key, update, last) {
             return;
         }
     }
 }
 
-/// What a task's watchers are told after `seen`, which they were told at `told`: its end at once,
-/// anything else a moment later, with what comes meanwhile.
-async fn next_standing(
+/// Waits for the task's next state after `seen`, which was published at `published_at`. The task's end is
+/// returned at once. Other changes are delayed briefly, so that several merge into one.
+async fn next_state(
     shared: &Shared,
     caller: &Caller,
     task: TaskId,
     mut seen: Seen,
-    told: Instant,
+    published_at: Instant,
 ) -> Result<Task, Problem> {
-    let apart = told + limits::EVENTS_APART;
+    let apart = published_at + limits::EVENTS_APART;
     let look = async |seen: &Seen| {
         let verb = WatchTask {
             task,
             seen: *seen,
             wait: limits::ESTIMATE_EVERY,
         };
-        // A gateway that stops asks no more.
+        // Bypasses `Shared::perform`, which would repeat the query at shutdown.
         shared.platform.perform(caller, verb).await
     };
     for _ in 0..limits::LOOKS_APART {
@@ -262,13 +265,13 @@ async fn next_standing(
     shared.perform(caller, GetTask::now(task)).await
 }
 
-/// Where a task stands, with an estimate of what remains while that can be made.
-async fn stands(shared: &Shared, caller: &Caller, id: TaskId, task: &Task) -> Note {
+/// The update for a task's state, with an estimate of the remaining time if one is available.
+async fn state_update(shared: &Shared, caller: &Caller, id: TaskId, task: &Task) -> Update {
     let seen = Seen::of(task);
-    let told = if task.state.is_final() {
+    let explanation = if task.state.is_final() {
         None
     } else {
-        // It may have ended meanwhile, which the next look shows.
+        // The task may have ended meanwhile; the next poll shows that.
         shared.perform(caller, ExplainTask { task: id }).await.ok()
     };
     let event = TaskEvent {
@@ -276,19 +279,19 @@ async fn stands(shared: &Shared, caller: &Caller, id: TaskId, task: &Task) -> No
         state: task.state,
         stage: task.stage,
         attempt: seen.attempt,
-        summary: told.as_ref().map(|told| told.summary.clone()),
-        starts_in_ms: told.as_ref().and_then(|told| told.starts_in_ms),
-        ends_in_ms: told.as_ref().and_then(|told| told.ends_in_ms),
+        summary: explanation.as_ref().map(|explanation| explanation.summary.clone()),
+        starts_in_ms: explanation.as_ref().and_then(|explanation| explanation.starts_in_ms),
+        ends_in_ms: explanation.as_ref().and_then(|explanation| explanation.ends_in_ms),
         error: task.error.clone(),
     };
-    Note::Stands {
+    Update::State {
         id: name(seen),
         event: Arc::new(event),
         last: task.state.is_final(),
     }
 }
 
-/// The id of an event: the same standing has the same one.
+/// The id of an event. The same attempt, state and stage give the same id.
 fn name(seen: Seen) -> String {
     let stage = seen.stage.map_or("-", |stage| stage.name());
     format!("{}.{}.{stage}", seen.attempt, seen.state.name())
@@ -297,51 +300,51 @@ fn name(seen: Seen) -> String {
 // === impl Subscription ===
 
 impl Subscription {
-    /// Notes what the watcher has from before; `false` when nothing more can follow that.
+    /// Records the client's last event id. Returns `false` if no further event can follow.
     pub(crate) fn resume(&mut self, id: &str) -> bool {
         self.resumed = Some(id.to_owned());
-        let is_had = |note: &Note| matches!(note, Note::Stands { id: of, .. } if of == id);
-        self.notes.is_some() || !self.first.iter().all(is_had)
+        let is_had = |update: &Update| matches!(update, Update::State { id: of, .. } if of == id);
+        self.updates.is_some() || !self.first.iter().all(is_had)
     }
 
-    /// The next note; `None` after the last one.
-    pub(crate) async fn next(&mut self) -> Option<Note> {
+    /// The next update; `None` after the last one.
+    pub(crate) async fn next(&mut self) -> Option<Update> {
         let silence = Instant::now() + self.heartbeat;
         loop {
-            let note = match self.first.pop_front() {
-                Some(note) => note,
-                None => self.coming(silence).await?,
+            let update = match self.first.pop_front() {
+                Some(update) => update,
+                None => self.receive(silence).await?,
             };
-            match &note {
-                Note::Stands { id, last, .. } => {
+            match &update {
+                Update::State { id, last, .. } => {
                     if *last {
-                        self.notes = None;
+                        self.updates = None;
                     }
                     if self.resumed.take().is_some_and(|had| had == *id) {
                         continue;
                     }
                 }
-                Note::Alive => {}
-                Note::Lagged { .. } | Note::Problem(_) | Note::Stopping => self.notes = None,
+                Update::Heartbeat => {}
+                Update::Lagged { .. } | Update::Problem(_) | Update::Stopping => self.updates = None,
             }
-            return Some(note);
+            return Some(update);
         }
     }
 
-    async fn coming(&mut self, silence: Instant) -> Option<Note> {
-        let notes = self.notes.as_mut()?;
+    async fn receive(&mut self, silence: Instant) -> Option<Update> {
+        let updates = self.updates.as_mut()?;
         tokio::select! {
             biased;
-            () = self.stopping.cancelled() => Some(Note::Stopping),
-            note = notes.recv() => match note {
-                Ok(note) => Some(note),
-                Err(broadcast::error::RecvError::Lagged(missed)) => Some(Note::Lagged { missed }),
+            () = self.stopping.cancelled() => Some(Update::Stopping),
+            update = updates.recv() => match update {
+                Ok(update) => Some(update),
+                Err(broadcast::error::RecvError::Lagged(missed)) => Some(Update::Lagged { missed }),
                 Err(broadcast::error::RecvError::Closed) => None,
             },
             () = sleep_until(self.ends.unwrap_or(silence)), if self.ends.is_some() => {
-                Some(Note::Stopping)
+                Some(Update::Stopping)
             }
-            () = sleep_until(silence) => Some(Note::Alive),
+            () = sleep_until(silence) => Some(Update::Heartbeat),
         }
     }
 }

@@ -10,7 +10,7 @@ import { badge, button, dialog, doing, facts, field, folded, heading, link, lint
 import { STAGES, newest } from "./overview.js";
 import { trial } from "./trial.js";
 
-// Circuits whose bytes are read into the page by themselves; larger ones when the reader asks.
+// Circuits up to this k are loaded automatically, larger ones on request.
 const READ_MAX_K = 16;
 const GATES_MAX = 200;
 

@@ -57,7 +57,7 @@ const list = (keys, context, again) => table("API keys", [
   ["Purpose", (key) => key.label, "wide"],
   ["Created", (key) => when(key.created_at)],
   ["Expires", (key) => (key.expires_at ? when(key.expires_at) : "never")],
-  [unseen("Acts"), (key) => !key.revoked_at && button("Revoke", () => ask("Revoke this key?", `${key.id} (${key.label || key.role}) stops working at once. This cannot be undone.`,
+  [unseen("Actions"), (key) => !key.revoked_at && button("Revoke", () => ask("Revoke this key?", `${key.id} (${key.label || key.role}) stops working at once. This cannot be undone.`,
     "Revoke", async () => { await remove(`admin/keys/${key.id}`, context.signal); again(); }), "small", { "aria-label": `Revoke ${key.id}` })],
 ], keys, "No keys.");
 

@@ -7,7 +7,7 @@ import { schemaForm } from "../schema-form.js";
 import { ask, badge, button, choice, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
 import { pluginName } from "./plugins.js";
 
-// How many of its newest tasks are looked at for circuits.
+// How many of the newest tasks are searched for circuits.
 const TASKS = 200;
 
 const circuitsOf = async (plugin, signal) => {

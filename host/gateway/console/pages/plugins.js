@@ -32,19 +32,19 @@ const versions = (plugins) => {
   ], sorted, "No plugins yet: upload one above.");
 };
 
-// Tells at which stage the inspection is, for as long as its task tells.
+// Reports each stage of the inspection, from its task's events.
 const stages = async (plugin, told, signal) => {
   if (plugin.task) await events(`tasks/${plugin.task}/events`, (name, event) => { if (name === "task") told(event); }, signal);
 };
 
-// Waits for the verdict, and tells meanwhile how far the inspection is and for how long it has gone on.
+// Waits for the inspection's result, and meanwhile reports its stage and the elapsed time.
 const inspected = async (plugin, told, signal) => {
   const began = Date.now();
   let now = "waiting for a worker";
   const tell = () => told(`inspection: ${now}, ${span(Date.now() - began)}`);
   const ticking = setInterval(tell, TICK);
   const over = new AbortController();
-  // Whoever may not see the task sees the time alone.
+  // A user who may not see the task sees only the elapsed time.
   stages(plugin, (task) => {
     now = STAGES_NOW[task.stage] ?? now;
     tell();

@@ -11,7 +11,7 @@ const STATES = [["", "any state"], ["queued"], ["running"], ["done"], ["failed"]
 const SPANS = [["", "any time"], ["3600", "last hour"], ["86400", "last day"], ["604800", "last week"]];
 const NAMES = ["state", "plugin", "circuit", "code", "since", "sort"];
 
-// The API's query of what the reader chose.
+// The API query for the user's filter.
 const asked = (query, before) => {
   const since = Number(query.get("since"));
   return {

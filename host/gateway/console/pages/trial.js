@@ -39,7 +39,7 @@ export const trial = (circuit, plugin, context) => {
     JSON.parse(text);
     return text;
   };
-  // The input goes as the text that it is, so that no number in it loses digits.
+  // The input is sent as the original text, so that no number loses digits.
   const ask = async (control, path, more) => doing(control, told, async () => {
     form.clear();
     put(answer);
@@ -48,7 +48,8 @@ export const trial = (circuit, plugin, context) => {
       return await call("POST", path, { text: `{${[...fields, `"input":${input()}`].join(",")}}`, signal: context.signal });
     } catch (problem) {
       const { task, path: place } = problem.body ?? {};
-      // It has failed already: its page says why. With a place it is the form that says it.
+      // The task has already failed, and its page says why. An error with a path is shown in the form
+      // instead.
       if (task && !place) return { id: task };
       if (!isText) form.mark(place);
       throw problem;
@@ -74,5 +75,5 @@ export const trial = (circuit, plugin, context) => {
   return whole;
 };
 
-// The text with line breaks, unless a number in it would change on the way.
+// Indents JSON, unless parsing would change one of its numbers.
 const pretty = (text) => (/\d{16}/.test(text) ? text : JSON.stringify(JSON.parse(text), null, 2));

@@ -74,7 +74,7 @@ const deliveryList = (id, deliveries, context, again, told) => table("Deliveries
   ["Last attempt", (each) => [each.last_attempt_at ? when(each.last_attempt_at) : "–",
     each.last_failure && h("span", { class: "quiet" }, ` ${fault(each.last_failure, each.last_status)}`)]],
   ["Next", (each) => (each.next_attempt_at ? when(each.next_attempt_at) : "–")],
-  [unseen("Acts"), (each) => each.state !== "pending" && mayChange(context) && button("Send again", (event) => doing(event.currentTarget, told, async () => {
+  [unseen("Actions"), (each) => each.state !== "pending" && mayChange(context) && button("Send again", (event) => doing(event.currentTarget, told, async () => {
     await post(`webhooks/${id}/deliveries/${each.task}/replay`, undefined, context.signal);
     await again();
   }), "small", { "aria-label": `Send again the event of ${each.task}` })],

@@ -1,4 +1,4 @@
-//! Messages of gRPC as documents of REST, and documents as messages, by the descriptors of `proto/aureole/v1`.
+//! Converts gRPC messages to REST documents and back, using the descriptors of `proto/aureole/v1`.
 //!
 //! A field has the same name in both. The constants below name the exceptions; a test of the gateway compares every
 //! message with its document.
@@ -21,7 +21,7 @@ use prost_reflect::{
 use serde_json::{Map, Value as Json};
 
 use super::fields;
-use crate::budget::Taken;
+use crate::budget::Reservation;
 
 /// Fields with another name in REST.
 const NAMES: [(&str, &str); 3] = [
@@ -42,7 +42,8 @@ const JSON_TEXTS: [&str; 8] = [
     "shape",
 ];
 
-/// Replies that have the document of REST in one field, and some of its fields beside that.
+/// Replies that wrap the REST document in one field, with some of its fields moved to the top
+/// level.
 const WRAPPED: [(&str, &str); 3] = [
     ("CreateWebhookReply", "webhook"),
     ("PutCircuitReply", "circuit"),
@@ -81,13 +82,13 @@ pub(super) fn has_service(name: &str) -> bool {
     API.get_service_by_name(name).is_some()
 }
 
-/// Reads a message. Its memory counts as taken by the call, where that is given.
+/// Decodes a message, and adds its memory to the call's reservation if one is given.
 pub(super) fn decode(
     kind: MessageDescriptor,
     message: Bytes,
-    taken: Option<&Taken>,
+    reservation: Option<&Reservation>,
 ) -> Result<DynamicMessage, Problem> {
-    fields::check(&kind, &message, taken)?;
+    fields::check(&kind, &message, reservation)?;
     let read = DynamicMessage::decode(kind, message);
     read.map_err(|error| Problem::new(request::MESSAGE, error.to_string()))
 }
@@ -176,7 +177,8 @@ fn one(field: &FieldDescriptor, value: Value) -> Result<Json, Problem> {
             text.into()
         }
         Value::Bool(value) => value.into(),
-        // REST reads one byte. 255 is refused like every number over the highest priority.
+        // REST reads a `u8`. Clamping gives 255, which is refused like any other priority over the
+        // limit.
         Value::U32(level) if field.name() == "priority" => level.min(u8::MAX.into()).into(),
         Value::U32(number) => number.into(),
         Value::U64(number) => number.into(),
@@ -196,7 +198,7 @@ fn object(mut message: DynamicMessage) -> Result<Json, Problem> {
             continue;
         };
         if ["idempotency_key", "wait"].contains(&field.name()) {
-            let detail = "an item of a batch has no idempotency_key and no wait of its own";
+            let detail = "an item of a batch must not have its own idempotency_key or wait";
             return Err(Problem::new(request::BATCH, detail));
         }
         let value = json(&field, value)?;
@@ -209,7 +211,7 @@ fn object(mut message: DynamicMessage) -> Result<Json, Problem> {
     if kind.name() == "Sharing" && object.get("visibility").is_some_and(|it| it != "shared") {
         let tenants = object.remove("with");
         if tenants.is_some_and(|tenants| tenants != Json::Array(Vec::new())) {
-            let detail = "tenants are only named with VISIBILITY_SHARED";
+            let detail = "tenants are allowed only with VISIBILITY_SHARED";
             return Err(Problem::new(json::UNKNOWN_FIELD, detail).at("/tenants"));
         }
     }
@@ -234,13 +236,13 @@ fn enum_name(field: &FieldDescriptor, number: i32) -> Result<String, Problem> {
     })
 }
 
-/// What the names of an enum begin with: `TASK_STATE_`.
+/// The common prefix of an enum's value names, such as `TASK_STATE_`.
 fn prefix(kind: &EnumDescriptor) -> String {
     let none = kind.default_value();
     none.name().trim_end_matches("UNSPECIFIED").to_owned()
 }
 
-/// Puts the place of a problem below a field or an index.
+/// Prefixes a problem's path with a field or an index.
 fn under(step: impl fmt::Display, problem: Problem) -> Problem {
     let path = problem.path().unwrap_or_default().to_owned();
     problem.at(format!("/{step}{path}"))
@@ -264,7 +266,7 @@ pub(super) fn message(kind: &MessageDescriptor, document: Json) -> Result<Dynami
         reply.insert((*whole).to_owned(), document.into());
         document = reply;
     }
-    // The fields of the estimate stand beside the others.
+    // The message has the estimate's fields at the top level.
     if kind.name() == "Explanation"
         && let Some(Json::Object(estimate)) = document.remove("estimate")
     {
@@ -283,7 +285,7 @@ pub(super) fn message(kind: &MessageDescriptor, document: Json) -> Result<Dynami
     Ok(message)
 }
 
-/// A message of some bytes, or of a part of them.
+/// A message with a blob, or a part of one.
 pub(super) fn bytes(
     kind: &MessageDescriptor,
     digest: String,
@@ -361,12 +363,12 @@ fn scalar(field: &FieldDescriptor, json: Json) -> Result<Value, Problem> {
     value.ok_or_else(|| unfit(field))
 }
 
-/// The message and the document do not belong together, which is a fault of the gateway.
+/// The message and the document do not match, which is a bug in the gateway.
 fn unfit(field: &FieldDescriptor) -> Problem {
     internal(field.full_name())
 }
 
 pub(super) fn internal(name: &str) -> Problem {
-    let detail = format!("{name} does not fit the document of REST");
+    let detail = format!("{name} does not match the REST document");
     Problem::new(node::INTERNAL, detail)
 }

@@ -1,7 +1,7 @@
-//! How many fields a message has, counted before it is decoded.
+//! Counts the fields of a message before it is decoded.
 //!
-//! An empty message or text in a list takes two bytes on the wire and some fifty in memory. So a limit on bytes alone
-//! would let a call take a multiple of them.
+//! An empty message or string in a list takes two bytes on the wire and about fifty in memory. With
+//! only a byte limit, a call could use many times that limit in memory.
 
 use aureole_api::{Problem, codes::request, json::VALUES_MAX};
 use prost_reflect::{
@@ -10,15 +10,15 @@ use prost_reflect::{
 };
 
 use crate::{
-    budget::{Taken, Weight},
+    budget::{Reservation, Weight},
     limits::MESSAGE_FIELDS_MAX,
 };
 
-/// Refuses a message with too many fields, and takes the memory for the others from the budget.
+/// Refuses a message with too many fields. Otherwise reserves memory for them.
 pub(super) fn check(
     kind: &MessageDescriptor,
     message: &[u8],
-    taken: Option<&Taken>,
+    reservation: Option<&Reservation>,
 ) -> Result<(), Problem> {
     let (own, all) = count(kind, message);
     let (count, max) = match own > MESSAGE_FIELDS_MAX {
@@ -27,13 +27,13 @@ pub(super) fn check(
     };
     if count <= max {
         let weight = Weight::default().of_json(message).with_fields(all);
-        return taken.map_or(Ok(()), |taken| taken.reach(weight));
+        return reservation.map_or(Ok(()), |reservation| reservation.grow_to(weight));
     }
     let detail = format!("the message has {count} fields; the limit is {max}");
     Err(Problem::new(request::BATCH, detail))
 }
 
-/// The fields of a message, and the same with those of all messages inside it.
+/// The number of a message's own fields, and the total including nested messages.
 fn count(kind: &MessageDescriptor, mut rest: &[u8]) -> (u32, u32) {
     let (mut own, mut inside) = (0, 0);
     while let Ok((number, wire)) = decode_key(&mut rest) {
@@ -62,8 +62,8 @@ mod tests {
     use super::*;
     use crate::grpc::convert;
 
-    /// What a batch of verifications is told that has so many proofs, each with one public input of so many texts.
-    fn told(proofs: usize, texts: usize) -> Result<(), Problem> {
+    /// Checks a batch of `proofs` proofs, each with one public input of `texts` strings.
+    fn check_batch(proofs: usize, texts: usize) -> Result<(), Problem> {
         let within = |number, message: &[u8]| {
             let mut field = Vec::new();
             encode_key(number, WireType::LengthDelimited, &mut field);
@@ -79,12 +79,12 @@ mod tests {
     #[test]
     fn a_message_has_so_many_fields_and_so_many_with_those_inside() {
         let most = MESSAGE_FIELDS_MAX as usize;
-        told(most, 1).unwrap();
-        assert!(told(most + 1, 1).unwrap_err().is(request::BATCH));
+        check_batch(most, 1).unwrap();
+        assert!(check_batch(most + 1, 1).unwrap_err().is(request::BATCH));
         // A proof is a field, and has a map entry, its elements and their texts.
         let texts = VALUES_MAX as usize / 10 - 3;
-        told(10, texts).unwrap();
-        assert!(told(10, texts + 1).unwrap_err().is(request::BATCH));
+        check_batch(10, texts).unwrap();
+        assert!(check_batch(10, texts + 1).unwrap_err().is(request::BATCH));
     }
 
     #[test]

@@ -12,13 +12,13 @@ use tonic_health::pb::{
     health_server::Health,
 };
 
-use super::{Wire, convert, status};
+use super::{HealthService, convert, status};
 use crate::{limits, serve::Streaming};
 
 type Answers = Pin<Box<dyn Stream<Item = Result<HealthCheckResponse, Status>> + Send>>;
 
 #[async_trait]
-impl Health for Wire {
+impl Health for HealthService {
     async fn check(
         &self,
         request: Request<HealthCheckRequest>,
@@ -35,24 +35,24 @@ impl Health for Wire {
     ) -> Result<Response<Answers>, Status> {
         // The protocol has a status for an unknown service, and the stream continues: a later release may have it.
         let known = known(request.get_ref()).is_ok();
-        let place = self.0.hub.places.take_of_health();
-        let place = place.map_err(|problem| status::of(&problem))?;
+        let slot = self.0.hub.slots.take_for_health();
+        let slot = slot.map_err(|problem| status::of(&problem))?;
         let first: Option<i32> = None;
         let ends = Instant::now() + limits::HEALTH_WATCH_MAX;
-        let answers = stream::unfold((self.clone(), first), move |(wire, told)| async move {
+        let answers = stream::unfold((self.clone(), first), move |(service, last_sent)| async move {
             loop {
                 let now = match known {
-                    true => wire.serving().await,
+                    true => service.serving().await,
                     false => HealthCheckResponse {
                         status: ServingStatus::ServiceUnknown.into(),
                     },
                 };
-                if told != Some(now.status) {
-                    let told = Some(now.status);
-                    return Some((Ok(now), (wire, told)));
+                if last_sent != Some(now.status) {
+                    let last_sent = Some(now.status);
+                    return Some((Ok(now), (service, last_sent)));
                 }
                 tokio::select! {
-                    () = wire.0.stopping.cancelled() => return None,
+                    () = service.0.stopping.cancelled() => return None,
                     () = sleep_until(ends) => return None,
                     () = sleep(limits::ESTIMATE_EVERY) => {}
                 }
@@ -60,14 +60,14 @@ impl Health for Wire {
         });
         let answers: Answers = Box::pin(answers);
         let mut response = Response::new(answers);
-        response.extensions_mut().insert(Streaming::new(place));
+        response.extensions_mut().insert(Streaming::new(slot));
         Ok(response)
     }
 }
 
-// === impl Wire ===
+// === impl HealthService ===
 
-impl Wire {
+impl HealthService {
     async fn serving(&self) -> HealthCheckResponse {
         let status = if self.0.platform.health().await.ready {
             ServingStatus::Serving
@@ -84,6 +84,6 @@ fn known(asked: &HealthCheckRequest) -> Result<(), Problem> {
     if asked.service.is_empty() || convert::has_service(&asked.service) {
         return Ok(());
     }
-    let detail = "no such service; the empty name asks for the node";
+    let detail = "no such service; use an empty name to check the node";
     Err(Problem::new(request::SERVICE, detail))
 }

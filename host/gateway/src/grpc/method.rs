@@ -1,7 +1,7 @@
-//! Methods of gRPC that handlers of REST answer.
+//! Serves gRPC methods with the REST handlers.
 //!
 //! ```text
-//! message ▸ the request of REST that means the same ▸ handler ▸ its answer ▸ message, or status
+//! message ▸ equivalent REST request ▸ handler ▸ its answer ▸ message, or status
 //! ```
 //!
 //! The fields that the path names go into the path. `wait`, and every other field of a `GET`, goes into the query.
@@ -46,18 +46,18 @@ pub(super) type Messages = BoxStream<'static, Result<DynamicMessage, Status>>;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ByDescriptor;
 
-/// A method, and the handler of REST that answers it.
+/// A gRPC method and its REST handler.
 struct Rpc {
     descriptor: MethodDescriptor,
     access: Access,
-    /// The method of HTTP.
+    /// The HTTP method.
     method: Method,
     /// The names in the path, in their order.
     path: Vec<&'static str>,
     handler: MethodRouter<Shared>,
 }
 
-/// Has a handler of REST answer a method of gRPC.
+/// Serves a gRPC method with a REST handler.
 pub(crate) fn method(
     name: &'static str,
     access: Access,
@@ -174,7 +174,8 @@ impl Rpc {
         self.ask(&shared, request).await
     }
 
-    /// The request of REST that means the same as an upload: a message with its head, then messages with its bytes.
+    /// The REST request equivalent to an upload, which is a message with `head` and then messages
+    /// with `bytes`.
     async fn component(
         &self,
         extensions: Extensions,
@@ -205,7 +206,7 @@ impl Rpc {
         Ok(request)
     }
 
-    /// The request of REST that means the same as a message.
+    /// The REST request equivalent to a message.
     fn request(&self, extensions: Extensions, message: Bytes) -> Result<Request, Problem> {
         let kind = self.descriptor.input();
         let mut message = convert::decode(kind.clone(), message, extensions.get())?;
@@ -239,7 +240,7 @@ impl Rpc {
                 body.insert(name.to_owned(), convert::json(&field, value)?);
             }
         }
-        // How a plugin is shared is a whole body.
+        // In REST, `sharing` is the whole body.
         let whole = body.remove("sharing");
         fields.body = whole.unwrap_or(Json::Object(body));
         let mut request = self.empty(extensions, fields);
@@ -251,7 +252,7 @@ impl Rpc {
         Ok(request)
     }
 
-    /// A request without a body. It has the caller of the call, and what the call has taken of the memory.
+    /// A request without a body. It keeps the call's caller and memory reservation.
     fn empty(&self, extensions: Extensions, fields: MessageFields) -> Request {
         let mut request = Request::new(Body::empty());
         *request.method_mut() = self.method.clone();
@@ -260,7 +261,7 @@ impl Rpc {
         request
     }
 
-    /// Has the handler answer, and makes messages of its answer.
+    /// Calls the handler and converts its response into messages.
     async fn ask(
         &self,
         shared: &Shared,
@@ -273,7 +274,7 @@ impl Rpc {
         };
         let done = done.await.map(tonic::Response::new);
         done.map_err(|problem| match problem.is(request::IDEMPOTENCY_KEY) {
-            // REST has no place for a header.
+            // In REST the key is a header, so its problem has no path yet.
             true => status::of(&problem.at("/idempotency_key")),
             false => status::of(&problem),
         })
@@ -300,7 +301,8 @@ impl Rpc {
         let mut fields = kind.fields();
         let message = match (fields.next(), fields.next()) {
             (None, _) => DynamicMessage::new(kind.clone()),
-            // A reply of one text has the whole answer: a signed note, or JSON that is verified as it stands.
+            // A reply with a single string field gets the body unchanged: a signed note, or JSON to
+            // verify.
             (Some(text), None) if text.kind() == Kind::String && !text.is_list() => {
                 let whole = String::from_utf8(body.into()).map_err(|_| unfit())?;
                 let mut message = DynamicMessage::new(kind.clone());
@@ -320,7 +322,8 @@ impl Rpc {
         Ok(stream::iter([Ok(message)]).boxed())
     }
 
-    /// Whole bytes in one message, or in parts if the method has a stream. The first part has the digest.
+    /// Sends the bytes in one message, or in parts if the method streams. The first part has the
+    /// digest.
     fn bytes(&self, digest: String, mut bytes: Bytes) -> Messages {
         let kind = self.descriptor.output();
         let part_max = match self.descriptor.is_server_streaming() {
@@ -340,7 +343,7 @@ impl Rpc {
     }
 }
 
-/// The next part of an upload, which has to be of this name.
+/// The next part of an upload, which must be the field `name`.
 async fn part(
     kind: &MessageDescriptor,
     parts: &mut Streaming<Bytes>,
@@ -355,11 +358,11 @@ async fn part(
 }
 
 fn malformed() -> Problem {
-    let detail = "the first message of an upload has its head, and every other one bytes";
+    let detail = "the first message of an upload must have `head`, and all others `bytes`";
     Problem::new(request::MESSAGE, detail)
 }
 
-/// Text as a header. A text that no header can hold is as malformed as an empty one.
+/// Text as a header value. Invalid text becomes an empty value, which the handler then refuses.
 fn header_value(text: &str) -> HeaderValue {
     HeaderValue::from_str(text).unwrap_or(HeaderValue::from_static(""))
 }

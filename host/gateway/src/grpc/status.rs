@@ -83,7 +83,7 @@ fn refused(headers: &HeaderMap) -> Option<Problem> {
     Some(Problem::named(code, message(headers)))
 }
 
-/// Adds a stable code to a status of tonic's own. The gateway's statuses have one already.
+/// Adds a stable code to a status that tonic created. The gateway's statuses have one already.
 pub(crate) fn settle(mut response: Response) -> Response {
     let headers = response.headers();
     let Some(status) = headers.get(GRPC_STATUS) else {
@@ -99,7 +99,7 @@ pub(crate) fn settle(mut response: Response) -> Response {
     response
 }
 
-/// The problem that a status was made of, or the meaning of tonic's own status.
+/// Recovers the problem from one of the gateway's statuses, or translates one of tonic's.
 pub(super) fn read(status: &Status) -> Problem {
     match status.metadata().get(CODE).map(MetadataValue::to_str) {
         Some(Ok(code)) => Problem::named(code, status.message()),

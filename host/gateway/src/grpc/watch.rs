@@ -24,7 +24,7 @@ use crate::{
     limits,
     serve::Streaming,
     shared::Shared,
-    watch::{Note, Subscription},
+    watch::{Update, Subscription},
 };
 
 /// The method's path.
@@ -58,14 +58,14 @@ async fn watch(
         let mut asked = convert::decode(method.input(), request.into_inner(), None)?;
         let task = convert::take_text(&mut asked, "task").unwrap_or_default();
         let task = Segment::of_field("task", task).task()?;
-        let (mut watched, place) = shared.hub.watch(&shared, &caller, task).await?;
+        let (mut watched, slot) = shared.hub.watch(&shared, &caller, task).await?;
         let last = convert::take_text(&mut asked, "last_event_id");
         if let Some(id) = last.filter(|id| id.len() <= limits::EVENT_ID_MAX as usize) {
-            // If the task has ended and the caller knows it, the stream ends at once.
+            // If the client already has the task's last event, the stream ends at once.
             watched.resume(&id);
         }
         let mut response = tonic::Response::new(events(&method, watched));
-        response.extensions_mut().insert(Streaming::new(place));
+        response.extensions_mut().insert(Streaming::new(slot));
         Ok(response)
     };
     watched
@@ -73,15 +73,15 @@ async fn watch(
         .map_err(|problem: Problem| status::of(&problem))
 }
 
-/// Notes as messages. HTTP/2 has its own heartbeat, so the notes without news are left out.
+/// Converts updates to messages. Heartbeats are left out, because HTTP/2 has its own.
 fn events(method: &MethodDescriptor, watched: Subscription) -> Messages {
     let state = Some((method.output(), watched));
     let events = stream::unfold(state, |state| async move {
         let (kind, mut watched) = state?;
         loop {
             let problem = match watched.next().await? {
-                Note::Alive => continue,
-                Note::Stands { id, event, .. } => {
+                Update::Heartbeat => continue,
+                Update::State { id, event, .. } => {
                     let mut document = json!(*event);
                     document["id"] = id.into();
                     match convert::message(&kind, document) {
@@ -89,12 +89,12 @@ fn events(method: &MethodDescriptor, watched: Subscription) -> Messages {
                         Err(problem) => problem,
                     }
                 }
-                Note::Problem(problem) => *problem,
-                Note::Lagged { missed } => {
+                Update::Problem(problem) => *problem,
+                Update::Lagged { missed } => {
                     let detail = format!("{missed} events were not read in time: watch again");
                     Problem::new(codes::node::BUSY, detail)
                 }
-                Note::Stopping => Problem::new(codes::node::STOPPING, "watch again elsewhere"),
+                Update::Stopping => Problem::new(codes::node::STOPPING, "the stream is closing; watch the task again"),
             };
             return Some((Err(status::of(&problem)), None));
         }

@@ -1,4 +1,4 @@
-//! `/me`, `/admin`: who asks, and tenants, keys, usage and the trail.
+//! `/me` and `/admin`: the caller's identity, tenants, keys, usage and the audit trail.
 
 use aureole_api::{
     Problem,
@@ -22,7 +22,7 @@ use crate::{
     Caller,
     answer::{self, Answer},
     body::read_json,
-    extract::{Acts, Asked, Nothing, Segment, idempotency_key},
+    extract::{Acts, StrictQuery, NoParameters, Segment, idempotency_key},
     json,
     shared::Shared,
 };
@@ -34,12 +34,12 @@ pub(super) struct OfTenant {
     tenant: Option<String>,
 }
 
-/// Says who may use a plugin beside its uploader.
+/// Sets which other tenants may use a plugin.
 pub(super) async fn share(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let plugin = segment.plugin()?;
@@ -60,7 +60,7 @@ pub(super) async fn tenant(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let tenant = segment.tenant()?;
@@ -72,7 +72,7 @@ pub(super) async fn put_tenant(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let tenant = segment.tenant()?;
@@ -94,18 +94,18 @@ pub(super) async fn put_tenant(
 pub(super) async fn keys(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(query): Asked<OfTenant>,
+    StrictQuery(query): StrictQuery<OfTenant>,
 ) -> Answer {
     let tenant = query.tenant.map(|tenant| tenant_id(&tenant)).transpose()?;
     Ok(Json(shared.perform(&caller, ListApiKeys { tenant }).await?).into_response())
 }
 
-/// Makes a key: 201 with the key itself, which is kept nowhere. It is shown this once, and again only to
-/// who repeats the request under its Idempotency-Key.
+/// Creates a key: 201 with its secret, which is not stored. The secret is returned again only for a
+/// repeated request with the same Idempotency-Key.
 pub(super) async fn create_key(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let idempotency_key = idempotency_key(request.headers())?;
@@ -116,7 +116,7 @@ pub(super) async fn create_key(
     Ok((StatusCode::CREATED, location, Json(made)).into_response())
 }
 
-/// A fresh key, of which the platform is told the hash.
+/// Generates a key and sends its hash to the platform.
 async fn make_key(
     shared: &Shared,
     caller: &Caller,
@@ -125,8 +125,8 @@ async fn make_key(
 ) -> Result<NewKey, Problem> {
     let tenant = tenant_id(&asked.tenant)?;
     let fresh = ApiKey::fresh().map_err(|error| {
-        tracing::error!(%error, "no randomness for a key");
-        Problem::new(node::INTERNAL, "no randomness for a key")
+        tracing::error!(%error, "could not get random bytes for a key");
+        Problem::new(node::INTERNAL, "could not get random bytes for a key")
     })?;
     let create = CreateApiKey {
         key: fresh.hash(),
@@ -148,7 +148,7 @@ async fn make_key(
 pub(super) async fn audit(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(acts): Asked<Acts>,
+    StrictQuery(acts): StrictQuery<Acts>,
 ) -> Answer {
     let (before, limit) = acts.page()?;
     let acts = shared.perform(&caller, ListActs { before, limit });

@@ -1,4 +1,4 @@
-//! `/tasks:batch`: many submissions in one request, each with its own end.
+//! `/tasks:batch`: many submissions in one request, each with its own result.
 
 use aureole_api::{
     Problem,
@@ -17,17 +17,18 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{Asked, Nothing, batch_key},
+    extract::{StrictQuery, NoParameters, batch_key},
     json, limits,
     shared::Shared,
     submission::submission,
 };
 
-/// Submits each item; what one is refused for stops no other, unless the request itself shows it.
+/// Submits each item. A refused item does not affect the others; a malformed one fails the whole
+/// batch.
 pub(super) async fn submit(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let key = batch_key(request.headers())?;
@@ -37,11 +38,11 @@ pub(super) async fn submit(
     Ok(Json(BatchReport { items }).into_response())
 }
 
-/// What came of each submission, in the order given.
+/// The result of each submission, in the same order.
 ///
 /// # Errors
-/// `request.batch` when there are none, or too many; and what [`submission`] says of an item, with
-/// its place: then none was submitted.
+/// `request.batch` for an empty or oversized batch, or an item's error from [`submission`] with its
+/// index. Nothing is submitted then.
 async fn submit_all(
     shared: &Shared,
     caller: &Caller,
@@ -51,7 +52,7 @@ async fn submit_all(
     check_size(tasks.len(), BATCH_TASKS_MAX, "tasks")?;
     let items = tasks.into_iter().enumerate().map(|(index, asked)| {
         let key = key.map(|key| format!("{key}-{index}"));
-        submission(asked, key).map_err(|problem| placed(problem, index))
+        submission(asked, key).map_err(|problem| with_index(problem, index))
     });
     let items = items.collect::<Result<Vec<_>, _>>()?;
     let items = items.into_iter().enumerate();
@@ -78,13 +79,13 @@ async fn submit_one(
         Err(problem) => BatchItem {
             status: problem.status(),
             task: None,
-            problem: Some(placed(problem, index)),
+            problem: Some(with_index(problem, index)),
         },
     }
 }
 
-/// A problem of an item with its place in the batch.
-fn placed(problem: Problem, index: usize) -> Problem {
+/// Prefixes a problem's path with the item's index in the batch.
+fn with_index(problem: Problem, index: usize) -> Problem {
     let path = problem.path().unwrap_or_default().to_owned();
     problem.at(format!("/tasks/{index}{path}"))
 }

@@ -16,21 +16,21 @@ use crate::{
     Caller,
     answer::{self, Answer, Created},
     body::read_json,
-    extract::{Asked, Nothing, Segment, Wait, idempotency_key},
+    extract::{StrictQuery, NoParameters, Segment, Wait, idempotency_key},
     json,
     shared::Shared,
 };
 
-/// Registers a plugin's circuit and waits for its keys: 201 when it is new, 200 when it was here,
-/// 202 while it is still being prepared, the preparation's problem when it is rejected.
+/// Registers a plugin's circuit and waits for its keys: 201 if it is new, 200 if it existed, 202
+/// while it is still being prepared, or the preparation's problem if it is rejected.
 pub(super) async fn put(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     request: Request,
 ) -> Answer {
     let wait = wait.or(shared.config.wait_default)?;
-    // The circuit's id is computed from what is asked for: the key can only be well formed.
+    // The circuit's id is computed from the request, so the key is only validated.
     idempotency_key(request.headers())?;
     let body = read_json(&shared, request).await?;
     let CircuitRequest { plugin, params } = json::typed(body.value)?;
@@ -57,7 +57,7 @@ pub(super) async fn show(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     headers: HeaderMap,
 ) -> Answer {
     let (circuit, wait) = (segment.circuit()?, wait.or(Duration::ZERO)?);
@@ -69,7 +69,7 @@ pub(super) async fn ir(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let circuit = segment.circuit()?;
@@ -77,12 +77,13 @@ pub(super) async fn ir(
     Ok(answer::blob(blob.await?, &headers))
 }
 
-/// Checks an input: 200 whether it satisfies the circuit or not, for the answer is the report.
+/// Checks an input. The status is 200 whether or not it satisfies the circuit; the report says
+/// which.
 pub(super) async fn check(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let circuit = segment.circuit()?;
@@ -94,7 +95,7 @@ pub(super) async fn check(
         reveal,
     };
     let report = shared.perform(&caller, check).await?;
-    // The report may hold values: no cache on the way keeps it.
+    // The report may contain cell values, so it must not be cached.
     let headers = [(header::CACHE_CONTROL, "no-store")];
     Ok((headers, Json(report)).into_response())
 }

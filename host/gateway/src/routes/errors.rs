@@ -1,8 +1,8 @@
-//! `/errors`: the table of codes; the `type` of a problem leads here.
+//! `/errors`: the table of error codes. A problem's `type` links here.
 
 use crate::{
     answer::Answer,
-    extract::{Asked, Nothing, Segment},
+    extract::{StrictQuery, NoParameters, Segment},
 };
 use aureole_api::{
     Problem,
@@ -11,16 +11,16 @@ use aureole_api::{
 };
 use axum::{Json, response::IntoResponse as _};
 
-pub(super) async fn list(_: Asked<Nothing>) -> Answer {
+pub(super) async fn list(_: StrictQuery<NoParameters>) -> Answer {
     Ok(Json(CodeTable {
         errors: codes::all().collect(),
     })
     .into_response())
 }
 
-pub(super) async fn show(segment: Segment, _: Asked<Nothing>) -> Answer {
+pub(super) async fn show(segment: Segment, _: StrictQuery<NoParameters>) -> Answer {
     match codes::find(segment.text()) {
         Some(code) => Ok(Json(code).into_response()),
-        None => Err(Problem::new(request::ROUTE, "no such code; GET /api/v1/errors").into()),
+        None => Err(Problem::new(request::ROUTE, "no such error code; GET /api/v1/errors lists all").into()),
     }
 }

@@ -15,33 +15,33 @@ use futures::{Stream, stream};
 use crate::{
     Caller,
     answer::Answer,
-    extract::{Asked, Nothing, Segment},
+    extract::{StrictQuery, NoParameters, Segment},
     limits,
     serve::Streaming,
     shared::Shared,
-    watch::{Note, Subscription},
+    watch::{Update, Subscription},
 };
 
-/// The header of a reader that comes back.
+/// The header that a reconnecting client sends.
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Asks proxies to pass every event on at once.
 const ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 
-/// Streams where a task stands until it has ended.
+/// Streams a task's state until it has ended.
 pub(super) async fn watch(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let task = segment.task()?;
-    let (mut watched, place) = shared.hub.watch(&shared, &caller, task).await?;
+    let (mut watched, slot) = shared.hub.watch(&shared, &caller, task).await?;
     if let Some(id) = last_event_id(&headers)
         && !watched.resume(id)
     {
-        // The task has ended and the reader knows: 204 tells it not to come again.
+        // The client already has the task's last event. 204 tells it not to reconnect.
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
     let mut response = Response::new(Body::from_stream(events(watched)));
@@ -53,11 +53,11 @@ pub(super) async fn watch(
         (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
         (ACCEL_BUFFERING, HeaderValue::from_static("no")),
     ]);
-    response.extensions_mut().insert(Streaming::new(place));
+    response.extensions_mut().insert(Streaming::new(slot));
     Ok(response.into_response())
 }
 
-/// What the reader has; one that is none of ours means that it has nothing.
+/// The id of the client's last event. An invalid id is treated as absent.
 fn last_event_id(headers: &HeaderMap) -> Option<&str> {
     let id = headers.get(LAST_EVENT_ID)?.to_str().ok()?;
     (id.len() <= limits::EVENT_ID_MAX as usize).then_some(id)
@@ -65,24 +65,24 @@ fn last_event_id(headers: &HeaderMap) -> Option<&str> {
 
 fn events(watched: Subscription) -> impl Stream<Item = Result<Bytes, Infallible>> + Send {
     stream::unfold(watched, |mut watched| async move {
-        let note = watched.next().await?;
-        Some((Ok(written(&note)), watched))
+        let update = watched.next().await?;
+        Some((Ok(written(&update)), watched))
     })
 }
 
 /// One event as it goes over the wire. JSON has no line breaks, so each is one line of data.
-fn written(note: &Note) -> Bytes {
+fn written(update: &Update) -> Bytes {
     let mut text = String::new();
-    let _infallible = match note {
-        Note::Stands { id, event, .. } => {
+    let _infallible = match update {
+        Update::State { id, event, .. } => {
             write!(text, "id: {id}\nevent: task\ndata: {}\n\n", json(event))
         }
-        Note::Alive => write!(text, ": alive\n\n"),
-        Note::Lagged { missed } => {
+        Update::Heartbeat => write!(text, ": alive\n\n"),
+        Update::Lagged { missed } => {
             write!(text, "event: lagged\ndata: {{\"missed\":{missed}}}\n\n")
         }
-        Note::Problem(problem) => write!(text, "event: problem\ndata: {}\n\n", of(problem)),
-        Note::Stopping => write!(text, "event: stopping\ndata: {{}}\n\n"),
+        Update::Problem(problem) => write!(text, "event: problem\ndata: {}\n\n", of(problem)),
+        Update::Stopping => write!(text, "event: stopping\ndata: {{}}\n\n"),
     };
     text.into()
 }

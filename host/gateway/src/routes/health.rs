@@ -10,12 +10,12 @@ use axum::{
 
 use crate::shared::Shared;
 
-/// The process answers: always 200.
+/// Liveness: always 200.
 pub(super) async fn live() -> Response {
     Json(Live { live: true }).into_response()
 }
 
-/// The node takes work: 200, or 503 with what is missing.
+/// Readiness: 200, or 503 with the failed checks.
 pub(super) async fn ready(State(shared): State<Shared>) -> Response {
     let health = shared.platform.health().await;
     let status = if health.ready {

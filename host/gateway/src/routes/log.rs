@@ -1,5 +1,4 @@
-//! `/log` and receipts: the log of accepted proofs, laid out as C2SP tlog-tiles has it below
-//! `/api/v1/log`.
+//! Receipts, and the log of proofs below `/api/v1/log` in the layout of C2SP tlog-tiles.
 
 use aureole_api::{Problem, codes::request};
 use aureole_verbs::{GetReceipt, ReadLog};
@@ -14,11 +13,11 @@ use serde::Deserialize;
 use crate::{
     Caller,
     answer::{self, Answer},
-    extract::{Asked, Nothing, Segment},
+    extract::{StrictQuery, NoParameters, Segment},
     shared::Shared,
 };
 
-/// A tile of a path never changes.
+/// The tile at a path never changes.
 const FOR_EVER: HeaderValue = HeaderValue::from_static("private, max-age=31536000, immutable");
 
 /// A query for an inclusion proof.
@@ -41,11 +40,11 @@ pub(super) async fn receipt(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
 ) -> Answer {
     let task = segment.task()?;
     let receipt = shared.perform(&caller, GetReceipt { task }).await?;
-    // It has the salt: no cache on the way keeps it.
+    // The receipt contains the salt, so it must not be cached.
     let headers = [(header::CACHE_CONTROL, "no-store")];
     Ok((headers, Json(receipt)).into_response())
 }
@@ -54,17 +53,17 @@ pub(super) async fn receipt(
 pub(super) async fn checkpoint(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     text(&shared, &caller, ReadLog::Checkpoint, &headers).await
 }
 
-/// The key that verifies checkpoints, as signed notes write it.
+/// The key that verifies checkpoints, in the format of signed notes.
 pub(super) async fn key(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     text(&shared, &caller, ReadLog::Key, &headers).await
@@ -83,7 +82,7 @@ pub(super) async fn tile(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let read = ReadLog::Tile(format!("tile/{}", segment.text()));
@@ -98,7 +97,7 @@ pub(super) async fn tile(
 pub(super) async fn inclusion(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(asked): Asked<Inclusion>,
+    StrictQuery(asked): StrictQuery<Inclusion>,
     headers: HeaderMap,
 ) -> Answer {
     let read = ReadLog::Inclusion {
@@ -111,7 +110,7 @@ pub(super) async fn inclusion(
 pub(super) async fn consistency(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(asked): Asked<Consistency>,
+    StrictQuery(asked): StrictQuery<Consistency>,
     headers: HeaderMap,
 ) -> Answer {
     let read = ReadLog::Consistency {
@@ -132,5 +131,5 @@ async fn proof(shared: &Shared, caller: &Caller, read: ReadLog, headers: &Header
 fn number(name: &str, text: &str) -> Result<u64, Problem> {
     let plain = text.bytes().all(|byte| byte.is_ascii_digit());
     let number = text.parse().ok().filter(|_| plain);
-    number.ok_or_else(|| Problem::new(request::QUERY, format!("{name} is a number from 0")))
+    number.ok_or_else(|| Problem::new(request::QUERY, format!("{name} must be a non-negative integer")))
 }

@@ -10,14 +10,14 @@ use serde::Serialize;
 use crate::{
     Caller, Platform,
     answer::Answer,
-    extract::{Asked, Nothing, Segment},
+    extract::{StrictQuery, NoParameters, Segment},
     shared::Shared,
 };
 
 /// Performs a verb without arguments.
 pub(super) fn all<V>(
     verb: V,
-) -> impl Fn(State<Shared>, Caller, Asked<Nothing>) -> BoxFuture<'static, Answer> + Clone + Send + Sync
+) -> impl Fn(State<Shared>, Caller, StrictQuery<NoParameters>) -> BoxFuture<'static, Answer> + Clone + Send + Sync
 where
     V: Verb<Answer: Serialize>,
     dyn Platform: Perform<V>,
@@ -31,7 +31,7 @@ where
 /// Performs a verb about the thing that the path names.
 pub(super) fn one<V>(
     verb: fn(&Segment) -> Result<V, Problem>,
-) -> impl Fn(State<Shared>, Caller, Segment, Asked<Nothing>) -> BoxFuture<'static, Answer>
+) -> impl Fn(State<Shared>, Caller, Segment, StrictQuery<NoParameters>) -> BoxFuture<'static, Answer>
 + Clone
 + Send
 + Sync

@@ -19,25 +19,25 @@ use crate::{
     Caller,
     answer::{self, Answer, Created},
     body::read_component,
-    extract::{Asked, Nothing, Segment, Versioned, Wait, idempotency_key},
+    extract::{StrictQuery, NoParameters, Segment, Versioned, Wait, idempotency_key},
     shared::Shared,
 };
 
-/// Uploads a component and waits for its inspection: 201 when it is new, 200 when it was here,
-/// 202 while it is still being inspected, the inspection's problem when it is rejected.
+/// Uploads a component and waits for its inspection: 201 if it is new, 200 if it existed, 202 while
+/// it is still being inspected, or the inspection's problem if it is rejected.
 pub(super) async fn put(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     request: Request,
 ) -> Answer {
     let wait = wait.or(shared.config.wait_default)?;
-    // A component's digest is its identity: the key can only be well formed.
+    // The digest identifies a component, so the key is only validated.
     idempotency_key(request.headers())?;
-    let (upload, taken) = read_component(&shared, request).await?;
+    let (upload, reservation) = read_component(&shared, request).await?;
     let (plugin, new) = shared.perform(&caller, upload).await?;
-    // The platform has the component. The wait for its inspection keeps no memory from other requests.
-    taken.give_back();
+    // The platform has the component, so release its memory before waiting for the inspection.
+    reservation.release();
     let plugin = shared.inspected(&caller, plugin, wait).await?;
     let status = match plugin.state {
         PluginState::Inspecting => StatusCode::ACCEPTED,
@@ -52,7 +52,7 @@ pub(super) async fn put(
     Ok((status, location, Extension(Created(new)), Json(plugin)).into_response())
 }
 
-/// A rejection that names no reason is a fault of ours.
+/// A rejection without a reason is an internal error.
 pub(super) fn rejected(problem: Option<Problem>) -> Problem {
     problem.unwrap_or_else(|| Problem::new(node::INTERNAL, "rejected without a reason"))
 }
@@ -61,7 +61,7 @@ pub(super) async fn show(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     headers: HeaderMap,
 ) -> Answer {
     find(&shared, &caller, segment.plugin()?, &wait, &headers).await
@@ -71,7 +71,7 @@ pub(super) async fn show_version(
     State(shared): State<Shared>,
     caller: Caller,
     Versioned(plugin): Versioned,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     headers: HeaderMap,
 ) -> Answer {
     find(&shared, &caller, plugin, &wait, &headers).await
@@ -93,7 +93,7 @@ pub(super) async fn retire(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let plugin = segment.plugin()?;
@@ -108,7 +108,7 @@ pub(super) async fn retire_version(
     State(shared): State<Shared>,
     caller: Caller,
     Versioned(plugin): Versioned,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     retire_exactly(&shared, &caller, plugin, &headers).await

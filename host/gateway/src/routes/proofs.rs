@@ -1,4 +1,4 @@
-//! `/proofs/verify`: whether a proof verifies, or each of many.
+//! `/proofs/verify`: verifies one proof or a batch.
 
 use std::collections::BTreeMap;
 
@@ -20,16 +20,16 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{Asked, Nothing},
+    extract::{StrictQuery, NoParameters},
     json,
     shared::Shared,
 };
 
-/// A proof that does not verify is an answer (`valid: false`); text that is no proof is refused.
+/// An invalid proof gives 200 with `valid: false`; a malformed one gives an error.
 pub(super) async fn verify(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let body = read_json(&shared, request).await?;
@@ -41,7 +41,7 @@ pub(super) async fn verify(
 pub(super) async fn verify_batch(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let body = read_json(&shared, request).await?;
@@ -55,10 +55,10 @@ pub(super) async fn verify_batch(
 fn parse_batch(asked: &VerifyBatchRequest) -> Result<VerifyProofs, Problem> {
     check_size(asked.proofs.len(), BATCH_PROOFS_MAX, "proofs")?;
     let claims = asked.proofs.iter().enumerate().map(|(index, claim)| {
-        let place = format!("/proofs/{index}");
+        let pointer = format!("/proofs/{index}");
         Ok(Claim {
-            public_inputs: elements(&claim.public_inputs, &place)?,
-            proof: decoded(&claim.proof, &place)?,
+            public_inputs: elements(&claim.public_inputs, &pointer)?,
+            proof: decoded(&claim.proof, &pointer)?,
         })
     });
     Ok(VerifyProofs {
@@ -67,7 +67,7 @@ fn parse_batch(asked: &VerifyBatchRequest) -> Result<VerifyProofs, Problem> {
     })
 }
 
-/// Refuses an empty batch, and one of too many.
+/// Refuses an empty or oversized batch.
 pub(super) fn check_size(count: usize, max: u32, what: &str) -> Result<(), Problem> {
     if (1..=max as usize).contains(&count) {
         return Ok(());
@@ -92,14 +92,14 @@ fn circuit(text: &str) -> Result<CircuitId, Problem> {
     text.parse().map_err(malformed)
 }
 
-fn decoded(proof: &str, place: &str) -> Result<Vec<u8>, Problem> {
+fn decoded(proof: &str, pointer: &str) -> Result<Vec<u8>, Problem> {
     BASE64_STANDARD.decode(proof).map_err(|error| {
         let detail = format!("{error}: expected standard base64 with padding");
-        Problem::new(proof::ENCODING, detail).at(format!("{place}/proof"))
+        Problem::new(proof::ENCODING, detail).at(format!("{pointer}/proof"))
     })
 }
 
-fn elements(given: &PublicInputs, place: &str) -> Result<BTreeMap<String, Vec<[u8; 32]>>, Problem> {
+fn elements(given: &PublicInputs, pointer: &str) -> Result<BTreeMap<String, Vec<[u8; 32]>>, Problem> {
     let each = given.iter().map(|(name, elements)| {
         let texts = elements.texts().iter().enumerate();
         let parsed = texts.map(|(index, text)| {
@@ -107,7 +107,7 @@ fn elements(given: &PublicInputs, place: &str) -> Result<BTreeMap<String, Vec<[u
                 let detail = "expected 0x and 64 lower-case hex digits";
                 let name = name.replace('~', "~0").replace('/', "~1");
                 Problem::new(proof::PUBLIC_INPUTS_ENCODING, detail)
-                    .at(format!("{place}/public_inputs/{name}/{index}"))
+                    .at(format!("{pointer}/public_inputs/{name}/{index}"))
             })
         });
         Ok((name.clone(), parsed.collect::<Result<_, Problem>>()?))
@@ -115,7 +115,7 @@ fn elements(given: &PublicInputs, place: &str) -> Result<BTreeMap<String, Vec<[u
     each.collect()
 }
 
-/// One element has one form: an upper-case digit or a missing zero would be a second one.
+/// Accepts only the canonical form: lower-case digits, with all leading zeros.
 fn element(text: &str) -> Option<[u8; 32]> {
     let digits = text.strip_prefix("0x")?;
     if digits.bytes().any(|b| b.is_ascii_uppercase()) {

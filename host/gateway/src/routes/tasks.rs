@@ -20,8 +20,8 @@ use crate::{
     Caller,
     answer::{self, Answer},
     body::{JsonBody, read_json},
-    budget::Taken,
-    extract::{Asked, Nothing, Page, Segment, Wait, idempotency_key},
+    budget::Reservation,
+    extract::{StrictQuery, NoParameters, Page, Segment, Wait, idempotency_key},
     json,
     shared::Shared,
     submission::{fresh_id, submission, submit_and_wait},
@@ -31,15 +31,15 @@ use crate::{
 pub(super) async fn submit(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     request: Request,
 ) -> Answer {
     let wait = wait.or(Duration::ZERO)?;
     let idempotency_key = idempotency_key(request.headers())?;
-    let JsonBody { value, taken } = read_json(&shared, request).await?;
+    let JsonBody { value, reservation } = read_json(&shared, request).await?;
     let asked: TaskRequest = json::typed(value)?;
     let submission = submission(asked, idempotency_key)?;
-    finish(&shared, &caller, submission, wait, &taken).await
+    finish(&shared, &caller, submission, wait, &reservation).await
 }
 
 /// Submits the body as the input of a plugin's default circuit, and waits for the proof.
@@ -47,13 +47,13 @@ pub(super) async fn submit_to(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     request: Request,
 ) -> Answer {
     let wait = wait.or(shared.config.wait_default)?;
     let plugin = segment.plugin()?;
     let idempotency_key = idempotency_key(request.headers())?;
-    let JsonBody { value, taken } = read_json(&shared, request).await?;
+    let JsonBody { value, reservation } = read_json(&shared, request).await?;
     let submission = SubmitTask {
         task: fresh_id(TaskId::from_bytes)?,
         target: Target::Plugin {
@@ -65,20 +65,20 @@ pub(super) async fn submit_to(
         deadline: None,
         idempotency_key,
     };
-    finish(&shared, &caller, submission, wait, &taken).await
+    finish(&shared, &caller, submission, wait, &reservation).await
 }
 
-/// Submits, waits as asked, and answers: 202 while it goes on, 200 when it ended, and the task's own problem when
-/// it failed while it was waited for. Without a wait the answer is the same on an idle node and on a busy one:
-/// what the plugin says of the input stands in the task.
+/// Submits and waits. Returns 202 while the task runs, 200 if it ended, or its problem if it failed
+/// during the wait. Without a wait, even a failed task gives 202, so that the status does not
+/// depend on the node's load. The plugin's error is then in the task.
 async fn finish(
     shared: &Shared,
     caller: &Caller,
     submission: SubmitTask,
     wait: Duration,
-    taken: &Taken,
+    reservation: &Reservation,
 ) -> Answer {
-    let task = submit_and_wait(shared, caller, submission, wait, taken).await?;
+    let task = submit_and_wait(shared, caller, submission, wait, reservation).await?;
     let status = match task.state {
         TaskState::Queued | TaskState::Running => StatusCode::ACCEPTED,
         TaskState::Failed if wait.is_zero() => StatusCode::ACCEPTED,
@@ -97,7 +97,7 @@ fn failed(task: Task) -> Problem {
 pub(super) async fn list(
     State(shared): State<Shared>,
     caller: Caller,
-    Asked(page): Asked<Page>,
+    StrictQuery(page): StrictQuery<Page>,
 ) -> Answer {
     Ok(Json(shared.perform(&caller, page.filter()?).await?).into_response())
 }
@@ -106,7 +106,7 @@ pub(super) async fn show(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    Asked(wait): Asked<Wait>,
+    StrictQuery(wait): StrictQuery<Wait>,
     headers: HeaderMap,
 ) -> Answer {
     let (task, wait) = (segment.task()?, wait.or(Duration::ZERO)?);
@@ -118,7 +118,7 @@ pub(super) async fn cancel(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let task = segment.task()?;
@@ -132,7 +132,7 @@ pub(super) async fn proof(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let task = segment.task()?;

@@ -14,7 +14,7 @@ use crate::{
     Caller,
     answer::{self, Answer},
     body::read_json,
-    extract::{Asked, Nothing, Segment},
+    extract::{StrictQuery, NoParameters, Segment},
     json,
     shared::Shared,
 };
@@ -23,7 +23,7 @@ pub(super) async fn show(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     headers: HeaderMap,
 ) -> Answer {
     let name = segment.text().to_owned();
@@ -31,12 +31,12 @@ pub(super) async fn show(
     answer::document(&key.await?, &headers)
 }
 
-/// Publishes a circuit's key under a name, or rotates to it; the same again changes nothing.
+/// Publishes a circuit's key under a name, or rotates to it. Repeating the request changes nothing.
 pub(super) async fn publish(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let headers = request.headers().clone();
@@ -56,12 +56,12 @@ pub(super) async fn publish(
     Ok(Json(shared.perform(&caller, publish).await?).into_response())
 }
 
-/// Revokes a circuit's key; revoking twice is no error, and the first reason stays.
+/// Revokes a circuit's key. Revoking it again is allowed and keeps the first reason.
 pub(super) async fn revoke(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let circuit = segment.circuit()?;

@@ -1,4 +1,4 @@
-//! `/webhooks`: who is told of the ends of tasks, and what came of telling them.
+//! `/webhooks`: create, delete, replace the secret, replay a delivery.
 
 use aureole_api::{
     Problem, codes,
@@ -19,17 +19,17 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{Asked, Event, Nothing, Segment, idempotency_key},
+    extract::{StrictQuery, Event, NoParameters, Segment, idempotency_key},
     json,
     shared::Shared,
     submission::fresh_id,
 };
 
-/// Makes a webhook; the answer holds its secret and is not to be kept on the way.
+/// Creates a webhook. The response contains its secret and must not be cached.
 pub(super) async fn create(
     State(shared): State<Shared>,
     caller: Caller,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
     request: Request,
 ) -> Answer {
     let idempotency_key = idempotency_key(request.headers())?;
@@ -43,12 +43,12 @@ pub(super) async fn create(
     Ok((StatusCode::CREATED, headers, Json(webhook)).into_response())
 }
 
-/// Makes a new secret; the answer holds it and is not to be kept on the way.
+/// Replaces the secret. The response contains it and must not be cached.
 pub(super) async fn rotate_secret(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
 ) -> Answer {
     let webhook = segment.webhook()?;
     let webhook = shared.perform(&caller, RotateWebhookSecret { webhook });
@@ -56,7 +56,7 @@ pub(super) async fn rotate_secret(
     Ok((headers, Json(webhook.await?)).into_response())
 }
 
-/// Checks what a request asks for. Every event is meant unless some are named.
+/// Validates the request. Without `events`, the webhook gets all events.
 fn new_webhook(
     asked: WebhookRequest,
     idempotency_key: Option<String>,
@@ -80,19 +80,19 @@ pub(super) async fn delete(
     State(shared): State<Shared>,
     caller: Caller,
     segment: Segment,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
 ) -> Answer {
     let webhook = segment.webhook()?;
     shared.perform(&caller, DeleteWebhook { webhook }).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }
 
-/// Delivers the end of a task again: 202, it is on its way.
+/// Sends a task's event again; 202 means that the delivery is scheduled.
 pub(super) async fn replay(
     State(shared): State<Shared>,
     caller: Caller,
     Event { webhook, task }: Event,
-    _: Asked<Nothing>,
+    _: StrictQuery<NoParameters>,
 ) -> Answer {
     let delivery = shared.perform(&caller, ReplayDelivery { webhook, task });
     Ok((StatusCode::ACCEPTED, Json(delivery.await?)).into_response())

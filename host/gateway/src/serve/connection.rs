@@ -1,11 +1,12 @@
-//! One connection: HTTP/1.1 or HTTP/2 in clear, with deadlines for everything a peer can drag out.
+//! One connection: HTTP/1.1 or cleartext HTTP/2, with a deadline for everything that a peer can
+//! delay.
 //!
-//! hyper's own header timeout covers HTTP/1 once the protocol is known. It covers neither a peer
-//! that sends nothing, nor an HTTP/2 peer that opens no stream, nor one that does not read its
-//! answer. Those are met here: a connection must have its first request within [`Config::head_timeout`].
-//! After that it is ended when it has had no request in work for [`Config::idle_timeout`], and dropped when
-//! that takes longer than [`Config::flush_time_max`]. So is one whose peer sends frames that are no request,
-//! however many.
+//! hyper's own header timeout covers HTTP/1 once the protocol is known. It misses a peer that sends
+//! nothing, opens no HTTP/2 stream, or does not read its response. This module covers those cases.
+//! The first request must arrive within [`Config::head_timeout`]. After that, the connection is
+//! closed when it has had no active request for [`Config::idle_timeout`], and dropped if closing
+//! takes longer than [`Config::flush_time_max`]. Frames that are not requests do not reset these
+//! timers.
 
 use std::{convert::Infallible, net::IpAddr, pin::pin, time::Duration};
 
@@ -20,13 +21,13 @@ use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 
 use super::{
-    linger::{Lent, linger},
+    linger::{RecoverableStream, linger},
     slots::Slot,
     stream::{Streaming, hold},
 };
 use crate::{Config, client_address::Peer, limits};
 
-/// What connections have in common.
+/// The state shared by all connections.
 #[derive(Clone, Debug)]
 pub(super) struct Connections {
     builder: auto::Builder<TokioExecutor>,
@@ -45,20 +46,20 @@ struct Activity(watch::Sender<Requests>);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Requests {
-    in_work: u32,
-    /// Whether there has been any.
+    active: u32,
+    /// Whether the connection has had a request.
     begun: bool,
 }
 
-/// Counts one request as long as it lives.
+/// Counts one request as active until it is dropped.
 #[derive(Debug)]
-struct InWork(Activity);
+struct ActiveRequest(Activity);
 
-/// How a connection came to its end.
+/// How a connection ended.
 enum Ended {
     /// hyper or the peer ended it.
     Itself,
-    /// Its time was over.
+    /// The gateway dropped it at a deadline.
     Dropped,
 }
 
@@ -70,14 +71,14 @@ impl Connections {
         builder
             .http1()
             .timer(TokioTimer::new())
-            // It runs between two requests too.
+            // This timeout also runs between two requests.
             .header_read_timeout(config.idle_timeout)
             .max_buf_size(limits::HEAD_MAX as usize)
             .max_headers(limits::HEADERS_MAX as usize);
         builder
             .http2()
             .timer(TokioTimer::new())
-            // A peer that is gone without a word is found out although nothing is sent to it.
+            // Pings detect a vanished peer even when there is no other traffic.
             .keep_alive_interval(config.heartbeat)
             .keep_alive_timeout(config.stream_stall_max)
             .max_concurrent_streams(limits::STREAMS_MAX)
@@ -103,7 +104,7 @@ impl Connections {
         self.dropping.cancel();
     }
 
-    /// Serves one connection to its end; the slot is free again after it.
+    /// Serves one connection until it ends, then frees its slot.
     pub(super) fn run(
         &self,
         stream: TcpStream,
@@ -118,14 +119,14 @@ impl Connections {
     }
 
     async fn serve(self, stream: TcpStream, peer: IpAddr) {
-        // Answers are small and whole: waiting to fill a segment only delays them.
+        // Responses are small and written at once, so Nagle's algorithm would only delay them.
         if let Err(error) = stream.set_nodelay(true) {
             tracing::debug!(%error, "the connection went away at once");
             return;
         }
-        let (lent, claim) = Lent::new(stream);
-        let ended = self.drive(lent, peer).await;
-        if let (Ended::Itself, Some(stream)) = (ended, claim.take_back()) {
+        let (recoverable, handle) = RecoverableStream::new(stream);
+        let ended = self.drive(recoverable, peer).await;
+        if let (Ended::Itself, Some(stream)) = (ended, handle.take_back()) {
             tokio::select! {
                 () = self.dropping.cancelled() => {}
                 () = linger(stream) => {}
@@ -133,18 +134,18 @@ impl Connections {
         }
     }
 
-    async fn drive(&self, stream: Lent, peer: IpAddr) -> Ended {
+    async fn drive(&self, stream: RecoverableStream, peer: IpAddr) -> Ended {
         let activity = Activity(watch::Sender::new(Requests::default()));
         let (router, stall_max) = (self.router.clone(), self.stall_max);
         let service = service_fn({
             let activity = activity.clone();
             move |mut request: Request<Incoming>| {
                 request.extensions_mut().insert(Peer(peer));
-                let (router, in_work) = (router.clone(), activity.begin());
+                let (router, active) = (router.clone(), activity.begin());
                 async move {
                     let Ok(mut response) = router.oneshot(request.map(Body::new)).await;
                     if let Some(streaming) = response.extensions_mut().remove::<Streaming>() {
-                        let held = (in_work, streaming);
+                        let held = (active, streaming);
                         response = response.map(|body| hold(body, held, stall_max));
                     }
                     Ok::<_, Infallible>(response)
@@ -168,8 +169,8 @@ impl Connections {
                     return Ended::Itself;
                 }
                 () = self.stopping.cancelled(), if !ending => {}
-                // A peer whose frames never end uses up what a task may do at a time, and a timer that
-                // took its turn with them would never see the deadline.
+                // An endless stream of frames uses up tokio's cooperative budget. Without
+                // `unconstrained`, the timer would then never fire.
                 () = unconstrained(activity.idle_for(self.head_max, patience)) => {
                     if ending {
                         return Ended::Dropped;
@@ -185,23 +186,22 @@ impl Connections {
 // === impl Activity ===
 
 impl Activity {
-    fn begin(&self) -> InWork {
+    fn begin(&self) -> ActiveRequest {
         self.0.send_modify(|requests| {
-            requests.in_work = requests.in_work.saturating_add(1);
+            requests.active = requests.active.saturating_add(1);
             requests.begun = true;
         });
-        InWork(self.clone())
+        ActiveRequest(self.clone())
     }
 
-    /// Resolves when no request was in work for so long without a break: `first` while there has been none,
-    /// `limit` after that.
+    /// Resolves after a continuous idle period: `first` before the first request, `limit` after it.
     async fn idle_for(&self, first: Duration, limit: Duration) {
         let mut requests = self.0.subscribe();
         loop {
-            let Requests { in_work, begun } = *requests.borrow_and_update();
+            let Requests { active, begun } = *requests.borrow_and_update();
             let limit = if begun { limit } else { first };
             // `self` holds a sender, so waiting for a change cannot fail.
-            if in_work > 0 {
+            if active > 0 {
                 let _open = requests.changed().await;
             } else if timeout(limit, requests.changed()).await.is_err() {
                 return;
@@ -210,9 +210,9 @@ impl Activity {
     }
 }
 
-impl Drop for InWork {
+impl Drop for ActiveRequest {
     fn drop(&mut self) {
         let Self(Activity(requests)) = self;
-        requests.send_modify(|requests| requests.in_work = requests.in_work.saturating_sub(1));
+        requests.send_modify(|requests| requests.active = requests.active.saturating_sub(1));
     }
 }

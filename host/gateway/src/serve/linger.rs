@@ -1,8 +1,8 @@
-//! Closing so that the peer can read its answer.
+//! Lingering close, so that the peer can read its response.
 //!
-//! A peer that is refused early may still be sending. Closing with its bytes unread resets the
-//! connection, and a reset throws away the answer that the peer has not read yet: it would see a
-//! broken pipe instead of the reason. So the last bytes are read and dropped for a moment.
+//! A peer that is refused early may still be sending. Closing with unread bytes resets the
+//! connection, and the reset discards the response: the peer sees a broken pipe instead of the
+//! reason. So the gateway reads and discards the remaining bytes for a moment.
 
 use std::{
     io,
@@ -18,10 +18,10 @@ use tokio::{
     time::timeout,
 };
 
-/// How long a peer that was answered is listened to.
+/// How long to keep reading after the response.
 const LINGER: Duration = Duration::from_secs(1);
 
-/// Ends our half, then reads until the peer ends its own, or [`LINGER`] has passed.
+/// Shuts down the write half, then reads until the peer closes or [`LINGER`] has passed.
 pub(super) async fn linger(mut stream: TcpStream) {
     let read_out = async {
         stream.shutdown().await?;
@@ -32,29 +32,29 @@ pub(super) async fn linger(mut stream: TcpStream) {
     let _peer_may_be_gone = timeout(LINGER, read_out).await;
 }
 
-/// A stream that can be taken back when whoever used it has dropped it.
+/// A stream that can be recovered after hyper has dropped it.
 #[derive(Debug)]
-pub(super) struct Lent(Arc<Mutex<TcpStream>>);
+pub(super) struct RecoverableStream(Arc<Mutex<TcpStream>>);
 
-/// The way to take a [`Lent`] stream back.
+/// The handle that recovers a [`RecoverableStream`] stream.
 #[derive(Debug)]
-pub(super) struct Claim(Arc<Mutex<TcpStream>>);
+pub(super) struct StreamHandle(Arc<Mutex<TcpStream>>);
 
-// === impl Lent ===
+// === impl RecoverableStream ===
 
-impl Lent {
-    pub(super) fn new(stream: TcpStream) -> (Self, Claim) {
+impl RecoverableStream {
+    pub(super) fn new(stream: TcpStream) -> (Self, StreamHandle) {
         let shared = Arc::new(Mutex::new(stream));
-        (Self(Arc::clone(&shared)), Claim(shared))
+        (Self(Arc::clone(&shared)), StreamHandle(shared))
     }
 
-    /// Never waits: the other half locks only after this one is gone.
+    /// Never blocks: the [`StreamHandle`] uses the stream only after this is dropped.
     fn lock(&self) -> MutexGuard<'_, TcpStream> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl AsyncRead for Lent {
+impl AsyncRead for RecoverableStream {
     fn poll_read(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -64,7 +64,7 @@ impl AsyncRead for Lent {
     }
 }
 
-impl AsyncWrite for Lent {
+impl AsyncWrite for RecoverableStream {
     fn poll_write(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -94,10 +94,10 @@ impl AsyncWrite for Lent {
     }
 }
 
-// === impl Claim ===
+// === impl StreamHandle ===
 
-impl Claim {
-    /// The stream, unless it is still lent.
+impl StreamHandle {
+    /// The stream, unless it is still in use.
     pub(super) fn take_back(self) -> Option<TcpStream> {
         let stream = Arc::into_inner(self.0)?;
         Some(stream.into_inner().unwrap_or_else(PoisonError::into_inner))

@@ -1,4 +1,4 @@
-//! A connection over the limit: told so, and closed.
+//! Sends 503 to a connection over the limit, and closes it.
 
 use std::{sync::Arc, time::Duration};
 
@@ -8,26 +8,26 @@ use tokio::{io::AsyncWriteExt as _, net::TcpStream, sync::Semaphore, time::timeo
 
 use super::linger::linger;
 
-/// Refusals being said at a time; past it a connection is closed without a word.
+/// Concurrent 503 responses. Further connections are closed without a response.
 const REFUSALS_MAX: usize = 64;
 
-/// How long the few bytes may take to leave.
-const SAY: Duration = Duration::from_secs(1);
+/// How long writing the response may take.
+const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Says 503 to connections that get no slot.
+/// Sends 503 to connections that get no slot.
 #[derive(Debug)]
-pub(super) struct Refuser {
+pub(super) struct BusyResponder {
     permits: Arc<Semaphore>,
     answer: Bytes,
 }
 
-// === impl Refuser ===
+// === impl BusyResponder ===
 
-impl Refuser {
+impl BusyResponder {
     pub(super) fn new() -> Self {
         let problem = Problem::new(
             codes::node::BUSY,
-            "all connections of this node are taken, or all that one address may have",
+            "this node has reached its connection limit, in total or for your address",
         );
         let body = serde_json::to_string(&problem).unwrap_or_default();
         let answer = format!(
@@ -48,7 +48,7 @@ impl Refuser {
             // Without a permit the stream is dropped here, which closes it.
             let Ok(_permit) = permit else { return };
             let mut stream = stream;
-            if let Ok(Ok(())) = timeout(SAY, stream.write_all(&answer)).await {
+            if let Ok(Ok(())) = timeout(WRITE_TIMEOUT, stream.write_all(&answer)).await {
                 linger(stream).await;
             }
         }

@@ -1,7 +1,7 @@
-//! Who gets a connection: so many over all, and so many of one address.
+//! Connection limits: in total and for each address.
 //!
-//! A connection costs its peer nothing and needs no key. With a count over all alone, one machine that opens
-//! them and says nothing would keep everybody else out.
+//! A connection costs the peer nothing and needs no key. With only a total limit, one machine could
+//! open idle connections and lock out all other clients.
 
 use std::{net::IpAddr, sync::Arc};
 
@@ -14,17 +14,17 @@ use crate::{
     shares::{Share, Shares},
 };
 
-/// The connections that may still be taken.
+/// The free connection slots.
 #[derive(Debug)]
 pub(super) struct Slots {
     all: Arc<Semaphore>,
     of_addresses: Shares<IpAddr>,
     of_address_max: u32,
-    /// They speak for many, and are not counted by their address.
+    /// Trusted proxies carry many clients, so the limit per address does not apply to them.
     proxies: Vec<IpNet>,
 }
 
-/// A connection's place; dropped, it is free again.
+/// A connection's slot, freed on drop.
 #[derive(Debug)]
 pub(super) struct Slot {
     _of_all: OwnedSemaphorePermit,
@@ -43,7 +43,7 @@ impl Slots {
         }
     }
 
-    /// A place for a peer, if there is one, and it has not all that it may.
+    /// Takes a slot for a peer; `None` if the total limit or its address's limit is reached.
     pub(super) fn take(&self, peer: IpAddr) -> Option<Slot> {
         let of_all = Arc::clone(&self.all).try_acquire_owned().ok()?;
         let peer = peer.to_canonical();
@@ -62,12 +62,12 @@ impl Slots {
 
 #[cfg(test)]
 mod tests {
-    //! Whose connections count together.
+    //! Which connections count towards the same limit.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use super::*;
 
-    /// As many places as a peer gets.
+    /// Takes as many slots as a peer can get.
     fn all(slots: &Slots, peer: &str) -> Vec<Slot> {
         let peer = peer.parse().unwrap();
         std::iter::from_fn(|| slots.take(peer)).collect()
@@ -88,7 +88,7 @@ mod tests {
         let network = all(&slots, "2001:db8:0:1::1");
         assert_eq!(network.len(), 2);
         assert_eq!(all(&slots, "2001:db8:0:1:ffff::2").len(), 0, "one network");
-        // What is left over all.
+        // The proxy gets all remaining slots.
         let proxy = all(&slots, "10.0.0.7");
         assert_eq!(proxy.len(), 4);
         assert_eq!(all(&slots, "203.0.113.10").len(), 0);

@@ -1,8 +1,9 @@
-//! Answers that go on: their request is in work until the last byte, as long as somebody reads.
+//! Streaming responses. Their request stays active until the last byte, as long as the client
+//! reads.
 //!
-//! A body is asked for its next part only while the peer takes the last one. So one that is not
-//! asked for long, though it has something to say at every heartbeat, has a peer that does not
-//! read: its request counts as ended, and the connection's own deadlines close it.
+//! hyper polls a body only while the peer keeps reading, and a stream has data at every heartbeat.
+//! So a long time without a poll means that the peer has stopped reading. The request then counts
+//! as ended, and the connection's own deadlines close it.
 
 use std::{
     pin::Pin,
@@ -16,49 +17,49 @@ use hyper::body::{Frame, SizeHint};
 use tokio::{sync::Notify, time::timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::watch::places::Place;
+use crate::watch::slots::WatcherSlot;
 
-/// Marks an answer that goes on, as an extension of its response; it holds the watcher's place as
-/// long as somebody reads.
+/// A response extension that marks a stream. It holds the watcher's slot as long as the client
+/// reads.
 #[derive(Clone, Debug)]
 pub(crate) struct Streaming {
-    _place: Arc<Place>,
+    _slot: Arc<WatcherSlot>,
 }
 
-/// A body that holds something as long as it is read.
+/// A body that keeps a value alive as long as it is polled.
 #[derive(Debug)]
-struct Held {
+struct GuardedBody {
     body: Body,
-    asked: Arc<Notify>,
+    polled: Arc<Notify>,
     _watchdog: AbortOnDropHandle<()>,
 }
 
 // === impl Streaming ===
 
 impl Streaming {
-    pub(crate) fn new(place: Place) -> Self {
+    pub(crate) fn new(slot: WatcherSlot) -> Self {
         Self {
-            _place: Arc::new(place),
+            _slot: Arc::new(slot),
         }
     }
 }
 
-/// Holds `what` until the body ends or is dropped, or was not asked for a part for `stall_max`.
+/// Keeps `what` alive until the body ends, is dropped, or is not polled for `stall_max`.
 pub(super) fn hold<T: Send + 'static>(body: Body, what: T, stall_max: Duration) -> Body {
-    let asked = Arc::new(Notify::new());
-    let seen = Arc::clone(&asked);
+    let polled = Arc::new(Notify::new());
+    let seen = Arc::clone(&polled);
     let watchdog = tokio::spawn(async move {
         while timeout(stall_max, seen.notified()).await.is_ok() {}
         drop(what);
     });
-    Body::new(Held {
+    Body::new(GuardedBody {
         body,
-        asked,
+        polled,
         _watchdog: AbortOnDropHandle::new(watchdog),
     })
 }
 
-impl hyper::body::Body for Held {
+impl hyper::body::Body for GuardedBody {
     type Data = Bytes;
     type Error = axum::Error;
 
@@ -66,7 +67,7 @@ impl hyper::body::Body for Held {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        self.asked.notify_one();
+        self.polled.notify_one();
         Pin::new(&mut self.body).poll_frame(cx)
     }
 
@@ -81,7 +82,7 @@ impl hyper::body::Body for Held {
 
 #[cfg(test)]
 mod tests {
-    //! How long a body holds what it was given.
+    //! How long a body keeps its value alive.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use std::time::Instant;
@@ -93,7 +94,7 @@ mod tests {
 
     const STALL: Duration = Duration::from_millis(200);
 
-    /// Resolves when what goes with it is dropped.
+    /// A value, and a future that resolves when it is dropped.
     fn held() -> (Arc<()>, impl Future<Output = ()>) {
         let held = Arc::new(());
         let weak = Arc::downgrade(&held);

@@ -1,5 +1,5 @@
-//! Places of those who watch something: so many over all, so many of one tenant, and a few of their
-//! own for whoever watches health without a key.
+//! Limits on watchers: in total, for each tenant, and separately for health watchers, which need no
+//! key.
 
 use std::sync::Arc;
 
@@ -12,24 +12,24 @@ use crate::{
     shares::{Share, Shares},
 };
 
-/// The places of a gateway; clones share them.
+/// The watcher slots of a gateway; clones share them.
 #[derive(Clone, Debug)]
-pub(crate) struct Places {
+pub(crate) struct WatcherSlots {
     all: Arc<Semaphore>,
     of_health: Arc<Semaphore>,
     of_tenants: Shares<TenantId>,
 }
 
-/// A place that is taken; dropped, it is free again.
+/// A watcher's slot, freed on drop.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub(crate) struct WatcherSlot {
     _permit: OwnedSemaphorePermit,
     _share: Option<Share<TenantId>>,
 }
 
-// === impl Places ===
+// === impl WatcherSlots ===
 
-impl Places {
+impl WatcherSlots {
     pub(crate) fn new(watchers_max: u32) -> Self {
         Self {
             all: Arc::new(Semaphore::new(watchers_max as usize)),
@@ -38,29 +38,30 @@ impl Places {
         }
     }
 
-    /// A place for somebody of a tenant.
+    /// Takes a slot for a tenant's watcher.
     ///
     /// # Errors
-    /// `node.busy` when all are taken, or the tenant has its share.
-    pub(crate) fn take(&self, tenant: &TenantId) -> Result<Place, Problem> {
+    /// `node.busy` when all slots are taken, or the tenant has reached its limit.
+    pub(crate) fn take(&self, tenant: &TenantId) -> Result<WatcherSlot, Problem> {
         let permit = permit(&self.all)?;
         let share = self.of_tenants.take(tenant, limits::WATCHERS_OF_TENANT_MAX);
         let share = share.map_err(|count| {
             let detail = format!("the tenant has {count} watchers already");
             Problem::new(codes::node::BUSY, detail)
         })?;
-        Ok(Place {
+        Ok(WatcherSlot {
             _permit: permit,
             _share: Some(share),
         })
     }
 
-    /// A place for whoever watches health: it needs no key, so it takes nobody else's.
+    /// Takes a slot for a health watcher. These need no key, so they must not use the tenants'
+    /// slots.
     ///
     /// # Errors
     /// `node.busy` when all of them are taken.
-    pub(crate) fn take_of_health(&self) -> Result<Place, Problem> {
-        Ok(Place {
+    pub(crate) fn take_for_health(&self) -> Result<WatcherSlot, Problem> {
+        Ok(WatcherSlot {
             _permit: permit(&self.of_health)?,
             _share: None,
         })
@@ -68,40 +69,40 @@ impl Places {
 }
 
 fn permit(of: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Problem> {
-    let busy = |_| Problem::new(codes::node::BUSY, "too many watch something");
+    let busy = |_| Problem::new(codes::node::BUSY, "this node has too many watchers; try again later");
     Arc::clone(of).try_acquire_owned().map_err(busy)
 }
 
 #[cfg(test)]
 mod tests {
-    //! Whose places are whose.
+    //! Tenants and health watchers have separate limits.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
     use super::*;
 
     #[test]
-    fn a_tenant_that_watches_all_it_may_leaves_places_to_others() {
-        let places = Places::new(limits::WATCHERS_MAX);
+    fn a_tenant_that_watches_all_it_may_leaves_slots_to_others() {
+        let slots = WatcherSlots::new(limits::WATCHERS_MAX);
         let (greedy, other) = ("greedy".parse().unwrap(), "other".parse().unwrap());
-        let mut taken: Vec<Place> = (0..limits::WATCHERS_OF_TENANT_MAX)
-            .map(|_| places.take(&greedy).unwrap())
+        let mut taken: Vec<WatcherSlot> = (0..limits::WATCHERS_OF_TENANT_MAX)
+            .map(|_| slots.take(&greedy).unwrap())
             .collect();
-        let refused = places.take(&greedy).unwrap_err();
+        let refused = slots.take(&greedy).unwrap_err();
         assert_eq!(refused.code(), "node.busy");
-        places.take(&other).unwrap();
+        slots.take(&other).unwrap();
         taken.pop();
-        taken.push(places.take(&greedy).unwrap());
+        taken.push(slots.take(&greedy).unwrap());
     }
 
     #[test]
-    fn whoever_watches_health_takes_no_place_of_a_tenant() {
-        let places = Places::new(1);
-        let taken: Vec<Place> = (0..limits::HEALTH_WATCHERS_MAX)
-            .map(|_| places.take_of_health().unwrap())
+    fn a_health_watcher_takes_no_slot_of_a_tenant() {
+        let slots = WatcherSlots::new(1);
+        let taken: Vec<WatcherSlot> = (0..limits::HEALTH_WATCHERS_MAX)
+            .map(|_| slots.take_for_health().unwrap())
             .collect();
-        assert_eq!(places.take_of_health().unwrap_err().code(), "node.busy");
-        places.take(&"tenant".parse().unwrap()).unwrap();
+        assert_eq!(slots.take_for_health().unwrap_err().code(), "node.busy");
+        slots.take(&"tenant".parse().unwrap()).unwrap();
         drop(taken);
-        places.take_of_health().unwrap();
+        slots.take_for_health().unwrap();
     }
 }
