@@ -22,14 +22,14 @@ struct Both {
 // === impl Batch ===
 
 impl Batch {
-    /// Puts commands together with what `Command::encode` makes of each.
+    /// Builds a batch from commands and the result of `Command::encode` for each.
     pub(crate) fn of(commands: Vec<Command>, encoded: &[Vec<u8>]) -> Self {
-        // Neither a list in memory nor a vector of bytes can fail to be written down.
+        // Serializing a list of byte vectors into memory cannot fail.
         let bytes = postcard::to_stdvec(encoded).unwrap_or_default();
         Self(Arc::new(Both { commands, bytes }))
     }
 
-    /// Reads what [`Self::bytes`] gives. An error says what is unknown to this build.
+    /// Decodes the output of [`Self::bytes`]. The error describes what this build cannot decode.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, String> {
         let (encoded, rest): (Vec<&[u8]>, &[u8]) =
             postcard::take_from_bytes(bytes).map_err(|error| error.to_string())?;

@@ -11,19 +11,19 @@ use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
 use rand_core::{RngCore, impls};
 
 tokio::task_local! {
-    /// The seed of the simulation that the running start belongs to.
+    /// The seed for a member that is being started in a simulation.
     static SEED: u64;
 }
 
-/// Tokio, with chance that can be seeded.
+/// Tokio, with random numbers that can be seeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tokio;
 
-/// A stream of numbers: `SplitMix64`. Nothing secret comes of it.
+/// The random number generator `SplitMix64`. It is never used for secrets.
 #[derive(Debug)]
 pub(crate) struct Draws(u64);
 
-/// Runs a future whose chance comes from a seed.
+/// Runs a future whose random numbers come from a seed.
 pub(crate) async fn seeded<F: Future>(seed: u64, future: F) -> F::Output {
     SEED.scope(seed, future).await
 }
@@ -40,7 +40,7 @@ impl Draws {
 
 impl RngCore for Draws {
     fn next_u32(&mut self) -> u32 {
-        // The upper half: it is the better one.
+        // The upper half has the better quality.
         u32::try_from(self.next_u64() >> 32).unwrap_or(u32::MAX)
     }
 
@@ -120,7 +120,7 @@ impl AsyncRuntime for Tokio {
 
 #[cfg(test)]
 mod tests {
-    //! A seed's draws are its own and the same each time; the system's differ.
+    //! The same seed gives the same numbers each time; unseeded numbers differ.
 
     use super::*;
 

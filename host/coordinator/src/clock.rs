@@ -21,7 +21,7 @@ pub(crate) struct LedgerClock {
 #[derive(Debug)]
 struct Steady {
     clock: SteadyClock,
-    /// Whether it was said that the wall clock shows another time.
+    /// Whether the warning about a wrong wall clock was logged.
     told: bool,
 }
 
@@ -40,7 +40,7 @@ impl LedgerClock {
         }
     }
 
-    /// Returns the time. Not to be called while the facts are read.
+    /// Returns the time. Must not be called while the state's lock is held.
     pub(crate) fn now(&self) -> Millis {
         let newest = self.facts.read(aureole_ledger::State::time);
         let mut steady = self.steady.lock().unwrap_or_else(PoisonError::into_inner);
@@ -59,18 +59,18 @@ impl LedgerClock {
         now
     }
 
-    /// What the stopwatch shows, for [`Self::follow`].
+    /// Reads the monotonic clock, for [`Self::follow`].
     pub(crate) fn stopwatch(&self) -> Duration {
         self.clocks.read().stopwatch
     }
 
-    /// Goes on from the time of the member that leads, which it was asked for when the stopwatch showed
-    /// `asked`. Not to be called on a leader: its time never goes back.
+    /// Adopts the leader's time, which was requested when the stopwatch showed `asked`. Must not be
+    /// called on a leader, whose time never goes back.
     pub(crate) fn follow(&self, leaders: Millis, asked: Duration) {
         let mut steady = self.steady.lock().unwrap_or_else(PoisonError::into_inner);
         let reading = self.clocks.read();
         let waited = reading.stopwatch.saturating_sub(asked).as_millis();
-        // And the part of a millisecond that was not told.
+        // Add one millisecond for the fraction that was rounded away.
         let waited = Millis::try_from(waited).unwrap_or(Millis::MAX);
         let latest = leaders.saturating_add(waited).saturating_add(1);
         steady.clock.follow(reading, leaders..=latest);

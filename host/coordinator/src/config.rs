@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use aureole_ledger::{Millis, Reading};
 use aureole_telemetry::LeaderMeters;
 
-/// The configuration of a coordinator, and its source of time.
+/// The configuration of a coordinator.
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Name of the cluster, the same on every member and in no other cluster: messages of another
@@ -18,52 +18,52 @@ pub struct Config {
     pub node_id: u64,
     /// host:port under which the other members reach this one. Default empty, for a group of one.
     pub address: String,
-    /// How the group comes about. Only looked at while the folder is empty. Default alone.
+    /// How the group is formed. Used only while the folder is empty. Default alone.
     pub founding: Founding,
     /// Why this member must remain a group of one, if it must. Shown to operators who try to add
     /// another member. Default: none.
     pub stays_alone: Option<String>,
-    /// Folder of the log and the snapshot, this coordinator's alone.
+    /// Folder of the log and the snapshot. It must not be shared with another coordinator.
     pub dir: PathBuf,
     /// Folder of the tiles of the log of proofs. Default `receipts` in `dir`.
     pub receipts_dir: PathBuf,
     /// How long a lease lasts without a heartbeat. Default 10 s.
     pub lease: Duration,
-    /// The longest the planner sleeps without looking at the clock. Deadlines alone depend on it:
-    /// commands and workers wake it at once. Default 500 ms.
+    /// The planner's longest sleep. It affects only deadlines, because commands and workers wake
+    /// the planner at once. Default 500 ms.
     pub tick: Duration,
     /// Log entries between snapshots. Default 8000.
     pub snapshot_every: u64,
-    /// What is counted while this member leads. Default silent.
+    /// The metrics that are updated while this member leads. Default: none.
     pub meters: LeaderMeters,
     /// Only for simulations. Default: none.
     pub simulation: Option<Simulation>,
 }
 
-/// What a member of a simulated world is told beside: Raft then has no threads of its own, so that
-/// the world's clock and network, which belong to one thread, are Raft's too.
+/// Extra settings for a simulation. Raft then has no threads of its own, so that it uses the
+/// simulation's single-threaded clock and network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Simulation {
-    /// What chance follows from: when this member stands for election.
+    /// The seed for this member's election timeouts.
     pub seed: u64,
 }
 
-/// How the group of a new member comes about.
+/// How a new member finds or creates its group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Founding {
     /// This member founds a group of one. More may be added while it runs.
     #[default]
     Alone,
-    /// These members found a group together, this one among them. The one with the lowest id does it,
-    /// when all have answered that they are empty too; the same map is given to each.
+    /// These members, including this one, found a group together. Each gets the same map. The one
+    /// with the lowest id creates the group, after all have answered that they are empty.
     Founders(BTreeMap<u64, String>),
     /// This member waits to be added to a group that exists.
     Join,
 }
 
-/// Where the coordinator takes the time from. Called for every proposal; must not block.
+/// The coordinator's source of time. Called for every proposal; must not block.
 pub trait Clock: Send + Sync + fmt::Debug + 'static {
-    /// Returns what the clocks show. The wall clock may jump: a coordinator's time follows it slowly.
+    /// Reads the clocks. If the wall clock jumps, the coordinator's time follows it slowly.
     fn read(&self) -> Reading;
 }
 
@@ -113,7 +113,7 @@ impl Default for SystemClock {
 
 impl Clock for SystemClock {
     fn read(&self) -> Reading {
-        // A clock before 1970 is not set: the facts know a later time.
+        // A clock before 1970 is unset. The ledger's later time is used then.
         let wall = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .map_or(0, |time| {

@@ -53,7 +53,7 @@ fn machine(dir: &TempDir) -> Result<Machine, SnapshotError> {
     open(dir, None)
 }
 
-/// A machine beside a log that is purged up to an entry.
+/// A state machine whose log is purged up to `index`.
 fn purged(dir: &TempDir, index: u64) -> Result<Machine, SnapshotError> {
     open(dir, Some(position(index)))
 }
@@ -155,7 +155,7 @@ fn a_folder_that_cannot_be_made_is_refused_by_name() {
 /// A way to damage bytes.
 type Damage = fn(Vec<u8>) -> Vec<u8>;
 
-/// A folder with a log of one record, whole and of these bytes for entry 2.
+/// A folder whose log has one valid record, with these bytes as entry 2.
 fn tampered(bytes: Vec<u8>) -> TempDir {
     let dir = tempfile::tempdir().unwrap();
     records_for_tests(dir.path(), &[appended_for_tests(&[(2, bytes)])]);
@@ -382,7 +382,7 @@ async fn a_snapshot_of_a_newer_build_stops_the_start_and_says_so() {
     snapshot(&mut first).await;
     let path = dir.path().join("snapshot");
     let mut newer = std::fs::read(&path).unwrap();
-    // The version stands behind eight bytes that say what it is.
+    // The version follows the eight magic bytes.
     let state = newer.windows(8).position(|word| word == b"AURLEDGR");
     newer[state.unwrap() + 8] = u8::MAX;
     std::fs::write(&path, &newer).unwrap();
@@ -434,7 +434,7 @@ async fn a_snapshot_is_read_for_who_needs_it_and_written_anew_if_it_is_damaged()
     let mut bytes = std::fs::read(&path).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     std::fs::write(&path, &bytes).unwrap();
-    // Asked for again and again while a member is gone, which must cost nothing.
+    // openraft repeats this call while a member is down, so it must be cheap.
     for _ in 0..2 {
         let told = machine.get_current_snapshot().await.unwrap().unwrap();
         assert_eq!(told.meta.last_log_id, Some(position(1)));
@@ -456,7 +456,8 @@ fn a_snapshot_that_cannot_be_read_is_refused_by_name() {
     assert!(matches!(error, SnapshotError::Io { .. }), "{error}");
     let dir = tempfile::tempdir().unwrap();
     let file = std::fs::File::create(dir.path().join("snapshot")).unwrap();
-    // Not for its size: a member must start from whatever it has written. Nor is all of it read first.
+    // The size must not be the reason, because a member must start from any snapshot that it wrote.
+    // The file must not be read completely either.
     file.set_len(2 * SNAPSHOT_BYTES_MAX).unwrap();
     let error = machine(&dir).unwrap_err();
     assert!(error.to_string().contains("cut or foreign"), "{error}");

@@ -39,16 +39,16 @@ use crate::workers::WorkersService;
 /// A task and what it is doing right now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskView {
-    /// The facts.
+    /// The task's record in the ledger.
     pub task: TaskRecord,
-    /// The running attempt's stage, if its worker said so to this leader.
+    /// The running attempt's stage, if its worker reported one to this leader.
     pub stage: Option<Stage>,
 }
 
-/// What a member's files take of its disk, in bytes.
+/// The sizes of a member's files, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskUse {
-    /// The log, with what is not purged yet.
+    /// The Raft log.
     pub log_bytes: u64,
     /// The newest snapshot.
     pub snapshot_bytes: u64,
@@ -83,8 +83,8 @@ impl Coordinator {
     /// election to reconnect.
     ///
     /// # Errors
-    /// [`StartError`]: the folder is in use, damaged, another member's or not writable, or there is
-    /// no leader of the group of one.
+    /// [`StartError`]: the folder is in use, damaged, not writable or belongs to another member, or
+    /// a group of one could not elect itself.
     pub async fn start(
         config: Config,
         depot: SharedBlobs,
@@ -129,7 +129,7 @@ impl Coordinator {
         })
     }
 
-    /// Proposes a command and returns what it did, when it is committed, on disk and applied.
+    /// Proposes a command. Returns its outcome once it is committed, on disk and applied.
     ///
     /// # Errors
     /// [`ProposeError::Invalid`], [`ProposeError::Level`] and [`ProposeError::NotLeader`] changed
@@ -142,7 +142,7 @@ impl Coordinator {
         self.inner.propose(command.into()).await
     }
 
-    /// Says whether every member's build knows what came with a level, such as that of a command.
+    /// Checks that every member's build supports a level, such as that of a command.
     ///
     /// # Errors
     /// [`ProposeError::Level`], which names the member that does not.
@@ -156,31 +156,31 @@ impl Coordinator {
         self.inner.audit.record(act, actor).await;
     }
 
-    /// Notes which trace a task belongs to that is about to be submitted, if to any: its leases and its
-    /// wait are told as parts of it.
+    /// Remembers the trace of a task that is about to be submitted, if it has one. Its leases and
+    /// its time in the queue become spans of that trace.
     pub fn follow(&self, task: TaskId, traceparent: Option<String>) {
         if let Some(traceparent) = traceparent {
             self.inner.traces.follow(task, traceparent);
         }
     }
 
-    /// Returns the time for a command: steady, and never behind what the facts know. Not to be called
-    /// within [`Self::read`].
+    /// Returns the time for a command: steady, and never behind the ledger's time. Must not be
+    /// called within [`Self::read`].
     pub fn now(&self) -> Millis {
         self.inner.clock.now()
     }
 
-    /// Looks at the applied facts. `look` must be quick: nothing is applied while it runs.
+    /// Reads the applied state. `look` must be quick, because nothing is applied while it runs.
     pub fn read<R>(&self, look: impl FnOnce(&State) -> R) -> R {
         self.inner.facts.read(look)
     }
 
-    /// Returns a stream of changes from now on. A receiver that is too slow misses some and is told.
+    /// Subscribes to future changes. A receiver that is too slow misses some and gets `Lagged`.
     pub fn subscribe(&self) -> broadcast::Receiver<Event> {
         self.inner.facts.subscribe()
     }
 
-    /// Returns the attempt and stage that a running task is at, if its worker said so.
+    /// Returns the attempt and stage of a running task, if its worker reported them.
     pub fn stage_of(&self, id: TaskId) -> Option<(u32, Stage)> {
         let (attempt, stage) = self.inner.hub.stage(&id)?;
         let runs = self.read(|state| Some(state.task(&id)?.lease_of(attempt).is_some()))?;
@@ -198,15 +198,15 @@ impl Coordinator {
         Some(TaskView { task, stage })
     }
 
-    /// Waits until a task is as wanted, and at most for some time. Returns the task as it is then, as
-    /// wanted or not; `None` when it is unknown.
+    /// Waits until `until` accepts the task, at most for `patience`. Returns the task's latest
+    /// state in either case, or `None` if the task is unknown.
     pub async fn wait_task(
         &self,
         id: TaskId,
         until: impl Fn(&TaskView) -> bool,
         patience: Duration,
     ) -> Option<TaskView> {
-        // Subscribed before the first look: no change falls between.
+        // Subscribe before the first check, so that no change is missed.
         let mut events = self.subscribe();
         let wait = async {
             loop {
@@ -219,12 +219,12 @@ impl Coordinator {
                 }
             }
         };
-        // Running out of patience is an answer too.
+        // A timeout is not an error: the current state is returned.
         let _ = tokio::time::timeout(patience, wait).await;
         self.task(id)
     }
 
-    /// Names the leader and the members to a process that asked this member instead.
+    /// Returns the addresses of the leader and the members, to redirect a caller.
     pub fn redirect(&self) -> Redirect {
         self.inner.redirect()
     }
@@ -234,8 +234,8 @@ impl Coordinator {
         WorkersServer::new(WorkersService::new(Arc::clone(&self.inner)))
     }
 
-    /// Returns what the joined workers can take, as plans see it: those that left a moment ago are among
-    /// them, as draining. Not to be called within [`Self::read`].
+    /// Returns the workers' capacities as the planner sees them. Workers that just left are
+    /// included as draining. Must not be called within [`Self::read`].
     pub fn worker_views(&self) -> Vec<WorkerView> {
         self.inner.hub.views(self.now())
     }
@@ -256,8 +256,8 @@ impl Coordinator {
         &self.inner.facts.log
     }
 
-    /// Waits until what [`Self::read`] shows has everything that was committed before this call: a
-    /// majority confirms that this member leads. Calls at the same time share a confirmation.
+    /// Waits until a majority confirms that this member leads, and [`Self::read`] shows everything
+    /// that was committed before this call. Concurrent calls share a confirmation.
     ///
     /// # Errors
     /// [`ProposeError::NotLeader`], also when too few members answer within a second, and
@@ -266,9 +266,9 @@ impl Coordinator {
         self.inner.reads.linearizable().await
     }
 
-    /// The same on any member: waits until everything that was committed before this call is
-    /// applied here. Call it before treating a missing record as nonexistent, because a member that
-    /// has just started may not have read its own log yet.
+    /// Waits until everything that was committed before this call is applied here. Works on any
+    /// member. Call it before treating a missing record as nonexistent, because a member that has
+    /// just started may not have read its own log yet.
     ///
     /// # Errors
     /// [`Behind`]: there is no leader, the leader does not answer, or this member does not catch up in half a
@@ -289,13 +289,13 @@ impl Coordinator {
         self.is_leading() && *self.inner.hub.presides().borrow()
     }
 
-    /// Follows the leader, as far as this member knows it.
+    /// Returns a watch on the current leader, as far as this member knows it.
     pub fn leader(&self) -> LeaderWatch {
         self.inner.leader.clone()
     }
 
-    /// Connects blob and key replication to the members and to the ledger. Called once, right after
-    /// the start: until then nothing has a majority.
+    /// Connects blob and key replication to the members and to the ledger. Call it once, right
+    /// after the start. Until then, every write fails for lack of a majority.
     pub fn attach(&self, links: &Links, keys: &KeyRing) {
         let (me, metrics) = (self.id(), self.inner.group.raft.metrics());
         links.attach(move || {
@@ -314,7 +314,7 @@ impl Coordinator {
         keys.attach(move |task, input| facts.read(|state| Fate::of(state, task, input)));
     }
 
-    /// Has the members' service say what this member's disk lacks. Only the first keeper counts.
+    /// Lets the members' service report what this member's disk lacks. Only the first call counts.
     pub(crate) fn tell_of_upkeep(&self, upkeep: watch::Receiver<Upkeep>) {
         let _ = self.inner.upkeep.set(upkeep);
     }
@@ -326,14 +326,14 @@ impl Coordinator {
         metrics.membership_config.membership().nodes().count()
     }
 
-    /// Waits until this member knows of a group: one that was founded, or that has let it in.
+    /// Waits until this member belongs to a group, because the group was founded or has added it.
     pub(crate) async fn let_in(&self) {
         let mut metrics = self.inner.group.raft.metrics();
         let known = |metrics: &Metrics| {
             let membership = metrics.membership_config.membership();
             membership.nodes().next().is_some()
         };
-        // Raft has ended when it fails, and the upkeep is stopped.
+        // An error means that Raft has ended, and then the upkeep is stopped too.
         drop(metrics.wait_for(known).await);
     }
 
@@ -359,13 +359,14 @@ impl Coordinator {
         ))
     }
 
-    /// Returns the runtime of Raft, whose threads have priority: the internal listener, which brings
-    /// the beats of the leader, belongs on it. It must not be given long work.
+    /// Returns Raft's high-priority runtime. The internal listener should run on it, because it
+    /// receives the leader's heartbeats. Do not give it long work.
     pub fn raft_runtime(&self) -> Handle {
         self.inner.runtime.handle().clone()
     }
 
-    /// Tells how the group stands: as the leader sees it, or as this member does without one.
+    /// Returns the state of the group as the leader sees it, or as this member does without a
+    /// leader.
     pub async fn status(&self) -> ClusterStatus {
         self.inner.group.status(false).await
     }
@@ -375,10 +376,10 @@ impl Coordinator {
         ClusterStatus::of(&self.inner.group)
     }
 
-    /// Tells what this member's log and snapshot take of its disk. Blocks for two system calls.
+    /// Returns the sizes of this member's log and snapshot. Blocks for two system calls.
     pub fn disk_use(&self) -> DiskUse {
         let dir = &self.inner.config.dir;
-        // A file that is not there yet has no bytes.
+        // A missing file counts as empty.
         let bytes = |name| std::fs::metadata(dir.join(name)).map_or(0, |file| file.len());
         DiskUse {
             log_bytes: bytes(crate::log::FILE),
@@ -413,8 +414,8 @@ impl Coordinator {
         self.member_verb(Verb::Transfer { id }).await
     }
 
-    /// Hands leadership to the voter that has most of the log, if this member leads and is not alone:
-    /// before it stops, or when its disk is full. A failure costs an election, nothing else.
+    /// Hands leadership to the voter with the most complete log, if this member leads and is not
+    /// alone. Used before it stops, or when its disk is full. A failure only costs an election.
     pub async fn step_aside(&self) {
         let Some(heir) = self.inner.group.heir() else {
             return;
@@ -441,14 +442,14 @@ impl Coordinator {
         })
     }
 
-    /// Waits until this member has stopped, and says why: it was told to, its disk failed, its group
-    /// knows another under its id, or its log has a command that this build does not know. A member
-    /// that stopped acknowledges nothing more; the process should end.
+    /// Waits until this member has stopped, and returns the reason: a shutdown, a failed disk,
+    /// another process with its id, or a command that this build does not know. A stopped member
+    /// acknowledges nothing, so the process should exit.
     pub async fn stopped(&self) -> String {
         self.inner.group.halt.stopped(&self.inner.group.raft).await
     }
 
-    /// Hands out no further leases: the first step of a shutdown. What runs may still complete.
+    /// Stops granting leases, as the first step of a shutdown. Running tasks may still complete.
     pub fn quiesce(&self) {
         self.inner.hub.quiesce();
     }
@@ -465,7 +466,7 @@ impl Coordinator {
             let metrics = metrics.borrow();
             (metrics.last_applied, metrics.snapshot)
         };
-        // One that is under way is of an earlier state, and another is not begun beside it.
+        // A snapshot in progress may be of an earlier state, and blocks a new one. So repeat.
         loop {
             raft.trigger()
                 .snapshot()
@@ -486,17 +487,17 @@ impl Coordinator {
         }
     }
 
-    /// Returns the digest of the applied facts: equal on members that applied the same log.
+    /// Returns the digest of the applied state. It is equal on members that applied the same log.
     ///
     /// # Errors
-    /// None that a state of this process causes.
+    /// The state cannot be encoded, which does not happen with a state that this process built.
     pub fn state_digest(&self) -> Result<aureole_ledger::Digest, StateError> {
         self.read(State::digest)
     }
 
-    /// Stops: ends the workers' streams, finishes the write under way and closes the log.
+    /// Shuts down: ends the workers' streams, finishes the current write and closes the log.
     ///
-    /// Nothing is lost without it; with it the folder is free when it returns.
+    /// No data is lost without this call. With it, the folder is unlocked when it returns.
     pub async fn shutdown(&self) {
         self.stop.cancel();
         self.inner.hub.close();
@@ -514,7 +515,7 @@ impl Coordinator {
     }
 }
 
-/// Waits for a change that may concern a task. False when there will be none.
+/// Waits for a change that may concern a task. Returns false if the events have ended.
 async fn next_change(events: &mut broadcast::Receiver<Event>, id: TaskId) -> bool {
     loop {
         match events.recv().await {

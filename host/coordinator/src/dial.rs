@@ -5,7 +5,7 @@ use std::fmt;
 use thiserror::Error;
 use tonic::transport::Channel;
 
-/// An address is not one that can be dialled.
+/// An address cannot be used to connect.
 #[derive(Debug, Error)]
 #[error("cannot connect to the address {address:?}: {reason}")]
 pub struct DialError {
@@ -27,7 +27,7 @@ pub trait Dial: Send + Sync + fmt::Debug + 'static {
     fn channel(&self, address: &str) -> Result<Channel, DialError>;
 }
 
-/// Dials nothing, for a group of one.
+/// Refuses every connection. For a group of one.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct DialNothing;
 

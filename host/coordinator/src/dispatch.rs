@@ -27,11 +27,11 @@ struct Undeliverable {
 // === impl Inner ===
 
 impl Inner {
-    /// Sends a lease that was just granted to its worker. A worker that cannot be reached did not
-    /// have it: the lease is given back in its name.
+    /// Sends a newly granted lease to its worker. If the worker is unreachable, the lease is handed
+    /// back on its behalf.
     pub(crate) async fn deliver(&self, attempt: AttemptRef, worker: WorkerId) {
         self.hand_out(attempt, worker).await;
-        // Not before a lease that was given back has ended: its worker may be joining.
+        // Only now that an undelivered lease has ended, because its worker may be rejoining.
         self.hub.forget(&attempt);
     }
 
@@ -40,8 +40,8 @@ impl Inner {
             // The lease is gone already.
             Ok(None) => return,
             Ok(Some(assignment)) => {
-                // The lease may have ended while its key was looked for. What ends it from now on is
-                // applied after this look, and its worker is told to stop after it was told to begin.
+                // The lease may have ended while its key was fetched. Check and send under the
+                // state's lock, so that a later cancellation reaches the worker after the lease.
                 let sent = self.facts.read(|state| {
                     state.task(&attempt.task)?.lease_of(attempt.attempt)?;
                     Some(self.hub.hand_over(&attempt, &worker, assignment))
@@ -70,7 +70,7 @@ impl Inner {
             retryable,
             now,
         });
-        // Without an outcome the lease ends by its deadline.
+        // If this proposal fails, the lease expires at its deadline.
         if let Err(error) = self.propose(command).await {
             tracing::warn!(%task, %error, "a task could not be taken back from its worker");
         }
@@ -114,8 +114,8 @@ impl Inner {
         }))
     }
 
-    /// Tells the task's wait for this attempt as a span: from its submission, or from the end of the
-    /// attempt before.
+    /// Records the task's time in the queue as a span, from its submission or from the end of the
+    /// previous attempt.
     fn tell_wait(&self, attempt: AttemptRef, trace: &str) {
         let times = self.facts.read(|state| {
             let task = state.task(&attempt.task)?;
@@ -152,7 +152,7 @@ impl Inner {
     }
 }
 
-/// Reads what a leased task is about; `None` when what it is about is gone.
+/// Reads the work of a leased task. `None` if the lease or its circuit is gone.
 fn work(state: &State, attempt: AttemptRef) -> Option<Work> {
     let task = state.task(&attempt.task)?;
     task.lease_of(attempt.attempt)?;

@@ -17,7 +17,7 @@ pub enum Event {
     PluginChanged(Digest),
     /// A circuit's record.
     CircuitChanged(CircuitId),
-    /// A worker says where an attempt stands.
+    /// A worker reported the stage of an attempt.
     Progress {
         /// The task.
         task: TaskId,
@@ -26,11 +26,11 @@ pub enum Event {
         /// What it is doing now.
         stage: Stage,
     },
-    /// A snapshot replaced the facts: anything may have changed.
+    /// A snapshot replaced the state: anything may have changed.
     Replaced,
 }
 
-/// Returns what a command that was just applied changed.
+/// Returns the events for a command that was just applied.
 pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> Vec<Event> {
     if matches!(outcome, Outcome::Refused(_)) {
         return Vec::new();

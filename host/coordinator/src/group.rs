@@ -45,20 +45,20 @@ pub(crate) struct Group {
     pub(crate) raft: Raft,
     pub(crate) facts: Arc<Facts>,
     pub(crate) clock: Arc<LedgerClock>,
-    /// Why the cluster's level is below this build's, as far as this member has found out while it led.
+    /// Why the cluster's level is below this build's, as this member last found out as the leader.
     pub(crate) held_back: watch::Sender<String>,
-    /// Where what the leader sends is kept.
+    /// Stores the snapshots that the leader sends.
     pub(crate) snapshots: SnapshotFile,
     pub(crate) leader: LeaderWatch,
     pub(crate) network: Network,
-    /// Drawn at the start: tells this process from another that runs as the same member.
+    /// A random id, which distinguishes this process from another that runs as the same member.
     pub(crate) process: u64,
-    /// When a leader last had something taken here.
+    /// When this member last accepted an append from a leader.
     pub(crate) heard: watch::Sender<Option<Instant>>,
-    /// Whether this member follows a leader that it hears no more.
+    /// Whether this member has not heard from its leader for too long.
     pub(crate) misses_leader: watch::Sender<bool>,
     pub(crate) halt: Halt,
-    /// Held while the members change or leadership is handed over: one such thing at a time.
+    /// Held during a membership change or a transfer of leadership, so that only one runs.
     pub(crate) changing: Mutex<()>,
     /// Shared by writers to the log. A transfer of leadership locks it exclusively, because the log
     /// must not change meanwhile.
@@ -77,7 +77,7 @@ impl fmt::Debug for Group {
 // === impl Group ===
 
 impl Group {
-    /// This member, as the log names it.
+    /// This member, as it appears in the log's membership entries.
     pub(crate) fn me(&self) -> Member {
         Member {
             address: self.address.clone(),
@@ -85,18 +85,18 @@ impl Group {
         }
     }
 
-    /// Returns who leads, as far as this member knows and hears.
+    /// Returns the leader, if this member knows one and still hears from it.
     pub(crate) fn leader_in(&self, metrics: &Metrics) -> Option<Leader> {
         leader_of(metrics, *self.misses_leader.borrow())
     }
 
-    /// Says whether this member leads, and a majority has lately said so.
+    /// Returns whether this member leads, and a majority has recently confirmed it.
     pub(crate) fn leads(&self) -> bool {
         leads(&self.raft.metrics().borrow())
     }
 
-    /// Refuses a proposal that would only wait: this member has stopped, or leads without a majority.
-    /// A follower's is refused by Raft.
+    /// Refuses a proposal that could not be committed, because this member has stopped or leads
+    /// without a majority. Raft itself refuses proposals on a follower.
     pub(crate) fn may_propose(&self) -> Result<(), ProposeError> {
         if let Some(reason) = self.halt.reason() {
             return Err(ProposeError::Stopped { reason });
@@ -114,12 +114,12 @@ impl Group {
         Ok(())
     }
 
-    /// Forgets the lease of the leader that hands over: votes, in the next term, for the successor,
-    /// whose own request will then be granted without waiting for the lease to end.
+    /// Drops the lease of the leader that hands over, by setting a vote for the successor in the
+    /// next term. The successor's vote request can then be granted before the lease would end.
     ///
-    /// openraft has no message for this. Any vote higher than its own makes a member follow, also
-    /// one in an append; an uncommitted one carries no lease. It is no grant: a grant is an answer to
-    /// the successor's own request, for which the logs are compared.
+    /// openraft has no message for this. But a member follows any vote higher than its own, even
+    /// one in an append, and an uncommitted vote carries no lease. This does not grant the vote:
+    /// only the answer to the successor's own request does, after the logs were compared.
     pub(crate) async fn forget_lease(&self, hand_over: &HandOver) -> Result<(), Fatal<u64>> {
         let term = hand_over.vote.leader_id().term + 1;
         let append = AppendEntriesRequest {
@@ -136,17 +136,18 @@ impl Group {
     }
 }
 
-/// Says whether a member leads, and a majority has lately said so.
+/// Returns whether a member leads, and a majority has recently confirmed it.
 pub(crate) fn leads(metrics: &Metrics) -> bool {
     metrics.running_state.is_ok()
         && metrics.state == ServerState::Leader
         && !is_alone_in_it(metrics)
 }
 
-/// A leader that no majority has answered for a while: the others may follow another by now.
+/// Returns whether no majority has answered this leader for so long that the others may have
+/// elected another.
 fn is_alone_in_it(metrics: &Metrics) -> bool {
     let voters = metrics.membership_config.membership().voter_ids().count();
     let silence = metrics.millis_since_quorum_ack.map(Duration::from_millis);
-    // A new leader has no answer yet; its election was one.
+    // A new leader has no acknowledgement yet; its election counts as one.
     voters > 1 && silence.is_some_and(|silence| silence > QUORUM_SILENCE_MAX)
 }

@@ -37,22 +37,22 @@ pub struct WorkerStatus {
     pub warm: BTreeSet<Digest>,
     /// Whether it asked for no further assignments.
     pub draining: bool,
-    /// What the facts hold against it.
+    /// The ledger's record of its invalid proofs and quarantine.
     pub distrust: Distrust,
 }
 
 impl WorkerStatus {
-    /// Whether it is given tasks: it neither drains nor is in quarantine.
+    /// Whether it gets tasks, which it does unless it is draining or in quarantine.
     pub fn takes_tasks(&self) -> bool {
         !self.draining && self.distrust.quarantined_at.is_none()
     }
 }
 
-/// A worker that knocks.
+/// A worker that asks to join.
 #[derive(Clone, Debug)]
 pub(crate) struct Joining {
     pub(crate) id: WorkerId,
-    /// Which process it is.
+    /// Identifies the worker's process.
     pub(crate) instance: Vec<u8>,
     pub(crate) cores: u32,
     pub(crate) memory_bytes: u64,
@@ -62,10 +62,10 @@ pub(crate) struct Joining {
     pub(crate) draining: bool,
 }
 
-/// Why a worker is not let in.
+/// Why a worker may not join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Turned {
-    /// Another process of this name is here, and was heard of so long ago.
+    /// Another process with this id is connected. Its last message came `heard_ms` ago.
     Namesake { heard_ms: Millis },
     /// There are too many workers.
     Full,
@@ -81,7 +81,7 @@ struct Session {
     stream: mpsc::Sender<Assigned>,
 }
 
-/// A worker that left, and may only be starting anew.
+/// A worker that left, and may only be restarting.
 #[derive(Debug)]
 struct Missed {
     worker: Joining,
@@ -91,8 +91,7 @@ struct Missed {
 #[derive(Debug, Default)]
 struct Inner {
     sessions: BTreeMap<WorkerId, Session>,
-    /// Workers without a session that had one under this leader. Some may have been away for too
-    /// long.
+    /// Workers that disconnected from this leader. Some may have been gone too long to count.
     missed: BTreeMap<WorkerId, Missed>,
     joined: u64,
     quiet: bool,
@@ -113,7 +112,7 @@ pub(crate) struct Hub {
 // === impl Joining ===
 
 impl Joining {
-    /// Returns the worker as the plan sees it; one that is away is given nothing.
+    /// Returns the worker as the planner sees it. A disconnected worker gets no tasks.
     fn view(&self, away: bool) -> WorkerView {
         WorkerView {
             id: self.id.clone(),
@@ -138,7 +137,7 @@ impl Missed {
 // === impl Inner ===
 
 impl Inner {
-    /// Ends a worker's session, and remembers whose it was.
+    /// Ends a worker's session, and remembers that the worker left.
     fn part(&mut self, worker: &WorkerId, now: Millis) {
         let Some(Session { worker, .. }) = self.sessions.remove(worker) else {
             return;
@@ -163,13 +162,13 @@ impl Hub {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Begins a reign. These leases are of the reign before.
+    /// Starts serving workers as the leader. `inherited` are the previous leader's leases.
     pub(crate) fn preside(&self, inherited: BTreeSet<AttemptRef>) {
         self.lock().inherited = inherited;
         self.presides.send_replace(true);
     }
 
-    /// Ends a reign: the workers' streams end with the refusal that says where to go.
+    /// Stops serving workers. Their streams end with `refusal`, which names the new leader.
     pub(crate) fn abdicate(&self, refusal: &Status) {
         self.presides.send_replace(false);
         let mut inner = self.lock();
@@ -178,18 +177,18 @@ impl Hub {
         inner.on_their_way.clear();
         inner.missed.clear();
         for session in std::mem::take(&mut inner.sessions).into_values() {
-            // A full stream ends without a reason, which is one too.
+            // If the stream is full, it ends without a status, and the worker rejoins anyway.
             let _ = session.stream.try_send(Err(refusal.clone()));
         }
     }
 
-    /// Returns a value that follows whether this member presides.
+    /// Returns a watch on whether this member serves workers as the leader.
     pub(crate) fn presides(&self) -> watch::Receiver<bool> {
         self.presides.subscribe()
     }
 
-    /// Lets a worker's name go for the process that asks for it, and ends the stream it had. Refuses
-    /// while another process of the same name is heard of.
+    /// Frees a worker's id for the joining process, and ends the previous stream. Refuses while
+    /// another process with the same id is still active.
     pub(crate) fn admit(
         &self,
         worker: &WorkerId,
@@ -236,7 +235,7 @@ impl Hub {
         Ok((number, assignments))
     }
 
-    /// Lets a worker go whose stream ended, unless it joined again since.
+    /// Removes a worker whose stream ended, unless it has joined again since.
     pub(crate) fn leave(&self, worker: &WorkerId, number: u64, now: Millis) {
         let mut inner = self.lock();
         let session = inner.sessions.get(worker);
@@ -245,8 +244,8 @@ impl Hub {
         }
     }
 
-    /// Notes that a worker is heard of, and what it has warm if that changed. False when another
-    /// process has joined under its name.
+    /// Notes a message from a worker, and its warm circuits if they changed. Returns false if
+    /// another process has joined with its id.
     pub(crate) fn hear(
         &self,
         worker: &WorkerId,
@@ -334,8 +333,8 @@ impl Hub {
         session.is_some_and(|session| session.stream.try_send(Ok(assignment)).is_ok())
     }
 
-    /// Notes that a lease is about to be granted. It is on its way until [`Self::hand_over`] has put it
-    /// into its worker's stream, or [`Self::forget`] says that it will not get there.
+    /// Notes that a lease is about to be granted. It is in flight until [`Self::hand_over`] puts it
+    /// into its worker's stream, or [`Self::forget`] gives it up.
     pub(crate) fn expect(&self, attempt: AttemptRef) {
         self.lock().on_their_way.insert(attempt);
     }
@@ -345,7 +344,7 @@ impl Hub {
         self.lock().on_their_way.contains(attempt)
     }
 
-    /// Notes that a lease does not get to its worker any more.
+    /// Notes that a lease is no longer being sent to its worker.
     pub(crate) fn forget(&self, attempt: &AttemptRef) {
         self.lock().on_their_way.remove(attempt);
     }
@@ -368,7 +367,7 @@ impl Hub {
         sent
     }
 
-    /// Remembers where an attempt stands.
+    /// Remembers the stage of an attempt.
     pub(crate) fn set_stage(&self, attempt: AttemptRef, stage: Stage) {
         let mut inner = self.lock();
         if inner.stages.len() < STAGES_REMEMBERED_MAX || inner.stages.contains_key(&attempt.task) {
@@ -376,7 +375,7 @@ impl Hub {
         }
     }
 
-    /// Returns where the newest attempt that said so stands.
+    /// Returns the attempt and stage that were last reported for a task.
     pub(crate) fn stage(&self, task: &TaskId) -> Option<(u32, Stage)> {
         self.lock().stages.get(task).copied()
     }
@@ -386,7 +385,7 @@ impl Hub {
         self.lock().stages.retain(|task, _| running(task));
     }
 
-    /// Says whether a lease is of the reign before, once: the answer is forgotten.
+    /// Returns whether a lease is from the previous leader, and forgets that it is.
     pub(crate) fn take_inherited(&self, attempt: &AttemptRef) -> bool {
         self.lock().inherited.remove(attempt)
     }

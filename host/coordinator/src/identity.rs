@@ -12,7 +12,7 @@ pub(crate) struct Identity {
     pub(crate) cluster: String,
     /// Its id.
     pub(crate) member: u64,
-    /// Drawn when the folder was made.
+    /// A random number, chosen when the folder was created.
     pub(crate) incarnation: u64,
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct Inner {
     pub(crate) group: Arc<Group>,
     pub(crate) reads: Reads,
     pub(crate) leader: LeaderWatch,
-    /// Of this member's disk.
+    /// The counters of this member's disk upkeep.
     pub(crate) upkeep: UpkeepSeen,
     /// The last field, because its tasks must end after all other users of this member.
     pub(crate) runtime: RaftRuntime,
@@ -50,7 +50,8 @@ impl Inner {
         self.group.leads()
     }
 
-    /// Proposes, counts what came of it, and tells workers to stop what the outcome ended.
+    /// Proposes a command, updates the metrics, and tells workers to stop the attempts that it
+    /// ended.
     pub(crate) async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
         let meters = &self.config.meters;
         let note = match meters.is_silent() {

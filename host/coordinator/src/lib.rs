@@ -1,11 +1,10 @@
 //! Replicates the ledger with Raft and gives tasks to workers.
 //!
-//! A [`Coordinator`] is one member of the group: commands go through [`Coordinator::propose`], which
-//! returns when they are committed, on disk and applied; facts are read with [`Coordinator::read`].
-//! The leader plans whenever the facts, the workers or the time call for it, and speaks to workers by
-//! the service that [`Coordinator::workers_service`] returns. Members speak to each other by
-//! [`Coordinator::raft_service`], over channels that a [`Dial`] makes. No completion with a proof is proposed
-//! before a [`Verifier`] accepted the proof.
+//! A [`Coordinator`] is one member of the group. [`Coordinator::propose`] returns when a command is
+//! committed, on disk and applied, and [`Coordinator::read`] reads the state. The leader plans
+//! whenever the state or the workers change, or a deadline comes. Workers use
+//! [`Coordinator::workers_service`]. Members call each other's [`Coordinator::raft_service`] over
+//! channels from a [`Dial`]. A [`Verifier`] must accept a proof before its completion is proposed.
 
 mod batch;
 pub mod blobs;

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-/// Commands in one log entry: the ledger says how many.
+/// Commands in one log entry. The ledger defines the number.
 pub(crate) const BATCH_MAX: usize = aureole_ledger::limits::ENTRY_COMMANDS_MAX;
 
-/// Proposals that make a second entry go while one is under way: one waits for disks while the other is
-/// worked on. Fewer would be entries that cost more than they carry; at most two are under way.
+/// Waiting proposals that start a second entry while one is in flight, so that one waits for disks
+/// while the other is processed. Smaller entries are not worth their cost. At most two entries are
+/// in flight.
 pub(crate) const BESIDE_MIN: usize = 16;
 
 /// How often the proposing task yields before it writes the next entry, so that callers that were
@@ -15,29 +16,28 @@ pub(crate) const BESIDE_MIN: usize = 16;
 /// from 23 to 32.
 pub(crate) const REGROUP_YIELDS: u32 = 4;
 
-/// Proposals that wait for the log. A proposer beyond it waits, and holds nothing while it does.
+/// Proposals that wait for the log. Further callers wait, without holding any resource.
 pub(crate) const PROPOSALS_QUEUED_MAX: usize = 1024;
 
-/// Events a subscriber may be behind before it misses some and has to look at the facts again. A
-/// thousand tasks with four changes each.
+/// Events that a subscriber may lag behind before it misses some and must read the state again.
+/// Enough for a thousand tasks with four changes each.
 pub(crate) const EVENTS_BEHIND_MAX: usize = 4096;
 
-/// Assignments that wait in a worker's stream. A worker has few slots; one that does not take its
-/// assignments is treated as gone, and they are given back.
+/// Assignments that wait in a worker's stream. A worker has few slots, so a full stream means that
+/// the worker is gone. Further assignments are handed back.
 pub(crate) const ASSIGNMENTS_QUEUED_MAX: usize = 256;
 
 /// Workers joined at a time. Each costs a stream and a share of the leader's memory.
 pub(crate) const WORKERS_MAX: usize = 1024;
 
-/// How long a worker of the same name must be silent before another process may join under it: three
-/// heartbeats of an idle worker. A restarted worker is not kept waiting by it, because its stream
-/// ended with its process.
+/// How long a worker must be silent before another process may join with its id: three heartbeats
+/// of an idle worker. A restarted worker does not wait, because its stream ended with its process.
 pub(crate) const NAMESAKE_SILENCE_MS: u64 = 3_000;
 
-/// How long a worker that left is planned with as one that may be back: the ledger says why.
+/// How long the planner expects a disconnected worker to return. The ledger gives the reason.
 pub(crate) const MISSED_MS: u64 = aureole_ledger::limits::WORKER_RETURN_MS;
 
-/// Workers that left and may be back: all of them may start anew at once.
+/// Disconnected workers that are remembered. All workers may restart at once.
 pub(crate) const MISSED_MAX: usize = WORKERS_MAX;
 
 /// Warm circuits remembered of a worker: as many as a worker announces.
@@ -48,9 +48,9 @@ pub(crate) const BACKENDS_MAX: usize = 8;
 /// See [`BACKENDS_MAX`].
 pub(crate) const BACKEND_BYTES_MAX: usize = 64;
 
-/// How long a member that knows no leader, or only one that the worker just lost, keeps a Join before
-/// it refuses: an election takes less. The worker then hears of the new leader the moment there is
-/// one, instead of asking around.
+/// How long a member holds a Join before it refuses, if it knows no leader or only the one that the
+/// worker just lost. An election takes less, so the worker learns of the new leader at once,
+/// without polling.
 pub(crate) const JOIN_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Slots a worker may claim. More than a machine's cores is a mistake.
@@ -62,120 +62,121 @@ pub(crate) const ATTEMPTS_NAMED_MAX: usize = 2 * SLOTS_MAX as usize;
 /// Stages for which progress is remembered. Bounded by the leases; the rest is dropped.
 pub(crate) const STAGES_REMEMBERED_MAX: usize = 16 * 1024;
 
-/// Bytes of public inputs read for verifying: 32,768 field elements, sixteen times what the circuits
-/// of the default limits can have in their instance columns' declared rows.
+/// Bytes of public inputs that are read for a verification: 32,768 field elements. That is sixteen
+/// times the declared instance rows of a circuit within the default limits.
 pub(crate) const PUBLIC_INPUT_BYTES_MAX: u64 = 1024 * 1024;
 
-/// Proofs that are verified together. By then what they share is a small part of the work, and the verifier
-/// takes no more in one call.
+/// Proofs in one batch verification. At this size the shared part of the work is already small, and
+/// the verifier accepts no more in one call.
 pub(crate) const VERIFY_BATCH_MAX: usize = 64;
 
-/// How long proofs may take together before each is verified alone: half of what a worker waits for the
-/// answer to its result. The largest batches take a second.
+/// The timeout of a batch verification, after which each proof is verified alone. It is half of a
+/// worker's timeout for reporting a result. The largest batches take a second.
 pub(crate) const VERIFY_BATCH_PATIENCE: Duration = Duration::from_secs(30);
 
-/// Log entries between snapshots: the ledger says how many.
+/// Log entries between snapshots. The ledger defines the number.
 pub(crate) const SNAPSHOT_EVERY: u64 = aureole_ledger::limits::SNAPSHOT_ENTRIES as u64;
 
 /// Log entries kept behind a snapshot, for peers that are a little late.
 pub(crate) const LOG_KEPT: u64 = 500;
 
-/// Heartbeats between members. Also openraft's patience with one append, an fsync at the other end
-/// included: those take milliseconds, and tens of them on a busy disk.
+/// The interval of heartbeats between members. It is also openraft's timeout for one append,
+/// including the follower's fsync, which takes milliseconds, or tens of them on a busy disk.
 pub(crate) const HEARTBEAT_MS: u64 = 200;
-/// The shortest wait before an election, after the leader's lease of `ELECTION_MAX_MS` has ended: a
-/// leader is missed after four lost beats, and another stands for election 0.9 to 1.5 s after its
-/// loss. Openraft looks at the clock every one and a half beats.
+/// The shortest wait before an election, after the leader's lease of `ELECTION_MAX_MS` has ended. A
+/// leader counts as lost after four missed heartbeats, and another member stands for election 0.9
+/// to 1.5 s after the loss. openraft checks the clock every one and a half heartbeats.
 pub(crate) const ELECTION_MIN_MS: u64 = 300;
-/// The longest wait before an election, and how long a leader's beat keeps others from standing.
+/// The longest wait before an election, and how long a leader's heartbeat prevents elections.
 pub(crate) const ELECTION_MAX_MS: u64 = 600;
 
 /// How long a member that has heard a leader refuses to elect another: as long as openraft's followers do.
 pub(crate) const LEADERS_LEASE: Duration = Duration::from_millis(ELECTION_MAX_MS);
 
-/// How often a member looks whether it hears a leader. It has then asked the others before the shortest wait for
-/// an election has ended.
+/// How often a member checks whether it hears a leader. At this rate it has asked the others before
+/// the shortest election timeout ends.
 pub(crate) const CANDIDACY_PAUSE: Duration = Duration::from_millis(HEARTBEAT_MS / 2);
 
 /// How long a member may take to say whether it hears a leader: by then an election would be over.
 pub(crate) const CANDIDACY_PATIENCE: Duration = Duration::from_millis(500);
 
-/// A leader that no majority has answered for this long says that it leads no more: by then the
-/// others may follow another. Twice the lease.
+/// A leader without answers from a majority for this long stops acting as the leader, because the
+/// others may have elected another. Twice the lease.
 pub(crate) const QUORUM_SILENCE_MAX: Duration = Duration::from_millis(2 * ELECTION_MAX_MS);
 
 /// How long a proposal may wait for a majority before its caller is told that the result is
 /// unknown. Longer than two elections; a caller that waits for a gateway has 30 s.
 pub(crate) const PROPOSE_PATIENCE: Duration = Duration::from_secs(5);
 
-/// How long a read waits for a majority to confirm the leader. Three confirmations of one heartbeat
-/// each, and room.
+/// How long a read waits for a majority to confirm the leader: three tries of one heartbeat each,
+/// plus a margin.
 pub(crate) const READ_PATIENCE: Duration = Duration::from_secs(1);
 
-/// The pause before a leader that too few confirmed asks again: refusals come at once.
+/// The pause before a leader retries a failed confirmation, because refusals come at once.
 pub(crate) const READ_PAUSE: Duration = Duration::from_millis(20);
 
-/// Entries in one append. At `ENTRY_BYTES_MAX` each they are 16 MiB, of which `APPEND_BYTES_MAX` cuts
-/// most; usual entries have under 1 KiB.
+/// Entries in one append. At `ENTRY_BYTES_MAX` each they would be 16 MiB, so `APPEND_BYTES_MAX`
+/// applies first. Typical entries are under 1 KiB.
 pub(crate) const APPEND_ENTRIES_MAX: u64 = 64;
 
-/// Bytes of entries in one append; more is sent in several. One entry of 64 commands of 4 KiB fits
-/// eight times. An append has three quarters of a heartbeat, in which 2 MiB pass a link of 120 Mbit/s; on a slower
-/// one each time-out halves them.
+/// Bytes of entries in one append; more is split. Eight entries of 64 commands of 4 KiB fit. An
+/// append times out after three quarters of a heartbeat, enough for 2 MiB at 120 Mbit/s. On a
+/// slower link each timeout halves the size.
 pub(crate) const APPEND_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// Bytes of entries in one append below which no time-out takes them: a link that does not pass these in time, 4
-/// Mbit/s, carries no cluster. One entry is sent whatever its size.
+/// The lower limit for that halving. A link that is too slow for this size (4 Mbit/s) cannot carry
+/// a cluster. A single entry is sent whatever its size.
 pub(crate) const APPEND_BYTES_MIN: usize = 64 * 1024;
 
-/// Bytes of one message between members: an append and what surrounds it.
+/// Bytes of one message between members: an append and its envelope.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// Appends that a member takes before its Raft has answered the first: what a leader sends anew meanwhile
-/// is told to wait, and costs at most this many times `APPEND_BYTES_MAX`. One is usual, and one more for reads;
-/// a leader that gives up waiting, or its successor, brings others.
+/// Unanswered appends that a member accepts. Further ones are refused, so the memory is at most
+/// this many times `APPEND_BYTES_MAX`. One is usual, plus one for reads. More come from a leader
+/// that timed out, or from its successor.
 pub(crate) const APPENDS_AT_ONCE: usize = 8;
 
-/// How recently a member must have answered a leader's beats to count as one that answers.
+/// How recently a member must have answered the leader's heartbeats to count as reachable.
 pub(crate) const MEMBER_SILENCE_MAX: Duration = Duration::from_secs(2);
 
-/// Bytes of a snapshot in one part of its stream: small enough that beats pass between two parts.
+/// Bytes in one part of a snapshot's stream: small enough for heartbeats to pass between parts.
 pub(crate) const SNAPSHOT_PART_BYTES: usize = 256 * 1024;
 
-/// The longest a snapshot may travel: `SNAPSHOT_BYTES_MAX` at 10 MiB/s, and its fsync.
+/// The timeout for sending a snapshot: `SNAPSHOT_BYTES_MAX` at 10 MiB/s, and its fsync.
 pub(crate) const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(120);
 
-/// The longest silence within a snapshot's stream before the receiver gives up what it has.
+/// The longest silence in a snapshot's stream before the receiver discards the transfer.
 pub(crate) const SNAPSHOT_SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// Appends or votes without an answer after which a connection is thrown away: one that a partition
-/// has swallowed would wait for the kernel's retransmission, a minute or more.
+/// Unanswered appends or votes after which a connection is replaced. After a partition, the old one
+/// would wait a minute or more for the kernel's retransmission.
 pub(crate) const SILENCES_MAX: u32 = 3;
 
-/// The pause after a member could not be reached: two beats. It bounds how late a member that is
-/// back is noticed.
+/// The pause after a member was unreachable: two heartbeats. It bounds how late its return is
+/// noticed.
 pub(crate) const BACKOFF: Duration = Duration::from_millis(400);
 
 /// The timeout for asking a member for its identity.
 pub(crate) const HELLO_PATIENCE: Duration = Duration::from_secs(2);
 
-/// The pause before a leader asks the members again for the levels of their builds, while one of them has
-/// an earlier build: what waits for the last of them waits this much longer.
+/// How often the leader asks the members for their levels while one runs an earlier build. New
+/// features become available up to this long after the last upgrade.
 pub(crate) const LEVEL_PAUSE: Duration = Duration::from_secs(2);
 
 /// The pause between two rounds of asking the other founders.
 pub(crate) const FOUNDING_PAUSE: Duration = Duration::from_millis(100);
 
-/// How long a new member is given to catch up before it votes: a snapshot, and the log behind it.
+/// How long a new member may take to catch up before it votes: a snapshot, and the entries after
+/// it.
 pub(crate) const CATCH_UP_PATIENCE: Duration = Duration::from_secs(180);
 
 /// How many entries a new member may lack when it becomes a voter. The rest follows in one append.
 pub(crate) const CATCH_UP_LAG_MAX: u64 = APPEND_ENTRIES_MAX;
 
-/// How long a hand-over may take: an election without waiting, twice tried.
+/// The timeout for a transfer of leadership: enough for two immediate elections.
 pub(crate) const TRANSFER_PATIENCE: Duration = Duration::from_secs(5);
 
-/// How long a request that was passed on to the leader may take: the longest of its verbs.
+/// The timeout for a request that was forwarded to the leader: enough for the slowest operation.
 pub(crate) const FORWARD_PATIENCE: Duration = Duration::from_secs(200);
 
 /// How long the member tries to record an administrative act. An election is over by then, even
@@ -189,9 +190,9 @@ pub(crate) const RECORD_PAUSE: Duration = Duration::from_millis(50);
 /// Members of a group, voters and learners: more voters make it slower, not safer.
 pub(crate) const MEMBERS_MAX: usize = 9;
 
-/// Threads of the runtime of Raft. With two, each entry is passed between them several times, which
-/// costs a task a tenth more. What one waits for there is a reader of the facts, milliseconds at most;
-/// disks and snapshots have threads of their own.
+/// Threads of Raft's runtime. With two, each entry moves between them several times, which makes a
+/// task a tenth more expensive. The one thread waits only for readers of the state, milliseconds at
+/// most. Disk writes and snapshots have their own threads.
 pub(crate) const RAFT_THREADS: usize = 1;
 
 /// Priority of Raft's threads, where the system permits one above normal. Provers have 10.
@@ -201,38 +202,39 @@ pub(crate) const RAFT_NICE: i32 = -10;
 /// thread. Reading one task is over by then.
 pub(crate) const READERS_PATIENCE: u32 = 16;
 
-/// How long a start waits for a folder that another process, or this one, is just letting go.
+/// How long a start waits for the folder's lock, which this or another process may be releasing.
 pub(crate) const FOLDER_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Milliseconds between a machine's clock and the cluster's time from which the machine is told of:
-/// synchronised clocks are a hundred times closer, and a person comparing logs is misled by more.
+/// The difference between a machine's clock and the cluster's time above which a warning is logged.
+/// Synchronised clocks are a hundred times closer, and a larger difference misleads people who
+/// compare logs.
 pub(crate) const CLOCK_WRONG_MS: u64 = 5_000;
 
 /// How long a start waits for a leader and for the log to be applied. Also used by callers that
 /// need the complete state.
 pub(crate) const START_PATIENCE: Duration = Duration::from_secs(30);
 
-/// Bytes of the newest entries that the log keeps in memory, as they are encoded: sixteen hundred of 64
-/// commands. Only a member that is behind is sent older ones.
+/// Encoded bytes of the newest entries that the log keeps in memory: 1,600 entries of 64 commands.
+/// Only a member that is behind needs older ones.
 pub(crate) const LOG_CACHE_BYTES: usize = 16 * 1024 * 1024;
 
-/// Bytes by which the log's file grows, written as zeros beforehand: about a hundred entries of 64
-/// commands. More would make the write that meets the end slow.
+/// Bytes by which the log's file grows, filled with zeros in advance: about a hundred entries of 64
+/// commands. A larger step would slow down the write that extends the file.
 pub(crate) const LOG_CHUNK_BYTES: u64 = 1024 * 1024;
 
-/// Bytes of the log's file below which it is not written anew to give space back.
+/// The log's file is not rewritten to free space while it is smaller than this.
 pub(crate) const LOG_REWRITE_BYTES_MIN: u64 = 4 * 1024 * 1024;
 
-/// The largest snapshot that a member takes from another: a million tasks at a quarter KiB, with room. What
-/// it has written itself it reads whatever its size.
+/// The largest snapshot that a member accepts from another: a million tasks at a quarter KiB, with
+/// a margin. A member reads its own snapshot whatever its size.
 pub(crate) const SNAPSHOT_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
 /// How often leaves are written to disk and a checkpoint is signed. So a proof appears in the log
 /// within a second. A receipt that is needed sooner triggers it at once.
 pub(crate) const CHECKPOINT_EVERY: Duration = Duration::from_secs(1);
 
-/// How often a member reads its whole log to find rot: a million leaves are 250 MB, half a minute's
-/// reading in the background.
+/// How often a member reads its whole log of proofs to find damage. A million leaves are 250 MB,
+/// which take half a minute in the background.
 pub(crate) const AUDIT_EVERY: Duration = Duration::from_secs(3600);
 
 /// The minimum number of maintenance rounds between two extra audits: ten seconds. An audit reads
@@ -242,8 +244,8 @@ pub(crate) const AUDITS_APART: u32 = 10;
 /// How long a member may take to send a tile or a checkpoint: fifty KiB over a slow link.
 pub(crate) const LOG_CALL_PATIENCE: Duration = Duration::from_secs(5);
 
-/// Before a clock that does not move by itself, or a wake-up that was missed, delays a deadline: the
-/// longest sleep of the planner is `Config::tick`, and the shortest this.
+/// The planner's shortest sleep. The longest is `Config::tick`, which bounds how much a clock that
+/// jumps, or a missed wake-up, delays a deadline.
 pub(crate) const TICK_MIN: Duration = Duration::from_millis(1);
 
 /// The number of tasks whose traces are remembered: at some 100 bytes each they take a MiB, which

@@ -54,7 +54,7 @@ use crate::limits::FOLDER_PATIENCE;
 use crate::raft::{Entry, LogId, StorageError, Types, Vote};
 use crate::runtime::{prefer, prompt};
 
-/// The log. Cheap to clone; all clones are one log, which is closed with the last of them.
+/// The Raft log. Cheap to clone; it is closed when the last clone is dropped.
 #[derive(Clone)]
 pub(crate) struct LogStore {
     shared: Shared,
@@ -88,10 +88,11 @@ impl Newest {
 // === impl LogStore ===
 
 impl LogStore {
-    /// Opens the log of a folder, and makes both if they are not there.
+    /// Opens the log in a folder, and creates both if they are missing.
     ///
-    /// Everything in it is read and checked: a member must not vote by a log that lacks what it once
-    /// acknowledged. Then it is written anew: what a write left that failed is now on disk, or gone.
+    /// The whole log is read and checked, because a member must not vote if its log lacks entries
+    /// that it acknowledged. Then the file is rewritten, so that the remains of a failed write are
+    /// either on disk or gone.
     pub(crate) fn open(dir: &Path) -> Result<Self, LogError> {
         let folder = |source| LogError::Folder {
             path: dir.to_owned(),
@@ -112,24 +113,24 @@ impl LogStore {
         let run = move || {
             prefer();
             writer.run(&waiting);
-            // Not before: the folder is this log's to the last write.
+            // Unlock the folder only after the last write.
             drop(held);
         };
         thread.spawn(run).map_err(folder)?;
         Ok(Self { shared, jobs })
     }
 
-    /// Returns a way to the position of the newest entry that does not keep the log open.
+    /// Returns a handle to the newest entry's position. It does not keep the log open.
     pub(crate) fn newest(&self) -> Newest {
         Newest(Arc::downgrade(&self.shared))
     }
 
-    /// Returns the last entry that the log was purged of.
+    /// Returns the last purged entry.
     pub(crate) fn purged(&self) -> Option<LogId> {
         locked(&self.shared).memory.purged
     }
 
-    /// Returns whose folder this is; a new folder becomes the member's.
+    /// Returns the folder's identity, which must match this member. A new folder gets a new one.
     pub(crate) fn identity(
         &self,
         dir: &Path,
@@ -155,7 +156,7 @@ impl LogStore {
         let change = Change::Belongs(drawn.clone());
         let (done, written) = mpsc::sync_channel(1);
         self.send(move |writer| {
-            // Whoever asked is waiting.
+            // The caller is waiting, so this cannot fail.
             let _ = done.send(writer.change(change));
         })?;
         written.recv().map_err(|_| LogError::Stopped)??;
@@ -173,7 +174,7 @@ impl LogStore {
     ) -> Result<(), LogError> {
         let (done, written) = oneshot::channel();
         self.send(move |writer| {
-            // A dropped receiver is a Raft that has ended.
+            // A dropped receiver means that Raft has ended.
             let _ = done.send(write(writer));
         })?;
         prompt(written).await.map_err(|_| LogError::Stopped)?
@@ -192,8 +193,8 @@ impl LogStore {
     }
 }
 
-/// Makes the folder this log's until what is returned is dropped. A process that was just stopped, or
-/// a member dropped in this one, may hold it for another moment.
+/// Locks the folder until the returned file is dropped. It retries briefly, because a process or
+/// member that just stopped may still hold the lock.
 fn hold(dir: &Path) -> Result<File, LogError> {
     let folder = |source| LogError::Folder {
         path: dir.to_owned(),
@@ -255,7 +256,7 @@ pub(crate) fn appended_for_tests(entries: &[(u64, Vec<u8>)]) -> Vec<u8> {
         .unwrap_or_default()
 }
 
-/// Encodes an entry as it stands in the file.
+/// Encodes an entry as it is stored in the file.
 #[cfg(test)]
 pub(crate) fn encode_for_tests(entry: &Entry) -> (u64, Vec<u8>) {
     encode_entry(entry).unwrap_or_default()
@@ -266,7 +267,7 @@ impl RaftLogReader<Types> for LogStore {
         &mut self,
         range: RB,
     ) -> Result<Vec<Entry>, StorageError> {
-        // The tail of the log is in memory: no thread is worth waking for it.
+        // The tail of the log is in memory, so another thread is not worth the cost.
         self.range(range)
             .map_err(|error| StorageIOError::read_logs(&error).into())
     }
@@ -294,11 +295,12 @@ impl RaftLogStorage<Types> for LogStore {
             .map_err(|error| StorageIOError::write_vote(&error).into())
     }
 
-    /// Returns the vote as Raft may start with it: who led when its process ended does not lead now, but
-    /// stands for election.
+    /// Returns the vote that Raft starts with. A member that was the leader when its process ended
+    /// must be elected again.
     ///
-    /// Openraft would have it lead on in the same term. It would not know what it has acknowledged, find
-    /// that out append by append, and answer reads as soon as the first entry of the term is applied.
+    /// openraft would let it continue in the same term. But it would not know which entries it has
+    /// acknowledged. It would find out append by append, and already answer reads once the term's
+    /// first entry is applied.
     async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
         let contents = locked(&self.shared);
         let memory = &contents.memory;

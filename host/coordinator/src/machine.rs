@@ -30,7 +30,7 @@ pub(crate) struct Facts {
     events: broadcast::Sender<Event>,
     /// Wakes the planner. Holds one permit: a wake-up while it works is not lost.
     pub(crate) wake: Notify,
-    /// Where accepted proofs go beside.
+    /// The log of proofs, which gets a leaf for each accepted proof.
     pub(crate) log: Arc<TileLog>,
 }
 
@@ -47,7 +47,7 @@ impl Facts {
         }
     }
 
-    // A poisoned lock means a panic in `apply`, which changes one record at a time and has none.
+    // Ignores poisoning, because `apply` changes one record at a time and does not panic.
     fn reading(&self) -> RwLockReadGuard<'_, Applied> {
         self.applied.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -75,12 +75,12 @@ impl Facts {
         look(&self.reading().state)
     }
 
-    /// Looks at the members as of the last entry that was applied.
+    /// Reads the membership as of the last applied entry.
     pub(crate) fn members<R>(&self, look: impl FnOnce(&StoredMembership) -> R) -> R {
         look(&self.reading().membership)
     }
 
-    /// Returns the last entry that was applied, and the digest of the facts after it.
+    /// Returns the index of the last applied entry, and the digest of the state after it.
     pub(crate) fn stamp(&self) -> (Option<u64>, Result<Digest, StateError>) {
         let applied = self.reading();
         (applied.last.map(|id| id.index), applied.state.digest())
@@ -106,8 +106,8 @@ pub(crate) struct Machine {
 // === impl Machine ===
 
 impl Machine {
-    /// Starts from the snapshot of a folder, or from nothing, beside a log of entries that is purged up to
-    /// one.
+    /// Starts from the folder's snapshot, or empty. `purged` is the last entry that the Raft log
+    /// has purged.
     pub(crate) fn open(
         file: SnapshotFile,
         log: Arc<TileLog>,
@@ -176,8 +176,8 @@ impl Applied {
     }
 }
 
-/// Returns the tasks that may fail by a command, for it may end the preparation of their circuit: for good,
-/// or with a key that is revoked.
+/// Returns the tasks that may fail because this command ends the preparation of their circuit, with
+/// a final failure or with a revoked key.
 fn waiting_for_preparation(state: &State, command: &Command) -> Vec<TaskId> {
     let (Command::CompleteTask(CompleteTask { task, .. })
     | Command::FailAttempt(FailAttempt { task, .. })
@@ -245,7 +245,7 @@ impl RaftStateMachine<Types> for Machine {
 
     async fn get_snapshot_builder(&mut self) -> Builder {
         let facts = Arc::clone(&self.facts);
-        // Many tasks take a while to copy, and nothing is applied meanwhile; beats are sent.
+        // Copying many tasks takes a while. Nothing is applied meanwhile, but heartbeats continue.
         let applied = apart(move || facts.reading().clone()).await;
         Builder {
             applied: Some(applied.unwrap_or_else(|_| self.facts.reading().clone())),
@@ -282,7 +282,7 @@ impl RaftStateMachine<Types> for Machine {
         let facts = Arc::clone(&self.facts);
         apart(move || {
             let old = std::mem::replace(&mut *facts.writing(), new);
-            // One task after another, which takes a while too.
+            // Freeing many tasks takes a while too.
             drop(old);
         })
         .await
@@ -297,8 +297,8 @@ impl RaftStateMachine<Types> for Machine {
         // Only the header: openraft repeats this call for a member that does not answer, and no
         // entry is applied meanwhile. The state itself is read and checked when it is sent.
         let meta = match blocking(move || file.read_meta()).await {
-            // The disk changed what was written. The facts in memory are right: they replace it, and
-            // no member gets it.
+            // The file is damaged. Replace it from the state in memory, so that no member receives
+            // it.
             Err(error @ (SnapshotError::Damaged { .. } | SnapshotError::State { .. })) => {
                 tracing::error!(%error, "the snapshot on disk is damaged; writing a new one");
                 let mut builder = self.get_snapshot_builder().await;
@@ -316,7 +316,7 @@ impl RaftStateMachine<Types> for Machine {
 /// A copy of the state, to be written as a snapshot while the original moves on.
 #[derive(Debug)]
 pub(crate) struct Builder {
-    /// Locked by the writer.
+    /// Taken when the snapshot is built.
     applied: Option<Applied>,
     file: SnapshotFile,
     log: Arc<TileLog>,

@@ -9,10 +9,10 @@
 //! new voters. `MemberStatus::will_vote` shows this state, and repeating the same change writes the
 //! second entry.
 //!
-//! A member that lost its disk no longer knows what it voted for and what it acknowledged. It may
-//! not go on under its old id as if nothing had happened: the group knows it by its incarnation, and
-//! refuses the new one. It comes back under a new id, or by being removed and added: both bring it
-//! what it lost before it votes again.
+//! A member that lost its disk no longer knows what it voted for and acknowledged. So it must not
+//! simply continue under its old id: the group knows its incarnation and refuses the new one. It
+//! can return under a new id, or be removed and added again. In both cases it catches up before it
+//! votes.
 //!
 //! Each change is recorded as an administrative act, with the name in the caller's certificate. A
 //! member that forwards a request also sends that name.
@@ -41,11 +41,11 @@ pub(crate) use self::trail::AuditRecorder;
 use crate::dial::DialError;
 use crate::network::PeerError;
 
-/// Why the members are as before, or are not known.
+/// Why a membership operation failed, or has an unknown result.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum MemberError {
-    /// Nobody leads now.
+    /// The cluster has no leader at the moment.
     #[error("the cluster has no leader at the moment; try again")]
     NoLeader,
     /// There is no such member.
@@ -68,16 +68,16 @@ pub enum MemberError {
         /// The most allowed.
         max: usize,
     },
-    /// The group has members that could not reach this leader.
+    /// This member has no address at which others could reach it.
     #[error("this node was started without an internal address: no other member could reach it")]
     NoAddress,
-    /// The group keeps something that no other member could reach.
+    /// This member stores data that other members could not reach.
     #[error("this node cannot have other members: {reason}")]
     StaysAlone {
-        /// What, and what to do.
+        /// The reason, and what to do.
         reason: String,
     },
-    /// Nobody answers at the address given.
+    /// No member answers at the given address.
     #[error("member {id} does not answer at {address}: {reason}")]
     Unreachable {
         /// Its id.
@@ -94,7 +94,7 @@ pub enum MemberError {
         id: u64,
         /// The address.
         address: String,
-        /// Who answers.
+        /// The id of the member that answered.
         found: u64,
     },
     /// The member to be added has a log of its own.
@@ -147,27 +147,27 @@ pub enum MemberError {
         id: u64,
         /// How many entries it lacks.
         lag: u64,
-        /// How long it was waited for.
+        /// The timeout.
         waited: Duration,
     },
-    /// Leadership did not go where it should.
+    /// The successor did not become the leader.
     #[error("member {id} did not become the leader within {} s; try again", waited.as_secs())]
     NotTaken {
-        /// Who should lead.
+        /// The successor.
         id: u64,
-        /// How long it was waited for.
+        /// The timeout.
         waited: Duration,
     },
     /// Raft refuses the change.
     #[error("the group refuses the change: {reason}")]
     Refused {
-        /// What it said.
+        /// Raft's error.
         reason: String,
     },
-    /// The change was proposed and may or may not come about.
+    /// The change was proposed and may or may not be committed.
     #[error("no majority decided within {} s; look at the status before trying again", waited.as_secs())]
     Undecided {
-        /// How long it was waited for.
+        /// The timeout.
         waited: Duration,
     },
     /// The leader's address cannot be dialled.
@@ -176,11 +176,11 @@ pub enum MemberError {
     /// The leader answered with an error.
     #[error("the leader, member {leader}, answered: {message}")]
     Leader {
-        /// Who leads.
+        /// The leader's id.
         leader: u64,
-        /// What kind of error.
+        /// The gRPC code.
         code: tonic::Code,
-        /// What it said.
+        /// The leader's message.
         message: String,
     },
     /// This member stopped.

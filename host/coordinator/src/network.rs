@@ -54,7 +54,7 @@ use crate::snapshot::{SnapshotError, SnapshotFile};
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
 pub(crate) enum PeerError {
-    /// Its address is none.
+    /// Its address is invalid.
     #[error(transparent)]
     Dial(#[from] DialError),
     /// It cannot be reached, or is not the one meant.
@@ -72,14 +72,14 @@ pub(crate) enum PeerError {
         address: String,
         waited: Duration,
     },
-    /// The snapshot that it should have cannot be read here.
+    /// The snapshot for it cannot be read here.
     #[error("the snapshot for member {target} cannot be read")]
     Snapshot {
         target: u64,
         #[source]
         source: SnapshotError,
     },
-    /// What was said is no message.
+    /// A message could not be encoded or decoded.
     #[error("a message to or from member {target} is malformed")]
     Message {
         target: u64,
@@ -94,9 +94,9 @@ pub(crate) struct Network {
     identity: Arc<Identity>,
     dial: Arc<dyn Dial>,
     newest: Newest,
-    /// Where the snapshot for members stands that are far behind.
+    /// The snapshot for members that are far behind.
     snapshots: SnapshotFile,
-    /// Raft's.
+    /// Raft's runtime.
     runtime: Handle,
     links: Arc<Mutex<BTreeMap<String, Link>>>,
     /// When each member last answered an append.
@@ -118,11 +118,11 @@ pub(crate) struct Peer {
     network: Network,
     /// Whether it has answered an append of this connection.
     has_answered: bool,
-    /// Bytes of entries that the way to it passes in time, as far as is known.
+    /// The current estimate of how many bytes of entries reach the member before the timeout.
     append_bytes: usize,
 }
 
-/// What a member's Raft says to an append.
+/// The answer of a member's Raft to an append.
 type Answer = Result<AppendEntriesResponse<u64>, Fatal<u64>>;
 
 type RpcError = RPCError<u64, Member, RaftError<u64>>;
@@ -130,7 +130,7 @@ type RpcError = RPCError<u64, Member, RaftError<u64>>;
 // === impl Network ===
 
 impl Network {
-    /// The way from a member whose Raft runs on the current runtime.
+    /// Creates the network of a member whose Raft runs on the current runtime.
     pub(crate) fn new(
         identity: Arc<Identity>,
         dial: Arc<dyn Dial>,
@@ -153,7 +153,7 @@ impl Network {
         self.newest.position()
     }
 
-    /// Says whether a member has answered an append of this one a moment ago.
+    /// Returns whether a member has recently answered an append from this one.
     pub(crate) fn hears(&self, member: u64) -> bool {
         let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
         let answered = answers.get(&member);
@@ -170,7 +170,7 @@ impl Network {
         }
     }
 
-    /// Returns the channel to an address, shared by everybody who talks to it.
+    /// Returns the shared channel to an address.
     pub(crate) fn channel(&self, address: &str) -> Result<Channel, DialError> {
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(link) = links.get(address) {
@@ -198,9 +198,9 @@ impl Network {
         }
     }
 
-    /// Asks who is at an address.
+    /// Asks the process at an address for its identity.
     pub(crate) async fn hello(&self, address: &str) -> Result<v1::HelloReply, PeerError> {
-        // A channel of its own: the address may be nobody's yet.
+        // Use a separate channel, because the address may not belong to a member yet.
         let mut client = RaftClient::new(self.dial.channel(address)?);
         let request = v1::HelloRequest {
             cluster: self.identity.cluster.clone(),
@@ -253,7 +253,7 @@ impl Peer {
         }
     }
 
-    /// Has something done over the shared channel, in time.
+    /// Runs a call over the shared channel, with a timeout.
     async fn within<T, F>(
         &self,
         patience: Duration,
@@ -310,7 +310,7 @@ impl Peer {
         Ok(answer)
     }
 
-    /// Asks the member who it is, and whether it hears a leader.
+    /// Asks the member for its identity, and whether it hears a leader.
     pub(crate) async fn hello(
         &self,
         caller: Option<v1::KnownMember>,
@@ -338,7 +338,7 @@ impl Peer {
         self.call(HELLO_PATIENCE, send).await
     }
 
-    /// Asks a leader up to where the log is committed, and for the time.
+    /// Asks the leader for its read index and its time.
     pub(crate) async fn read_index(&self) -> Result<ReadIndex, PeerError> {
         let request = self.request(Vec::new());
         let send =
@@ -358,7 +358,7 @@ impl Peer {
         self.call(HELLO_PATIENCE, send).await
     }
 
-    /// Says to openraft what an error means.
+    /// Converts an error for openraft.
     fn rpc_error(&self, action: RPCTypes, error: &PeerError) -> RpcError {
         match error {
             PeerError::Silent { waited, .. } => RPCError::Timeout(Timeout {
@@ -379,7 +379,7 @@ impl Peer {
         }
     }
 
-    /// Hands on what a member's Raft answered.
+    /// Converts the answer of a member's Raft for openraft.
     #[allow(clippy::result_large_err, reason = "openraft's trait wants this error")]
     fn answered<T>(&self, answer: Result<T, Fatal<u64>>) -> Result<T, RpcError> {
         answer.map_err(|fatal| {
@@ -402,7 +402,7 @@ impl RaftNetwork<Types> for Peer {
         let request = self.request(payload);
         let answer = self.append(option.soft_ttl(), request).await;
         self.append_bytes = match &answer {
-            // Entries that did not pass in time would not the next time either.
+            // An append of the same size would time out again.
             Err(PeerError::Silent { .. }) if !rpc.entries.is_empty() => {
                 (bytes / 2).max(APPEND_BYTES_MIN).min(self.append_bytes)
             }
@@ -448,7 +448,7 @@ impl RaftNetwork<Types> for Peer {
                 self.target,
                 fatal,
             ))),
-            // Also a damaged one waits: it is large, and may be damaged where it comes from.
+            // Back off after damage too: a snapshot is large, and may be damaged at its source.
             Err(error) => Err(StreamingError::Unreachable(Unreachable::new(&error))),
         }
     }

@@ -8,12 +8,13 @@
 //! planning continues: see `Deliveries`.
 //!
 //! # When leadership changes
-//! A new leader knows no worker, so it leases to none before they join. The leases it finds are the
-//! reign's before, and their workers had no time to come: every one is renewed, by commands like any
-//! other, to a whole lease from the election, before the first plan. A worker that died together with
-//! the leader is therefore missed up to one lease later than otherwise; one that lives is never
-//! robbed. A worker that joins without a lease of the reign before may never have got it: such a
-//! lease ends as `Expiry::NodeRestarted` and does not count against the task.
+//! A new leader knows no workers, so it grants no leases before they join. The workers of the
+//! previous leader's leases have had no time to reconnect. So before the first plan, ordinary
+//! commands renew each lease for a whole period from the election. A live worker therefore never
+//! loses its lease, and one that died with the leader is noticed up to one lease later.
+//!
+//! If a worker joins without an inherited lease, it may never have received it. Such a lease ends
+//! as `Expiry::NodeRestarted` and does not count against the task.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,8 +32,8 @@ use crate::config::Founding;
 use crate::inner::Inner;
 use crate::limits::TICK_MIN;
 
-/// Leases on their way to their workers. Each is one of the leases in the facts, which bounds them. They
-/// end with the reign: what the next leader finds, it finds without a worker that has it.
+/// Leases that are being sent to their workers. The number of leases in the ledger bounds them.
+/// They are aborted when leadership ends, and the next leader finds that no worker has them.
 #[derive(Debug, Default)]
 struct Deliveries(JoinSet<()>);
 
@@ -40,7 +41,7 @@ struct Deliveries(JoinSet<()>);
 
 impl Deliveries {
     fn begin(&mut self, inner: &Arc<Inner>, (attempt, worker): (AttemptRef, WorkerId)) {
-        // Those that have ended are forgotten here.
+        // Clean up finished deliveries.
         while let Some(ended) = self.0.try_join_next() {
             if let Err(error) = ended {
                 tracing::error!(%error, "sending a task to its worker failed");
@@ -52,7 +53,8 @@ impl Deliveries {
     }
 }
 
-/// Starts it. An `async fn` is compiled where it is awaited: here, and not in every program.
+/// Starts the planner. An `async fn` is compiled where it is awaited, so spawning it here compiles
+/// it once, not in every program.
 pub(crate) fn start(inner: Arc<Inner>, stop: CancellationToken) -> JoinHandle<()> {
     // A group of one has applied its whole log by now, and there were no new proposals.
     let has_plugins = inner.facts.read(|state| state.plugins().next().is_some());
@@ -60,8 +62,8 @@ pub(crate) fn start(inner: Arc<Inner>, stop: CancellationToken) -> JoinHandle<()
     tokio::spawn(run(inner, stop, is_first))
 }
 
-/// Runs until it is stopped. Before the first reign of a group no worker had anything to do, and none is
-/// waited for.
+/// Runs until it is stopped. In the first term of a new group no worker had any work, so the
+/// planner waits for none to return.
 async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
     let mut deliveries = Deliveries::default();
     let mut leader = inner.leader.clone();
@@ -82,7 +84,8 @@ async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
                         false => inner.clock.now(),
                     };
                 } else {
-                    // It may preside already, and would let workers in as soon as it is elected again.
+                    // The hub may already be open, and would admit workers right after the next
+                    // election.
                     inner.hub.abdicate(&inner.redirect().into_status());
                 }
             }
@@ -91,7 +94,7 @@ async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
         if reign.is_some() && inner.plan_once(&mut deliveries, since).await {
             continue;
         }
-        // The deadlines are the leader's to look at.
+        // Only the leader handles deadlines.
         let pause = match reign {
             Some(_) => inner.pause(),
             None => inner.config.tick,
@@ -121,9 +124,9 @@ impl Inner {
         leads.then(|| self.group.raft.metrics().borrow().current_term)
     }
 
-    /// Takes over what the reign before left. False when it cannot be done now.
+    /// Takes over the previous leader's leases. Returns false if that is not possible now.
     async fn accede(self: &Arc<Self>) -> bool {
-        // What was committed before must be applied before it is looked at.
+        // Earlier commits must be applied before the leases are read.
         if let Err(error) = self.reads.linearizable().await {
             tracing::warn!(%error, "a majority has not confirmed this leader yet; trying again");
             tokio::time::sleep(TICK_MIN).await;
@@ -155,8 +158,8 @@ impl Inner {
         true
     }
 
-    /// Makes and carries out one plan, of a member that leads since then. False when there was nothing
-    /// to do, or it could not be done now.
+    /// Makes and carries out one plan. Returns false if there was nothing to do, or nothing
+    /// succeeded.
     async fn plan_once(self: &Arc<Self>, deliveries: &mut Deliveries, leads_since: Millis) -> bool {
         let now = self.clock.now();
         let options = PlanOptions {

@@ -42,13 +42,13 @@ pub enum ProposeError {
         needed: u32,
         /// The cluster's.
         level: u32,
-        /// Which member keeps it there.
+        /// Which member keeps the cluster at that level.
         why: String,
     },
     /// No majority decided in time. The command may or may not be committed.
     #[error("no majority decided within {} s", waited.as_secs())]
     Undecided {
-        /// How long it was waited for.
+        /// The timeout.
         waited: Duration,
     },
     /// The member stopped. The command may or may not have been committed.
@@ -67,11 +67,11 @@ struct Proposal {
     answer: oneshot::Sender<Answer>,
 }
 
-/// Where commands are proposed. Cheap to clone.
+/// The queue for proposed commands. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Proposer {
     queue: mpsc::Sender<Proposal>,
-    /// Told when enough waits for an entry beside the one under way.
+    /// Notified when enough proposals wait for a second concurrent entry.
     full: Arc<Notify>,
     group: Arc<Group>,
 }
@@ -99,7 +99,7 @@ impl Proposer {
     pub(crate) async fn propose(&self, command: Command) -> Answer {
         let needed = command.level();
         if self.group.permits(needed).is_err() {
-            // A leader before this one may have raised the level, and that is not applied here yet.
+            // A previous leader may have raised the level in an entry that is not applied here yet.
             confirm(&self.group.raft).await?;
             self.group.permits(needed)?;
         }
@@ -134,7 +134,7 @@ async fn write_batches(
     mut waiting: mpsc::Receiver<Proposal>,
     full: Arc<Notify>,
 ) {
-    // The way of an entry that goes alone, and of one that goes beside it.
+    // One lock for the first entry in flight, and one for the second.
     let (alone, beside) = (Arc::new(Mutex::new(())), Arc::new(Mutex::new(())));
     let mut batch = Vec::with_capacity(BATCH_MAX);
     loop {
@@ -142,7 +142,7 @@ async fn write_batches(
             biased;
             way = Arc::clone(&alone).lock_owned() => way,
             way = async {
-                // What was told of may have gone since.
+                // The proposals may have been taken since the notification.
                 while waiting.len() < BESIDE_MIN {
                     full.notified().await;
                 }
@@ -160,9 +160,9 @@ async fn write_batches(
             commands.push(proposal.command);
             encoded.push(proposal.encoded);
         }
-        // A hand-over of leadership lets what is written be decided, and holds what follows.
+        // A transfer of leadership waits for entries in flight, and blocks new ones.
         let writing = Arc::clone(&group.writing).read_owned().await;
-        // In order: what was proposed first comes first in the log.
+        // Awaited here, so that entries reach the log in the order of their proposals.
         let begun = begin(&group.raft, Batch::of(commands, &encoded)).await;
         let raft = group.raft.clone();
         tokio::spawn(async move {
@@ -180,7 +180,7 @@ async fn write_batches(
     }
 }
 
-/// Tells every proposer of a batch. A dropped receiver is a proposer that went away.
+/// Answers every caller of a batch. Callers that no longer wait are ignored.
 fn answer(answers: Vec<oneshot::Sender<Answer>>, written: Result<Vec<Outcome>, ProposeError>) {
     match written {
         Ok(outcomes) => {
@@ -224,7 +224,7 @@ async fn decided(raft: &Raft, deciding: Deciding) -> Result<Vec<Outcome>, Propos
         Ok(Err(other)) => Err(ProposeError::Stopped {
             reason: other.to_string(),
         }),
-        // Raft has let go of it: it has ended, and says why.
+        // Raft dropped the sender, so it has stopped. Its metrics have the reason.
         Err(_) => Err(match &raft.metrics().borrow().running_state {
             Err(fatal) => stopped(fatal),
             Ok(()) => stopped(&Fatal::Stopped),

@@ -13,13 +13,13 @@ use crate::snapshot::SnapshotState;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Answers(pub(crate) Vec<Outcome>);
 
-/// Where a member is, and which one it is. Stands in the log's membership entries.
+/// A member's address and incarnation, as stored in the log's membership entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Member {
     /// The internal address (host:port). Empty in a group of one.
     pub(crate) address: String,
-    /// Drawn when its folder was made. A member that lost its disk draws another, and is refused by
-    /// the group under its old id: it no longer knows what it voted for.
+    /// A random number, chosen when its folder was created. A member that lost its disk gets a new
+    /// one. The group then refuses it under its old id, because it has forgotten its votes.
     pub(crate) incarnation: u64,
 }
 
@@ -44,10 +44,10 @@ pub(crate) type Entry = openraft::Entry<Types>;
 /// A position in the log.
 pub(crate) type LogId = openraft::LogId<u64>;
 
-/// What openraft makes of a failing disk: it stops.
+/// A disk error, which stops openraft.
 pub(crate) type StorageError = openraft::StorageError<u64>;
 
-/// What a snapshot says of itself.
+/// A snapshot's metadata.
 pub(crate) type SnapshotMeta = openraft::SnapshotMeta<u64, Member>;
 
 /// The members as of a log entry.

@@ -125,7 +125,7 @@ async fn what_is_meant_for_another_member_is_refused() {
     envelope.incarnation ^= 1;
     let (code, message) = alone.send(Some(envelope), Vec::new()).await;
     assert_eq!(code, Code::FailedPrecondition);
-    // The group knows this disk: it is the other that reads of an earlier one.
+    // The group knows this disk, so the sender's view is the outdated one.
     assert!(message.contains("has not caught up"), "{message}");
     let hello = v1::HelloRequest {
         cluster: "another".to_owned(),
@@ -211,7 +211,7 @@ async fn a_command_of_a_newer_build_stops_the_member_with_the_reason() {
 async fn a_snapshot_of_a_newer_build_stops_the_member_with_the_reason() {
     let alone = Alone::at("").await;
     let mut newer = State::default().encode().unwrap();
-    // The version stands behind eight bytes that say what it is.
+    // The version follows the eight magic bytes.
     newer[8] = u8::MAX;
     let bytes = u64::try_from(newer.len()).unwrap();
     let parts = vec![alone.part(bytes, b""), part_of(&newer)];
@@ -271,7 +271,7 @@ async fn a_snapshot_is_on_disk_before_raft_decides_about_it_and_gone_if_it_is_no
     let state = State::default().encode().unwrap();
     let bytes = u64::try_from(state.len()).unwrap();
     let mut part = alone.part(bytes, b"");
-    // From one who leads no more: Raft does not take it.
+    // It comes from a former leader, so Raft does not install it.
     let header = SnapshotHeader {
         vote: Vote::new_committed(0, 9),
         meta: SnapshotMeta {
@@ -282,7 +282,7 @@ async fn a_snapshot_is_on_disk_before_raft_decides_about_it_and_gone_if_it_is_no
     };
     part.header = encode(&header).unwrap();
     let parts = vec![part, part_of(&state)];
-    // Where the disk refuses it, Raft is not asked.
+    // If the write to disk fails, Raft does not get the snapshot.
     let received = alone.dir.path().join("raft/snapshot.received");
     std::fs::create_dir(&received).unwrap();
     let (code, message) = alone.install(parts.clone()).await;

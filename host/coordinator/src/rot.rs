@@ -20,7 +20,7 @@ use tempfile::TempDir;
 use crate::log::LogStore;
 use crate::raft::{Batch, Entry};
 
-/// Flips over the whole file.
+/// The number of random bit flips.
 const FLIPS: u64 = 150;
 
 /// Entries in the log, each written by itself.
@@ -31,7 +31,7 @@ const SECTOR: usize = 512;
 
 type Content = (Vec<Entry>, Option<Vote<u64>>);
 
-/// What a log says; nothing if it does not open.
+/// Returns a log's content, or `None` if it does not open.
 async fn content(dir: &Path) -> Option<Content> {
     let mut log = LogStore::open(dir).ok()?;
     let entries = log.try_get_log_entries(..).await.ok()?;
@@ -60,7 +60,7 @@ fn command(index: u64, number: u64) -> Command {
     })
 }
 
-/// A generator that says where; its seed is shown when a flip goes unnoticed.
+/// Generates random positions. The seed is printed if a flip goes unnoticed.
 fn next(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mut mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -68,8 +68,8 @@ fn next(state: &mut u64) -> u64 {
     mixed ^ (mixed >> 31)
 }
 
-/// A folder with a log as a killed process leaves it, its bytes, and what it says. The newest record
-/// has several sectors.
+/// Returns a folder with a log as a killed process leaves it, the log's bytes, and its content. The
+/// newest record has several sectors.
 async fn log() -> (TempDir, Vec<u8>, Content) {
     let dir = tempfile::tempdir().unwrap();
     let mut log = LogStore::open(dir.path()).unwrap();
@@ -85,7 +85,7 @@ async fn log() -> (TempDir, Vec<u8>, Content) {
     (dir, good, before)
 }
 
-/// What a log of these bytes says.
+/// Returns the content of a log with these bytes.
 async fn content_of(dir: &TempDir, bytes: &[u8]) -> Option<Content> {
     std::fs::write(dir.path().join("log"), bytes).unwrap();
     content(dir.path()).await
@@ -137,7 +137,7 @@ async fn an_unfinished_record_is_dropped_and_nothing_else_is() {
     shorter.0.pop();
     let seed = getrandom::u64().unwrap();
     let mut state = seed;
-    // Every end at which a process may be killed, and what a disk may have of it after a power cut.
+    // Every point at which a process may be killed, and random sectors lost in a power cut.
     let missing_after = newest.clone().map(|from| (from..newest.end).collect());
     let missing_some = (0..30).map(|_| {
         let some = newest
@@ -158,7 +158,7 @@ async fn an_unfinished_record_is_dropped_and_nothing_else_is() {
             after.as_ref() == Some(&shorter),
             "without {missing:?}, seed {seed}"
         );
-        // A flipped bit in what there is of it is noticed too.
+        // A flipped bit in the remaining sectors is noticed too.
         if let Some(there) = newest.clone().find(|sector| !missing.contains(sector)) {
             torn[there * SECTOR + 100] ^= 1;
             let after = content_of(&dir, &torn).await;
@@ -183,7 +183,7 @@ async fn a_record_that_others_follow_cannot_be_unfinished() {
         let after = content_of(&dir, &good[..good.len() - cut]).await;
         assert!(after.is_none(), "{cut} bytes were cut");
     }
-    // Parts that belong elsewhere, each whole.
+    // Valid sectors at wrong positions.
     let newest = newest(&good);
     for (from, to) in [
         (newest.start, newest.start + 1),

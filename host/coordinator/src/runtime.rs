@@ -67,8 +67,8 @@ impl Drop for RaftRuntime {
     }
 }
 
-/// Runs work that may block on a thread for such work. On a runtime with one thread it is done on the
-/// spot: how long a disk takes then changes nothing about what happens next.
+/// Runs blocking work on the blocking thread pool. On a single-threaded runtime it runs in place,
+/// so that disk timing does not affect the order of events.
 pub(crate) async fn apart<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
@@ -100,7 +100,7 @@ pub(crate) async fn behind<T: Send + 'static>(
     ended.await.ok()
 }
 
-/// Waits for what another thread does. On a runtime with one thread nothing else runs meanwhile.
+/// Waits for the result of another thread. A single-threaded runtime is blocked meanwhile.
 pub(crate) async fn prompt<F: Future>(future: F) -> F::Output {
     if has_one_thread() {
         return wait(tokio::task::unconstrained(future));
@@ -139,7 +139,7 @@ pub(crate) fn prefer() {
     let _ = rustix::process::nice(RAFT_NICE);
 }
 
-/// Gives up what the calling thread has of its parent's priority.
+/// Resets the priority that the calling thread inherited to normal.
 fn give_way() {
     #[cfg(target_os = "linux")]
     let _ = rustix::process::setpriority_process(None, 0);
@@ -147,7 +147,7 @@ fn give_way() {
 
 #[cfg(test)]
 mod tests {
-    //! Where work that may block is done.
+    //! Tests on which thread blocking work runs.
 
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -174,7 +174,7 @@ mod tests {
         assert!(!is_done_here().await);
     }
 
-    /// Says whether something else ran while a thread was waited for.
+    /// Returns whether another task ran during the wait for a thread.
     async fn ran_meanwhile() -> bool {
         let (runs, told) = mpsc::channel();
         tokio::spawn(async move { runs.send(()) });

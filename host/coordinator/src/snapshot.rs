@@ -10,13 +10,13 @@
 //! It is written to a temporary name, fsynced and renamed; then the folder is fsynced. A crash leaves
 //! the old file or the new one. The log is purged only after that.
 //!
-//! openraft builds a snapshot beside everything else, also beside the installation of one that the
-//! leader sent: they are written one after the other, and one that was built never replaces a newer.
+//! openraft builds snapshots concurrently, even while it installs one from the leader. The writes
+//! are serialized, and a built snapshot never replaces a newer one.
 //!
-//! It also purges the log up to a snapshot that the leader sent before that is installed. So what comes
-//! from the leader is on disk as `snapshot.received` before openraft hears of it, and a start finds it
-//! there if the process was killed between the two. If openraft takes none of what it was given, the file
-//! goes with its answer.
+//! openraft also purges the log up to the leader's snapshot before that is installed. So a received
+//! snapshot is stored as `snapshot.received` before openraft gets it. If the process is killed in
+//! between, the next start finds it there. If openraft installs none of the received snapshots, the
+//! file is removed after its answer.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
@@ -33,30 +33,30 @@ pub(crate) const FILE: &str = "snapshot";
 const TEMPORARY: &str = "snapshot.new";
 const RECEIVED: &str = "snapshot.received";
 const MAGIC: [u8; 8] = *b"AURSNAP2";
-/// What it is, and the length of the meta.
+/// The magic bytes and the length of the meta.
 const HEAD_BYTES: u64 = 12;
 
 /// Why a snapshot cannot be read or written.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum SnapshotError {
-    /// The file system refused.
+    /// A read or a write failed.
     #[error("cannot read or write the snapshot {}", path.display())]
     Io {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The system's error.
         source: io::Error,
     },
-    /// What stands around the state is not what was written.
+    /// The header is damaged.
     #[error("the snapshot {} is damaged: {reason}", path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What was met.
+        /// What is wrong.
         reason: String,
     },
-    /// The state inside is not what was written, or a newer build's.
+    /// The state is damaged, or was written by a newer build.
     #[error("the snapshot {} cannot be used{}", path.display(), whose(source))]
     State {
         /// The file.
@@ -64,7 +64,7 @@ pub enum SnapshotError {
         /// What is wrong with it.
         source: StateError,
     },
-    /// The leaves of the log of proofs cannot be written, which the snapshot stands on.
+    /// The leaves of the log of proofs cannot be written, and the snapshot depends on them.
     #[error(
         "the log of proofs, which the snapshot needs, cannot be written: without other members \
          its files must be restored, see the check `receipts` of this member's health"
@@ -75,7 +75,7 @@ pub enum SnapshotError {
     Stopped,
 }
 
-/// Says of a state that does not decode what to do, where that is not what helps against damage.
+/// Returns the advice for a state that a newer build wrote, and nothing for a damaged one.
 const fn whose(error: &StateError) -> &'static str {
     match error.is_newer() {
         true => ", because a newer build wrote it: start this member with the newer build",
@@ -83,7 +83,7 @@ const fn whose(error: &StateError) -> &'static str {
     }
 }
 
-/// What a snapshot says, as openraft hands it on.
+/// A snapshot's data, as openraft passes it around.
 #[derive(Debug)]
 pub(crate) enum SnapshotState {
     /// It was just made, or came from the leader.
@@ -100,7 +100,7 @@ pub(crate) struct Stored {
     pub(crate) state: Vec<u8>,
 }
 
-/// Where the snapshot of a coordinator stands. All clones are one file.
+/// The snapshot file of a coordinator. Clones refer to the same file.
 #[derive(Clone, Debug)]
 pub(crate) struct SnapshotFile {
     dir: PathBuf,
@@ -113,9 +113,9 @@ pub(crate) struct SnapshotFile {
 struct Written {
     snapshot: Option<LogId>,
     received: Option<LogId>,
-    /// Whether the state in the snapshot was found not to be what was written.
+    /// Whether the snapshot's state was found damaged.
     is_damaged: bool,
-    /// Snapshots that openraft was given and has not answered for: each of them may need the file.
+    /// Snapshots that openraft has received and not yet answered. Each may need the file.
     undecided: u32,
 }
 
@@ -134,7 +134,7 @@ impl SnapshotState {
 // === impl SnapshotFile ===
 
 impl SnapshotFile {
-    /// Names the snapshot of a folder, and removes what an interrupted write left.
+    /// Opens a folder's snapshot, and removes the temporary file of an interrupted write.
     pub(crate) fn open(dir: &Path) -> Result<Self, SnapshotError> {
         let path = dir.join(TEMPORARY);
         match std::fs::remove_file(&path) {
@@ -183,7 +183,7 @@ impl SnapshotFile {
         })
     }
 
-    /// Makes what was received the snapshot. On disk when it returns.
+    /// Makes the received snapshot the current one. It is on disk when this returns.
     fn promote(&self) -> Result<(), SnapshotError> {
         let path = self.dir.join(FILE);
         let renamed = std::fs::rename(self.dir.join(RECEIVED), &path);
@@ -192,8 +192,9 @@ impl SnapshotFile {
             .map_err(|source| SnapshotError::Io { path, source })
     }
 
-    /// Reads a file, if there is one. The state is not decoded: see [`Self::load`]. It may be of any size: the
-    /// log is purged of what this member has written here, and there is no other way to start.
+    /// Reads a file, if it exists, without decoding the state: see [`Self::load`]. There is no size
+    /// limit, because the log was purged up to this snapshot and the member cannot start without
+    /// it.
     fn read(&self, name: &str) -> Result<Option<Stored>, SnapshotError> {
         let Some((meta, mut file)) = self.begin(name)? else {
             return Ok(None);
@@ -207,7 +208,7 @@ impl SnapshotFile {
         Ok(Some(Stored { meta, state }))
     }
 
-    /// Reads what stands before the state.
+    /// Reads the header, and returns the file positioned at the state.
     fn begin(&self, name: &str) -> Result<Option<(SnapshotMeta, File)>, SnapshotError> {
         let path = self.dir.join(name);
         let io = |source| SnapshotError::Io {
@@ -238,7 +239,8 @@ impl SnapshotFile {
         Ok(Some((meta, file)))
     }
 
-    /// Says what the snapshot is of, if there is one. That it is damaged is known from [`Self::read_checked`].
+    /// Returns the snapshot's metadata, if there is a snapshot. Fails if [`Self::read_checked`] has
+    /// found its state damaged.
     pub(crate) fn read_meta(&self) -> Result<Option<SnapshotMeta>, SnapshotError> {
         if self.lock().is_damaged {
             return Err(self.damaged("its state was found damaged when it was read"));
@@ -266,8 +268,8 @@ impl SnapshotFile {
         }
     }
 
-    /// Reads and decodes the snapshot, if there is one, at a start with a log that is purged up to an
-    /// entry: what the log no longer has must be in it.
+    /// Reads and decodes the snapshot at a start, if there is one. It must cover the entries up to
+    /// `purged`, which the log no longer has.
     pub(crate) fn load(
         &self,
         purged: Option<LogId>,
@@ -290,7 +292,7 @@ impl SnapshotFile {
         } else if let Err(source) = std::fs::remove_file(self.dir.join(RECEIVED))
             && source.kind() != io::ErrorKind::NotFound
         {
-            // openraft did not take it, or was not asked.
+            // openraft did not install the received snapshot, or never got it.
             let path = self.dir.join(RECEIVED);
             return Err(SnapshotError::Io { path, source });
         }
@@ -301,8 +303,8 @@ impl SnapshotFile {
         Ok(Some((stored.meta, state)))
     }
 
-    /// Encodes a state and replaces the snapshot with it, unless that is newer by now: the log may be
-    /// purged up to the newer one.
+    /// Encodes a state and replaces the snapshot. A newer snapshot is kept, because the log may be
+    /// purged up to it.
     pub(crate) fn save(&self, meta: SnapshotMeta, state: &State) -> Result<Stored, SnapshotError> {
         let path = self.dir.join(FILE);
         let state = state
@@ -333,8 +335,8 @@ impl SnapshotFile {
         Ok(())
     }
 
-    /// Notes that openraft has installed what it was given, or did not take it. What is left when it has
-    /// decided about all is of no use: it may be as large as the snapshot.
+    /// Notes that openraft has installed or rejected a received snapshot. After the last decision,
+    /// a remaining file is removed, because it is unused and may be large.
     pub(crate) fn decided(&self) -> Result<(), SnapshotError> {
         let mut written = self.lock();
         written.undecided = written.undecided.saturating_sub(1);
@@ -346,8 +348,8 @@ impl SnapshotFile {
         Ok(())
     }
 
-    /// Replaces the snapshot with one that a peer sent, after decoding it. The facts become what it
-    /// says, so the file does too.
+    /// Decodes a snapshot from a peer and makes it the current file, because it replaces the state
+    /// in memory too.
     pub(crate) fn install(&self, stored: &Stored) -> Result<State, SnapshotError> {
         let state = self.decode(stored)?;
         let mut written = self.lock();
@@ -370,7 +372,7 @@ impl SnapshotFile {
     }
 }
 
-/// Reads how long the meta is from the bytes before it.
+/// Reads the length of the meta from the header.
 fn meta_length(head: &[u8]) -> Option<u64> {
     let length = head.strip_prefix(&MAGIC)?.try_into().ok()?;
     Some(u32::from_be_bytes(length).into())

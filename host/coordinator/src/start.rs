@@ -50,13 +50,13 @@ pub enum StartError {
     /// The configuration contradicts itself, or the folder.
     #[error("the coordinator's configuration is invalid: {reason}")]
     Config {
-        /// How.
+        /// What is wrong.
         reason: String,
     },
     /// Raft does not start.
     #[error("the coordinator cannot join its group: {reason}")]
     Raft {
-        /// What was met.
+        /// The cause.
         reason: String,
     },
     /// The log could not be brought up to date.
@@ -74,7 +74,7 @@ pub(crate) struct Started {
     pub(crate) reads: Reads,
 }
 
-/// Starts a member on a runtime of its own, or in a simulation as a guest on the caller's.
+/// Starts a member on its own runtime, or on the caller's in a simulation.
 pub(crate) async fn member(
     config: &Config,
     clock: Arc<dyn Clock>,
@@ -102,10 +102,10 @@ pub(crate) async fn member(
 /// The parts of a member that has joined its group.
 type MemberParts = (Arc<Group>, Arc<Facts>, Proposer, Reads);
 
-/// Opens the folder, starts Raft, and finds the member's place.
+/// Opens the folder, starts Raft, and founds or joins the group.
 ///
-/// An `async fn` is compiled where it is awaited, and what it calls with it: without the box that is all of
-/// Raft, once more in every program and test that starts a member.
+/// An `async fn` and its callees are compiled where it is awaited. Without the box, all of Raft
+/// would be compiled again in every program and test that starts a member.
 fn joined(
     config: Config,
     raft_config: Arc<openraft::Config>,
@@ -172,10 +172,10 @@ async fn open(
     opened.await.map_err(|error| failed(&error))?
 }
 
-/// Finds the member's place: at the head of a group of one, or in the background among others.
+/// Makes this member the leader of a group of one, or founds a larger group in the background.
 async fn settle(group: &Arc<Group>, config: &Config) -> Result<(), StartError> {
     if config.founding == Founding::Alone {
-        // Asked of Raft itself: what it publishes may be a moment behind at a start.
+        // Ask Raft itself, because its metrics may lag a moment behind at a start.
         let stands = |state: &openraft::RaftState<u64, Member, tokio::time::Instant>| {
             state.membership_state.effective().voter_ids().collect()
         };
@@ -195,7 +195,7 @@ async fn settle(group: &Arc<Group>, config: &Config) -> Result<(), StartError> {
         alone(&group.raft, config.node_id, group.me())
             .await
             .map_err(|error| failed(&error))?;
-        // An empty entry: what it waits for, everything before it being applied, is the point.
+        // Write an empty entry, to wait until all earlier entries are applied.
         write_nothing(&group.raft).await?;
         return Ok(());
     }
@@ -248,12 +248,14 @@ fn raft_config(config: &Config) -> Result<openraft::Config, StartError> {
         heartbeat_interval: HEARTBEAT_MS,
         election_timeout_min: ELECTION_MIN_MS,
         election_timeout_max: ELECTION_MAX_MS,
-        // Not before the others were asked: see `group/candidacy.rs`.
+        // In a larger group, elections start only after the others were asked: see
+        // `group/candidacy.rs`.
         enable_elect: config.founding == Founding::Alone,
         max_payload_entries: APPEND_ENTRIES_MAX,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(config.snapshot_every),
         max_in_snapshot_log_to_keep: LOG_KEPT.min(config.snapshot_every),
-        // A member further behind than a snapshot's distance gets the snapshot: it is smaller.
+        // A member that lags by more than the snapshot interval gets the snapshot, which is
+        // smaller.
         replication_lag_threshold: config.snapshot_every.saturating_add(LOG_KEPT),
         ..openraft::Config::default()
     }

@@ -16,7 +16,7 @@ pub(crate) enum Note {
     Submits(&'static str),
     /// It gives a lease.
     Leases,
-    /// It ends a task well.
+    /// It completes a task successfully.
     Completes(TaskId),
     /// It ends an attempt without a result, for this reason.
     Loses(String),
@@ -48,7 +48,7 @@ impl Note {
         }
     }
 
-    /// Counts what came of it. Returns the task whose times are still to be counted.
+    /// Counts the command's outcome. Returns the task whose timings must still be counted.
     pub(crate) fn count(self, outcome: &Outcome, meters: &LeaderMeters) -> Option<TaskId> {
         match (self, outcome) {
             (
@@ -81,7 +81,7 @@ impl Note {
     }
 }
 
-/// A lease that ran out has no problem of its own; these are its codes in the counters.
+/// The metrics' code for an expired lease, which has no problem code of its own.
 const fn lapse(reason: Expiry) -> &'static str {
     match reason {
         Expiry::Deadline => "lease.expired",
@@ -90,8 +90,7 @@ const fn lapse(reason: Expiry) -> &'static str {
     }
 }
 
-/// Counts what a task that ended well took, which the ledger knows; one that it has forgotten already
-/// counts no time.
+/// Records the timings of a completed task from the ledger, unless it is already forgotten.
 pub(crate) fn count_times(state: &State, task: TaskId, meters: &LeaderMeters) {
     let Some(task) = state.task(&task) else {
         return;

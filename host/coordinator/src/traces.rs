@@ -10,7 +10,7 @@ use aureole_ledger::TaskId;
 
 use crate::limits::TRACES_MAX;
 
-/// Traceparents by task, the newest so many.
+/// The traceparents of the newest `TRACES_MAX` tasks.
 #[derive(Debug, Default)]
 pub(crate) struct TraceContexts(Mutex<KnownTraces>);
 
@@ -23,7 +23,7 @@ struct KnownTraces {
 // === impl TraceContexts ===
 
 impl TraceContexts {
-    /// Notes a task's traceparent; the oldest one goes when there are too many.
+    /// Stores a task's traceparent, and drops the oldest when there are too many.
     pub(crate) fn follow(&self, task: TaskId, traceparent: String) {
         let mut known = self.lock();
         if known.of.insert(task, traceparent).is_none() {
@@ -49,7 +49,7 @@ impl TraceContexts {
 
 #[cfg(test)]
 mod tests {
-    //! The newest are known, and no more than the bound.
+    //! Only the newest traces are kept, up to the limit.
 
     use super::*;
 

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use aureole_ledger::Digest;
 use tokio::sync::Notify;
 
-/// The proofs that are being decided on: one for each completion under way, which bounds them.
+/// A lock for each proof whose completion is running. The running completions bound their number.
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
     taken: Mutex<BTreeSet<Digest>>,
@@ -18,7 +18,7 @@ pub(crate) struct Turns {
     ended: Notify,
 }
 
-/// The turn of a proof's completion. It ends when this is dropped.
+/// The lock on one proof. Dropping it releases the lock.
 #[derive(Debug)]
 pub(crate) struct Turn {
     turns: Arc<Turns>,
@@ -28,13 +28,13 @@ pub(crate) struct Turn {
 // === impl Turns ===
 
 impl Turns {
-    /// Waits until no other completion brings these bytes.
+    /// Waits until no other completion with the same proof is running, and takes the lock.
     ///
     /// # Cancel safety
-    /// Nothing is taken by a call that is dropped.
+    /// A dropped call takes no lock.
     pub(crate) async fn take(self: &Arc<Self>, proof: Digest) -> Turn {
         loop {
-            // Made before the look: an end in between is not missed.
+            // Created before the check, so that a release in between is not missed.
             let ended = self.ended.notified();
             if self.lock().insert(proof) {
                 let turns = Arc::clone(self);

@@ -12,7 +12,7 @@ use thiserror::Error;
 
 pub(crate) use self::shared::SharedVerifier;
 
-/// A proof, and the public inputs that it is said to be of.
+/// A proof and its claimed public inputs.
 #[derive(Clone, Debug)]
 pub struct Claim {
     /// 32 bytes each, in the circuit's order.
@@ -21,19 +21,19 @@ pub struct Claim {
     pub proof: Vec<u8>,
 }
 
-/// What a verifier says of a proof.
+/// The result of verifying a proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The proof is one of this circuit for these public inputs.
+    /// The proof is valid for this circuit and these public inputs.
     Valid,
-    /// It is not.
+    /// The proof is invalid.
     Invalid {
         /// Why, for people.
         reason: String,
     },
 }
 
-/// What identifies a circuit's verifying key, and the one length of its proofs.
+/// The identity of a circuit's verifying key, and the exact length of its proofs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CircuitKey {
     /// Identity of the key.
@@ -42,7 +42,7 @@ pub struct CircuitKey {
     pub proof_bytes: u32,
 }
 
-/// The verifier has no answer; whatever it was asked about may be well.
+/// The verifier failed. The proof or circuit may still be valid.
 #[derive(Debug, Error)]
 #[error("the verifier failed: {reason}")]
 pub struct VerifyError {
@@ -56,11 +56,12 @@ pub struct VerifyError {
 /// the proof and of the public inputs first, and must verify under the key of the circuit named.
 #[async_trait]
 pub trait Verifier: Send + Sync + fmt::Debug + 'static {
-    /// Names this build of the verifier: what it let pass can be found by it, should it prove faulty.
+    /// Names this build of the verifier, so that the proofs it accepted can be found if it turns
+    /// out to be faulty.
     fn build(&self) -> &str;
 
-    /// Makes the key of the circuit whose canonical bytes have this digest, or remembers it: what a
-    /// worker says of a circuit's key is believed once the verifier has made the same.
+    /// Makes the key of the circuit whose canonical bytes have this digest, or returns it from a
+    /// cache. A worker's key is accepted only if it equals this one.
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError>;
 
     /// Verifies up to 64 proofs of the circuit whose canonical bytes have this digest, together where that is
@@ -78,6 +79,6 @@ pub trait InputKeys: Send + Sync + fmt::Debug + 'static {
     /// destroyed.
     ///
     /// # Errors
-    /// Whatever kept the key from being read: another attempt may succeed.
+    /// The key could not be read. Another attempt may succeed.
     async fn key(&self, task: TaskId, input: Digest) -> Result<Option<[u8; 32]>, KeyError>;
 }

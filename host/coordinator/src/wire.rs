@@ -16,7 +16,7 @@ use crate::limits::{
     ATTEMPTS_NAMED_MAX, BACKEND_BYTES_MAX, BACKENDS_MAX, SLOTS_MAX, WARM_CIRCUITS_MAX,
 };
 
-/// Bytes that tell a worker's process: workers draw 16.
+/// Bytes of the id of a worker's process. Workers use 16 random bytes.
 const INSTANCE_BYTES_MAX: usize = 32;
 
 /// Stages that are timed, at most one time each.
@@ -87,7 +87,7 @@ pub(crate) fn warm(warm: &v1::WarmCircuits) -> Result<BTreeSet<Digest>, WireErro
     circuits.map(|bytes| digest("warm", bytes)).collect()
 }
 
-/// A worker that knocks.
+/// Validates a worker's request to join.
 pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
     let v1::JoinRequest {
         cores,
@@ -124,7 +124,7 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
     })
 }
 
-/// Which process of a worker's name it is; empty for one that does not say.
+/// Validates the id of a worker's process. It is empty if the worker sends none.
 pub(crate) fn instance(bytes: Vec<u8>) -> Result<Vec<u8>, WireError> {
     if bytes.len() > INSTANCE_BYTES_MAX {
         let reason = format!("{} bytes, the limit is {INSTANCE_BYTES_MAX}", bytes.len());

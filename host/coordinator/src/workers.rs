@@ -88,8 +88,8 @@ impl WorkersService {
         Err(Box::new(self.inner.redirect().into_status()))
     }
 
-    /// Waits until this member presides over the workers, or another one leads than the one that the
-    /// worker lost; a moment at most.
+    /// Waits up to `JOIN_PATIENCE` until this member serves workers as the leader. Redirects as
+    /// soon as another member leads, unless that is the leader that the worker just lost.
     async fn wait_to_preside(&self, lost_leader: &str) -> Result<(), Box<Status>> {
         let mut presides = self.inner.hub.presides();
         let mut leader = self.inner.leader.clone();
@@ -106,7 +106,7 @@ impl WorkersService {
                 tokio::select! {
                     Ok(()) = presides.changed() => {}
                     Ok(_) = leader.next() => {}
-                    // Both ended with this member.
+                    // Both watches have ended, because this member stopped.
                     else => return false,
                 }
             }
@@ -117,7 +117,8 @@ impl WorkersService {
         }
     }
 
-    /// A proposal without an outcome: the worker asks again, or another member.
+    /// Converts the error of a proposal to a status, after which the worker retries here or at
+    /// another member.
     fn unavailable(&self, error: &ProposeError) -> Status {
         match error {
             ProposeError::NotLeader { .. } => self.inner.redirect().into_status(),
@@ -139,8 +140,8 @@ impl WorkersService {
         }
     }
 
-    /// Takes away the leases that a worker holds but no longer runs. One that is still on its way, for its
-    /// key is being looked for, comes to the stream that the worker is about to have.
+    /// Expires the leases that a worker holds but no longer runs. A lease that still waits for its
+    /// input key is kept: it will be sent on the worker's new stream.
     async fn expire_lost(
         &self,
         worker: &WorkerId,
@@ -177,7 +178,8 @@ impl WorkersService {
         Ok(())
     }
 
-    /// Says which of the attempts are the worker's, and whether their leases need a renewal.
+    /// Splits attempts into those that the worker holds and those that it lost. Also returns
+    /// whether a lease needs renewal.
     fn sort_running(
         &self,
         worker: &WorkerId,
@@ -243,7 +245,8 @@ impl Workers for WorkersService {
             .await
             .map_err(|status| *status)?;
         let now = self.inner.clock.now();
-        // Nothing is leased to the worker between looking at its leases and its new stream.
+        // This ends the old session, so that no lease is granted between the check of the worker's
+        // leases and its new stream.
         let admitted = self.inner.hub.admit(&worker, &instance, now);
         admitted.map_err(|turned| self.turn_away(&worker, turned))?;
         self.expire_lost(&worker, &running)
@@ -311,7 +314,7 @@ impl Workers for WorkersService {
         let attempt = wire::attempt(request.attempt.as_ref())?;
         let stage = wire::stage(request.stage)?;
         let (held, _, _) = self.sort_running(&worker, &[attempt]);
-        // A report of an attempt that ended is late, not wrong.
+        // A report for an ended attempt is only late, so it is ignored.
         if !held.is_empty() {
             self.inner.report_stage(attempt, stage);
         }
@@ -422,7 +425,7 @@ impl Inner {
         }
     }
 
-    /// Remembers and announces where an attempt stands.
+    /// Remembers and publishes the stage of an attempt.
     pub(crate) fn report_stage(&self, attempt: AttemptRef, stage: aureole_ledger::Stage) {
         self.hub.set_stage(attempt, stage);
         let AttemptRef { task, attempt } = attempt;

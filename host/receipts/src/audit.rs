@@ -1,5 +1,5 @@
-//! Walks a whole log: every leaf against its tile, every tile against the one above, the roots
-//! against what was signed.
+//! Audits a whole log: every leaf against its tile, every tile against the one above, and the roots
+//! against the signed checkpoints.
 //!
 //! What an audit finds depends on what was changed:
 //!
@@ -9,7 +9,7 @@
 //! | leaves and hashes, not the checkpoint | a root that is not the signed one |
 //! | everything, signed anew | a history that is not the one of the earlier checkpoint |
 //!
-//! The last needs a checkpoint that somebody kept: a log cannot be its own witness.
+//! The last case needs an earlier checkpoint that the auditor kept outside the log.
 
 use std::error::Error;
 
@@ -29,7 +29,7 @@ pub enum AuditError<E: Error + 'static> {
     /// The log cannot be read, or a tile is missing.
     #[error("the log could not be read")]
     Log(#[from] LogError<E>),
-    /// The earlier checkpoint is of another log.
+    /// The earlier checkpoint belongs to another log.
     #[error("the earlier checkpoint is of {earlier:?}, the later of {later:?}")]
     Origin {
         /// The origin of the earlier.
@@ -40,22 +40,22 @@ pub enum AuditError<E: Error + 'static> {
     /// The later checkpoint does not continue the earlier one, by sizes and roots alone.
     #[error("the log does not continue the earlier checkpoint")]
     Heads(#[source] ProofError),
-    /// A leaf is not the one whose hash the tile has.
+    /// A leaf does not match its hash in the tile.
     #[error("leaf {index} was rewritten: it hashes to {found}, the tree has {expected}")]
     Rewritten {
         /// The index of the leaf.
         index: u64,
         /// What the leaf hashes to.
         found: Hash,
-        /// What the tile has in its place.
+        /// The hash in the tile.
         expected: Hash,
     },
-    /// A leaf stands where another belongs.
+    /// A leaf is at the wrong index.
     #[error("leaf {belongs} stands at index {index}: the leaves were reordered")]
     Reordered {
-        /// Where it stands.
+        /// Its actual index.
         index: u64,
-        /// Where the tile has its hash.
+        /// The index of its hash in the tile.
         belongs: u64,
     },
     /// A bundle has fewer leaves than its tile has hashes.
@@ -90,7 +90,7 @@ pub enum AuditError<E: Error + 'static> {
         /// The index of the second.
         second: u64,
     },
-    /// An entry is in the tree, but is no leaf.
+    /// An entry is in the tree, but is not a valid leaf.
     #[error("entry {index} is no leaf")]
     NoLeaf {
         /// Its index.
@@ -99,10 +99,10 @@ pub enum AuditError<E: Error + 'static> {
         #[source]
         source: LeafError,
     },
-    /// A tile above the leaves' is not the one that those below make.
+    /// A tile above level 0 does not match the tiles below it.
     #[error("{tile} is not what the tiles below it hash to")]
     Tile {
-        /// Which.
+        /// The tile.
         tile: Tile,
     },
     /// The leaves have another root than the checkpoint says.
@@ -130,7 +130,7 @@ pub enum AuditError<E: Error + 'static> {
     },
 }
 
-/// What an audit saw when it found nothing.
+/// The summary of a successful audit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AuditReport {
     /// The head that every leaf was checked against.
@@ -141,13 +141,14 @@ pub struct AuditReport {
     pub tiles: u64,
 }
 
-/// Walks a whole log against a checkpoint, and an earlier one that somebody kept.
+/// Audits a whole log against a checkpoint, and optionally against an earlier one.
 ///
-/// The signatures are checked before, by [`Checkpoint::open`]. It reads each tile and bundle about
-/// once and holds one of each level, and 24 bytes for each leaf to find tasks that have two.
+/// Check the signatures first, with [`Checkpoint::open`]. The audit reads each tile and bundle
+/// about once. It keeps one tile of each level in memory, and 24 bytes for each leaf to find
+/// duplicate tasks.
 ///
 /// # Errors
-/// [`AuditError`]: the first thing that does not hold.
+/// [`AuditError`]: the first check that failed.
 pub fn audit<R: TileReader>(
     reader: &R,
     checkpoint: &Checkpoint,
@@ -217,11 +218,11 @@ fn compare_heads<E: Error + 'static>(
     Err(AuditError::Heads(heads))
 }
 
-/// An audit on its way from the first leaf to the last.
+/// The state of a running audit.
 struct Walk<'r, R> {
     reader: &'r R,
     size: u64,
-    /// The log as the leaves read so far make it.
+    /// The log, rebuilt from the leaves read so far.
     writer: Writer,
     tasks: Vec<(TaskId, u64)>,
     tiles: u64,
@@ -273,8 +274,8 @@ impl<R: TileReader> Walk<'_, R> {
         Ok(())
     }
 
-    /// Compares the tiles above the leaves' with those that are kept. The others were compared leaf
-    /// by leaf.
+    /// Compares rebuilt tiles above level 0 with the stored ones. Level 0 was compared leaf by
+    /// leaf.
     fn compare_tiles(&mut self, made: &[TileBytes]) -> Result<(), AuditError<R::Error>> {
         for TileBytes { tile, bytes } in made {
             match tile.kind() {

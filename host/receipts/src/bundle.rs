@@ -1,10 +1,10 @@
-//! Entry bundles: a tile's leaves as bytes, each behind its length in two bytes, big-endian.
+//! Entry bundles: the leaves of a tile, each prefixed with its length in two big-endian bytes.
 
 use thiserror::Error;
 
 use crate::limits::{ENTRY_BYTES_MAX, TILE_WIDTH};
 
-/// Why bytes are no entry bundle, or entries are too much for one.
+/// Why an entry bundle cannot be decoded or encoded.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BundleError {
@@ -22,7 +22,7 @@ pub enum BundleError {
         /// The most allowed.
         max: u16,
     },
-    /// An entry is longer than its length can say.
+    /// An entry is too long for its two-byte length.
     #[error("an entry of {bytes} bytes, the limit is {max}")]
     TooLong {
         /// Its length.

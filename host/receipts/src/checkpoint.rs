@@ -16,7 +16,7 @@ use thiserror::Error;
 use crate::limits::{EXTENSIONS_MAX, LEAVES_MAX, NAME_BYTES_MAX};
 use crate::{Hash, Head, Note, NoteError, SignerKey, TrustError, TrustedKeys, VerifierKey};
 
-/// Why a text is no checkpoint, or not one to believe.
+/// Why a checkpoint is malformed or untrusted.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CheckpointError {
@@ -26,16 +26,16 @@ pub enum CheckpointError {
         /// The longest origin allowed.
         max: u64,
     },
-    /// There are no three lines, each ended by a newline.
+    /// It lacks three lines that each end in a newline, or has an empty line.
     #[error("a checkpoint has three lines at least, none of them empty")]
     Lines,
-    /// The second line is no size, or a size with zeros or signs before it.
+    /// The second line is not a decimal size, or has leading zeros or a sign.
     #[error("{text:?} is no size of a log")]
     Size {
-        /// The line, cut to what a size can have.
+        /// The line, truncated.
         text: String,
     },
-    /// The size is beyond what this build counts.
+    /// The size exceeds this build's limit.
     #[error("a log of {size} leaves, the limit is {max}")]
     TooLarge {
         /// The size.
@@ -43,7 +43,7 @@ pub enum CheckpointError {
         /// The most allowed.
         max: u64,
     },
-    /// The third line is no base64 of 32 bytes.
+    /// The third line is not the base64 of 32 bytes.
     #[error("the checkpoint's root is no hash in base64")]
     Root,
     /// There are more lines after the third than any checkpoint needs.
@@ -54,13 +54,13 @@ pub enum CheckpointError {
         /// The most allowed.
         max: u64,
     },
-    /// It is no signed note.
+    /// It is not a signed note.
     #[error("the checkpoint is no signed note")]
     Note(#[from] NoteError),
-    /// Its signatures do not make it believed.
+    /// Its signatures are invalid or too few.
     #[error("the checkpoint is not signed by those trusted")]
     Trust(#[from] TrustError),
-    /// Others that are trusted signed it, but not the log that it says it is of.
+    /// Trusted keys signed it, but none of them has the name of its origin.
     #[error("no trusted key of the name {origin:?} signed the checkpoint of that origin")]
     Foreign {
         /// The origin.
@@ -68,7 +68,7 @@ pub enum CheckpointError {
     },
 }
 
-/// What a log says of itself at a size.
+/// A log's origin, size and root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
     origin: String,
@@ -76,7 +76,7 @@ pub struct Checkpoint {
     extensions: Vec<String>,
 }
 
-/// A checkpoint whose signatures hold.
+/// A checkpoint whose signatures were verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenedCheckpoint {
     /// What was signed.
@@ -128,9 +128,9 @@ impl Checkpoint {
     /// Reads a signed checkpoint and checks its signatures.
     ///
     /// # Errors
-    /// [`CheckpointError`]: the form, [`CheckpointError::Trust`], or [`CheckpointError::Foreign`] if
-    /// none of the trusted signers has the name of its origin. So the key of one log vouches for no
-    /// other log.
+    /// [`CheckpointError`] if it is malformed, [`CheckpointError::Trust`], or
+    /// [`CheckpointError::Foreign`] if no trusted signer has the name of its origin. So the key of
+    /// one log is not valid for another log.
     pub fn open(note: &str, trusted: &TrustedKeys) -> Result<OpenedCheckpoint, CheckpointError> {
         let note: Note = note.parse()?;
         let signers: Vec<VerifierKey> = trusted.check(&note)?.into_iter().cloned().collect();
@@ -142,17 +142,17 @@ impl Checkpoint {
         })
     }
 
-    /// Returns which log it is of.
+    /// Returns the name of its log.
     pub fn origin(&self) -> &str {
         &self.origin
     }
 
-    /// Returns the size and root it promises.
+    /// Returns its size and root.
     pub fn head(&self) -> &Head {
         &self.head
     }
 
-    /// Returns the lines after its three, which this log does not write.
+    /// Returns the lines after the first three. This log writes none.
     pub fn extensions(&self) -> &[String] {
         &self.extensions
     }
@@ -212,7 +212,7 @@ impl FromStr for Checkpoint {
     }
 }
 
-/// Reads a decimal number that has only one text.
+/// Parses a decimal number in canonical form.
 fn parse_size(text: &str) -> Result<u64, CheckpointError> {
     let no_size = || CheckpointError::Size {
         text: text.chars().take(24).collect(),

@@ -1,8 +1,7 @@
-//! Fixed-size bytes that name things: hashes of the tree, digests of what a leaf speaks of, tasks.
+//! Fixed-size identifiers: tree hashes, the digests in a leaf, and task ids.
 //!
-//! Each has one text form, lower-case hexadecimal, which parses back and is what JSON carries; the
-//! compact form is the bare bytes. The text forms are those of the ledger, so that a receipt can be
-//! read beside a task.
+//! Each has one text form, lower-case hexadecimal, which JSON uses too. The compact form is the raw
+//! bytes. The text forms match the ledger's, so that a receipt can be compared with its task.
 
 use std::fmt;
 use std::str::FromStr;
@@ -17,10 +16,10 @@ const LEAF_PREFIX: [u8; 1] = [0];
 /// Put before a salt and a digest when they become a commitment.
 const COMMITMENT_DOMAIN: &[u8] = b"aureole public inputs v1";
 
-/// Put before two hashes when they become one (RFC 9162, 2.1.1). A leaf never passes for a node.
+/// Prefix for hashing two child hashes (RFC 9162, 2.1.1), so that a leaf cannot pass for a node.
 const NODE_PREFIX: [u8; 1] = [1];
 
-/// Why a text is no hash, digest or task.
+/// Why a hash, digest or task id cannot be parsed.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TextError {
@@ -38,7 +37,7 @@ pub enum TextError {
         /// How many bytes of text there were.
         found: u64,
     },
-    /// A character is no lower-case hexadecimal digit.
+    /// A character is not a lower-case hexadecimal digit.
     #[error("only the digits 0-9 and a-f may stand here")]
     Digit,
 }
@@ -131,18 +130,18 @@ fixed_bytes! {
 }
 
 fixed_bytes! {
-    /// SHA-256 of something outside the log, which a leaf names by it. 64 hexadecimal digits.
+    /// SHA-256 of data outside the log that a leaf refers to. 64 hexadecimal digits.
     Digest, 32, ""
 }
 
 fixed_bytes! {
-    /// The task whose proof a leaf speaks of: `tsk_` and 32 hexadecimal digits.
+    /// The id of a leaf's task: `tsk_` and 32 hexadecimal digits.
     TaskId, 16, "tsk_"
 }
 
 fixed_bytes! {
-    /// What makes the commitment to some public inputs unlike any other: 32 bytes of randomness that
-    /// only the task's owner is told. 64 hexadecimal digits.
+    /// The salt of a commitment to public inputs: 32 random bytes that only the task's owner gets.
+    /// 64 hexadecimal digits.
     Salt, 32, ""
 }
 
@@ -155,7 +154,7 @@ impl Digest {
     }
 }
 
-/// Commits to public inputs by their digest: without the salt nobody can try values.
+/// Commits to the digest of public inputs. Without the salt, an observer cannot test guesses.
 pub fn commit(salt: &Salt, public_inputs: &Digest) -> Digest {
     let mut hash = Sha256::new();
     hash.update(COMMITMENT_DOMAIN);

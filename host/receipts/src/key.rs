@@ -21,10 +21,10 @@ use crate::note::NoteSignature;
 /// The signature type of Ed25519 over the note's text.
 const ED25519: u8 = 1;
 
-/// Before the text of a key that signs, so that nobody takes it for the one to publish.
+/// The prefix of a signing key's text, so that it is not mistaken for the public key.
 const SIGNER_PREFIX: &str = "PRIVATE+KEY+";
 
-/// Why a text is no key. No variant carries a secret.
+/// Why a key is invalid. No variant contains a secret.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum KeyError {
@@ -34,7 +34,7 @@ pub enum KeyError {
         /// The longest name allowed.
         max: u64,
     },
-    /// It is no `name+id+base64`, or no `PRIVATE+KEY+name+id+base64`.
+    /// It has neither the form `name+id+base64` nor `PRIVATE+KEY+name+id+base64`.
     #[error("no key in the form of signed notes")]
     Format,
     /// It is longer than any key.
@@ -59,7 +59,7 @@ pub enum KeyError {
         /// The id that the name and the key have.
         computed: u32,
     },
-    /// The bytes are no public key of Ed25519, or one under which anything is signed.
+    /// The bytes are not an Ed25519 public key, or are a weak key that allows forged signatures.
     #[error("{name} has no usable Ed25519 key")]
     Weak {
         /// The name of the key.
@@ -75,8 +75,7 @@ pub struct VerifierKey {
     key: VerifyingKey,
 }
 
-/// A key that signs notes, with its name. It shows its secret in no log; memory that held it is
-/// wiped.
+/// A key that signs notes, with its name. Its secret is never logged, and is wiped from memory.
 #[derive(Clone)]
 pub struct SignerKey {
     verifier: VerifierKey,
@@ -86,7 +85,7 @@ pub struct SignerKey {
 // === impl VerifierKey ===
 
 impl VerifierKey {
-    /// Names a public key.
+    /// Creates a key from a name and a public key.
     ///
     /// # Errors
     /// [`KeyError::Name`] or [`KeyError::Weak`].
@@ -155,7 +154,7 @@ impl FromStr for VerifierKey {
 // === impl SignerKey ===
 
 impl SignerKey {
-    /// Names a key by its seed: 32 bytes from the system's randomness, which only the caller has.
+    /// Creates a key from a name and a secret seed: 32 bytes of the system's randomness.
     ///
     /// # Errors
     /// [`KeyError::Name`].
@@ -165,10 +164,10 @@ impl SignerKey {
         Ok(Self { verifier, key })
     }
 
-    /// Reads a key that signs from its text.
+    /// Parses a signing key.
     ///
     /// # Errors
-    /// [`KeyError`] unless it is one.
+    /// [`KeyError`] if the text is not a valid signing key.
     pub fn from_text(text: &str) -> Result<Self, KeyError> {
         let (name, id, seed) = parse(text.strip_prefix(SIGNER_PREFIX).ok_or(KeyError::Format)?)?;
         let signer = Self::from_seed(name, &seed)?;

@@ -1,4 +1,4 @@
-//! What the log says of one accepted proof, and its canonical bytes.
+//! The log's record of one accepted proof, and its canonical bytes.
 //!
 //! ```text
 //! 0         1      17        49     81              113     145        177         185        193
@@ -6,11 +6,11 @@
 //! |    1    | 16   | 32      | 32   | 32, salted    | 32    | 32       | u64, big endian each |
 //! ```
 //!
-//! Whoever reads the log learns nothing of what was proved: of public inputs a leaf has a salted
-//! commitment ([`crate::Salt`]), because a plain digest of few possible values tells them to whoever
-//! tries all. A proof is drawn with fresh randomness, so its digest can be guessed by nobody.
+//! A reader of the log does not learn what was proved. The leaf has a salted commitment to the
+//! public inputs ([`crate::Salt`]), because a plain digest of few possible values could be reversed
+//! by trying them all. A proof contains fresh randomness, so its digest cannot be guessed.
 //!
-//! The bytes of a leaf never change: another layout is another version beside this one.
+//! The bytes of a leaf never change. A new layout needs a new version, in addition to this one.
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
@@ -21,11 +21,11 @@ use crate::{Digest, Hash, TaskId};
 /// The layout above.
 const VERSION: u8 = 1;
 
-/// Why bytes are no leaf.
+/// Why a leaf cannot be decoded.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum LeafError {
-    /// There is not even a version.
+    /// The input is empty.
     #[error("a leaf of no bytes")]
     Empty,
     /// It was written by a version that this one does not know.
@@ -46,10 +46,10 @@ pub enum LeafError {
     },
 }
 
-/// One accepted proof: what was asked for, what was answered, when.
+/// One accepted proof: its task, its result and its times.
 ///
-/// Any values are a leaf; that they are true is what the coordinators agreed on before they appended
-/// it. The times are milliseconds since the Unix epoch by the ledger's clock.
+/// This type does not validate its values: the coordinators agreed on them before they appended the
+/// leaf. The times are milliseconds since the Unix epoch by the ledger's clock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Leaf {
@@ -64,8 +64,8 @@ pub struct Leaf {
     pub public_inputs: Digest,
     /// Digest of the proof's bytes.
     pub proof: Digest,
-    /// Digest of the name of the build that verified the proof, so that what a faulty verifier let
-    /// pass can be found later.
+    /// Digest of the name of the build that verified the proof, so that the proofs accepted by a
+    /// faulty verifier can be found later.
     pub verifier: Digest,
     /// When the task was submitted.
     pub submitted_ms: u64,

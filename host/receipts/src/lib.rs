@@ -1,10 +1,9 @@
 //! The transparency log's mathematics, with no clock, randomness or IO.
 //!
 //! Every accepted proof becomes a [`Leaf`] of an append-only Merkle tree (RFC 6962, RFC 9162). Each
-//! coordinator keeps the same [`Tree`], a few hashes; [`Writer`] cuts the log into tiles (C2SP
-//! tlog-tiles), from which a [`Log`] makes proofs; a [`Checkpoint`] is what the log's key signs; a
-//! [`Receipt`] holds all that somebody needs to check one leaf offline, and [`audit`] walks a whole
-//! log.
+//! coordinator keeps the same [`Tree`], which is only a few hashes. [`Writer`] splits the log into
+//! tiles (C2SP tlog-tiles), from which a [`Log`] makes proofs. The log key signs a [`Checkpoint`].
+//! A [`Receipt`] has everything needed to check one leaf offline, and [`audit`] checks a whole log.
 
 mod audit;
 mod bundle;

@@ -1,4 +1,4 @@
-//! Every number the log refuses or bounds by, each with its reason.
+//! The limits of the log of proofs, each with its reason.
 
 /// Leaves of one log. A thousand a second fill it in 8,900 years, six levels of tiles hold it, and no
 /// shift by whole tiles overflows a `u64` below it.
@@ -26,8 +26,8 @@ pub const LEAF_BYTES: usize = 1 + 16 + 5 * 32 + 2 * 8;
 /// version.
 pub const BUILD_BYTES_MAX: usize = 128;
 
-/// Tiles that a `Log` keeps while it makes proofs: one MiB with the hashes within them, and several
-/// times the six levels that the proofs of one request touch. It forgets all when it has more.
+/// Tiles that a `Log` caches while it makes proofs: one MiB including their inner hashes, and
+/// several times the six levels that one request touches. A full cache is cleared.
 pub const TILES_KEPT: usize = 64;
 
 /// Bytes of an origin or of a key's name: a URL without its scheme, as a DNS name and a short path.
@@ -44,12 +44,12 @@ pub const SIGNATURES_MAX: usize = 64;
 /// Lines of a checkpoint after its three. The format recommends none, and this log writes none.
 pub const EXTENSIONS_MAX: usize = 16;
 
-/// Keys that somebody trusts at once: the log's own through many rotations, and its witnesses.
+/// Trusted keys: enough for many rotations of the log key, and for the log's witnesses.
 pub const KEYS_MAX: usize = 256;
 
 /// Bytes of the text of a key: its name, ten of an id, and the base64 of 33 bytes. Room to spare.
 pub const KEY_TEXT_BYTES_MAX: usize = 512;
 
-/// Bytes of a receipt's JSON: the largest note with every newline written in two, a path of 48
-/// hashes in hexadecimal, and a leaf.
+/// Bytes of a receipt's JSON: the largest note with every newline escaped, a path of 48 hashes in
+/// hexadecimal, and a leaf.
 pub const RECEIPT_BYTES_MAX: usize = 2 * NOTE_BYTES_MAX + 16 * 1024;

@@ -1,7 +1,7 @@
-//! A log behind its tiles: roots of any size up to its own, inclusion and consistency proofs.
+//! Computes roots, inclusion proofs and consistency proofs from a log's tiles.
 //!
-//! What it reads is not believed: a proof from wrong tiles does not verify against the checkpoint,
-//! and whoever serves one checks it first.
+//! The tiles are not trusted. A proof from wrong tiles does not verify against the checkpoint, so
+//! verify a proof before serving it.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -15,17 +15,17 @@ use crate::{BundleError, Hash, ProofError, Tile, decode_bundle};
 
 /// Where tiles and entry bundles are kept: files, a database, a server of static files.
 ///
-/// An implementation returns the bytes that were written under that name, or `None` if there are
-/// none, and bounds what it reads: a tile has at most 8,192 bytes, a bundle of leaves at most 49,920.
-/// Where reading waits, read [`crate::tiles_for_inclusion`] first and hand a map of them over.
+/// An implementation returns the bytes stored under a name, or `None` if there are none. It must
+/// limit what it reads: a tile has at most 8,192 bytes, a bundle of leaves at most 49,920. With
+/// asynchronous storage, fetch the tiles of [`crate::tiles_for_inclusion`] first and pass a map.
 pub trait TileReader {
-    /// What reading may meet.
+    /// The error of a failed read.
     type Error: Error + 'static;
 
     /// Reads a tile or bundle.
     ///
     /// # Errors
-    /// What the place where they are kept says; that nothing is there is no error.
+    /// The storage failed. A missing tile is not an error.
     fn read(&self, tile: &Tile) -> Result<Option<Vec<u8>>, Self::Error>;
 }
 
@@ -33,35 +33,35 @@ pub trait TileReader {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum LogError<E: Error + 'static> {
-    /// The place where tiles are kept failed.
+    /// The storage failed.
     #[error("could not read {tile}")]
     Read {
-        /// What was asked for.
+        /// The requested tile.
         tile: Tile,
-        /// What it met.
+        /// The storage's error.
         #[source]
         source: E,
     },
-    /// The log must have a tile that is not there.
+    /// A required tile is missing.
     #[error("{tile} is missing")]
     Missing {
-        /// What was asked for.
+        /// The requested tile.
         tile: Tile,
     },
     /// A tile has another number of hashes than its name says.
     #[error("{tile} has {bytes} bytes, expected {expected}")]
     Malformed {
-        /// Which.
+        /// The tile.
         tile: Tile,
         /// How many bytes it has.
         bytes: u64,
         /// How many it must have.
         expected: u64,
     },
-    /// An entry bundle is no sequence of entries.
+    /// An entry bundle is malformed.
     #[error("{tile} is no entry bundle")]
     Bundle {
-        /// Which.
+        /// The bundle.
         tile: Tile,
         /// Why.
         #[source]
@@ -72,7 +72,7 @@ pub enum LogError<E: Error + 'static> {
     Beyond(#[source] ProofError),
 }
 
-/// A log of a size behind a reader of its tiles.
+/// A log of a given size, read from its tiles.
 ///
 /// It keeps a bounded number of tiles that it has read, so making several proofs with one `Log` reads
 /// each tile once.
@@ -80,14 +80,14 @@ pub enum LogError<E: Error + 'static> {
 pub struct Log<'r, R> {
     reader: &'r R,
     size: u64,
-    /// Of each tile its hashes, and above them those of the perfect subtrees within it.
+    /// Each cached tile's hashes, followed by the levels of perfect subtrees above them.
     kept: BTreeMap<Tile, Vec<Vec<Hash>>>,
 }
 
 // === impl Log ===
 
 impl<'r, R: TileReader> Log<'r, R> {
-    /// Looks at the first `size` leaves of the log behind a reader.
+    /// Creates a view of the first `size` leaves of the log that `reader` reads.
     pub fn new(reader: &'r R, size: u64) -> Self {
         Self {
             reader,
@@ -96,7 +96,7 @@ impl<'r, R: TileReader> Log<'r, R> {
         }
     }
 
-    /// Returns how many leaves it looks at.
+    /// Returns the number of leaves in this view.
     pub fn size(&self) -> u64 {
         self.size
     }
@@ -249,7 +249,7 @@ pub(crate) fn read_hashes<R: TileReader>(
         .collect())
 }
 
-/// Reads the entries of a bundle, of a full one only as many as the bundle asked for has.
+/// Reads a bundle's entries. If the full bundle replaces a partial one, extra entries are dropped.
 pub(crate) fn read_entries<R: TileReader>(
     reader: &R,
     tile: Tile,
@@ -266,7 +266,7 @@ pub(crate) fn read_entries<R: TileReader>(
     Ok(entries.into_iter().map(<[u8]>::to_vec).collect())
 }
 
-/// Reads a tile; instead of a partial one that is not there any more, the full one.
+/// Reads a tile. Falls back to the full tile if a partial one no longer exists.
 fn read<R: TileReader>(reader: &R, tile: Tile) -> Result<(Tile, Vec<u8>), LogError<R::Error>> {
     for name in [tile, tile.full()] {
         let found = reader

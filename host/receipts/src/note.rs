@@ -6,7 +6,7 @@
 //! — example.com/log Uw2QOkn8srV1yJGh...      em dash, name, base64 of the key's id and signature
 //! ```
 //!
-//! A note that parses says nothing yet: only [`crate::TrustedKeys`] decide whether its text counts.
+//! Parsing does not verify a note. Check its signatures with [`crate::TrustedKeys`].
 
 use std::fmt;
 use std::str::FromStr;
@@ -22,7 +22,7 @@ use crate::limits::{NOTE_BYTES_MAX, SIGNATURES_MAX};
 /// What each line of a signature starts with.
 const DASH: &str = "— ";
 
-/// Why a text is no signed note.
+/// Why a signed note is malformed.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NoteError {
@@ -43,16 +43,16 @@ pub enum NoteError {
     /// The text does not end in a newline.
     #[error("a note's text ends in a newline")]
     Unterminated,
-    /// No empty line parts the text from signatures.
+    /// No empty line separates the text from the signatures.
     #[error("a note without an empty line before its signatures")]
     NoSignatures,
-    /// A line under the text is no signature.
+    /// A line after the text is not a signature.
     #[error("line {line} under the text of the note is no signature")]
     Signature {
         /// Which, counted from 1.
         line: u64,
     },
-    /// There are more signatures than somebody will look at.
+    /// There are too many signatures.
     #[error("a note with {found} signatures, the limit is {max}")]
     TooMany {
         /// How many.
@@ -62,7 +62,7 @@ pub enum NoteError {
     },
 }
 
-/// One signature of a note; whether it holds is not known.
+/// One unverified signature of a note.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NoteSignature {
     pub(crate) name: String,
@@ -139,8 +139,7 @@ impl Note {
         note.and_sign(keys)
     }
 
-    /// Signs the text once more, behind the signatures that are there. Those that the same keys made
-    /// before are replaced.
+    /// Appends signatures of more keys. Earlier signatures of the same keys are replaced.
     ///
     /// # Errors
     /// [`NoteError`] if there are then too many.
@@ -159,8 +158,8 @@ impl Note {
         Ok(self)
     }
 
-    /// Returns the text, with its last newline. It is to be ignored before a trusted key's signature
-    /// was found to hold.
+    /// Returns the text, with its last newline. Do not trust it before a trusted key's signature
+    /// was verified.
     pub fn text(&self) -> &str {
         &self.text
     }
@@ -186,7 +185,7 @@ impl FromStr for Note {
     fn from_str(note: &str) -> Result<Self, NoteError> {
         check_bytes(note)?;
         let body = note.strip_suffix('\n').ok_or(NoteError::Unterminated)?;
-        // The last empty line parts them: the text may have empty lines of its own.
+        // Split at the last empty line, because the text may contain empty lines too.
         let (text, lines) = body.rsplit_once("\n\n").ok_or(NoteError::NoSignatures)?;
         check_count(lines.split('\n').count())?;
         let signatures = lines.split('\n').zip(1..).map(|(line, number)| {

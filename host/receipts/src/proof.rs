@@ -1,13 +1,13 @@
 //! Checking inclusion and consistency proofs offline, as RFC 9162 does (2.1.3.2 and 2.1.4.2).
 //!
-//! A proof shows something of a root, not of a size: sizes of the same shape share proofs. Both
-//! therefore come as one [`Head`], from a checkpoint whose signature covers them.
+//! A proof authenticates a root, not a size: trees of the same shape share proofs. So both come as
+//! one [`Head`], from a checkpoint whose signature covers them.
 
 use thiserror::Error;
 
 use crate::{Hash, Head, range};
 
-/// What of a proof does not hold.
+/// Why a proof is invalid.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ProofError {
@@ -37,7 +37,7 @@ pub enum ProofError {
         /// The other.
         new: Hash,
     },
-    /// A proof of this place has another number of hashes.
+    /// The proof has the wrong number of hashes for its position.
     #[error("a proof of {found} hashes, this one has {expected}")]
     Length {
         /// How many there were.
@@ -79,7 +79,7 @@ pub enum ProofError {
     },
 }
 
-/// Checks that a leaf stands at an index in the log of a head.
+/// Checks that a leaf is at `index` in the log with this head.
 ///
 /// # Errors
 /// [`ProofError::Beyond`], [`ProofError::Length`] or [`ProofError::Inclusion`].
@@ -117,7 +117,7 @@ pub fn verify_inclusion(
     Ok(())
 }
 
-/// Checks that the log of a later head has the leaves of an earlier one, unchanged, in its front.
+/// Checks that the log of the earlier head is a prefix of the log of the later one.
 ///
 /// # Errors
 /// Every variant of [`ProofError`] but [`ProofError::Beyond`] and [`ProofError::Inclusion`].

@@ -43,8 +43,8 @@ impl Range {
         })
     }
 
-    /// Where the tree over this range of at least two leaves parts: after the largest power of two
-    /// that is smaller than its length.
+    /// Returns where the tree over this range of at least two leaves splits: after the largest
+    /// power of two below its length.
     fn split(self) -> u64 {
         let half = (self.end - self.start - 1).ilog2();
         self.start + (1 << half)
@@ -74,8 +74,7 @@ pub(crate) fn inclusion(index: u64, size: u64) -> Vec<Range> {
 
 /// The ranges of the consistency proof from an earlier size, the innermost first.
 ///
-/// There are none when a tree without leaves grows or when the sizes are equal: there the roots alone
-/// say all.
+/// There are none if the old tree is empty or the sizes are equal. Then the roots are enough.
 pub(crate) fn consistency(old: u64, new: u64) -> Vec<Range> {
     let mut ranges = Vec::new();
     if old == 0 || old >= new {

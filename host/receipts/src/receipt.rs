@@ -1,4 +1,5 @@
-//! What a client keeps of an accepted proof: everything to check it offline, in one JSON document.
+//! Receipts: one JSON document with everything a client needs to check offline that a proof is in
+//! the log.
 
 use std::error::Error;
 
@@ -14,7 +15,7 @@ use crate::{
 /// The only layout there is.
 const FORMAT: &str = "aureole-receipt/1";
 
-/// What of a receipt does not hold.
+/// Why a receipt is invalid.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum ReceiptError {
@@ -32,12 +33,12 @@ pub enum ReceiptError {
     /// It was written in a layout that this build does not know.
     #[error("a receipt of the format {found:?}, this build reads {known:?}")]
     Format {
-        /// Its format, cut to what a format can have.
+        /// Its format, truncated.
         found: String,
         /// The format read here.
         known: &'static str,
     },
-    /// The checkpoint is not to be believed.
+    /// The checkpoint is malformed or untrusted.
     #[error("the checkpoint of the receipt does not hold")]
     Checkpoint(#[from] CheckpointError),
     /// The leaf is not in the log of the checkpoint.
@@ -54,7 +55,7 @@ pub enum ReceiptError {
     /// The build named is not the one that the leaf has.
     #[error("the leaf names the verifier {promised}, the receipt's {build:?} is {computed}")]
     Verifier {
-        /// The name, cut to what a name can have.
+        /// The name, truncated.
         build: String,
         /// Its digest.
         computed: Digest,
@@ -67,19 +68,19 @@ pub enum ReceiptError {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum MakeError<E: Error + 'static> {
-    /// The checkpoint is not to be believed.
+    /// The checkpoint is malformed or untrusted.
     #[error("the checkpoint does not hold")]
     Checkpoint(#[from] CheckpointError),
     /// The log could not be read.
     #[error("the log could not be read")]
     Log(#[from] LogError<E>),
-    /// The tiles are not those of the checkpoint, or the leaf is not at that index: what would have
-    /// been handed out does not verify.
+    /// The receipt would not verify: the tiles do not match the checkpoint, or the leaf is not at
+    /// that index.
     #[error("the proof of leaf {index} does not verify")]
     Proof {
         /// The index asked for.
         index: u64,
-        /// What does not hold.
+        /// The cause.
         #[source]
         source: ProofError,
     },
@@ -87,17 +88,17 @@ pub enum MakeError<E: Error + 'static> {
 
 /// A receipt of one accepted proof, self-contained.
 ///
-/// Nothing in it is to be believed before [`Receipt::verify`] has returned.
+/// Do not trust its content before [`Receipt::verify`] has succeeded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Receipt {
     /// The layout, `aureole-receipt/1`.
     pub format: String,
-    /// Where the leaf stands in the log, from 0.
+    /// The leaf's index in the log, from 0.
     pub index: u64,
-    /// What was accepted.
+    /// The leaf of the accepted proof.
     pub leaf: Leaf,
-    /// What the leaf keeps to itself; left out of a receipt for others.
+    /// The values that the leaf hides. Omitted in a receipt for third parties.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub opening: Option<Opening>,
     /// The inclusion proof, the leaf's sibling first.
@@ -106,7 +107,7 @@ pub struct Receipt {
     pub checkpoint: String,
 }
 
-/// What a leaf only commits to, told to the task's owner.
+/// The values that a leaf only commits to. Only the task's owner gets them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Opening {
@@ -135,7 +136,7 @@ impl Receipt {
     /// Makes the receipt of a leaf from the log's tiles and a signed checkpoint, and verifies it.
     ///
     /// # Errors
-    /// [`MakeError`]: a checkpoint or tiles that do not hold, or another leaf at that index.
+    /// [`MakeError`]: the checkpoint or the tiles are invalid, or another leaf is at that index.
     pub fn make<R: TileReader>(
         reader: &R,
         leaf: Leaf,
@@ -158,20 +159,20 @@ impl Receipt {
         })
     }
 
-    /// Adds what the leaf keeps to itself, for the task's owner.
+    /// Adds the values that the leaf hides, for the task's owner.
     ///
     /// # Errors
-    /// [`ReceiptError::PublicInputs`] or [`ReceiptError::Verifier`] if it is of another leaf.
+    /// [`ReceiptError::PublicInputs`] or [`ReceiptError::Verifier`] if they belong to another leaf.
     pub fn opened(mut self, opening: Opening) -> Result<Self, ReceiptError> {
         opening.check(&self.leaf)?;
         self.opening = Some(opening);
         Ok(self)
     }
 
-    /// Checks, offline, that a log signed by those trusted has the leaf.
+    /// Checks offline that the leaf is in a log that the trusted keys signed.
     ///
     /// # Errors
-    /// [`ReceiptError`] names what does not hold.
+    /// [`ReceiptError`] names the invalid part.
     pub fn verify(&self, trusted: &TrustedKeys) -> Result<Verified, ReceiptError> {
         if self.format != FORMAT {
             return Err(ReceiptError::Format {
@@ -192,7 +193,7 @@ impl Receipt {
         })
     }
 
-    /// Reads a receipt's JSON. It is well formed then, and no more.
+    /// Parses a receipt's JSON, without verifying the receipt.
     ///
     /// # Errors
     /// [`ReceiptError::TooLong`] or [`ReceiptError::Json`].

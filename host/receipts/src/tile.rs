@@ -1,6 +1,6 @@
-//! Tiles and entry bundles by name, as C2SP tlog-tiles has them: which there are, where they lie.
+//! The names and paths of tiles and entry bundles, as defined by C2SP tlog-tiles.
 //!
-//! A name is always of a tile that some log can have, and has exactly one text.
+//! A name always denotes a tile that some log can have, and has exactly one text form.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -43,10 +43,10 @@ pub enum TileError {
         /// The width of a full tile.
         max: u16,
     },
-    /// A text is no tile's path.
+    /// A text is not a tile's path.
     #[error("{text:?} is no path of a tile")]
     Path {
-        /// The text, cut to what a path can have.
+        /// The text, truncated.
         text: String,
     },
 }
@@ -95,7 +95,7 @@ impl Tile {
         self.kind
     }
 
-    /// Returns its place in its level, from the left.
+    /// Returns its index in its level, from the left.
     pub fn index(&self) -> u64 {
         self.index
     }
@@ -116,7 +116,7 @@ impl Tile {
         end <= self.kind.units(size)
     }
 
-    /// Returns the same place, filled less or more.
+    /// Returns the tile at the same position with another width.
     ///
     /// # Errors
     /// [`TileError::Width`].
@@ -124,8 +124,8 @@ impl Tile {
         Self::checked(self.kind, self.index, width)
     }
 
-    /// Cuts the bytes of this tile down to those of a narrower one of the same place; `None` if they
-    /// are too few or no bundle.
+    /// Truncates the bytes of a wider tile at the same position to this tile's width. `None` if
+    /// they are too short or not a valid bundle.
     pub fn cut(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         let width = usize::from(self.width);
         match self.kind {
@@ -137,8 +137,8 @@ impl Tile {
         }
     }
 
-    /// Returns the full tile that stands in a partial one's place later. A log may drop the partial
-    /// one then.
+    /// Returns the full tile at the same position. Once that exists, a log may drop the partial
+    /// one.
     #[must_use]
     pub fn full(self) -> Self {
         Self {
@@ -147,15 +147,16 @@ impl Tile {
         }
     }
 
-    /// Returns the tile of a place in a log of a size, as wide as it is there; none if that log has
-    /// nothing there.
+    /// Returns the tile at `index` in a log of `size` leaves, with its width there. `None` if that
+    /// log has no such tile.
     pub(crate) fn at(kind: TileKind, index: u64, size: u64) -> Option<Self> {
         let below = kind.units(size).checked_sub(index.checked_mul(WIDTH)?)?;
         let width = u16::try_from(below.min(WIDTH)).ok()?;
         Self::checked(kind, index, width).ok()
     }
 
-    /// Returns the tile of a log of a size in which a subtree's hashes stand, and the first of them.
+    /// Returns the tile with a subtree's hashes in a log of `size` leaves, and the first hash's
+    /// offset.
     pub(crate) fn holding(subtree: Subtree, size: u64) -> Option<(Self, usize)> {
         let level = u8::try_from(subtree.level / TILE_HEIGHT).ok()?;
         let first = subtree
@@ -249,7 +250,7 @@ impl FromStr for Tile {
             text: text.chars().take(64).collect(),
         };
         let tile = parse(text).ok_or_else(no_path)??;
-        // One tile has one path: this refuses zeros and groups too many, and a full one's width.
+        // Only the canonical path is valid: no extra zeros or groups, and no width on a full tile.
         if tile.to_string() != text {
             return Err(no_path());
         }
@@ -257,7 +258,7 @@ impl FromStr for Tile {
     }
 }
 
-/// Reads a path loosely; whether it is the tile's own is for the caller to compare.
+/// Parses a path leniently. The caller checks that it is canonical.
 fn parse(text: &str) -> Option<Result<Tile, TileError>> {
     let (kind, rest) = text.strip_prefix("tile/")?.split_once('/')?;
     let kind = match kind {

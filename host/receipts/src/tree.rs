@@ -16,7 +16,7 @@ use thiserror::Error;
 use crate::Hash;
 use crate::limits::LEAVES_MAX;
 
-/// Why a tree cannot be, or cannot grow.
+/// Why a tree is invalid or cannot grow.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TreeError {
@@ -28,7 +28,7 @@ pub enum TreeError {
         /// The most allowed.
         max: u64,
     },
-    /// Its size asks for another number of peaks than it has: it was damaged where it was stored.
+    /// The number of peaks does not match the size, so the stored tree is damaged.
     #[error("a tree of {size} leaves has {expected} peaks, found {found}")]
     Peaks {
         /// Its size.
@@ -40,7 +40,7 @@ pub enum TreeError {
     },
 }
 
-/// A size of the log and the root it had then: what a checkpoint promises.
+/// A size of the log and its root at that size, as a checkpoint states them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
     /// How many leaves there are.
@@ -59,7 +59,7 @@ pub struct Tree {
     peaks: Vec<Hash>,
 }
 
-/// A tree as it was read, before anybody believes it.
+/// A deserialized tree, before validation.
 #[derive(Deserialize)]
 struct Stored {
     size: u64,

@@ -1,4 +1,4 @@
-//! Whose word counts: the keys somebody trusts, and how many of them a note must bear.
+//! The trusted keys, and how many of them must sign a note.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::{Note, NoteSignature, VerifierKey};
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TrustError {
-    /// There are more keys than anybody holds.
+    /// There are too many keys.
     #[error("{found} trusted keys, the limit is {max}")]
     TooMany {
         /// How many.
@@ -35,7 +35,7 @@ pub enum TrustError {
         /// How many keys there are.
         keys: u64,
     },
-    /// A trusted key did not sign this text, though the note says so: it was changed.
+    /// The signature of a trusted key is invalid: the note was changed.
     #[error("the signature of {name}+{id:08x} does not hold")]
     Forged {
         /// The name of the key.
@@ -53,7 +53,7 @@ pub enum TrustError {
     },
 }
 
-/// The keys that somebody trusts: a log's own, through rotations, and its witnesses.
+/// The trusted keys: a log's current and earlier keys, and its witnesses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrustedKeys {
     keys: Vec<VerifierKey>,
@@ -63,7 +63,7 @@ pub struct TrustedKeys {
 // === impl TrustedKeys ===
 
 impl TrustedKeys {
-    /// Trusts each of some keys alone.
+    /// Trusts a note that any one of the keys has signed.
     ///
     /// # Errors
     /// [`TrustError::TooMany`], [`TrustError::Repeated`], or [`TrustError::Unreachable`] without any.
@@ -71,11 +71,11 @@ impl TrustedKeys {
         Self::at_least(1, keys)
     }
 
-    /// Trusts some keys if that many of them sign.
+    /// Trusts a note that at least `wanted` of the keys have signed.
     ///
     /// # Errors
-    /// [`TrustError::TooMany`], [`TrustError::Repeated`], or [`TrustError::Unreachable`] if that is
-    /// none or more than there are.
+    /// [`TrustError::TooMany`], [`TrustError::Repeated`], or [`TrustError::Unreachable`] if
+    /// `wanted` is zero or exceeds the number of keys.
     pub fn at_least(wanted: usize, keys: Vec<VerifierKey>) -> Result<Self, TrustError> {
         if keys.len() > KEYS_MAX {
             return Err(TrustError::TooMany {
@@ -110,8 +110,8 @@ impl TrustedKeys {
 
     /// Checks the signatures of a note and returns the trusted keys that signed, each once.
     ///
-    /// Signatures of other keys are ignored, as the format asks: they may be of a type that this build
-    /// does not know. One that says it is of a trusted key must hold.
+    /// Signatures of other keys are ignored, as the format requires: their type may be unknown to
+    /// this build. A signature that names a trusted key must be valid.
     ///
     /// # Errors
     /// [`TrustError::Forged`] or [`TrustError::TooFew`].

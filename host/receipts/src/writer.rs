@@ -1,4 +1,5 @@
-//! Cuts the growing log into tiles: which an append completes, which are partial at a checkpoint.
+//! Splits the growing log into tiles: full ones as leaves are appended, partial ones for a
+//! checkpoint.
 //!
 //! ```text
 //! level 1      [ h h h ..... ]                  each h the root of a full tile below
@@ -55,7 +56,7 @@ impl Writer {
 
     /// Continues the log of a tree from its partial tiles.
     ///
-    /// The tree says what is true; `Ok(None)` means that the tiles are of another log than it.
+    /// The tree is authoritative: `Ok(None)` means that the tiles do not match it.
     ///
     /// # Errors
     /// [`LogError`] if a partial tile cannot be read.
@@ -167,7 +168,7 @@ fn root_over(hashes: &[Hash]) -> Hash {
     tree.root()
 }
 
-/// The tile of a level that the leaf `last` is under; none without hashes.
+/// The tile of a level above the leaf `last`, or `None` without hashes.
 fn tile_bytes(level: u8, last: u64, hashes: &[Hash]) -> Option<TileBytes> {
     let index = last.checked_shr(TILE_HEIGHT * (u32::from(level) + 1))?;
     let width = u16::try_from(hashes.len()).ok()?;

@@ -27,7 +27,7 @@ pub enum PeerError {
     Dial {
         /// The member.
         member: u64,
-        /// Why.
+        /// The cause.
         source: DialError,
     },
     /// It answered with an error, or the connection broke.
@@ -40,7 +40,7 @@ pub enum PeerError {
         member: u64,
         /// Its address.
         address: String,
-        /// What was seen.
+        /// The gRPC status.
         source: Box<Status>,
     },
     /// It did not answer in time.
@@ -50,7 +50,7 @@ pub enum PeerError {
         member: u64,
         /// Its address.
         address: String,
-        /// How long it was waited for.
+        /// The timeout.
         patience: Duration,
     },
     /// Its answer is malformed.
@@ -60,7 +60,7 @@ pub enum PeerError {
         member: u64,
         /// Its address.
         address: String,
-        /// With what.
+        /// What is wrong with the answer.
         what: &'static str,
     },
 }
@@ -68,11 +68,10 @@ pub enum PeerError {
 // === impl PeerError ===
 
 impl PeerError {
-    /// Whether another try may end differently.
+    /// Whether a retry may succeed.
     pub(super) fn may_pass(&self) -> bool {
         match self {
-            // A connection that broke is told by several codes; what the peer itself decided by
-            // these.
+            // A broken connection has several codes, so list the deliberate refusals instead.
             Self::Call { source, .. } => !matches!(
                 source.code(),
                 Code::ResourceExhausted
@@ -96,8 +95,8 @@ pub(super) struct Peer {
     client: ReplicasClient<Channel>,
 }
 
-/// The peers that can be dialled, those named first first. What cannot be dialled is logged: a
-/// malformed address is the operator's to mend.
+/// Returns clients for the other members, in the order of their ids. A member with an unusable
+/// address is logged and skipped: the operator must correct the address.
 pub(super) fn peers_of(peers: &dyn Peers, group: &Membership) -> Vec<Peer> {
     let dialled = group.others().filter_map(|(member, address)| {
         let peer = Peer::dial(peers, member, address);
@@ -139,7 +138,7 @@ impl Peer {
         Ok(())
     }
 
-    /// Says which of some blobs the peer has; they are at most `HAS_DIGESTS_MAX`.
+    /// Returns which of the blobs the peer has. Takes at most `HAS_DIGESTS_MAX` digests.
     pub(super) async fn has(&self, digests: &[Digest]) -> Result<Vec<bool>, PeerError> {
         let request = v1::HasBlobsRequest {
             digests: digests.iter().map(|one| one.as_bytes().to_vec()).collect(),
@@ -189,7 +188,7 @@ impl Peer {
             .ok_or_else(|| self.nonsense("the key is malformed"))
     }
 
-    /// Has the peer collect.
+    /// Asks the peer to remove its unused blobs.
     pub(super) async fn collect(
         &self,
         dry_run: bool,
@@ -279,7 +278,7 @@ mod tests {
 
     use super::*;
 
-    /// Answers with nonsense, or not at all.
+    /// A peer that sends invalid answers, errors, or no answer.
     struct Odd;
 
     #[tonic::async_trait]
@@ -330,7 +329,7 @@ mod tests {
         }
     }
 
-    /// Dials what has a port.
+    /// Connects lazily to any well-formed address.
     #[derive(Debug)]
     struct Dialling(Membership);
 

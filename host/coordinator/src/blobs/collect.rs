@@ -20,25 +20,25 @@ use super::client::PeerError;
 use super::limits::{COLLECT_GRACE, COLLECT_PATIENCE, COLLECTED_LISTED_MAX};
 use super::replicated::Replicated;
 
-/// A root could not tell what it refers to.
+/// A source of references could not list its blobs.
 pub type RootsError = Box<dyn Error + Send + Sync>;
 
 /// A source of references to blobs.
 #[async_trait]
 pub trait Roots: Send + Sync + fmt::Debug + 'static {
-    /// Every blob it refers to, in any order, some perhaps more than once. It must not leave one
-    /// out: if it cannot know, because it is far behind, it must fail.
+    /// Returns every referenced blob, in any order, possibly with duplicates. The list must be
+    /// complete: a source that is far behind must return an error instead.
     ///
     /// # Errors
-    /// Whatever kept it from knowing.
+    /// The complete list could not be determined.
     async fn roots(&self) -> Result<Vec<Digest>, RootsError>;
 }
 
-/// Nothing was collected, or not everything.
+/// Why garbage collection failed, entirely or in part.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum CollectError {
-    /// What is referred to is not known.
+    /// The referenced blobs could not be determined.
     #[error("nothing is removed, because the blobs in use could not be determined")]
     Roots(#[source] RootsError),
     /// The depot failed.
@@ -49,7 +49,7 @@ pub enum CollectError {
     Peer(#[from] PeerError),
 }
 
-/// Collects on one member. Cheap to clone.
+/// Removes unused blobs on one member. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Collector {
     depot: Depot,
@@ -57,27 +57,28 @@ pub struct Collector {
     grace: Duration,
 }
 
-/// What one member did.
+/// The result of garbage collection on one member.
 #[derive(Debug)]
 pub struct MemberCollected {
     /// The member.
     pub member: u64,
-    /// What it removed, or would.
+    /// The blobs that it removed, or would remove in a dry run.
     pub outcome: Result<CollectedReport, CollectError>,
 }
 
-/// What was removed, or would be; the list holds the first `COLLECTED_LISTED_MAX`, the counts all.
+/// The blobs that were removed, or would be in a dry run. The list has only the first
+/// `COLLECTED_LISTED_MAX`; the counts cover all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CollectedReport {
-    /// Digests and bytes.
+    /// The digest and size of each blob.
     pub blobs: Vec<(Digest, u64)>,
-    /// How many.
+    /// The number of blobs.
     pub count: u64,
-    /// Their bytes.
+    /// Their total size.
     pub bytes: u64,
-    /// Blobs that something refers to.
+    /// The number of blobs kept because they are referenced.
     pub referenced: u64,
-    /// Blobs too young to tell.
+    /// The number of blobs kept because they are within the grace period.
     pub young: u64,
 }
 
@@ -89,8 +90,8 @@ impl Collector {
         Self::with_grace(depot, roots, COLLECT_GRACE)
     }
 
-    /// The same, with another grace than the hour that is the default. Less than the time between
-    /// a put and its command loses blobs.
+    /// Like [`Self::new`], with another grace period than the default of one hour. A period shorter
+    /// than the time between a put and its command loses blobs.
     pub fn with_grace(depot: Depot, roots: Vec<Arc<dyn Roots>>, grace: Duration) -> Self {
         Self {
             depot,
@@ -99,7 +100,7 @@ impl Collector {
         }
     }
 
-    /// Removes what nothing refers to from this member, or says what that would be.
+    /// Removes this member's unreferenced blobs. A dry run only lists them.
     ///
     /// # Errors
     /// [`CollectError::Roots`]: nothing was removed. [`CollectError::Depot`]: some may have been.
@@ -125,7 +126,8 @@ impl Collector {
     }
 }
 
-/// Has every member collect; `aureole cluster gc`. One that fails does not keep the others from it.
+/// Removes unused blobs on every member, for `aureole cluster gc`. A failure on one member does not
+/// stop the others.
 pub async fn collect_everywhere(
     replicated: &Replicated,
     collector: &Collector,

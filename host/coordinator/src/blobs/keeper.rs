@@ -35,35 +35,35 @@ use super::replicated::Replicated;
 use crate::Coordinator;
 use crate::events::Event;
 
-/// How a member's disk is kept.
+/// Settings for the maintenance of a member's disk.
 #[derive(Clone, Debug)]
 pub struct KeeperConfig {
-    /// How often everything the ledger refers to is looked for. Default 10 s.
+    /// How often the disk is checked for all blobs that the ledger refers to. Default 10 s.
     pub repair_every: Duration,
-    /// Bytes that repair pulls a second at most. Default 64 MiB.
+    /// The rate limit for fetching missing blobs. Default 64 MiB/s.
     pub repair_bytes_per_second: u64,
-    /// Bytes that are re-read a second to find rot. Default 2 MiB.
+    /// The rate at which blobs are re-read to find damage. Default 2 MiB/s.
     pub scrub_bytes_per_second: u64,
-    /// How often what nothing refers to is removed; never when absent. Default 1 h.
+    /// How often unused blobs are removed; `None` means never. Default 1 h.
     pub collect_every: Option<Duration>,
 }
 
 /// What upkeep has found and done since the member started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Upkeep {
-    /// Blobs that the ledger refers to and this member lacks, as far as it has looked.
+    /// Referenced blobs that were found missing on this member.
     pub missing: u64,
-    /// Keys of the inputs of live tasks that this member lacks, as far as it has looked.
+    /// Input keys of live tasks that were found missing on this member.
     pub keys: u64,
-    /// Blobs that were pulled because this member lacked them.
+    /// Missing blobs that were fetched.
     pub pulled: u64,
-    /// Blobs that had rotted on this disk.
+    /// Blobs that were found damaged on this disk.
     pub rotten: u64,
-    /// How often everything was looked for, to the end, after this member had caught up with the group.
+    /// Full checks that were completed after this member had caught up with the group.
     pub rounds: u64,
 }
 
-/// What a member's upkeep has found and done, for others in its process, once it has begun.
+/// The upkeep's counters, for other parts of the process. Set when the upkeep starts.
 pub(crate) type UpkeepSeen = Arc<OnceLock<watch::Receiver<Upkeep>>>;
 
 /// The upkeep of one member. Dropping it without [`Keeper::stop`] ends it at once.
@@ -82,7 +82,7 @@ struct Shared {
     keys: KeyRing,
     collector: Collector,
     upkeep: watch::Sender<Upkeep>,
-    /// Asks for a look at everything.
+    /// Requests a full check.
     everything: Notify,
     stop: CancellationToken,
 }
@@ -101,8 +101,8 @@ impl Default for KeeperConfig {
 // === impl Upkeep ===
 
 impl Upkeep {
-    /// How many blobs and keys of inputs this member lacks that the ledger refers to; `None` before it has
-    /// looked, knowing all that the ledger refers to.
+    /// Returns how many referenced blobs and input keys this member lacks. `None` if nothing was
+    /// found missing yet and no full check has run on an up-to-date ledger.
     #[must_use]
     pub fn lacks(&self) -> Option<u64> {
         let lacking = self.missing + self.keys;
@@ -113,7 +113,7 @@ impl Upkeep {
 // === impl Keeper ===
 
 impl Keeper {
-    /// Starts the upkeep. What this member missed while it was down is made up for first.
+    /// Starts the upkeep. It first handles the changes that this member missed while it was down.
     pub fn start(
         config: KeeperConfig,
         coordinator: Coordinator,
@@ -124,7 +124,7 @@ impl Keeper {
         let stop = CancellationToken::new();
         let (upkeep, seen) = watch::channel(Upkeep::default());
         coordinator.tell_of_upkeep(seen.clone());
-        // Subscribed before the first look: no change falls between.
+        // Subscribe before the first check, so that no change is missed.
         let events = coordinator.subscribe();
         let shared = Arc::new(Shared {
             config,
@@ -155,7 +155,7 @@ impl Keeper {
         self.upkeep.clone()
     }
 
-    /// Stops and waits until nothing is touched any more.
+    /// Stops the background tasks and waits until they have ended.
     pub async fn stop(mut self) {
         self.stop.cancel();
         for task in std::mem::take(&mut self.tasks) {
@@ -173,7 +173,8 @@ impl Drop for Keeper {
     }
 }
 
-/// Follows what is applied. It never waits for a pull: keys must go as soon as their task ends.
+/// Reacts to applied commands. It never waits for a fetch, because keys must be destroyed as soon
+/// as their task ends.
 async fn watch_events(
     shared: Arc<Shared>,
     mut events: broadcast::Receiver<Event>,
@@ -203,7 +204,7 @@ async fn watch_events(
     }
 }
 
-/// The blobs that the record of an event names.
+/// Returns the blobs that the changed record refers to.
 fn named_by(state: &State, event: Event) -> Vec<Digest> {
     let mut found = Vec::new();
     match event {
@@ -227,14 +228,14 @@ fn named_by(state: &State, event: Event) -> Vec<Digest> {
     found
 }
 
-/// Removes what nothing refers to, from time to time.
+/// Removes unused blobs periodically.
 async fn collect(shared: Arc<Shared>) {
     let Some(every) = shared.config.collect_every else {
         return;
     };
     let mut round = interval(every);
     round.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    // The first tick comes at once, and a member that just started knows too little.
+    // Skip the immediate first tick: a member that just started may have an outdated ledger.
     round.tick().await;
     loop {
         tokio::select! {
@@ -242,7 +243,7 @@ async fn collect(shared: Arc<Shared>) {
             () = shared.stop.cancelled() => return,
             _ = round.tick() => {}
         }
-        // The collector would wait for it too, and a stop for the collector.
+        // Wait here, where a stop can interrupt it. The collector's own wait would delay the stop.
         let caught_up = tokio::select! {
             biased;
             () = shared.stop.cancelled() => return,
@@ -264,19 +265,20 @@ async fn collect(shared: Arc<Shared>) {
 // === impl Shared ===
 
 impl Shared {
-    /// Makes up for whatever was missed.
+    /// Recovers from missed events.
     async fn catch_up(&self) {
         self.sweep().await;
         self.everything.notify_one();
     }
 
-    /// Destroys the keys of tasks that have ended, and removes what they opened.
+    /// Destroys the keys of ended tasks, and removes their sealed inputs.
     async fn sweep(&self) {
         self.remove_opened(self.keys.sweep().await).await;
     }
 
-    /// The same for keys of submissions that never came to be. A member that may lack facts destroys none:
-    /// their tasks may stand in what it has not read yet.
+    /// Destroys the keys of submissions that were never committed, and removes their sealed inputs.
+    /// A member that has not caught up destroys none, because the tasks may be in entries that it
+    /// has not applied yet.
     async fn sweep_orphans(&self) {
         // Usually no key is left over, and the other members need not be asked.
         if matches!(self.keys.orphans(ORPHAN_GRACE).await, Ok(found) if found.is_empty()) {

@@ -20,10 +20,10 @@ use super::peers::{Membership, Peers};
 use super::spread::{Lanes, spread};
 use crate::verify::{InputKeys, KeyError};
 
-/// What the ledger says of a sealed input.
+/// The status of a sealed input according to the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// It knows no such task: its submission may be on its way, or it is long forgotten.
+    /// The task is unknown: its submission may be in flight, or it was forgotten long ago.
     Unknown,
     /// The task may still need it.
     Live,
@@ -55,7 +55,7 @@ pub enum KeysError {
     Unreachable {
         /// The task.
         task: TaskId,
-        /// What was seen.
+        /// The errors of the members that did not answer.
         detail: String,
     },
     /// The async runtime is shutting down.
@@ -65,7 +65,7 @@ pub enum KeysError {
 
 type Fates = Box<dyn Fn(TaskId, &Digest) -> Fate + Send + Sync>;
 
-/// The keys of private inputs. Cheap to clone; all clones are one.
+/// The keys of private inputs. Cheap to clone; clones share their state.
 #[derive(Clone)]
 pub struct KeyRing {
     inner: Arc<Inner>,
@@ -82,7 +82,7 @@ struct Inner {
 // === impl Fate ===
 
 impl Fate {
-    /// Reads the fate of a task's sealed input.
+    /// Looks up the status of a task's sealed input.
     pub fn of(state: &State, task: TaskId, input: &Digest) -> Self {
         match state.task(&task) {
             None => Self::Unknown,
@@ -112,12 +112,12 @@ impl KeysError {
 // === impl KeyRing ===
 
 impl KeyRing {
-    /// Takes this member's vault and the way to the others.
+    /// Creates a key ring from this member's vault and its peers.
     pub fn new(vault: InputVault, peers: Arc<dyn Peers>) -> Self {
         Self::with_patience(vault, peers, PUT_PATIENCE)
     }
 
-    /// The same, and says how long a key may take to be on a majority's disks. Default 5 s.
+    /// Like [`Self::new`], with a timeout for storing a key on a majority. Default 5 s.
     pub fn with_patience(vault: InputVault, peers: Arc<dyn Peers>, patience: Duration) -> Self {
         Self {
             inner: Arc::new(Inner {
@@ -130,14 +130,14 @@ impl KeyRing {
         }
     }
 
-    /// Says from now on what the ledger knows of a sealed input. Only the first call counts; until
-    /// then nothing is known.
+    /// Sets the function that looks up a sealed input in the ledger. Only the first call counts.
+    /// Until then, the status of every input is unknown.
     pub fn attach(&self, fates: impl Fn(TaskId, &Digest) -> Fate + Send + Sync + 'static) {
         let _ = self.inner.fates.set(Box::new(fates));
     }
 
-    /// Seals a task's input. When this returns its key is on a majority's disks; the bytes are not
-    /// stored, and their digest must not be proposed before they are.
+    /// Encrypts a task's input. When this returns, the key is on a majority's disks. The caller
+    /// must store the encrypted bytes before it proposes their digest.
     ///
     /// # Errors
     /// [`KeysError::NoMajority`], [`KeysError::Vault`]: nothing may rely on the input.
@@ -178,7 +178,7 @@ impl KeyRing {
         }
         let vault = self.inner.vault.clone();
         blocking(move || vault.put(task, &input, &key)).await?;
-        // The task may have ended while the key was being written, too late for its destruction.
+        // The task may have ended during the write, and its cleanup would have missed this key.
         if self.fate(task, &input) == Fate::Ended {
             self.forget(task, input).await?;
         }
@@ -204,30 +204,29 @@ impl KeyRing {
         blocking(move || vault.destroy(task, &input)).await
     }
 
-    /// Destroys every key of this member whose task has ended. Returns those destroyed: their sealed
-    /// bytes are of no use either.
+    /// Destroys this member's keys of ended tasks. Returns them, so that the caller can remove
+    /// their sealed inputs too.
     ///
     /// # Errors
-    /// [`KeysError::Vault`]: what is left is tried again at the next sweep.
+    /// [`KeysError::Vault`]: the next sweep retries the remaining keys.
     pub async fn sweep(&self) -> Result<Vec<(TaskId, Digest)>, KeysError> {
         let mut ended = self.all().await?;
         ended.retain(|key| self.fate(key.task, &key.input) == Fate::Ended);
         self.destroy(ended).await
     }
 
-    /// Destroys every [orphan](Self::orphans) among this member's keys. The ledger must be
-    /// [caught up](crate::Coordinator::caught_up): a task that it has yet to read from its log is not
-    /// unknown. Returns those destroyed.
+    /// Destroys this member's [orphans](Self::orphans) and returns them. The ledger must be [caught
+    /// up](crate::Coordinator::caught_up), or tasks in unapplied entries would count as unknown.
     ///
     /// # Errors
-    /// [`KeysError::Vault`]: what is left is tried again at the next sweep.
+    /// [`KeysError::Vault`]: the next sweep retries the remaining keys.
     pub async fn sweep_orphans(&self, grace: Duration) -> Result<Vec<(TaskId, Digest)>, KeysError> {
         let orphans = self.orphans(grace).await?;
         self.destroy(orphans).await
     }
 
-    /// The keys of this member whose task its ledger does not know, and that are older than a grace. A
-    /// submission must not take longer than that.
+    /// Returns this member's keys that are older than `grace` and whose task is not in its ledger.
+    /// A submission must not take longer than `grace`.
     ///
     /// # Errors
     /// [`KeysError::Vault`].
@@ -235,13 +234,14 @@ impl KeyRing {
         let mut orphans = self.all().await?;
         orphans.retain(|key| {
             self.fate(key.task, &key.input) == Fate::Unknown
-                // A time in the future, which a clock that was set back leaves behind, is young.
+                // After the clock was set back, the time may be in the future. Keep such keys.
                 && key.stored_at.elapsed().is_ok_and(|age| age >= grace)
         });
         Ok(orphans)
     }
 
-    /// Destroys keys. One that stays keeps no other: it would at every sweep.
+    /// Destroys keys. It continues after a failure, or one key could block the others in every
+    /// sweep.
     async fn destroy(&self, keys: Vec<KeyInfo>) -> Result<Vec<(TaskId, Digest)>, KeysError> {
         let (mut destroyed, mut failed) = (Vec::new(), None);
         for KeyInfo { task, input, .. } in keys {
@@ -260,8 +260,8 @@ impl KeyRing {
         blocking(move || vault.keys()).await
     }
 
-    /// A key from this member's disk or from another's, which is then kept here too. `None` when
-    /// every member says that it has none.
+    /// Returns a key from this member's disk, or fetches it from a peer and stores it here. `None`
+    /// if every member answers that it lacks the key.
     ///
     /// # Errors
     /// [`KeysError::Unreachable`], [`KeysError::Vault`]: another attempt may succeed.
@@ -277,7 +277,7 @@ impl KeyRing {
             Err(error) => return Err(error),
         }
         let (_, peers) = self.peers();
-        // All at once: one that is silent takes as long as half a lease.
+        // Ask all peers at once, because one timeout takes half a lease.
         let ask = |peer: Peer| async move { peer.key(task, &input).await };
         let mut answers: FuturesUnordered<_> = peers.into_iter().map(ask).collect();
         let mut silent = Vec::new();

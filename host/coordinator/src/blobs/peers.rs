@@ -31,7 +31,7 @@ pub trait Peers: Send + Sync + fmt::Debug + 'static {
     fn channel(&self, address: &str) -> Result<Channel, DialError>;
 }
 
-/// Asks for the members.
+/// Returns the current members.
 type Ask = Box<dyn Fn() -> Membership + Send + Sync>;
 
 /// The members of a coordinator that starts later than its users. Until it is attached the list is
@@ -60,8 +60,8 @@ impl Membership {
         !self.voters.is_empty() && self.voters.iter().all(majority)
     }
 
-    /// How many voters of the set that is shortest of its majority have it, how many must, and how
-    /// many there are.
+    /// Returns how many voters are among `members`, how many are needed, and how many exist. With
+    /// two sets of voters, it counts the set that is furthest from a majority.
     #[must_use]
     pub fn tally(&self, members: &BTreeSet<u64>) -> (u32, u32, u32) {
         let count = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
@@ -83,7 +83,7 @@ impl Membership {
 // === impl Links ===
 
 impl Links {
-    /// Makes links that lead nowhere yet.
+    /// Creates links without members. Call [`Self::attach`] later.
     pub fn new(dial: Arc<dyn Dial>) -> Self {
         Self {
             dial,

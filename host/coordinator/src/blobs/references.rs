@@ -9,8 +9,8 @@ use aureole_ledger::{
 use super::collect::{Roots, RootsError};
 use crate::Coordinator;
 
-/// Every blob that the facts refer to, some more than once, in no order. It only copies digests: a
-/// caller holds the facts for as long as it runs, and sorts afterwards.
+/// Returns every blob that the ledger refers to, unordered and with duplicates. It only copies
+/// digests, because the caller holds the state's lock meanwhile and can sort afterwards.
 pub fn references(state: &State) -> Vec<Digest> {
     let mut found = Vec::new();
     found.extend(state.ceremony().map(|params| params.digest));
@@ -49,7 +49,7 @@ pub(super) fn of_circuit(circuit: &CircuitRecord, found: &mut Vec<Digest>) {
     }
 }
 
-/// The component that a task still needs: what was submitted before its plugin was retired goes on.
+/// The component that a live task needs. Tasks continue after their plugin was retired.
 fn component_of(state: &State, task: &TaskRecord) -> Option<Digest> {
     if task.is_finished() {
         return None;
@@ -62,7 +62,7 @@ fn component_of(state: &State, task: &TaskRecord) -> Option<Digest> {
     }
 }
 
-/// A task that has ended refers no longer to its input, whose key is destroyed.
+/// An ended task no longer refers to its input, whose key is destroyed.
 pub(super) fn of_task(task: &TaskRecord, found: &mut Vec<Digest>) {
     if let (TaskKind::Prove { input, .. }, false) = (&task.kind, task.is_finished()) {
         found.push(*input);
@@ -102,7 +102,7 @@ fn of_completion(completion: &Completion, found: &mut Vec<Digest>) {
     }
 }
 
-/// The ledger as a root of collection.
+/// The ledger as a source of references for garbage collection.
 #[async_trait]
 impl Roots for Coordinator {
     async fn roots(&self) -> Result<Vec<Digest>, RootsError> {

@@ -15,11 +15,11 @@ use super::peers::{Membership, Peers};
 use super::sparing::Breakers;
 use super::spread::{Lanes, spread};
 
-/// Blobs on a majority. Cheap to clone; all clones are one.
+/// Stores blobs on a majority of the members. Cheap to clone; clones share their state.
 ///
-/// A put is on this member's disk and on those of a majority of the voters when it returns; what
-/// else is on its way to the others goes on. A get is answered from this member's disk; what is not
-/// there, or has rotted there, is pulled from a peer, checked, and kept.
+/// A put returns when the blob is on this member's disk and on a majority of the voters. Running
+/// transfers to other members continue. A get reads this member's disk. A missing or damaged blob
+/// is fetched from a peer, checked, and stored.
 #[derive(Clone, Debug)]
 pub struct Replicated {
     inner: Arc<Inner>,
@@ -37,12 +37,12 @@ struct Inner {
 // === impl Replicated ===
 
 impl Replicated {
-    /// Takes this member's depot and the way to the others.
+    /// Creates the store from this member's depot and its peers.
     pub fn new(depot: Depot, peers: Arc<dyn Peers>) -> Self {
         Self::with_patience(depot, peers, PUT_PATIENCE)
     }
 
-    /// The same, and says how long a put may take to be on a majority's disks. Default 5 s.
+    /// Like [`Self::new`], with a timeout for storing a blob on a majority. Default 5 s.
     pub fn with_patience(depot: Depot, peers: Arc<dyn Peers>, patience: Duration) -> Self {
         Self {
             inner: Arc::new(Inner {
@@ -75,7 +75,7 @@ impl Replicated {
         Ok(bytes.len() as u64)
     }
 
-    /// Brings what is on this member's disk to a majority.
+    /// Sends a blob to the peers, until a majority including this member has it.
     async fn replicate(&self, digest: Digest, bytes: Bytes) -> Result<(), DepotError> {
         let (group, peers) = self.peers();
         let patience = self.inner.patience;
@@ -92,7 +92,7 @@ impl Replicated {
             })
     }
 
-    /// Pulls from a peer what this member lacks or has only rotten, and keeps it.
+    /// Fetches a missing or damaged blob from a peer, and stores it.
     async fn restore(
         &self,
         digest: &Digest,
@@ -104,7 +104,7 @@ impl Replicated {
         let peers = peers.into_iter().map(holder).collect();
         let bytes = match self.inner.breakers.pull(digest, max, peers).await {
             Ok(bytes) => bytes,
-            // What stands here is as much of an answer.
+            // No peer has it either, so report the local error.
             Err(DepotError::NotFound { .. }) => return Err(seen),
             Err(error) => return Err(error),
         };
@@ -127,7 +127,7 @@ impl Blobs for Replicated {
             self.local().put(bytes.clone()),
             self.replicate(digest, bytes.clone())
         );
-        // Its own disk's answer says more than the count.
+        // Report the local disk error rather than "no majority".
         here.and(there).map(|()| digest)
     }
 

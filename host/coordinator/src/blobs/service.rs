@@ -26,7 +26,7 @@ use super::limits::{
 };
 use super::replicated::Replicated;
 
-/// Parts of a blob on their way out. The stream keeps its place among those that are sent.
+/// The outgoing chunks of a blob. The stream holds a permit that limits concurrent sends.
 type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
 
 /// Limits the memory of a service; further callers wait.
@@ -62,7 +62,7 @@ impl Gates {
         }
     }
 
-    /// Receives a blob whole and stores it.
+    /// Receives a complete blob and stores it.
     async fn receive(
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
@@ -99,14 +99,14 @@ impl Gates {
             .await?;
         let chunks = transfer::chunks(total, &bytes);
         Ok(Box::pin(futures::StreamExt::map(chunks, move |chunk| {
-            // Held until the last chunk is taken or the asker leaves.
+            // Hold the permit until the last chunk is taken or the client disconnects.
             let _place = &place;
             chunk
         })))
     }
 }
 
-/// What keeps a part from being sent: the first can be mended by a peer.
+/// Why a part cannot be sent. A peer's copy may fix a depot error.
 #[derive(Debug)]
 enum DepotErrorOrStatus {
     Depot(DepotError),
@@ -290,7 +290,7 @@ async fn has(
     Ok(Response::new(v1::HasBlobsReply { has }))
 }
 
-/// What a caller is told of the depot's failure.
+/// Converts a depot error to a gRPC status.
 fn status(error: &DepotError) -> Status {
     let status = match error {
         DepotError::NotFound { .. } => Code::NotFound,

@@ -25,7 +25,7 @@ pub(super) struct Breakers(Mutex<BTreeMap<u64, AsyncRecloser>>);
 struct Spared {
     peer: Arc<dyn Holder>,
     breaker: AsyncRecloser,
-    /// Whether it was left out.
+    /// Whether the breaker rejected a call.
     left_out: AtomicBool,
 }
 
@@ -115,7 +115,7 @@ mod tests {
 
     const BLOB: &[u8] = b"a blob";
 
-    /// A peer that counts what it is asked, and fails while it is down.
+    /// A peer that counts its requests, and fails while it is down.
     #[derive(Debug, Default)]
     struct Counting {
         has: bool,
@@ -147,7 +147,7 @@ mod tests {
         }
     }
 
-    /// Two peers that have the blob, of whom the first is down and known for it.
+    /// Two peers that have the blob. The first is down, and its breaker is open.
     async fn known() -> (Breakers, Arc<Counting>, Arc<Counting>) {
         let peer = |down| {
             Arc::new(Counting {

@@ -13,11 +13,11 @@ use super::client::{Peer, PeerError};
 use super::limits::{PUTS_AT_ONCE, RETRY};
 use super::peers::Membership;
 
-/// Bounds what is on its way to each peer.
+/// Limits the concurrent writes to each peer.
 #[derive(Debug, Default)]
 pub(super) struct Lanes(Mutex<BTreeMap<u64, Arc<Semaphore>>>);
 
-/// Too few have it: how many do, how many must, how many voters there are.
+/// No majority stored the data. Counts the voters that did, that must, and that exist.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TooFew {
     pub(super) stored: u32,
@@ -35,11 +35,11 @@ impl Lanes {
     }
 }
 
-/// Does something at every peer and returns when a majority, this member included, has it. What
-/// this member itself does is the caller's to wait for.
+/// Runs `work` for every peer and returns when a majority, including this member, has succeeded.
+/// The caller must wait for its own local write.
 ///
-/// A peer that fails in a way that may pass is tried again, with jitter, until there are enough or
-/// patience ends. What is under way to the others when there are enough goes on; nothing is begun.
+/// Transient failures are retried with jitter, until there is a majority or `patience` is over.
+/// Once there is a majority, running calls continue, but no new ones start.
 pub(super) async fn spread<W>(
     group: &Membership,
     peers: Vec<Peer>,
@@ -54,7 +54,7 @@ where
     if group.is_majority(&stored) {
         return Ok(());
     }
-    // Also when the caller leaves.
+    // Also cancelled when the caller drops this future.
     let enough = CancellationToken::new();
     let _enough = enough.clone().drop_guard();
     let deadline = Instant::now() + patience;
@@ -76,7 +76,7 @@ where
                 .when(again);
             let result = timeout_at(deadline, tried).await;
             drop(permit);
-            // The caller may be gone, with its majority or without.
+            // The caller may already have returned, with or without a majority.
             let _ = done.send((member, result)).await;
         });
     }
@@ -104,7 +104,7 @@ where
     })
 }
 
-/// Waits between tries: doubled each time, with jitter, for as long as the caller has patience.
+/// Exponential backoff with jitter. Only the caller's deadline limits the retries.
 fn backoff() -> ExponentialBuilder {
     ExponentialBuilder::default()
         .with_min_delay(RETRY.0)

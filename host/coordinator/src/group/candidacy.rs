@@ -25,7 +25,7 @@ use crate::raft::{Member, StoredMembership};
 /// Why a member must stop.
 type Reason = String;
 
-/// Lets this member stand for election whenever it may, until it stops.
+/// Enables elections whenever this member may stand, until the member stops.
 pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
     let (mut was_member, mut led) = (false, None);
     let metrics = group.raft.metrics();
@@ -41,7 +41,7 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
         was_member |= group.facts.members(|members| group.is_in(members));
         match stands {
             Ok(stands) => group.raft.runtime_config().elect(stands),
-            // A leader that has removed itself still has the act put on the trail.
+            // A leader that removed itself keeps running long enough to record that act.
             Err(_) if led.is_some_and(|led| led.elapsed() < RECORD_PATIENCE) => {}
             Err(reason) => return group.halt.stop(&group.raft, reason),
         }
@@ -52,14 +52,14 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
 // === impl Group ===
 
 impl Group {
-    /// Notes that a leader has just had entries or a beat taken here.
+    /// Notes that this member has just accepted entries or a heartbeat from a leader.
     pub(crate) fn heard_leader(&self) {
         self.heard.send_replace(Some(Instant::now()));
         self.misses(false);
     }
 
-    /// Notes whether this member has heard no leader for so long that others may follow another. While it led
-    /// itself there was none to hear.
+    /// Notes whether this member has heard no leader for so long that the others may have elected
+    /// another. Its own time as the leader does not count as silence.
     fn note_silence(&self, led: Option<Instant>) {
         let heard = (*self.heard.borrow()).max(led);
         let is_silent = heard.is_none_or(|heard| heard.elapsed() > QUORUM_SILENCE_MAX);
@@ -71,7 +71,7 @@ impl Group {
         self.misses_leader.send_if_modified(differs);
     }
 
-    /// Says whether this member leads and is heard, or has just heard a leader.
+    /// Returns whether this member leads with a majority, or has just heard from a leader.
     pub(crate) fn hears_leader(&self) -> bool {
         let heard = *self.heard.borrow();
         self.leads() || heard.is_some_and(|heard| heard.elapsed() < LEADERS_LEASE)
@@ -83,7 +83,7 @@ impl Group {
         if u128::from(acknowledged) >= LEADERS_LEASE.as_millis() {
             return None;
         }
-        // Asked of Raft itself: a leader that hands over leads no more, which is published a moment later.
+        // Ask Raft itself, because its metrics lag a moment behind when a leader hands over.
         let look = |state: &openraft::RaftState<u64, Member, Instant>| {
             (state.server_state == ServerState::Leader).then_some(*state.vote_ref())
         };
@@ -91,7 +91,7 @@ impl Group {
         Some(VoteResponse::new(vote, self.network.newest(), false))
     }
 
-    /// Says whether a member that asks has been removed by a later change of the members than it knows.
+    /// Returns whether the caller was removed by a membership change that it does not know yet.
     pub(crate) fn has_removed(&self, caller: &v1::KnownMember) -> bool {
         self.facts.members(|members| {
             let at = members.log_id().map_or(0, |at| at.index);
@@ -99,13 +99,13 @@ impl Group {
         })
     }
 
-    /// Says whether this member is among some, with the disk that it has.
+    /// Returns whether this member, with its current incarnation, is among `members`.
     pub(crate) fn is_in(&self, members: &StoredMembership) -> bool {
         is_in(members, self.identity.member, self.identity.incarnation)
     }
 
-    /// Asks every member, and also this member's own address. An error is the reason why this
-    /// member must stop.
+    /// Returns whether this member may stand for election. It asks every member, and also its own
+    /// address. An error is the reason why this member must stop.
     async fn may_stand(&self, was_member: bool) -> Result<bool, Reason> {
         let members = self.raft.metrics().borrow().membership_config.clone();
         if !self.is_in(&members) {
@@ -139,7 +139,7 @@ impl Group {
                     is_alone = true;
                 }
                 Ok(hello) if hello.removed() => return Err(self.removed()),
-                // A build that does not say it leaves the decision to the vote.
+                // An older build omits this field. It counts as leaderless, and the vote decides.
                 Ok(hello) if members.membership().voter_ids().any(|voter| voter == id) => {
                     leaderless += usize::from(!hello.hears_leader());
                 }
@@ -156,7 +156,7 @@ impl Group {
         Ok(leaderless > voters / 2)
     }
 
-    /// Refuses to go on beside another process of this member.
+    /// Returns an error if another process answers as this member.
     fn is_itself(&self, hello: &v1::HelloReply) -> Result<(), Reason> {
         let me = self.identity.member;
         if hello.member != me || hello.process == Some(self.process) {

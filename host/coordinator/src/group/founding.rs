@@ -15,7 +15,7 @@ use crate::limits::{FOUNDING_PAUSE, START_PATIENCE};
 use crate::network::PeerError;
 use crate::raft::{Member, Raft};
 
-/// Why a group does not come about.
+/// Why a group could not be founded.
 #[derive(Debug, Error)]
 pub(crate) enum FoundingError {
     /// A founder belongs to a group already.
@@ -41,7 +41,7 @@ pub(crate) enum FoundingError {
     Raft { reason: String },
 }
 
-/// Founds the group if that is this member's part. Returns when nothing is left to do.
+/// Founds the group if this member is the founder with the lowest id. Otherwise returns at once.
 pub(crate) async fn found(group: &Group, founding: &Founding) -> Result<(), FoundingError> {
     let raft = |reason: String| FoundingError::Raft { reason };
     let initialized = group.raft.is_initialized().await;

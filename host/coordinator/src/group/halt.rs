@@ -56,7 +56,7 @@ impl Halt {
         self.reason.borrow().clone()
     }
 
-    /// Waits until this member has stopped, by itself or because it was told to, and says why.
+    /// Waits until this member has stopped, after an error or a shutdown, and returns the reason.
     pub(crate) async fn stopped(&self, raft: &Raft) -> String {
         let mut reason = self.reason.subscribe();
         let mut metrics = raft.metrics();
@@ -97,7 +97,7 @@ mod tests {
     use crate::dial::DialNothing;
     use crate::start::member;
 
-    /// Counts the lines in which openraft complains of a second shutdown.
+    /// Counts the log lines in which openraft warns of a second shutdown.
     #[derive(Clone, Default)]
     struct Complaints(Arc<AtomicUsize>);
 
@@ -148,7 +148,7 @@ mod tests {
         group.halt.end(&group.raft).await;
         group.halt.end(&group.raft).await;
         assert_eq!(complaints.0.load(Ordering::SeqCst), 0);
-        // What would be heard.
+        // Check that a second shutdown would be counted.
         group.raft.shutdown().await.unwrap();
         assert_eq!(complaints.0.load(Ordering::SeqCst), 1);
     }

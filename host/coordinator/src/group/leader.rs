@@ -15,7 +15,7 @@ pub struct Leader {
     pub address: String,
 }
 
-/// Follows who leads, as far as one member knows. Cheap to clone.
+/// Watches the current leader, as far as one member knows it. Cheap to clone.
 ///
 /// Returns only copies, because holding a borrow would block the thread that sends heartbeats.
 #[derive(Clone, Debug)]
@@ -24,14 +24,14 @@ pub struct LeaderWatch(watch::Receiver<Option<Leader>>);
 // === impl LeaderWatch ===
 
 impl LeaderWatch {
-    /// Returns who leads now: `None` during an election, on a leader that no majority answers, on a member that
-    /// is cut off, and after the end.
+    /// Returns the current leader. `None` during an election, on a leader without a majority, on a
+    /// member that is cut off, and after the member has stopped.
     pub fn now(&self) -> Option<Leader> {
         self.0.borrow().clone()
     }
 
-    /// Waits until another leads than the last time that this handle looked by
-    /// [`Self::next`] or [`Self::until`], and returns who; `Err` after the member's end.
+    /// Waits until the leader has changed since the last [`Self::next`] or [`Self::until`] on this
+    /// handle, and returns the new one.
     ///
     /// # Cancel safety
     /// Dropping the future loses no change.
@@ -59,12 +59,12 @@ impl LeaderWatch {
     }
 }
 
-/// The member has stopped: nothing more is known of who leads.
+/// The member has stopped, so it no longer knows the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the coordinator has stopped")]
 pub struct Ended;
 
-/// Returns a value that follows who leads. Runs on the current runtime until Raft ends.
+/// Starts a watch on the leader. It runs on the current runtime until Raft ends.
 pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> LeaderWatch {
     let mut metrics = raft.metrics();
     let (leader, watched) = watch::channel(leader_of(&metrics.borrow(), *misses.borrow()));
@@ -93,7 +93,7 @@ pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> Le
     LeaderWatch(watched)
 }
 
-/// Returns who leads, as far as a member knows. `misses` says that it hears its leader no more.
+/// Returns the leader, as far as a member knows. `misses` means that it no longer hears from it.
 pub(crate) fn leader_of(metrics: &Metrics, misses: bool) -> Option<Leader> {
     let lost = (misses && metrics.state != ServerState::Leader)
         || metrics.running_state.is_err()

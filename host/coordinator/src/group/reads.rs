@@ -20,14 +20,15 @@ use crate::runtime::apart;
 
 type Answer = Result<(), ProposeError>;
 
-/// A member does not know whether it has all that was committed. What its facts do not show may exist.
+/// A member could not confirm that it has applied all committed entries. Records that it lacks may
+/// exist.
 #[derive(Debug, Error)]
 #[error("this member may lack facts that the leader has: {why}")]
 pub struct Behind {
     why: String,
 }
 
-/// Where reads are announced. Cheap to clone.
+/// The queue of reads that wait for a confirmation of the leader. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Reads {
     queue: mpsc::Sender<oneshot::Sender<Answer>>,
@@ -65,8 +66,8 @@ async fn confirm_all(raft: Raft, mut waiting: mpsc::Receiver<oneshot::Sender<Ans
     }
 }
 
-/// Waits until a majority says that this member leads, and until everything that was committed before is
-/// applied here. Asks once, and again while too few answer and there is time.
+/// Waits until a majority confirms that this member leads, and everything committed before is
+/// applied here. Retries until `READ_PATIENCE` is over while too few members answer.
 pub(crate) async fn confirm(raft: &Raft) -> Answer {
     let attempts = async {
         loop {
@@ -103,8 +104,8 @@ impl Group {
     pub(crate) async fn read_index(&self) -> Result<ReadIndex, ProposeError> {
         confirm(&self.raft).await?;
         let applied = self.raft.metrics().borrow().last_applied;
-        // The time looks at the facts, for which it may have to wait. This is Raft's thread: it has beats to
-        // send.
+        // Reading the clock may wait for the state's lock, and Raft's thread must keep sending
+        // heartbeats.
         let clock = Arc::clone(&self.clock);
         let now = apart(move || clock.now()).await;
         Ok(ReadIndex {
@@ -145,7 +146,7 @@ impl Group {
 
 #[cfg(test)]
 mod tests {
-    //! Who asks a leader up to where its log is committed keeps no beat from leaving.
+    //! A request for the read index does not delay the leader's heartbeats.
 
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -163,7 +164,7 @@ mod tests {
 
     const PATIENCE: Duration = Duration::from_secs(10);
 
-    /// Clocks that say that somebody looks at them, and show nothing before they may.
+    /// A clock that reports each read, and blocks it until the test allows it.
     #[derive(Debug)]
     struct Slow {
         clocks: SystemClock,
@@ -191,7 +192,7 @@ mod tests {
             asked,
             may: Mutex::new(may),
         });
-        // A start looks at them once.
+        // The start reads the clock once.
         show.send(()).unwrap();
         let started = member(&config, clock, Arc::new(DialNothing));
         let started = started.await.unwrap();

@@ -6,7 +6,7 @@ use super::LogError;
 use crate::identity::Identity;
 use crate::raft::{LogId, Vote};
 
-/// A change. Append-only, like every stored enum.
+/// A change of the log. Add variants only at the end, as in every stored enum.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Change<'a> {
     /// Entries, each with its index and as `encode_entry` writes it.
@@ -18,11 +18,11 @@ pub(super) enum Change<'a> {
     Purged(LogId),
     /// The member's vote.
     Voted(Vote),
-    /// Whose log it is.
+    /// The identity of the member that owns the log.
     Belongs(Identity),
 }
 
-/// Bytes that are written as they are, not one by one.
+/// Bytes that are serialized as one slice, not element by element.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Raw<'a>(#[serde(borrow)] pub(crate) &'a [u8]);
 
@@ -41,7 +41,7 @@ impl<'a> Change<'a> {
         })
     }
 
-    /// Decodes a record that is whole: one that does not decode was written by a newer build.
+    /// Decodes an undamaged record. If that fails, a newer build wrote it.
     pub(super) fn decode(record: u64, content: &'a [u8]) -> Result<Self, LogError> {
         let unknown = |reason: String| LogError::Record { record, reason };
         let (change, rest) =

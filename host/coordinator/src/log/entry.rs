@@ -16,10 +16,10 @@ use crate::raft::{Batch, Entry, LogId, Member};
 /// disk.
 pub(super) const CHECKSUM_BYTES: usize = 8;
 
-/// The most that position and kind take.
+/// The largest size of position and kind together.
 const HEAD_BYTES_MAX: usize = 32 + 5;
 
-/// What an entry is. Append-only, like everything that is stored.
+/// The kinds of entries. They are stored, so only add new numbers.
 const BLANK: u32 = 0;
 const COMMANDS: u32 = 1;
 const MEMBERSHIP: u32 = 2;
@@ -55,7 +55,7 @@ pub(crate) fn encode_entry(entry: &Entry) -> Result<(u64, Vec<u8>), LogError> {
     Ok((entry.log_id.index, sealed(bytes)))
 }
 
-/// Fills in the checksum that has been left room for.
+/// Writes the checksum into the space that was reserved for it.
 fn sealed(mut bytes: Vec<u8>) -> Vec<u8> {
     if let Some((place, body)) = bytes.split_first_chunk_mut::<CHECKSUM_BYTES>() {
         *place = checksum(body);
@@ -63,7 +63,7 @@ fn sealed(mut bytes: Vec<u8>) -> Vec<u8> {
     bytes
 }
 
-/// Returns what stands behind a checksum that fits.
+/// Verifies the checksum and returns the bytes after it.
 fn checked(bytes: &[u8]) -> Result<&[u8], String> {
     match bytes.split_first_chunk::<CHECKSUM_BYTES>() {
         None => Err(format!("it has only {} bytes", bytes.len())),
@@ -72,8 +72,8 @@ fn checked(bytes: &[u8]) -> Result<&[u8], String> {
     }
 }
 
-/// Decodes what stands at a position. Bytes that pass the checksum and still do not decode were
-/// written by a newer build.
+/// Decodes the entry at `index`. If the checksum matches and decoding still fails, a newer build
+/// wrote it.
 pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> {
     let damaged = |reason: String| LogError::Damaged { index, reason };
     let body = checked(bytes).map_err(damaged)?;
@@ -97,7 +97,7 @@ pub(crate) fn decode_entry(index: u64, bytes: &[u8]) -> Result<Entry, LogError> 
     Ok(Entry { log_id, payload })
 }
 
-/// An entry as a newer build would write it: whole, with a command of a version that is to come.
+/// An entry as a newer build would write it: undamaged, with a command of a future version.
 #[cfg(test)]
 pub(crate) fn newer_for_tests(log_id: LogId) -> (u64, Vec<u8>) {
     let bytes = postcard::to_extend(&(log_id, COMMANDS), vec![0; CHECKSUM_BYTES]);

@@ -15,12 +15,12 @@ pub enum LogError {
         /// The folder.
         path: PathBuf,
     },
-    /// The file system refused.
+    /// The folder cannot be used.
     #[error("cannot use the folder {} of the Raft log", path.display())]
     Folder {
         /// The folder.
         path: PathBuf,
-        /// What the system said.
+        /// The system's error.
         source: io::Error,
     },
     /// A read or a write failed.
@@ -28,7 +28,7 @@ pub enum LogError {
     Io {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The system's error.
         source: io::Error,
     },
     /// An earlier write failed, so the content of the disk is unknown.
@@ -37,14 +37,14 @@ pub enum LogError {
         /// The file.
         path: PathBuf,
     },
-    /// The file is not what was written.
+    /// The file is damaged.
     #[error("the log {} is damaged before byte {before}: {reason}", path.display())]
     Rotten {
         /// The file.
         path: PathBuf,
         /// How far it was read.
         before: u64,
-        /// What was met.
+        /// What is wrong.
         reason: String,
     },
     /// A record, undamaged, that this build does not know.
@@ -55,15 +55,15 @@ pub enum LogError {
     Record {
         /// Its number in the file.
         record: u64,
-        /// What was met.
+        /// What is wrong.
         reason: String,
     },
-    /// An entry's bytes are not what was written.
+    /// An entry is damaged.
     #[error("log entry {index} is damaged: {reason}")]
     Damaged {
         /// The entry's position.
         index: u64,
-        /// What was met.
+        /// What is wrong.
         reason: String,
     },
     /// An entry, undamaged, that this build does not know.
@@ -74,18 +74,18 @@ pub enum LogError {
     Unknown {
         /// The entry's position.
         index: u64,
-        /// What was met.
+        /// What is wrong.
         reason: String,
     },
     /// Entries are missing in the middle.
     #[error("log entry {expected} is missing: entry {found} follows the previous one")]
     Gap {
-        /// The position that is empty.
+        /// The index of the missing entry.
         expected: u64,
-        /// The next one that is not.
+        /// The index of the next entry that exists.
         found: u64,
     },
-    /// The file has another form.
+    /// The file has another format.
     #[error("the log {} has format {found}, this build reads {known}", path.display())]
     Format {
         /// The file.
@@ -95,7 +95,7 @@ pub enum LogError {
         /// The format read here.
         known: u32,
     },
-    /// The folder is another member's.
+    /// The folder belongs to another member.
     #[error(
         "the folder {} belongs to member {found_member} of cluster {found_cluster:?}, but this \
          process is configured as member {member} of cluster {cluster:?}", path.display()
@@ -112,16 +112,16 @@ pub enum LogError {
         /// The member configured.
         member: u64,
     },
-    /// A new member's identity cannot be drawn.
+    /// No random incarnation could be generated for a new member.
     #[error("the system returned no random bytes: {reason}")]
     Randomness {
-        /// What the system said.
+        /// The system's error.
         reason: String,
     },
     /// An entry cannot be encoded.
     #[error("a log entry cannot be encoded: {reason}")]
     Encode {
-        /// What was met.
+        /// What is wrong.
         reason: String,
     },
     /// The log's thread has ended.

@@ -30,17 +30,17 @@ const TEMPORARY: &str = "log.new";
 pub(super) struct Journal {
     path: PathBuf,
     pub(super) file: Arc<File>,
-    /// Behind the newest record.
+    /// The offset after the newest record.
     end: u64,
-    /// Of the file.
+    /// The file's length.
     length: u64,
-    /// The next record.
+    /// The number of the next record.
     record: u64,
     broken: bool,
     framed: Vec<u8>,
 }
 
-/// A journal that will take the place of the one there is.
+/// A new journal that will replace the current one.
 #[derive(Debug)]
 pub(super) struct Fresh {
     dir: PathBuf,
@@ -104,7 +104,7 @@ impl Fresh {
         Ok(RecordPosition { offset, ..place })
     }
 
-    /// Puts it in the place of the one there is. On disk, with its name, when it returns.
+    /// Replaces the current journal. The file and its name are on disk when this returns.
     pub(super) fn finish(mut self) -> Result<Journal, LogError> {
         let failed = self.failed();
         let length = (self.end + 1).next_multiple_of(LOG_CHUNK_BYTES);
@@ -164,7 +164,7 @@ impl Journal {
         let end = self.end + as_u64(self.framed.len());
         if end > self.length {
             let length = end.next_multiple_of(LOG_CHUNK_BYTES);
-            // The length first, and at once: a process that is killed leaves a whole number of chunks.
+            // Set the length first, in one step, so that a killed process leaves whole chunks.
             self.file.set_len(length)?;
             let zeros = vec![0; usize::try_from(length - self.length).unwrap_or(0)];
             self.file.write_all_at(&zeros, self.length)?;

@@ -20,24 +20,24 @@ use crate::raft::{Entry, LogId, Vote};
 #[derive(Debug)]
 struct Slot {
     log_id: LogId,
-    /// Its record.
+    /// The position of its record.
     place: RecordPosition,
-    /// As it is encoded.
+    /// Its encoded size.
     bytes: usize,
-    /// The newest ones: replication and the ledger read each shortly after it was written.
+    /// Cached for the newest entries, which replication and the ledger read soon after the write.
     entry: Option<Entry>,
 }
 
-/// What the log says.
+/// The log's state in memory.
 #[derive(Debug, Default)]
 pub(super) struct Memory {
     pub(super) vote: Option<Vote>,
     pub(super) purged: Option<LogId>,
     pub(super) identity: Option<Identity>,
     slots: BTreeMap<u64, Slot>,
-    /// Bytes of the entries that are here as they are.
+    /// Encoded bytes of the cached entries.
     warm_bytes: usize,
-    /// No entry before this one is here as it is.
+    /// No entry before this index is cached.
     warm_from: u64,
 }
 
@@ -51,7 +51,7 @@ pub(super) enum EntrySource {
 // === impl Memory ===
 
 impl Memory {
-    /// Takes in a record as it was read.
+    /// Applies a record that was read from the file.
     pub(super) fn replay(&mut self, record: &Record) -> Result<(), LogError> {
         let place = record.place;
         match Change::decode(place.record, &record.content)? {
@@ -144,7 +144,7 @@ impl Memory {
         bytes.map(|bytes| u64::try_from(bytes).unwrap_or(0)).sum()
     }
 
-    /// Says where entries stand now.
+    /// Updates the positions of entries after the file was rewritten.
     pub(super) fn moved(&mut self, places: Vec<(u64, RecordPosition)>) {
         for (index, place) in places {
             if let Some(slot) = self.slots.get_mut(&index) {
@@ -167,8 +167,8 @@ impl Memory {
     }
 }
 
-/// Reads entries that are only in the file. Keeps the newest record: its entries are asked for in
-/// turn.
+/// Reads uncached entries from the file. It keeps the last record that it read, because entries are
+/// requested in order.
 #[derive(Debug)]
 pub(super) struct Cold {
     path: PathBuf,

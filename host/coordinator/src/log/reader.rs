@@ -14,17 +14,17 @@ use super::LogError;
 use super::sectors::{Bytes, SECTOR_BYTES, Sector, sectors_for};
 use crate::limits::LOG_CHUNK_BYTES;
 
-/// What the first sector says, before the format.
+/// The start of the first record, before the format number.
 pub(super) const MAGIC: &[u8] = b"aureole log\0";
 
-/// The form of what stands in the file. A build that changes it raises it and reads the one before;
-/// 1 and 2 were other files, and never released.
+/// The file's format. A build that changes it must raise the number and still read the previous
+/// one. Formats 1 and 2 were other files, and never released.
 pub(super) const FORMAT: u32 = 3;
 
-/// Where a record stands.
+/// The position of a record in the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RecordPosition {
-    /// Of its first sector in the file.
+    /// The offset of its first sector.
     pub(super) offset: u64,
     pub(super) record: u64,
     /// Bytes of its content.
@@ -43,16 +43,16 @@ pub(super) struct Record {
 pub(super) struct Reader {
     path: PathBuf,
     input: BufReader<File>,
-    /// The next sector.
+    /// The offset of the next sector.
     offset: u64,
-    /// The next record.
+    /// The number of the next record.
     record: u64,
 }
 
 // === impl Reader ===
 
 impl Reader {
-    /// Begins: looks at the file's length and its head.
+    /// Checks the file's length and header, and returns a reader.
     pub(super) fn begin(path: &Path, file: File) -> Result<Self, LogError> {
         let io = |source| LogError::Io {
             path: path.to_owned(),
@@ -83,7 +83,7 @@ impl Reader {
         }
     }
 
-    /// Returns the next record; none at the end.
+    /// Returns the next record, or `None` at the end.
     pub(super) fn next(&mut self) -> Result<Option<Record>, LogError> {
         let (start, record) = (self.offset, self.record);
         let mut place = None;
@@ -120,7 +120,7 @@ impl Reader {
         }
     }
 
-    /// Returns the part of the current record that a sector has; none if it was not written.
+    /// Returns a sector's part of the current record, or `None` if the sector is empty.
     fn part<'a>(
         &self,
         bytes: &'a Bytes,
@@ -150,8 +150,8 @@ impl Reader {
         }
     }
 
-    /// Reads on to the file's end over a record of which a sector was not written. What else is there
-    /// must be of the same record. Returns whether there is anything of it.
+    /// Reads to the end of the file after an empty sector. All remaining sectors must be empty or
+    /// belong to the current record. Returns whether any part of that record exists.
     fn unfinished(&mut self, start: u64, length: Option<u32>) -> Result<bool, LogError> {
         let mut length = length;
         while let Some(bytes) = self.sector()? {

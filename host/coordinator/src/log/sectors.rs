@@ -15,7 +15,7 @@
 
 use super::entry::{CHECKSUM_BYTES, checksum};
 
-/// Bytes of a sector: the smallest that a disk writes as one.
+/// Bytes of a sector: the smallest unit that a disk writes atomically.
 pub(super) const SECTOR_BYTES: usize = 512;
 
 const HEAD_BYTES: usize = CHECKSUM_BYTES + 8 + 4 + 4;
@@ -26,12 +26,12 @@ const CONTENT_BYTES: usize = SECTOR_BYTES - HEAD_BYTES;
 /// The bytes of a sector.
 pub(super) type Bytes = [u8; SECTOR_BYTES];
 
-/// What a sector says.
+/// A decoded sector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Sector<'a> {
     /// It was never written.
     Empty,
-    /// It is not what was written.
+    /// It is damaged.
     Rotten,
     /// A part of a record.
     Part {
@@ -39,7 +39,7 @@ pub(super) enum Sector<'a> {
         number: u32,
         /// Bytes of the whole record's content.
         length: u32,
-        /// This part of it, zeros behind the end included.
+        /// This sector's part of the content, including the zero padding.
         content: &'a [u8],
     },
 }
@@ -55,7 +55,7 @@ impl<'a> Sector<'a> {
         if found != checksum(body) {
             return Self::Rotten;
         }
-        // Each is there: the array is longer.
+        // This cannot fail, because a sector is longer than its header.
         let parts = || {
             let (record, rest) = body.split_first_chunk()?;
             let (number, rest) = rest.split_first_chunk()?;
@@ -71,13 +71,13 @@ impl<'a> Sector<'a> {
     }
 }
 
-/// How many sectors a content of some bytes takes. Also nothing takes one.
+/// Returns how many sectors `length` bytes of content take. Empty content takes one.
 pub(super) fn sectors_for(length: u32) -> u64 {
     let content = u64::try_from(CONTENT_BYTES).unwrap_or(u64::MAX);
     u64::from(length).div_ceil(content).max(1)
 }
 
-/// Cuts a record into sectors, behind what `out` has. `None` when it is longer than a record can be.
+/// Splits a record into sectors and appends them to `out`. `None` if the record is too long.
 pub(super) fn cut(record: u64, content: &[u8], out: &mut Vec<u8>) -> Option<()> {
     let length = u32::try_from(content.len()).ok()?;
     let mut rest = content;

@@ -1,4 +1,4 @@
-//! The file beneath the log: how it grows, shrinks, fails, and gives back what is not in memory.
+//! Tests how the log's file grows, shrinks and fails, and how uncached entries are read.
 
 #![allow(
     clippy::unwrap_used,
@@ -24,7 +24,7 @@ use super::{LogError, LogStore};
 use crate::limits::{LOG_CACHE_BYTES, LOG_CHUNK_BYTES, LOG_REWRITE_BYTES_MIN};
 use crate::raft::{Batch, Entry, Vote};
 
-/// An entry of about a hundred KiB that says which it is.
+/// An entry of about 100 KiB whose content depends on its index.
 fn large(index: u64) -> Entry {
     let tasks = vec![TaskId::from_bytes([u8::try_from(index % 251).unwrap(); 16]); 128];
     let commands: Vec<Command> = vec![ForgetTasks { tasks, now: index }.into(); 48];
@@ -81,7 +81,7 @@ async fn a_log_is_a_whole_number_of_chunks_and_shrinks_when_it_is_purged() {
     }
     let full = length(dir.path());
     assert!(full > LOG_REWRITE_BYTES_MIN, "{full}");
-    // Most of it is still needed: it stays where it is.
+    // Most entries are still needed, so the file is not rewritten.
     log.purge(openraft::testing::log_id(1, 1, 2)).await.unwrap();
     assert_eq!(length(dir.path()), full);
     let upto = openraft::testing::log_id(1, 1, last - 3);
@@ -100,8 +100,8 @@ async fn a_log_is_a_whole_number_of_chunks_and_shrinks_when_it_is_purged() {
 async fn a_vote_gives_back_what_was_dropped_too() {
     let dir = tempfile::tempdir().unwrap();
     let mut log = LogStore::open(dir.path()).unwrap();
-    // A member without a majority purges nothing. Each of its votes is a sector that the next one replaces;
-    // entries that are cut off fill the file sooner.
+    // A member without a majority purges nothing, and each of its votes takes a sector. Truncated
+    // entries fill the file faster, so this test uses them.
     for index in 1..=LOG_REWRITE_BYTES_MIN / 100_000 + 5 {
         log.blocking_append(vec![large(index)]).await.unwrap();
     }
@@ -134,7 +134,7 @@ async fn old_entries_are_read_from_the_file_and_checked_again() {
             .all(|(entry, index)| *entry == large(index))
     );
     assert!(all.len() > usize::try_from(last - 1).unwrap());
-    // What the file has of the first is no longer what was written.
+    // Damage the first entry in the file.
     let path = dir.path().join("log");
     let mut rotten = std::fs::read(&path).unwrap();
     rotten[10 * SECTOR_BYTES + 40] ^= 1;

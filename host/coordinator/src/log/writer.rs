@@ -13,7 +13,7 @@ use super::reader::RecordPosition;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_REWRITE_BYTES_MIN};
 use crate::raft::{Entry, LogId, Vote};
 
-/// What the log says, and the file that has what is not in memory.
+/// The log's state in memory, and the file for uncached entries.
 #[derive(Debug)]
 pub(super) struct Contents {
     pub(super) memory: Memory,
@@ -27,7 +27,7 @@ pub(super) type Shared = Arc<Mutex<Contents>>;
 /// Something to write.
 pub(super) type Job = Box<dyn FnOnce(&mut Writer) + Send>;
 
-/// The end of the log at which it grows.
+/// Writes to the log's file.
 #[derive(Debug)]
 pub(super) struct Writer {
     dir: PathBuf,
@@ -35,7 +35,7 @@ pub(super) struct Writer {
     shared: Shared,
 }
 
-// A poisoned lock means a panic while the contents changed, which has none.
+// Ignores poisoning, because the code that changes the contents does not panic.
 pub(super) fn locked(shared: &Shared) -> MutexGuard<'_, Contents> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -51,7 +51,7 @@ impl Contents {
 // === impl Writer ===
 
 impl Writer {
-    /// Writes the journal of a folder anew from what was read of it.
+    /// Rewrites a folder's journal from the contents that were read.
     pub(super) fn open(
         dir: &Path,
         mut memory: Memory,
@@ -97,7 +97,7 @@ impl Writer {
         self.journal.append(&change.encode()?)?;
         let memory = &mut locked(&self.shared).memory;
         match change {
-            // `append` is for these.
+            // `append` handles these.
             Change::Appended(_) => {}
             Change::Truncated(since) => memory.truncate(since),
             Change::Purged(upto) => memory.purge(upto),
@@ -107,8 +107,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Writes a vote. A member that is cut off stands for election twice a second, and purges nothing: its
-    /// old votes are given back too.
+    /// Writes a vote, and frees the space of old votes. A member that is cut off may stand for
+    /// election twice a second, and never purges.
     pub(super) fn vote(&mut self, vote: Vote) -> Result<(), LogError> {
         self.change(Change::Voted(vote))?;
         self.shrink()
@@ -120,7 +120,7 @@ impl Writer {
         self.shrink()
     }
 
-    /// Gives the space of what was dropped back when it is most of the file.
+    /// Rewrites the file if dropped records take up most of it.
     fn shrink(&mut self) -> Result<(), LogError> {
         let (marks, found, cold) = {
             let contents = locked(&self.shared);
@@ -157,7 +157,7 @@ fn marks(memory: &Memory) -> Vec<Change<'static>> {
     marks.into_iter().flatten().collect()
 }
 
-/// Writes a whole journal in the place of the one there is. Returns it, and where the entries stand.
+/// Writes a new journal that replaces the current one. Returns it with the entries' positions.
 fn rewritten(
     dir: &Path,
     marks: Vec<Change<'_>>,

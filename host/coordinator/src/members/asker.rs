@@ -12,7 +12,7 @@ const UNNAMED: &str = "loopback";
 /// certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Asker {
-    /// Its name, as it is to stand on the trail.
+    /// Its name, as it is recorded on the trail.
     pub name: String,
     /// Whether it is a coordinator. Only coordinators may forward requests in another caller's
     /// name.

@@ -35,12 +35,12 @@ impl Group {
                 max: MEMBERS_MAX,
             });
         }
-        // The facts then have the level that the leader before this one may have raised.
+        // Afterwards the state has any level that the previous leader raised.
         write_nothing(&self.raft).await.map_err(unwritten)?;
         let member = self.ask(id, address, known.get(&id)).await?;
         let nodes = BTreeMap::from([(id, member.clone())]);
         match known.get(&id) {
-            // Asked at its new address: it is the same member there.
+            // `ask` has confirmed that the same member answers at the new address.
             Some(stands) if *stands != member => {
                 self.change(ChangeMembers::SetNodes(nodes)).await?;
             }
@@ -50,8 +50,8 @@ impl Group {
         if !self.voters().contains(&id) {
             self.catch_up(id).await?;
         }
-        // Also when it votes: a change that was interrupted between its two entries leaves both the old
-        // voters and the new in force, and this one finishes it. Else it changes nothing.
+        // Do this even for a voter, to finish a change that was interrupted between its two
+        // entries. Otherwise it changes nothing.
         self.change(ChangeMembers::AddVoterIds(BTreeSet::from([id])))
             .await
     }
@@ -105,7 +105,7 @@ impl Group {
         })
     }
 
-    /// Waits until a learner has nearly everything.
+    /// Waits until a learner has nearly the whole log.
     async fn catch_up(&self, id: u64) -> Result<(), MemberError> {
         let near = |metrics: &RaftMetrics<u64, Member>| {
             matched(metrics, id)

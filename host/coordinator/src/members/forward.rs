@@ -34,7 +34,8 @@ type Answer = Result<Response<v1::ClusterStatus>, Status>;
 // === impl Group ===
 
 impl Group {
-    /// Tells how the group stands: as the leader sees it, if there is one that answers.
+    /// Returns the state of the group as the leader sees it, or this member's view if no leader
+    /// answers.
     pub(crate) async fn status(&self, forwarded: bool) -> ClusterStatus {
         if let Some(leader) = self.other_leader().filter(|_| !forwarded) {
             let request = v1::MembersRequest {
@@ -51,8 +52,8 @@ impl Group {
         ClusterStatus::of(self)
     }
 
-    /// Asks a member how many blobs its disk lacks, if it has looked, and for its build's level; `None`
-    /// where it does not answer.
+    /// Asks a member for its number of missing blobs, if known, and its build's level. `None` if it
+    /// does not answer.
     pub(super) async fn ask_itself(&self, id: u64, address: &str) -> Option<(Option<u64>, u32)> {
         let mut client = MembersClient::new(self.network.channel(address).ok()?);
         let request = v1::MembersRequest {
@@ -65,8 +66,8 @@ impl Group {
         Some((member.missing_blobs, member.level?))
     }
 
-    /// Carries out a change here or at the leader. Beside the answer stands what was changed here: the
-    /// leader's acts are the leader's to record.
+    /// Carries out a change, or forwards it to the leader. Also returns the act to record if the
+    /// change happened here. The leader records forwarded changes itself.
     pub(crate) async fn carry_out(
         &self,
         verb: Verb,
@@ -79,7 +80,7 @@ impl Group {
             });
             return (passed.await, None);
         }
-        // One at a time: what is another afterwards is so by this one.
+        // One change at a time, so that any difference afterwards was caused by this one.
         let _one = self.changing.lock().await;
         if let Err(error) = self.must_lead() {
             return (Err(error), None);
@@ -92,7 +93,7 @@ impl Group {
         };
         let is_done = match act {
             Act::LeaderMoved { member } => done.is_ok() && member != self.identity.member,
-            // Also where it was done by half: a learner has every fact.
+            // A half-finished change counts too, because a learner gets the whole state.
             _ => self.membership() != before,
         };
         let status = done.map(|()| ClusterStatus::of(self));
@@ -159,7 +160,7 @@ async fn send(mut client: MembersClient<Channel>, verb: Verb, actor: Option<Stri
 // === impl Verb ===
 
 impl Verb {
-    /// What the trail says of it when it is done.
+    /// The act that is recorded on the trail after the change.
     fn act(&self) -> Act {
         match self {
             Self::Add { id, address } => Act::MemberAdded {
@@ -175,7 +176,7 @@ impl Verb {
 // === impl MemberError ===
 
 impl MemberError {
-    /// What kind of error it is on the wire.
+    /// The error's gRPC code.
     pub(super) fn code(&self) -> Code {
         match self {
             Self::NoLeader

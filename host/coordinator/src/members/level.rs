@@ -16,7 +16,7 @@ use crate::limits::LEVEL_PAUSE;
 use crate::proposer::{ProposeError, Proposer};
 use crate::raft::Member;
 
-/// Raises the level whenever this member leads and can, until it is that of this build or Raft ends.
+/// Raises the cluster's level whenever possible, until it equals this build's or Raft ends.
 pub(crate) async fn keep_level(group: Arc<Group>, proposer: Proposer) {
     let mut leader = group.leader.clone();
     while group.facts.read(State::level) < LEVEL {
@@ -33,9 +33,9 @@ pub(crate) async fn keep_level(group: Arc<Group>, proposer: Proposer) {
 // === impl Group ===
 
 impl Group {
-    /// Refuses what not every member may know yet.
+    /// Refuses a level that some member may not support yet.
     pub(crate) fn permits(&self, needed: u32) -> Result<(), ProposeError> {
-        // Every build has level 0, and most commands have it: they need no look at the facts.
+        // Every build has level 0, and most commands need no more. Skip the state's lock for them.
         if needed == 0 {
             return Ok(());
         }
@@ -53,7 +53,7 @@ impl Group {
         let Err(why) = self.try_raise(proposer).await else {
             return;
         };
-        // Said once, not at each try.
+        // Log each reason once, not at every try.
         self.held_back.send_if_modified(|stands| {
             let differs = *stands != why;
             if differs {
@@ -67,7 +67,7 @@ impl Group {
         });
     }
 
-    /// Returns when the level is this build's; an error says why it is not.
+    /// Raises the level as far as possible. An error says why it is still below this build's.
     async fn try_raise(&self, proposer: &Proposer) -> Result<(), String> {
         let stands = self.facts.read(State::level);
         if stands >= LEVEL {

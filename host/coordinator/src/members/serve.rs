@@ -43,7 +43,8 @@ impl MembersService {
         }
     }
 
-    /// Adds the digest of this member's facts. It reads them all, so not where others wait.
+    /// Adds the digest of this member's state. That reads the whole state, so it runs on another
+    /// thread.
     async fn stamp(&self, status: &mut ClusterStatus) {
         let facts = Arc::clone(&self.facts);
         let stamp = apart(move || facts.stamp()).await;
@@ -53,8 +54,9 @@ impl MembersService {
         }
     }
 
-    /// Adds what the members' disks lack, and the levels of their builds. Each knows its own alone, so all
-    /// are asked at once, but by a member that was asked by another.
+    /// Adds each member's number of missing blobs and the level of its build. Only the member
+    /// itself knows these, so all are asked concurrently, unless another member forwarded the
+    /// request.
     async fn ask_members(&self, status: &mut ClusterStatus, forwarded: bool) {
         let me = self.group.identity.member;
         let own = self.upkeep.get();
@@ -73,8 +75,8 @@ impl MembersService {
         }
     }
 
-    /// Carries a verb out, or passes it on. A caller that goes away neither ends it half-way nor keeps
-    /// it from the trail.
+    /// Carries out a change, or forwards it. The change is completed and recorded even if the
+    /// caller disconnects.
     async fn carry_out(&self, verb: Verb, asked: Origin) -> Reply {
         let (group, audit) = (Arc::clone(&self.group), self.audit.clone());
         let done = tokio::spawn(async move {

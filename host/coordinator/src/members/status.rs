@@ -5,14 +5,14 @@ use aureole_ledger::State;
 use crate::group::{Group, leads};
 use crate::raft::Metrics;
 
-/// How the group stands.
+/// The state of the group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterStatus {
     /// Name of the cluster.
     pub cluster: String,
     /// The member that answered.
     pub member: u64,
-    /// Who leads, as far as it knows.
+    /// The leader, as far as that member knows.
     pub leader: Option<u64>,
     /// The term.
     pub term: u64,
@@ -24,8 +24,8 @@ pub struct ClusterStatus {
     pub snapshot: Option<u64>,
     /// Every member, by id.
     pub members: Vec<MemberStatus>,
-    /// Digest of the facts after the entry `applied`, equal on members that applied the same. Only
-    /// what the members' service answers has it.
+    /// Digest of the state after the entry `applied`, equal on members that applied the same
+    /// entries. Set only in answers of the members' service.
     pub state_digest: Option<Vec<u8>>,
     /// The cluster's level, which every member's build has.
     pub level: u32,
@@ -49,19 +49,20 @@ pub struct MemberStatus {
     pub matched: Option<u64>,
     /// How many of the leader's entries it lacks; only the leader knows.
     pub lag: Option<u64>,
-    /// Whether it has answered the leader within the last two seconds; only the leader itself tells.
+    /// Whether it has answered the leader within the last two seconds. Set only locally on the
+    /// leader.
     pub answers: Option<bool>,
-    /// How many blobs its disk lacks that something refers to, if it has looked and said so. Only what
-    /// the members' service answers has it.
+    /// How many referenced blobs its disk lacks, if it has checked and answered. Set only in
+    /// answers of the members' service.
     pub missing_blobs: Option<u64>,
-    /// The level of its build, if it answered. Only what the members' service answers has it.
+    /// The level of its build, if it answered. Set only in answers of the members' service.
     pub level: Option<u32>,
 }
 
 // === impl ClusterStatus ===
 
 impl ClusterStatus {
-    /// Looks at the group from a member.
+    /// Builds the status from this member's own view.
     pub(crate) fn of(group: &Group) -> Self {
         let metrics = group.raft.metrics().borrow().clone();
         let leader = group.leader_in(&metrics).map(|leader| leader.id);
@@ -115,7 +116,7 @@ pub(super) fn matched(metrics: &Metrics, id: u64) -> Option<Option<u64>> {
     Some(replication.get(&id)?.map(|matched| matched.index))
 }
 
-/// Returns how many entries of the leader lie behind a position.
+/// Returns how many of the leader's entries follow `matched`.
 pub(super) fn lag(metrics: &Metrics, matched: Option<u64>) -> u64 {
     let next = |index: Option<u64>| index.map_or(0, |index| index + 1);
     next(metrics.last_log_index).saturating_sub(next(matched))

@@ -1,4 +1,4 @@
-//! Changes that Raft refuses, and changes under which the member stops.
+//! Tests changes that Raft refuses, and changes during which the member stops.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -28,7 +28,7 @@ use crate::network::RaftService;
 use crate::raft::{Member, Metrics};
 use crate::start::{Started, member};
 
-/// Dials in plain.
+/// Connects without TLS.
 #[derive(Debug)]
 struct Plain;
 
@@ -39,7 +39,7 @@ impl Dial for Plain {
     }
 }
 
-/// Member 2, empty, which says who it is when it is let.
+/// An empty member 2, which answers `Hello` only when the test allows it.
 #[derive(Clone, Default)]
 struct Shy {
     level: u32,
@@ -54,7 +54,7 @@ fn silent() -> Reply {
 }
 
 impl Shy {
-    /// Returns where it is reached.
+    /// Starts the server and returns its address.
     async fn serve(&self) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
@@ -154,7 +154,7 @@ async fn a_change_while_another_is_undecided_is_refused() {
     undecided.abort();
 }
 
-/// Member 2, running and empty, and where it is reached.
+/// Starts an empty member 2, and returns it with its address.
 async fn second() -> (Started, String, TempDir) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -175,8 +175,8 @@ async fn second() -> (Started, String, TempDir) {
     (started, address, dir)
 }
 
-/// Has a leader propose the first half of a change, as if patience or the leader had ended before the
-/// second; returns when it is committed.
+/// Commits only the first entry of a change, as if a timeout or the loss of the leader had
+/// prevented the second.
 async fn interrupt(group: &Group, change: ChangeMembers<u64, Member>) {
     let changed = group.raft.change_membership(change, false);
     assert!(changed.now_or_never().is_none());
@@ -189,7 +189,7 @@ async fn interrupt(group: &Group, change: ChangeMembers<u64, Member>) {
     waited.metrics(half, "half a change").await.unwrap();
 }
 
-/// Each member's id, and what the change that is under way makes of it.
+/// Returns each member's id and `will_vote`.
 fn changing(group: &Group) -> Vec<(u64, Option<bool>)> {
     let members = ClusterStatus::of(group).members.into_iter();
     members

@@ -24,7 +24,7 @@ use crate::group::Group;
 use crate::limits::{HELLO_PATIENCE, RECORD_PATIENCE, RECORD_PAUSE};
 use crate::proposer::{ProposeError, Proposer};
 
-/// Puts acts on the trail, wherever the leader is. Cheap to clone.
+/// Records acts on the trail through the leader. Cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct AuditRecorder {
     group: Arc<Group>,
@@ -37,7 +37,7 @@ pub(crate) struct AuditRecorder {
 pub(super) enum Unrecorded {
     /// The other member is not the leader, or did not answer. Another try may succeed.
     Missed(String),
-    /// It is not taken, and never will be.
+    /// The act was refused. A retry cannot succeed.
     Refused(String),
 }
 
@@ -52,8 +52,8 @@ impl AuditRecorder {
         }
     }
 
-    /// Puts an act on the trail. Returns when it stands there, or when it is logged that it does not:
-    /// after `RECORD_PATIENCE` at the latest.
+    /// Records an act on the trail. Returns when it is recorded or the failure is logged, after
+    /// `RECORD_PATIENCE` at the latest.
     pub(crate) async fn record(&self, act: Act, actor: &str) {
         tracing::info!(target: "audit", actor, ?act, "administrative act");
         let command = Command::from(commands::RecordAct {
@@ -96,7 +96,7 @@ impl AuditRecorder {
         }
     }
 
-    /// Tells an act to every other member, for one that was just removed hears of no leader any more.
+    /// Sends an act to every other member, because a member that was just removed knows no leader.
     async fn ask_around(&self, command: &Command) -> Result<(), Unrecorded> {
         let others = self.group.members().into_values();
         let ask = |address: String| async move { self.pass_on(&address, command).await };

@@ -19,7 +19,7 @@ use crate::raft::Member;
 // === impl Group ===
 
 impl Group {
-    /// The other voter that has most of the log, if this member leads.
+    /// Returns the other voter with the most complete log, if this member leads.
     pub(crate) fn heir(&self) -> Option<u64> {
         let metrics = self.raft.metrics().borrow().clone();
         let others = self.voters().into_iter();
@@ -48,7 +48,7 @@ impl Group {
             let Some(other) = self.member(id) else {
                 continue;
             };
-            // One that does not answer votes when the lease has ended, or is not needed.
+            // A member that misses this votes after the lease has ended, or its vote is not needed.
             if let Err(error) = self.network.peer(id, &other).step_down(&hand_over).await {
                 tracing::warn!(%error, "could not tell a member about the change of the leader");
             }

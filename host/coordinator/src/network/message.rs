@@ -14,21 +14,21 @@ use crate::raft::{LogId, SnapshotMeta, Types, Vote};
 /// before: members are updated one after another.
 const VERSION: u8 = 1;
 
-/// Why bytes from a member are no message.
+/// Why a message from a member cannot be decoded.
 #[derive(Debug, Error)]
 pub(crate) enum MessageError {
-    /// A version that this build does not speak.
+    /// This build does not support the message's version.
     #[error("a message of version {found}, this build speaks {known}")]
     Version { found: u8, known: u8 },
-    /// No message at all.
+    /// The bytes are malformed.
     #[error("a message of {bytes} bytes is malformed: {reason}")]
     Malformed { bytes: usize, reason: String },
-    /// A log entry inside.
+    /// A log entry in the message is invalid.
     #[error("a log entry in a message is malformed")]
     Entry(#[from] LogError),
 }
 
-/// Appends entries, or none as a beat.
+/// Appends entries. Without entries it is a heartbeat.
 #[derive(Serialize, Deserialize)]
 struct Append<'a> {
     vote: Vote,
@@ -38,16 +38,16 @@ struct Append<'a> {
     entries: Vec<(u64, Raw<'a>)>,
 }
 
-/// What a snapshot's stream begins with.
+/// The first message of a snapshot's stream.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct SnapshotHeader {
     pub(crate) vote: Vote,
     pub(crate) meta: SnapshotMeta,
-    /// Of the data that follows.
+    /// The size of the data that follows.
     pub(crate) bytes: u64,
 }
 
-/// What a leader that hands over says.
+/// The message of a leader that hands over its leadership.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct HandOver {
     /// The vote of the sending leader. Members that follow another leader ignore the message.
@@ -59,7 +59,7 @@ pub(crate) struct HandOver {
 /// The leader's answer to a member that wants to catch up.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct ReadIndex {
-    /// Up to where the log was committed when it was asked.
+    /// The index up to which the log was committed at the time of the request.
     pub(crate) index: Option<u64>,
     /// The cluster's time.
     pub(crate) now: Millis,

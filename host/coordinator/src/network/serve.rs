@@ -47,7 +47,7 @@ impl RaftService {
         }
     }
 
-    /// Takes appends that Raft does not answer, as a disk that stands still makes it do.
+    /// Takes all permits for appends, as a stalled disk would.
     #[cfg(test)]
     pub(crate) fn stand_still(&self) -> tokio::sync::OwnedSemaphorePermit {
         let all = u32::try_from(APPENDS_AT_ONCE).unwrap_or(u32::MAX);
@@ -56,7 +56,7 @@ impl RaftService {
             .unwrap_or_else(|error| unreachable!("{error}"))
     }
 
-    /// Refuses what is not meant for this member.
+    /// Refuses a request that is not addressed to this member.
     fn check(&self, envelope: Option<&v1::Envelope>) -> Result<(), Status> {
         let me = &self.group.identity;
         let envelope =
@@ -97,7 +97,7 @@ impl RaftService {
         Ok(())
     }
 
-    /// Says what a payload that cannot be used means; stops the member if it must.
+    /// Converts the error of an unusable payload to a status. An unknown command stops the member.
     fn unusable(&self, error: &MessageError) -> Status {
         match error {
             MessageError::Entry(unknown @ LogError::Unknown { .. }) => {
@@ -111,8 +111,8 @@ impl RaftService {
         }
     }
 
-    /// Says what a snapshot that does not decode means. Of a newer build's none ever will: the member stops,
-    /// as at a command.
+    /// Converts the error of an undecodable snapshot to a status. A snapshot from a newer build
+    /// will never decode, so it stops the member, like an unknown command.
     fn unreadable(&self, error: &StateError) -> Status {
         if !error.is_newer() {
             return Status::data_loss(error.to_string());
@@ -170,8 +170,8 @@ impl RaftService {
         Ok(hand_over)
     }
 
-    /// Receives what a snapshot's stream brings, and checks it: Raft stops at a snapshot that does
-    /// not decode, which a damaged transfer must not bring about.
+    /// Receives a snapshot and checks that it decodes. Raft would stop at an invalid snapshot, and
+    /// a damaged transfer must not cause that.
     async fn receive(
         &self,
         mut parts: Streaming<v1::SnapshotPart>,
@@ -222,7 +222,7 @@ async fn next_part(
         .map_err(|_| Status::deadline_exceeded("the snapshot stopped arriving"))?
 }
 
-/// Answers with what Raft said, also when that is that it has stopped.
+/// Encodes Raft's answer, which may be the error that Raft has stopped.
 fn reply<T: Serialize>(answer: &Result<T, Fatal<u64>>) -> Result<v1::RaftReply, Status> {
     let payload = encode(answer).map_err(|error| Status::internal(error.to_string()))?;
     Ok(v1::RaftReply { payload })
@@ -269,7 +269,7 @@ impl RaftRpc for RaftService {
     async fn install(&self, request: Request<Streaming<v1::SnapshotPart>>) -> Reply {
         let (header, state) = self.receive(request.into_inner()).await?;
         let group = Arc::clone(&self.group);
-        // A leader that goes away does not keep this member from noting what came of it.
+        // Run in a separate task, so that it finishes even if the leader disconnects.
         let installed = tokio::spawn(async move { install(&group, header, state).await });
         installed
             .await
@@ -325,13 +325,14 @@ impl RaftRpc for RaftService {
     }
 }
 
-/// Keeps a snapshot on disk, gives it to Raft, and forgets it there if Raft does not take it.
+/// Stores a snapshot on disk and passes it to Raft. The file is removed if Raft does not install
+/// it.
 async fn install(group: &Group, header: SnapshotHeader, state: Vec<u8>) -> Reply {
     let meta = header.meta;
     let (file, stored) = (group.snapshots.clone(), Stored { meta, state });
     let kept = apart(move || file.receive(&stored).map(|()| stored)).await;
     let kept = kept.map_err(|error| Status::internal(error.to_string()))?;
-    // The disk refuses: the leader tries again.
+    // After a disk error the leader tries again.
     let Stored { meta, state } = kept.map_err(|error| Status::internal(error.to_string()))?;
     let snapshot = Snapshot {
         meta,

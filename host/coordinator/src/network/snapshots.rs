@@ -26,7 +26,7 @@ impl Peer {
         vote: Vote,
     ) -> Result<Result<SnapshotResponse<u64>, Fatal<u64>>, PeerError> {
         let _ = self.hello(None).await?;
-        // As it stands now: what openraft was told of may have been replaced by a newer one.
+        // Read the current file, which may be newer than the snapshot that openraft knows.
         let file = self.network.snapshots.clone();
         let read = apart(move || file.read_checked()).await;
         let read = read.unwrap_or(Err(SnapshotError::Stopped));

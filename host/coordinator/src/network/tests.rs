@@ -1,4 +1,4 @@
-//! Calls to another member, and what openraft hears of them.
+//! Tests calls to another member, and the results that openraft gets.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -31,10 +31,10 @@ use crate::raft::{Entry, LogId, Member, SnapshotMeta, Types, Vote};
 use crate::runtime::RaftRuntime;
 use crate::snapshot::{SnapshotFile, SnapshotState};
 
-/// How long an answer is waited for: a member that gives none is to be noticed within a test.
+/// The timeout for an answer: short enough for a test to wait for it.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Dials plainly.
+/// Connects without TLS.
 #[derive(Debug)]
 struct Plain;
 
@@ -45,7 +45,8 @@ impl Dial for Plain {
     }
 }
 
-/// Dials plainly, and notes whether that was done on a runtime like Raft's. A test's has one thread.
+/// Connects without TLS, and records whether it ran on a multi-threaded runtime like Raft's. A
+/// test's own runtime has one thread.
 #[derive(Debug, Default)]
 struct Noting {
     on_rafts: AtomicBool,
@@ -60,7 +61,7 @@ impl Dial for Noting {
     }
 }
 
-/// A member that gives the answers of a list to appends.
+/// A member that answers appends from a list.
 #[derive(Clone, Default)]
 struct Scripted {
     /// `None` is no answer at all. An empty list means success.
@@ -121,7 +122,7 @@ impl raft_server::Raft for Scripted {
     }
 }
 
-/// A leader's way to a scripted member.
+/// A leader's connection to a scripted member.
 struct Way {
     peer: Peer,
     scripted: Scripted,
@@ -154,7 +155,7 @@ impl Way {
         }
     }
 
-    /// Sends an append: with the entry behind a position, or with none.
+    /// Sends an append, with or without the entry that follows `previous`.
     async fn append(
         &mut self,
         previous: Option<u64>,
@@ -245,7 +246,7 @@ async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_append
         matches!(&refused, Err(RPCError::PayloadTooLarge(few)) if few.entries_hint() == 1),
         "{refused:?}"
     );
-    // One entry is sent whatever its size, and what passes makes room for more.
+    // A single entry is sent whatever its size, and a success raises the limit.
     way.append(Some(0), None, true).await.unwrap();
     assert_eq!(way.peer.append_bytes, 2);
 }
@@ -291,7 +292,7 @@ async fn the_way_to_a_member_is_rafts_whoever_goes_it_first() {
         let snapshots = SnapshotFile::open(dir.path()).unwrap();
         Network::new(identity.into(), dial.clone(), log.newest(), snapshots)
     };
-    // As a follower's upkeep does, which asks the leader before Raft has to.
+    // A follower's upkeep does this: it calls the leader before Raft needs the channel.
     let _channel = network.channel("127.0.0.1:1").unwrap();
     assert!(dial.on_rafts.load(Ordering::SeqCst));
 }

@@ -10,13 +10,13 @@ use aureole_receipts::{AuditError, Checkpoint, CheckpointError, LogError, audit}
 use aureole_store::{TileLog, TileLogError};
 use thiserror::Error;
 
-/// What was met while the tiles were read.
+/// A problem that was found while the tiles were read.
 #[derive(Debug, Error)]
 pub(super) enum Finding {
-    /// It could not be said what they are to be held against.
+    /// The size and root to check the tiles against are invalid.
     #[error("the log of proofs on this disk has no valid size and root")]
     Head(#[from] CheckpointError),
-    /// Something does not hold.
+    /// The audit failed.
     #[error("the log of proofs on this disk failed its check")]
     Audit(#[from] AuditError<TileLogError>),
 }
@@ -24,7 +24,7 @@ pub(super) enum Finding {
 // === impl Finding ===
 
 impl Finding {
-    /// Says whether bytes are there that are not what was written.
+    /// Returns whether the stored bytes are wrong, as opposed to missing or unreadable.
     pub(super) fn is_damage(&self) -> bool {
         match self {
             Self::Audit(error) => {
@@ -45,23 +45,23 @@ impl Finding {
     }
 }
 
-/// What reading everything says of the tiles.
+/// The result of checking all tiles.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
-    /// They are what was written.
+    /// The tiles are intact.
     Sound,
     /// Some could not be read, which proves nothing.
     Unread(String),
-    /// Bytes are there that are not what was written.
+    /// Some stored bytes are wrong.
     Damaged(String),
 }
 
-/// Reads everything, once more if bytes are not what they should be.
+/// Checks all tiles, and checks again if it finds damage.
 pub(super) fn inspect(log: &TileLog) -> Verdict {
     twice(|| examine(log))
 }
 
-/// Believes damage that two examinations in a row find.
+/// Reports damage only if two checks in a row find it.
 fn twice(examine: impl Fn() -> Result<(), Finding>) -> Verdict {
     let mut found = Verdict::Sound;
     for _ in 0..2 {
@@ -172,7 +172,7 @@ mod tests {
                 matches!(&verdict, Verdict::Unread(why) if why.contains("000")),
                 "{name} is not there: {verdict:?}"
             );
-            // Which opens and cannot be read, by root neither.
+            // A directory can be opened but not read, not even by root.
             fs::create_dir(&path).unwrap();
             let finding = examine(&log).unwrap_err();
             assert!(

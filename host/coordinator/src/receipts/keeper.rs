@@ -21,7 +21,7 @@ use crate::blobs::Peers;
 use crate::limits::{AUDIT_EVERY, AUDITS_APART, CHECKPOINT_EVERY, LOG_CALL_PATIENCE};
 use crate::runtime::apart;
 
-/// How a member's log is kept.
+/// Settings for the maintenance of a member's log of proofs.
 #[derive(Clone, Copy, Debug)]
 pub struct LogKeeperConfig {
     /// How often leaves are written and checkpoints signed or fetched. Default 1 s.
@@ -35,7 +35,7 @@ pub struct LogKeeper {
     tasks: Vec<JoinHandle<()>>,
 }
 
-/// What the upkeep works with.
+/// The state that the background tasks share.
 struct Keeping {
     every: Duration,
     coordinator: Coordinator,
@@ -85,7 +85,7 @@ impl LogKeeper {
             peers,
             notary,
         });
-        // Reading everything takes minutes, in which leaves go on coming.
+        // An audit takes minutes while new leaves arrive, so it has its own task.
         let audits = tokio::spawn(run_audits(Arc::clone(&keeping), stop.clone()));
         let rounds = tokio::spawn(run_rounds(keeping, stop.clone()));
         Self {
@@ -94,7 +94,7 @@ impl LogKeeper {
         }
     }
 
-    /// Stops and waits until nothing is touched any more.
+    /// Stops the background tasks and waits until they have ended.
     pub async fn stop(mut self) {
         self.stop.cancel();
         for task in std::mem::take(&mut self.tasks) {
@@ -179,7 +179,7 @@ impl Keeping {
         self.checkpoint(tree.size()).await;
     }
 
-    /// Whether the tiles on disk are those of the facts; if not they are forgotten.
+    /// Returns whether the tiles on disk match the ledger's tree. If not, they are replaced.
     async fn is_of(&self, tree: &Tree) -> bool {
         if may_be_of(&self.log.head(), tree) {
             return true;
@@ -192,7 +192,7 @@ impl Keeping {
         false
     }
 
-    /// Reads everything, and has it made anew if a bit has rotted for certain.
+    /// Checks all tiles, and has them replaced if damage is confirmed.
     async fn audit(&self) {
         let log = Arc::clone(&self.log);
         let Ok(verdict) = apart(move || inspect(&log)).await else {
@@ -211,7 +211,8 @@ impl Keeping {
         }
     }
 
-    /// Has the log filled anew from the others; without others it is made anew from its own leaves.
+    /// Discards the tiles, so that they are fetched again from other members. A single member
+    /// rebuilds them from its own leaves.
     async fn forget(&self) {
         if self.is_alone() {
             let tree = self.coordinator.read(|state| state.log().clone());
@@ -255,7 +256,7 @@ impl Keeping {
         self.peers.group().others().next().is_none()
     }
 
-    /// Says what is wrong: once in the log, and in this member's health until it is right.
+    /// Reports a problem: once in the log, and in this member's health until it is resolved.
     fn tell(&self, by: Upkeep, trouble: &str) {
         if self.log.report(by, Some(trouble.to_owned())) {
             tracing::error!(trouble, "the log of proofs on this disk has a problem");
@@ -287,7 +288,7 @@ impl Keeping {
                 }
             }
         }
-        // What they sent does not continue what is here: one of the two is wrong.
+        // The received leaves do not continue the local ones, so one side is wrong.
         if foreign && self.log.size() > 0 {
             self.log.suspect();
         }
@@ -317,7 +318,7 @@ impl Keeping {
         Ok(client.max_decoding_message_size(NOTE_BYTES_MAX))
     }
 
-    /// Signs on the leader; elsewhere keeps what was signed.
+    /// Signs a checkpoint on the leader. Other members fetch and store the signed ones.
     async fn checkpoint(&self, size: u64) {
         if self.coordinator.is_leading() {
             match self.notary.covering(size).await {
@@ -355,13 +356,14 @@ impl Keeping {
     }
 }
 
-/// What an operator does about leaves that are nowhere on this disk.
+/// The advice to an operator when leaves are missing on this disk.
 const PUT_BACK: &str = "restore the files of receipts/tile/entries in data_dir from a backup or \
      from an auditor's copy: this member checks and uses them within a second; until then it \
      stops rather than shorten its Raft log";
 
-/// Whether tiles with a head may be those of the facts. If they have become longer the next round
-/// compares again; size and root must be of one moment, or a settling in between makes them foreign.
+/// Returns whether tiles with this head may match the ledger's tree. If the sizes differ, the next
+/// round compares again. Size and root must be read together, or a write between the two reads
+/// would look like a mismatch.
 fn may_be_of(head: &Head, tree: &Tree) -> bool {
     head.size != tree.size() || head.root == tree.root()
 }
@@ -403,7 +405,7 @@ mod tests {
         assert!(!may_be_of(&tree(&[b"a", b"c"]).head(), &facts));
         assert!(may_be_of(&tree(&[b"a", b"b", b"c"]).head(), &facts));
         assert!(may_be_of(&tree(&[b"x"]).head(), &facts));
-        // What reading the size before a settling and the root behind it would have made.
+        // The result of reading the size before a write and the root after it.
         let torn = Head {
             size: 2,
             root: tree(&[b"a", b"b", b"c"]).root(),

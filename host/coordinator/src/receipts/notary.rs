@@ -20,7 +20,7 @@ pub enum NotaryError {
     /// This member does not lead, or has stopped: it signs nothing.
     #[error("only the leader signs checkpoints")]
     NotLeader(#[from] ProposeError),
-    /// The log is shorter than what was asked for.
+    /// The log has fewer leaves than requested.
     #[error("the log of proofs has {have} leaves, {needed} were requested")]
     Short {
         /// How many it has.
@@ -31,29 +31,29 @@ pub enum NotaryError {
     /// The tiles on this disk cannot be read or written.
     #[error("the tiles of the log of proofs cannot be read or written")]
     Tiles(#[from] TileLogError),
-    /// The tiles on this disk do not make a log.
+    /// The tiles on this disk are incomplete or malformed.
     #[error("the tiles of the log of proofs are inconsistent")]
     Log(#[from] LogError<TileLogError>),
-    /// The tiles on this disk are of another log than the facts.
+    /// The tiles on this disk do not match the ledger.
     #[error("the tiles of {size} leaves have the root {found}, the ledger expects {expected}")]
     Root {
         /// How many leaves.
         size: u64,
         /// What the tiles hash to.
         found: Hash,
-        /// What the facts say.
+        /// The ledger's root.
         expected: Hash,
     },
-    /// What would be signed does not continue what was signed.
+    /// The new checkpoint would be inconsistent with the newest signed one.
     #[error("the log of proofs does not continue the newest checkpoint, so no new one is signed")]
     Inconsistent(#[source] ProofError),
     /// The newest checkpoint on this disk is invalid, or belongs to another log.
     #[error("the newest checkpoint on this disk is invalid")]
     Checkpoint(#[from] CheckpointError),
-    /// The file of the newest checkpoint is no signed note.
+    /// The file of the newest checkpoint is not a signed note.
     #[error("the newest checkpoint on this disk is not a signed note")]
     Note(#[from] NoteError),
-    /// The newest checkpoint on this disk is of another log.
+    /// The newest checkpoint on this disk belongs to another log.
     #[error(
         "the newest checkpoint on this disk belongs to the log {found:?}, this log is {expected:?}"
     )]
@@ -79,10 +79,10 @@ pub struct Notary {
 // === impl Notary ===
 
 impl Notary {
-    /// Takes the log's key, which all members share.
+    /// Creates a signer with the log key, which all members share.
     ///
     /// # Errors
-    /// [`TrustError`], which one key does not cause.
+    /// [`TrustError`], which cannot occur with a single key.
     pub fn new(coordinator: Coordinator, key: SignerKey) -> Result<Self, TrustError> {
         let trusted = TrustedKeys::new(vec![key.verifier().clone()])?;
         Ok(Self {
@@ -102,7 +102,7 @@ impl Notary {
         &self.trusted
     }
 
-    /// Returns the newest checkpoint on this disk, and the size it is of.
+    /// Returns the size and text of the newest checkpoint on this disk.
     ///
     /// # Errors
     /// [`NotaryError`] if it cannot be read or belongs to another log.
@@ -118,8 +118,8 @@ impl Notary {
         .await
     }
 
-    /// Returns a checkpoint of so many leaves at least: the newest one if that has them, else a new
-    /// one. It is on disk when this returns.
+    /// Returns a checkpoint of at least `leaves` leaves: the newest one if it is large enough,
+    /// otherwise a new one. It is on disk when this returns.
     ///
     /// # Errors
     /// [`NotaryError`]: nothing was signed.
@@ -128,7 +128,7 @@ impl Notary {
             Some((size, note)) if size >= leaves => return Ok(note),
             _ => {}
         }
-        // Behind this every leaf that any leader may have signed is applied here.
+        // After this, every leaf that any leader may have signed is applied here.
         self.coordinator.linearizable().await?;
         let head = self.coordinator.read(|state| state.log().head());
         if head.size < leaves {
@@ -141,11 +141,11 @@ impl Notary {
         on_disk(move || sign(&log, &key, &head)).await
     }
 
-    /// Takes a checkpoint over that another member signed, if it continues what this member has. It
-    /// changes nothing if this member has that one or a newer one, or not all of its leaves.
+    /// Stores a checkpoint that another member signed, if it is consistent with this member's log.
+    /// Does nothing if this member has the same or a newer one, or lacks some of its leaves.
     ///
     /// # Errors
-    /// [`NotaryError`]: it is not to be believed, or tells another history than this member's.
+    /// [`NotaryError`]: the checkpoint is invalid, or inconsistent with this member's log.
     pub async fn adopt(&self, note: String) -> Result<(), NotaryError> {
         let log = Arc::clone(self.coordinator.log());
         let trusted = Arc::clone(&self.trusted);
@@ -170,7 +170,7 @@ impl Notary {
     }
 }
 
-/// Signs a head of the facts, unless the newest checkpoint has as many leaves.
+/// Signs a head of the ledger's tree, unless the newest checkpoint has as many leaves.
 fn sign(log: &TileLog, key: &SignerKey, head: &Head) -> Result<String, NotaryError> {
     let have = log.settle()?;
     if have < head.size {
@@ -197,8 +197,8 @@ fn sign(log: &TileLog, key: &SignerKey, head: &Head) -> Result<String, NotaryErr
     })
 }
 
-/// Says whether a head is newer than the newest checkpoint; if it is not consistent with that one, or
-/// not what the tiles on this disk hash to, that is an error.
+/// Returns whether a head is newer than the newest checkpoint. Returns an error if it is
+/// inconsistent with that checkpoint or with the tiles on this disk.
 fn continues(
     log: &TileLog,
     newest: Option<&str>,
@@ -220,7 +220,7 @@ fn continues(
     let before = head_of(newest, origin)?;
     let (old, new) = match before.size <= head.size {
         true => (&before, head),
-        // An older head than the newest: it must lie in the same history.
+        // An older head must be a prefix of the newest checkpoint.
         false => (head, &before),
     };
     let proof = Log::new(log, new.size).consistency(old.size)?;

@@ -18,11 +18,11 @@ use crate::limits::{VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE};
 
 type Answer = Result<Verdict, VerifyError>;
 
-/// The verifier, which gets the proofs of a circuit in one call at a time.
+/// Wraps the verifier so that each circuit has at most one call running.
 #[derive(Debug)]
 pub(crate) struct SharedVerifier {
     verifier: Arc<dyn Verifier>,
-    /// How long several proofs together may take.
+    /// The timeout for a batch of several proofs.
     patience: Duration,
     /// Proofs that wait. A circuit has an entry as long as a verification runs for it.
     circuits: Mutex<BTreeMap<Digest, Vec<Waiting>>>,
@@ -100,7 +100,8 @@ impl SharedVerifier {
         }
     }
 
-    /// Takes the proofs that go next, the oldest first. Workers that hung up ask again with the same proof.
+    /// Takes the next batch, oldest first. Proofs of disconnected workers are dropped, because
+    /// these workers send them again.
     fn next(&self, circuit: &Digest) -> Option<Vec<Waiting>> {
         let mut circuits = self.lock();
         let waiting = circuits.get_mut(circuit)?;
@@ -121,8 +122,8 @@ impl SharedVerifier {
 
 /// Gives each proof of a batch its verdict.
 ///
-/// Proofs that have no verdicts together are verified one by one, as if there were no batches: one of them
-/// may have crashed the verifier or kept it busy, and that must not cost the others their attempts.
+/// If the batch fails, its proofs are verified one by one. One of them may have crashed or stalled
+/// the verifier, and that must not cost the others an attempt.
 async fn judge(
     verifier: Arc<dyn Verifier>,
     patience: Duration,
@@ -173,7 +174,7 @@ mod tests {
     const BAD: &[u8] = b"bad";
     /// Crashes the verifier.
     const POISON: &[u8] = b"poison";
-    /// Never ends together with others.
+    /// Stalls the verifier when it is in a batch.
     const SLOW: &[u8] = b"slow";
 
     /// Verifies one call for each permit, and notes how many proofs each call has.
@@ -224,7 +225,8 @@ mod tests {
         }
     }
 
-    /// Has a first proof verified while others arrive. Returns the others' answers and the sizes of all calls.
+    /// Verifies a first proof while others arrive. Returns the others' answers and the sizes of all
+    /// calls.
     async fn behind_a_first(others: &[&[u8]]) -> (Vec<Answer>, Vec<usize>) {
         let verifier = Arc::new(Gated {
             begun: Notify::new(),

@@ -37,7 +37,7 @@ const KEY_MISMATCH: &str = "circuit.key_mismatch";
 /// The verifier failed, which says nothing of the proof.
 const VERIFIER_FAILED: &str = "node.verifier_failed";
 
-/// A result's way in, as a part of the attempt's trace, if that is told.
+/// The span for handling a result, if the worker sent the attempt's trace.
 pub(super) fn span(parent: Option<&str>) -> Span {
     if parent.is_none() || !is_on() {
         return Span::none();
@@ -51,7 +51,7 @@ pub(super) fn span(parent: Option<&str>) -> Span {
     span
 }
 
-/// The verification's part of a result's way in.
+/// The span for the verification, within the span of the result.
 fn verify_span() -> Span {
     match Span::current().is_none() {
         true => Span::none(),
@@ -59,7 +59,7 @@ fn verify_span() -> Span {
     }
 }
 
-/// What a worker says it did.
+/// The result that a worker reports.
 pub(super) struct Reported {
     pub(super) worker: WorkerId,
     pub(super) attempt: AttemptRef,
@@ -76,7 +76,7 @@ impl Inner {
         self: &Arc<Self>,
         reported: Reported,
     ) -> Result<v1::CompleteReply, ProposeError> {
-        // Until the completion is applied, the facts do not say which task the proof belongs to.
+        // Lock the proof: the ledger knows its task only after the completion is applied.
         let turn = match &reported.completion {
             Completion::Proved { proof, .. } => Some(self.turns.take(*proof).await),
             _ => None,
@@ -93,7 +93,8 @@ impl Inner {
                 let problem = invalid(&format!("it is the proof of task {other}"));
                 return self.refuse(reported, problem).await;
             }
-            // Nothing is proposed unverified: the lease may be the worker's a moment later.
+            // Refuse here rather than propose unverified: the worker may hold the lease a moment
+            // later.
             Err(refusal) => return Ok(wire::refused(&refusal)),
         };
         let checked = match (&reported.completion, facts) {
@@ -118,7 +119,7 @@ impl Inner {
         match checked {
             Ok((verify_micros, acceptance)) => {
                 let mut reported = reported;
-                // The coordinator's own measurement, whatever the worker says.
+                // Replace the worker's value with the coordinator's own measurement.
                 reported.timings.remove(&Stage::Verify);
                 reported
                     .timings
@@ -129,8 +130,8 @@ impl Inner {
         }
     }
 
-    /// Proposes a completion, and ends its turn when that is decided. A worker that hangs up meanwhile does
-    /// not end it sooner: what was proposed may still be applied.
+    /// Proposes a completion, and holds the proof's lock until it is decided. This continues if the
+    /// worker disconnects, because the proposal may still be applied.
     async fn decide(
         self: &Arc<Self>,
         reported: Reported,
@@ -180,7 +181,7 @@ impl Inner {
         }
     }
 
-    /// Ends the attempt instead, and tells the worker.
+    /// Fails the attempt, and returns the refusal for the worker.
     async fn refuse(
         &self,
         reported: Reported,
@@ -217,7 +218,7 @@ impl Inner {
         Ok(reply)
     }
 
-    /// What the log is to say of a proof beside.
+    /// Returns the verifier's build and a new salt, for the proof's leaf in the log of proofs.
     fn acceptance(&self, completion: &Completion) -> Result<Acceptance, Problem> {
         let Completion::Proved { .. } = completion else {
             return Ok(Acceptance::none());
@@ -273,7 +274,7 @@ impl Inner {
         }
     }
 
-    /// Checks an inspection or a preparation: its blobs are here, and its key is the verifier's.
+    /// Checks an inspection or a preparation: its blobs exist, and its key equals the verifier's.
     async fn check_prepared(&self, completion: &Completion) -> Result<(), Problem> {
         self.check_blobs(completion).await?;
         match completion {
@@ -286,7 +287,8 @@ impl Inner {
         }
     }
 
-    /// Has the verifier make the circuit's key too. It is warm then for the first proof.
+    /// Lets the verifier make the circuit's key and compares it. This also caches the key for the
+    /// first proof.
     async fn check_key(&self, facts: &CircuitFacts) -> Result<(), Problem> {
         let key = self
             .verifier
@@ -316,13 +318,13 @@ impl Inner {
     }
 }
 
-/// What the ledger says of a result before it was checked.
+/// The ledger's view of a result before it is verified.
 enum Looked {
-    /// It would be taken; a proof must be one of this circuit.
+    /// It is new and acceptable. A proof must be valid for this circuit.
     Fresh(Option<CircuitFacts>),
-    /// It was taken before.
+    /// It was already accepted.
     Repeated,
-    /// The proof was taken before, for this other task.
+    /// The proof was already accepted for this other task.
     Copied(TaskId),
 }
 

@@ -14,7 +14,7 @@ use crate::blobs::keys::Fate;
 use crate::blobs::limits::{CAUGHT_UP_PATIENCE, CAUGHT_UP_PAUSE, REPAIR_REST_MAX, REPAIR_SHARE};
 use crate::blobs::references::references;
 
-/// Runs until told to stop.
+/// Runs until it is stopped.
 pub(super) async fn run(shared: Arc<Shared>, mut named: mpsc::Receiver<Digest>) {
     let mut next = Instant::now();
     let stop = shared.stop.clone();
@@ -49,9 +49,9 @@ pub(super) async fn run(shared: Arc<Shared>, mut named: mpsc::Receiver<Digest>) 
 // === impl Shared ===
 
 impl Shared {
-    /// Looks for everything that the ledger refers to, and pulls what is not here. It counts only if this
-    /// member had caught up before: the ledger of one that has just started may refer to nothing yet. Returns how
-    /// long it took.
+    /// Fetches all blobs and keys that the ledger refers to and this member lacks. Returns how long
+    /// that took. The round counts only if this member had caught up before, because the ledger may
+    /// still be empty after a start.
     async fn repair(&self) -> Duration {
         let caught_up = self.has_caught_up().await;
         let begun = Instant::now();
@@ -63,8 +63,9 @@ impl Shared {
         begun.elapsed()
     }
 
-    /// Returns how long to wait after a look at everything. It costs as much as there are tasks, and what events
-    /// name is pulled at once: where nothing was missing, it takes a small part of the time.
+    /// Returns the pause after a full check. The cost of a check grows with the number of tasks,
+    /// and new blobs are fetched at once anyway. So while nothing is missing, checks get only a
+    /// small share of the time.
     fn rest(&self, took: Duration) -> Duration {
         let every = self.config.repair_every;
         match self.upkeep.borrow().lacks() {
@@ -123,7 +124,8 @@ impl Shared {
         self.upkeep.send_modify(|upkeep| upkeep.missing = left);
     }
 
-    /// Brings the keys of live tasks here: a majority may have lost one since it had them all.
+    /// Fetches missing keys of live tasks. A majority stored each key, but a member may have lost
+    /// its copy since.
     async fn repair_keys(&self) {
         let have = self.keys.all().await;
         let live: BTreeMap<TaskId, Digest> = self.coordinator.read(|state| {
@@ -170,7 +172,7 @@ impl Shared {
         if let Ok(false) = self.replicated.local().contains(&digest).await
             && self.can_pull().await
         {
-            // Whether it is still missing if it does not come, the next round says.
+            // If the fetch fails, the next round finds out whether the blob is still missing.
             self.upkeep.send_modify(|upkeep| upkeep.missing += 1);
             self.pull(&digest).await;
             self.upkeep.send_modify(|upkeep| upkeep.missing -= 1);
@@ -196,7 +198,7 @@ impl Shared {
         }
     }
 
-    /// Pulls a blob and waits as long as its bytes may take; returns whether it is here now.
+    /// Fetches a blob and pauses for the rate limit. Returns whether the blob is here now.
     async fn pull(&self, digest: &Digest) -> bool {
         match self.replicated.fetch(digest).await {
             Ok(bytes) => {
@@ -204,7 +206,7 @@ impl Shared {
                 pause(bytes, self.config.repair_bytes_per_second).await;
                 true
             }
-            // Its record may be gone since, and the blob with it.
+            // The record and its blob may have been removed meanwhile.
             Err(DepotError::NotFound { .. }) => {
                 tracing::debug!(%digest, "nobody has a blob that the ledger refers to");
                 false
@@ -218,8 +220,8 @@ impl Shared {
     }
 }
 
-/// Those of some blobs that a disk lacks, and that are wanted also after it was looked at: the input of a
-/// task that ended meanwhile was removed, and is not missing.
+/// Returns the wanted blobs that the disk lacks and that are still wanted after the check. The
+/// input of a task that ended meanwhile was removed on purpose.
 async fn lacking(
     disk: &Depot,
     wanted: Vec<Digest>,
@@ -232,14 +234,14 @@ async fn lacking(
     Ok(still(missing, wanted_now()))
 }
 
-/// Those of some digests that are wanted.
+/// Keeps only the digests that are in `wanted`.
 fn still(mut digests: Vec<Digest>, wanted: Vec<Digest>) -> Vec<Digest> {
     let wanted: BTreeSet<Digest> = wanted.into_iter().collect();
     digests.retain(|digest| wanted.contains(digest));
     digests
 }
 
-/// Waits as long as some bytes take at a rate.
+/// Sleeps for the time that `bytes` take at the given rate.
 pub(super) async fn pause(bytes: u64, per_second: u64) {
     let micros = bytes.saturating_mul(1_000_000) / per_second.max(1);
     sleep(Duration::from_micros(micros)).await;

@@ -10,10 +10,10 @@ use tokio::time::sleep;
 use super::Shared;
 use super::pull::pause;
 
-/// The shortest round: a depot of a few blobs need not be listed all the time.
+/// The pause between rounds, so that a small depot is not listed all the time.
 const ROUND_MIN: Duration = Duration::from_secs(60);
 
-/// Runs until told to stop.
+/// Runs until it is stopped.
 pub(super) async fn run(shared: Arc<Shared>) {
     let stop = shared.stop.clone();
     let work = async {
@@ -45,7 +45,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
 // === impl Shared ===
 
 impl Shared {
-    /// Reads a blob; one that has rotted is replaced by a peer's.
+    /// Reads a blob, and replaces it with a peer's copy if it is damaged.
     async fn reread(&self, digest: &Digest) {
         match self.replicated.local().get(digest, BLOB_BYTES_MAX).await {
             // Removed since the listing.

@@ -1,5 +1,5 @@
-//! A rolling upgrade without a second build: two real members, of which each tells the level that the test
-//! says.
+//! Tests a rolling upgrade without a second build: two real members report the level that the test
+//! sets.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::network::RaftService;
 use crate::proposer::ProposeError;
 use crate::start::{Started, member};
 
-/// A member whose build is as the test says.
+/// A member that reports the level that the test sets.
 struct Upgraded {
     member: RaftService,
     level: Arc<AtomicU32>,
@@ -104,14 +104,14 @@ async fn pair(level: &Arc<AtomicU32>) -> (Started, Started, TempDir) {
     (members.0, members.1, dir)
 }
 
-/// Waits until `is_it` holds of why a member finds the cluster's level too low.
+/// Waits until `is_it` accepts a member's reason why the cluster's level is too low.
 async fn held_back(member: &Started, is_it: impl Fn(&str) -> bool) {
     let mut why = member.group.held_back.subscribe();
     let seen = why.wait_for(|why| is_it(why)).await;
     assert!(seen.is_ok());
 }
 
-/// Has whoever leads take a command.
+/// Proposes a command on the member that leads.
 async fn propose(members: [&Started; 2], command: &Command) -> Result<Outcome, ProposeError> {
     loop {
         for member in members {
@@ -151,7 +151,7 @@ async fn what_only_the_newer_build_knows_waits_until_every_member_has_it() {
         ),
         "{refused}"
     );
-    // What both know goes on.
+    // Commands that both builds know still work.
     let known = Command::from(ArchiveActs { through: 0 });
     assert_eq!(
         propose(members, &known).await.unwrap(),
