@@ -1,9 +1,10 @@
-//! The archivist: what happens to a task after its end.
+//! Moves finished tasks from the ledger to the archive, and expires old ones.
 //!
-//! Some time after its end a task's record moves to the archive, and only then does the ledger
-//! forget it; while the archive is away the ledger holds on to it. So do administrative acts, for good.
-//! Records that are older than the policy allows are removed. Only the leader does this, and only with the
-//! archive that the ledger knows. On every member, the coordinator's upkeep removes the keys of inputs.
+//! A task's record moves to the archive some time after the task ends. Only then does the ledger
+//! forget it, so it stays in the ledger while the archive is down. Administrative acts are archived
+//! too, and never expire. Tasks older than the retention policy allows are removed. Only the leader
+//! does this, and only with the archive that the ledger knows. The keys of inputs are removed
+//! elsewhere, by each member's upkeep.
 
 mod sweep;
 
@@ -24,11 +25,11 @@ use crate::desk::admin::act_view;
 use crate::history::{missing, recognise};
 use crate::upkeep::causes;
 
-/// How often the archive takes what the ledger need not keep.
+/// How often finished tasks are moved to the archive.
 const ROUND: Duration = Duration::from_secs(5);
 
-/// The first and the longest pause after a failure, before jitter: an archive that was restarted is
-/// found within seconds, and one that stays away is not hammered by every member that ever led.
+/// The first and the longest pause after a failure, before jitter. A restarted archive is found
+/// within seconds, and one that stays down is not flooded with retries.
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
@@ -38,20 +39,20 @@ const KEEP_MS: Millis = 60 * 60 * 1000;
 /// Tasks moved in one round of the loop; the ledger's limit for one command.
 const BATCH_MAX: usize = 128;
 
-/// How long the oldest finished task is overdue: what ended is in the archive after
-/// [`KEEP_MS`] and a round at the latest.
+/// How long the oldest finished task is overdue. A task should be in the archive [`KEEP_MS`] plus
+/// one round after its end.
 pub(crate) fn lag_ms(now: Millis, oldest_end: Option<Millis>) -> Millis {
     oldest_end.map_or(0, |ended| now.saturating_sub(ended).saturating_sub(KEEP_MS))
 }
 
-/// What came of a batch.
+/// The result of moving a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Moved {
     /// There may be more.
     More,
     /// There is nothing more to do now.
     Nothing,
-    /// The archive did not take it.
+    /// The archive did not accept the batch.
     Failed,
 }
 
@@ -59,19 +60,19 @@ enum Moved {
 struct Archivist {
     desk: Desk,
     sweeper: Sweeper,
-    /// The pauses since the archive failed first.
+    /// The backoff, while the archive is failing.
     failing: Option<ExponentialBackoff>,
-    /// What was last said of an archive that is not taken for the cluster's: it is said once.
-    told: Option<String>,
+    /// The last logged reason for not using the archive, so that it is logged only once.
+    logged: Option<String>,
 }
 
-/// Runs until told to stop.
+/// Runs until `stop` is cancelled.
 pub(crate) async fn run(desk: Desk, stop: CancellationToken) {
     let mut archivist = Archivist {
         sweeper: Sweeper::new(desk.history.clone()),
         desk,
         failing: None,
-        told: None,
+        logged: None,
     };
     loop {
         let pause = archivist.pause();
@@ -93,10 +94,11 @@ impl Archivist {
         }
     }
 
-    /// Does what there is to do, if this member leads.
+    /// Runs one round, if this member is the leader.
     async fn round(&mut self) {
         let coordinator = &self.desk.coordinator;
-        // A new leader's facts may lag behind the log: by them a wrong archive could pass for the cluster's.
+        // A new leader's state may lag behind the log, and a wrong archive could then pass for the
+        // cluster's.
         if !coordinator.is_leading() || coordinator.linearizable().await.is_err() {
             self.failing = None;
             return;
@@ -104,21 +106,21 @@ impl Archivist {
         let desk = self.desk.clone();
         let members = desk.coordinator.member_count();
         let Some(archive) = desk.history.archive_of(members) else {
-            self.tell(missing(&desk.coordinator).map(|why| causes(&why)));
+            self.log_once(missing(&desk.coordinator).map(|why| causes(&why)));
             while forget_oldest(&desk.coordinator, desk.history.buffer_tasks()).await {}
             return;
         };
         if !self.recognises(archive).await {
-            return self.fails();
+            return self.start_backoff();
         }
         if !move_acts(&desk, archive).await {
-            return self.fails();
+            return self.start_backoff();
         }
         loop {
             match move_batch(&desk, archive).await {
-                Moved::More => self.works(),
-                Moved::Nothing => break self.works(),
-                Moved::Failed => return self.fails(),
+                Moved::More => self.reset_backoff(),
+                Moved::Nothing => break self.reset_backoff(),
+                Moved::Failed => return self.start_backoff(),
             }
         }
         if desk.coordinator.is_leading() {
@@ -126,44 +128,45 @@ impl Archivist {
         }
     }
 
-    /// Whether the archive is the cluster's; the first that is seen becomes it.
+    /// Whether this is the cluster's archive. If the ledger knows no archive yet, it records this
+    /// one.
     async fn recognises(&mut self, archive: &SharedArchive) -> bool {
         let coordinator = &self.desk.coordinator;
         let mark = match recognise(coordinator, archive).await {
             Ok(mark) => mark,
             Err(why) => {
-                self.tell(Some(causes(&why)));
+                self.log_once(Some(causes(&why)));
                 return false;
             }
         };
-        self.told = None;
-        if Marks::of(coordinator) == Marks::Unnoted {
-            tracing::info!(archive = %mark.archive, "history is in this archive from now on");
-            return note_mark(&self.desk, mark).await;
+        self.logged = None;
+        if MarkState::of(coordinator) == MarkState::Unrecorded {
+            tracing::info!(archive = %mark.archive, "the cluster stores its history in this archive from now on");
+            return record_mark(&self.desk, mark).await;
         }
         true
     }
 
-    /// Says once why there is no archive that is taken for the cluster's.
-    fn tell(&mut self, why: Option<String>) {
+    /// Logs why the archive is not used, once for each reason.
+    fn log_once(&mut self, why: Option<String>) {
         if let Some(why) = &why
-            && self.told.as_ref() != Some(why)
+            && self.logged.as_ref() != Some(why)
         {
             tracing::error!(
                 why,
                 "the archive is not used: finished tasks wait, and no blob is collected"
             );
         }
-        self.told = why;
+        self.logged = why;
     }
 
-    fn works(&mut self) {
+    fn reset_backoff(&mut self) {
         if self.failing.take().is_some() {
             tracing::info!("the archive takes tasks again");
         }
     }
 
-    fn fails(&mut self) {
+    fn start_backoff(&mut self) {
         self.failing.get_or_insert_with(|| {
             ExponentialBuilder::new()
                 .with_min_delay(PAUSE_MIN)
@@ -175,19 +178,20 @@ impl Archivist {
     }
 }
 
-/// How the ledger and the archive's marks stand.
+/// What the ledger knows of the archive's mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Marks {
-    /// The cluster's level is still 0, as some member has not told its build's. History moves without marks
-    /// until then. If it waited, one lost machine could fill the ledger, and end submissions.
-    Unheard,
-    /// The ledger knows no archive: the one at hand has to be noted first.
-    Unnoted,
-    /// The ledger knows this one.
-    Noted(ArchiveMark),
+enum MarkState {
+    /// The cluster's level is still 0, because some member has not reported its build's level.
+    /// Until then tasks are archived without marks. If archiving waited, one lost machine could
+    /// fill the ledger and block submissions.
+    Unsupported,
+    /// The ledger knows no archive, so the configured one must be recorded first.
+    Unrecorded,
+    /// The ledger has recorded this mark.
+    Recorded(ArchiveMark),
 }
 
-impl Marks {
+impl MarkState {
     fn of(coordinator: &Coordinator) -> Self {
         let permitted = coordinator.permits(ArchiveMark::LEVEL).is_ok();
         Self::new(permitted, coordinator.read(State::archive))
@@ -195,48 +199,49 @@ impl Marks {
 
     fn new(permitted: bool, known: Option<ArchiveMark>) -> Self {
         match (permitted, known) {
-            (false, _) => Self::Unheard,
-            (true, None) => Self::Unnoted,
-            (true, Some(known)) => Self::Noted(known),
+            (false, _) => Self::Unsupported,
+            (true, None) => Self::Unrecorded,
+            (true, Some(known)) => Self::Recorded(known),
         }
     }
 }
 
-/// Raises the archive's mark after something was stored, and has the ledger know before it forgets that: from
-/// then on an older copy of the database is known for one.
+/// Raises the archive's mark after a write, and records it in the ledger before the ledger forgets
+/// the written data. From then on, an older copy of the database is detected.
 async fn raise_mark(desk: &Desk, archive: &SharedArchive) -> Moved {
-    let known = match Marks::of(&desk.coordinator) {
-        Marks::Unheard => return Moved::More,
-        Marks::Unnoted => return Moved::Nothing,
-        Marks::Noted(known) => known,
+    let known = match MarkState::of(&desk.coordinator) {
+        MarkState::Unsupported => return Moved::More,
+        MarkState::Unrecorded => return Moved::Nothing,
+        MarkState::Recorded(known) => known,
     };
     match archive.raise_mark(known).await {
-        Ok(Some(mark)) => match note_mark(desk, mark).await {
+        Ok(Some(mark)) => match record_mark(desk, mark).await {
             true => Moved::More,
-            // Another leads, or an operator accepted another archive: the next round sees.
+            // The leader changed, or an operator accepted another archive. The next round checks
+            // again.
             false => Moved::Nothing,
         },
         Ok(None) => {
-            tracing::error!("the archive was exchanged for another, or for an older copy");
+            tracing::error!("the archive was replaced by another database or by an older copy");
             Moved::Failed
         }
         Err(error) => {
             let error: &dyn Error = &error;
-            tracing::error!(error, "the archive's mark cannot be raised");
+            tracing::error!(error, "cannot raise the archive's mark");
             Moved::Failed
         }
     }
 }
 
-/// Has the ledger know how far the archive has come.
-async fn note_mark(desk: &Desk, mark: ArchiveMark) -> bool {
+/// Records the archive's mark in the ledger.
+async fn record_mark(desk: &Desk, mark: ArchiveMark) -> bool {
     let noted = desk.coordinator.propose(MarkArchive { mark }).await;
     match noted {
         Ok(Outcome::ArchiveMarked { noted }) => noted,
         Ok(_) => false,
         Err(error) => {
             let error: &dyn Error = &error;
-            tracing::warn!(error, "the ledger does not note the archive's mark");
+            tracing::warn!(error, "cannot record the archive's mark in the ledger");
             false
         }
     }
@@ -261,7 +266,8 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
     if batch.is_empty() {
         return Moved::Nothing;
     }
-    // Whatever cannot be shown cannot be archived: it stays in the ledger, and keeps no other there.
+    // A task that cannot be rendered cannot be archived. It stays in the ledger without blocking
+    // the others.
     let (is_full, mut moved, mut rows) = (batch.len() == BATCH_MAX, Vec::new(), Vec::new());
     for record in batch {
         if let Some(row) = row(desk, &record).await {
@@ -274,22 +280,22 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
     }
     if let Err(error) = archive.put_tasks(&rows).await {
         let error: &dyn Error = &error;
-        tracing::error!(error, tasks = rows.len(), "the archive takes no tasks");
+        tracing::error!(error, tasks = rows.len(), "cannot write tasks to the archive");
         return Moved::Failed;
     }
     match raise_mark(desk, archive).await {
         Moved::More => {}
         stopped @ (Moved::Nothing | Moved::Failed) => return stopped,
     }
-    // An entry that was not committed is made in the next round, or by the next leader.
+    // If this command is not committed, the next round or the next leader repeats it.
     match forget(&desk.coordinator, &moved).await && is_full {
         true => Moved::More,
         false => Moved::Nothing,
     }
 }
 
-/// Copies the administrative acts that the archive lacks, and has the ledger know; says whether the
-/// archive took them.
+/// Copies new administrative acts to the archive and records that in the ledger. Returns whether
+/// the archive accepted them.
 async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
     loop {
         let batch: Vec<AuditEntry> = desk.coordinator.read(|state| {
@@ -302,7 +308,7 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
         let acts: Vec<ArchivedAct> = batch.iter().filter_map(act_row).collect();
         if let Err(error) = archive.put_acts(&acts).await {
             let error: &dyn Error = &error;
-            tracing::error!(error, acts = acts.len(), "the archive takes no acts");
+            tracing::error!(error, acts = acts.len(), "cannot write administrative acts to the archive");
             return false;
         }
         match raise_mark(desk, archive).await {
@@ -313,7 +319,7 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
         let noted = desk.coordinator.propose(ArchiveActs { through });
         if let Err(error) = noted.await {
             let error: &dyn Error = &error;
-            tracing::warn!(error, "administrative acts stay in the ledger");
+            tracing::warn!(error, "cannot mark administrative acts as archived: they stay in the ledger for now");
             return true;
         }
     }
@@ -327,9 +333,9 @@ fn act_row(entry: &AuditEntry) -> Option<ArchivedAct> {
     })
 }
 
-/// Forgets the oldest finished tasks of a group without an archive; says whether there may be more. If the group
-/// has an archive and only this leader's configuration lacks it, the tasks wait for another leader, or for an
-/// operator who accepts the loss.
+/// Forgets the oldest finished tasks of a group without an archive. Returns whether there may be
+/// more. If the group has an archive and only this leader's configuration lacks it, the tasks wait
+/// for another leader, or for an operator who accepts the loss.
 async fn forget_oldest(coordinator: &Coordinator, keep: u64) -> bool {
     if missing(coordinator).is_some() {
         return false;
@@ -356,7 +362,7 @@ async fn forget(coordinator: &Coordinator, batch: &[TaskRecord]) -> bool {
     let forgotten = coordinator.propose(ForgetTasks { tasks, now }).await;
     if let Err(error) = &forgotten {
         let error: &dyn Error = error;
-        tracing::warn!(error, "finished tasks stay in the ledger");
+        tracing::warn!(error, "cannot remove finished tasks from the ledger: they stay for now");
     }
     forgotten.is_ok()
 }
@@ -398,14 +404,15 @@ async fn row(desk: &Desk, record: &TaskRecord) -> Option<ArchivedTask> {
 
 #[cfg(test)]
 mod tests {
-    //! When history moves without marks, and when nothing is forgotten. That it moves is told in `tests/`.
+    //! When tasks are archived without marks, and when none are forgotten. `tests/` covers the move
+    //! itself.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_ledger::commands::{FailAttempt, LeaseTask, MarkArchive, RegisterPlugin};
     use aureole_ledger::{Act, ArchiveId, Command, Digest, Problem, TaskId, TenantId, WorkerId};
 
     use super::*;
-    use crate::enrol::tests::Alone;
+    use crate::enrol::tests::SingleCoordinator;
 
     /// Ends a task: the inspection of a component that is not a plugin.
     async fn ended(coordinator: &Coordinator, task: TaskId) {
@@ -445,7 +452,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_leader_that_was_not_given_the_clusters_archive_forgets_nothing() {
-        let alone = Alone::new().await;
+        let alone = SingleCoordinator::new().await;
         let coordinator = &alone.coordinator;
         ended(coordinator, TaskId::from_bytes([1; 16])).await;
         let mark = ArchiveMark {
@@ -456,7 +463,7 @@ mod tests {
         assert_eq!(noted.unwrap(), Outcome::ArchiveMarked { noted: true });
         while forget_oldest(coordinator, 0).await {}
         assert_eq!(coordinator.read(State::finished_count), 1);
-        // An operator accepts that history is in none.
+        // An operator accepts that the cluster has no archive.
         let accepted = Act::ArchiveAccepted { mark: None };
         coordinator.record(accepted, "operator").await;
         while forget_oldest(coordinator, 0).await {}
@@ -470,9 +477,9 @@ mod tests {
             through: 1,
         };
         for known in [None, Some(known)] {
-            assert_eq!(Marks::new(false, known), Marks::Unheard);
+            assert_eq!(MarkState::new(false, known), MarkState::Unsupported);
         }
-        assert_eq!(Marks::new(true, None), Marks::Unnoted);
-        assert_eq!(Marks::new(true, Some(known)), Marks::Noted(known));
+        assert_eq!(MarkState::new(true, None), MarkState::Unrecorded);
+        assert_eq!(MarkState::new(true, Some(known)), MarkState::Recorded(known));
     }
 }

@@ -1,10 +1,10 @@
-//! What a node is told: one file, every key with a default, unknown keys refused.
+//! A node's configuration: one file, in which every key has a default and unknown keys are errors.
 //!
 //! The files of `configs/` document each key and are checked against these defaults by a test.
 
 mod access;
 mod cluster;
-mod places;
+mod paths;
 mod services;
 mod telemetry;
 mod webhooks;
@@ -25,64 +25,65 @@ pub use webhooks::Webhooks;
 
 use crate::signers::Signers;
 
-/// The log and a snapshot of it need this much at least to go on for a while on a full disk.
+/// The least space that lets the Raft log and a snapshot keep working for a while on a full disk.
 const RESERVE_BYTES_MIN: u64 = 16 << 20;
 
 /// A node's configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// What the process does: everything, unless given.
+    /// The roles of the process. Default: all.
     pub roles: BTreeSet<NodeRole>,
-    /// Where everything the node keeps is kept.
+    /// The node's data folder.
     pub data_dir: PathBuf,
-    /// Where proving parameters are kept; they are public and may be shared between nodes.
-    /// `params` below the data directory unless given.
+    /// The folder of proving parameters, which are public and may be shared between nodes. Default:
+    /// `params` below the data directory.
     pub params_dir: Option<PathBuf>,
-    /// Where `aureole params import` puts the parameters for proofs on Ethereum. `bn254` below `params_dir`
-    /// unless given.
+    /// Where `aureole params import` puts the parameters for proofs on Ethereum. Default: `bn254`
+    /// below `params_dir`.
     pub ceremony_dir: Option<PathBuf>,
-    /// Makes proofs for Ethereum that anybody can forge, without a ceremony's parameters. No file can say so.
+    /// Proves for Ethereum without a ceremony's parameters, so anyone can forge the proofs. Cannot
+    /// be set in a file.
     #[serde(skip)]
     pub unsafe_setup: bool,
-    /// The cluster and this process's place in it.
+    /// Cluster membership and addresses.
     pub cluster: Cluster,
     /// Certificates.
     pub tls: Tls,
-    /// The bytes that a coordinator keeps.
+    /// A coordinator's blob store.
     pub depot: Depot,
-    /// History.
+    /// The archive of finished tasks.
     pub archive: Archive,
-    /// What processes share.
+    /// The shared Redis cache.
     pub cache: Cache,
     /// The REST API.
     pub http: Http,
-    /// Who may use it.
+    /// Authentication and rate limits of the API.
     pub access: Access,
     /// Proving.
     pub worker: Worker,
-    /// What is accepted.
+    /// Limits on circuits and plugins.
     pub limits: Limits,
-    /// Whose plugins are accepted.
+    /// Which plugin signatures are accepted.
     pub plugins: Plugins,
     /// The log of accepted proofs.
     pub receipts: Receipts,
-    /// Events to receivers outside.
+    /// Webhook delivery.
     pub webhooks: Webhooks,
-    /// Figures for a collector.
+    /// Prometheus metrics.
     pub metrics: Metrics,
-    /// Spans for a receiver.
+    /// Trace export.
     pub traces: Traces,
     /// Logging.
     pub log: Log,
 }
 
-/// The bytes that a coordinator keeps.
+/// A coordinator's blob store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Depot {
-    /// Bytes of its disk that stay free for the log: what would take them is refused. A twentieth
-    /// of the disk, from 128 MiB to 1 GiB, unless given.
+    /// Disk space reserved for the Raft log, in bytes. A blob that would use it is refused.
+    /// Default: 5% of the disk, from 128 MiB to 1 GiB.
     pub reserve_bytes: Option<u64>,
 }
 
@@ -92,12 +93,12 @@ pub struct Depot {
 pub struct Http {
     /// Address and port; port 0 takes a free one.
     pub listen: SocketAddr,
-    /// Networks of the proxies before it, such as `10.0.0.0/8`. Only their X-Forwarded-For counts;
-    /// the address it names stands in log lines. Any other address has half of the connections at the
-    /// most.
+    /// Networks of the reverse proxies in front of the node, such as `10.0.0.0/8`. Only their
+    /// X-Forwarded-For is trusted, and the address in it appears in log lines. Any other address
+    /// may hold at most half of the connections.
     pub trusted_proxies: Vec<IpNet>,
-    /// How long a connection may be idle between two requests, in milliseconds: longer than a proxy before the
-    /// node keeps its own, or that one answers 502 now and then.
+    /// How long a connection may be idle between two requests, in milliseconds. It must exceed the
+    /// proxy's idle timeout, or the proxy sometimes answers 502.
     pub idle_ms: u64,
 }
 
@@ -105,14 +106,14 @@ pub struct Http {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Worker {
-    /// Its name, unique in the cluster. One that is made at the first start and kept, unless given.
+    /// The worker's name, unique in the cluster. Default: chosen at the first start and kept.
     pub name: Option<String>,
-    /// Tasks proved at a time. One by default: a lone proof then has all cores.
+    /// Tasks proved at the same time. Default: 1, so that a proof gets all cores.
     pub slots: u32,
     /// Threads a proof uses; 0 shares the cores evenly between the slots.
     pub threads: u32,
-    /// Bytes of memory that its provers may take; 0 is what the machine or its container has, less
-    /// what the other processes of a node take.
+    /// Memory limit of the provers, in bytes. 0 means the memory of the machine or container, minus
+    /// a share for the node's other processes.
     pub memory_bytes: u64,
     /// Bytes of proving keys that a prover keeps warm.
     pub key_cache_bytes: u64,
@@ -122,7 +123,7 @@ pub struct Worker {
     pub drain_ms: u64,
 }
 
-/// What is accepted.
+/// Limits on circuits and plugins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Limits {
@@ -132,12 +133,12 @@ pub struct Limits {
     pub plugin_cpu_ms: u64,
 }
 
-/// Whose plugins are accepted.
+/// Which plugin signatures are accepted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Plugins {
-    /// Ed25519 public keys, 64 hex digits each, whose signatures are accepted; none trusts every
-    /// valid signature.
+    /// Ed25519 public keys, 64 hex digits each, whose signatures are accepted. If empty, every
+    /// valid signature is accepted.
     pub trusted_signers: Vec<String>,
     /// Whether a component without a signature is refused.
     pub require_signature: bool,
@@ -147,11 +148,11 @@ pub struct Plugins {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Receipts {
-    /// The log's origin, such as a host name and a path: what checkpoints and receipts call it. It goes
-    /// into the key when that is made, and is the key's for good. A random name unless given.
+    /// The log's name in checkpoints and receipts, such as a host name and a path. It becomes part
+    /// of the log key when the key is created, and cannot be changed later. Default: a random name.
     pub origin: Option<String>,
-    /// The file of the key that signs checkpoints; the same on every coordinator. `log.key` in the
-    /// data folder unless given.
+    /// The file of the key that signs checkpoints; the same on every coordinator. Default:
+    /// `log.key` in the data folder.
     pub key_file: Option<PathBuf>,
 }
 
@@ -168,7 +169,7 @@ pub enum ConfigError {
         #[source]
         source: std::io::Error,
     },
-    /// The file is no such configuration.
+    /// The file is not a valid configuration.
     #[error("configuration file {path}: {source}")]
     Parse {
         /// The file.
@@ -182,46 +183,46 @@ pub enum ConfigError {
     OutOfBounds {
         /// The key, with its section.
         key: &'static str,
-        /// What it is.
+        /// The configured value.
         value: u64,
-        /// What it may be.
+        /// The allowed range.
         bounds: &'static str,
     },
-    /// A key about the cluster does not fit the others.
+    /// A cluster setting conflicts with another setting.
     #[error("{key} is {value}, {reason}")]
     Cluster {
         /// The key, with its section.
         key: &'static str,
-        /// What it is.
+        /// The configured value.
         value: String,
-        /// Why that will not do, and what would.
+        /// What is wrong, and how to fix it.
         reason: String,
     },
-    /// A key about a service beside the process cannot be used.
+    /// The setting of an external service is invalid.
     #[error("{key}: {reason}")]
     Service {
         /// The key, with its section.
         key: &'static str,
-        /// Why that will not do.
+        /// What is wrong.
         reason: String,
     },
-    /// An entry of `plugins.trusted_signers` is no public key.
+    /// An entry of `plugins.trusted_signers` is not a public key.
     #[error(
-        "plugins.trusted_signers: `{value}` is no Ed25519 public key: 64 hex digits, as `aureole \
-         plugin key show FILE` prints"
+        "plugins.trusted_signers: `{value}` is not an Ed25519 public key: give 64 hex digits, as \
+         `aureole plugin key show FILE` prints"
     )]
     Signer {
         /// The entry.
         value: String,
     },
-    /// A gateway would let nobody in, or is told two first keys.
+    /// A gateway's bootstrap key is missing, invalid or given twice.
     #[error(
         "access.bootstrap_key {found}: make a key with `aureole admin bootstrap-key`, keep it, and \
          give each gateway its hash, in access.bootstrap_key or the file that \
          access.bootstrap_key_file names"
     )]
     BootstrapKey {
-        /// What there is instead.
+        /// What is wrong with it.
         found: &'static str,
     },
     /// No component could ever be accepted.
@@ -296,7 +297,7 @@ impl Default for Limits {
 }
 
 impl Config {
-    /// Reads a configuration file that says everything; keys it lacks have their defaults.
+    /// Reads and validates a configuration file. Missing keys get their defaults.
     ///
     /// # Errors
     /// A file that cannot be read or parsed, an unknown key, or a value outside its bounds.
@@ -304,7 +305,7 @@ impl Config {
         Self::read(path)?.validate()
     }
 
-    /// Reads a configuration file that flags may complete: whoever adds them has the whole validated.
+    /// Reads a configuration file without validating it. The caller applies flags, then validates.
     ///
     /// # Errors
     /// A file that cannot be read or parsed, or an unknown key.
@@ -335,12 +336,12 @@ impl Config {
             return Err(ConfigError::Cluster {
                 key: "roles",
                 value: "empty".to_owned(),
-                reason: "but a process has at least one: coordinator, gateway, worker".to_owned(),
+                reason: "but a process needs at least one of: coordinator, gateway, worker".to_owned(),
             });
         }
         self.cluster.validate(&self.roles, &self.tls)?;
         if let Some(reserve) = self.depot.reserve_bytes {
-            let bounds = "16777216 (16 MiB) or more: a coordinator that cannot write its log ends";
+            let bounds = "16777216 (16 MiB) or more: a coordinator stops if it cannot write its log";
             within(
                 "depot.reserve_bytes",
                 reserve,
@@ -408,7 +409,7 @@ impl Config {
         self.roles.contains(&role)
     }
 
-    /// The names of the process's roles, with commas between.
+    /// The names of the process's roles, separated by commas.
     pub(crate) fn role_names(&self) -> String {
         let names: Vec<&str> = self.roles.iter().map(|role| role.name()).collect();
         names.join(",")
@@ -417,7 +418,7 @@ impl Config {
 
 #[cfg(test)]
 mod tests {
-    //! The documented file is the default, and each refusal names its key.
+    //! The files in `configs/` match the defaults, and each error names its key.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Cluster, Config, ConfigError, Founding, NodeRole};
@@ -435,11 +436,11 @@ mod tests {
             .join("../../configs")
             .join(name);
         let text = std::fs::read_to_string(file).unwrap();
-        // Not validated: what a cluster must be told has no default.
+        // Not validated: some required cluster keys have no default.
         (toml::from_str(&text).unwrap(), text)
     }
 
-    /// A configuration in which every optional key stands.
+    /// A configuration with every optional key set.
     fn everything() -> Config {
         let mut config = Config::default();
         let path = || Some(std::path::PathBuf::from("x"));
@@ -528,7 +529,7 @@ mod tests {
     }
 
     #[test]
-    fn webhooks_are_told_networks_ports_and_waits_that_can_be() {
+    fn webhook_networks_ports_and_delays_are_validated() {
         let file =
             "[webhooks]\nenabled = true\nallow = [\"10.0.0.0/8\", \"fd00::/8\"]\nports = [9000]\n";
         let config = parse(file).unwrap();
@@ -546,7 +547,7 @@ mod tests {
     }
 
     #[test]
-    fn a_signer_that_is_no_key_is_refused_by_its_text() {
+    fn an_invalid_signer_is_refused_and_quoted() {
         let error = parse("[plugins]\ntrusted_signers = [\"0102\"]\n").unwrap_err();
         assert!(matches!(error, ConfigError::Signer { .. }), "{error:?}");
         assert!(error.to_string().contains("`0102`"), "{error}");

@@ -1,25 +1,25 @@
-//! How many files and connections this process may have open, and how many of them callers get.
+//! The process's limit of open files, and how much of it incoming connections may use.
 //!
-//! A coordinator that can open no file writes no snapshot, and ends. So nobody outside may take the last
-//! descriptor: a port takes a quarter of them at the most, and half stay for files, for children and for
-//! the connections that the process makes itself.
+//! A coordinator that cannot open a file cannot write a snapshot, and stops. So peers must never
+//! use up the descriptors. Each port gets at most a quarter of them. Half remain for files,
+//! children and outgoing connections.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Enough for both ports, by [`PORT_PART`]. macOS gives nobody more.
+/// Enough for both ports, given [`PORT_PART`]. It is also the maximum on macOS.
 const WANTED: u64 = 10_240;
 
-/// A port takes one in so many.
+/// A port may use the limit of open files divided by this.
 const PORT_PART: u64 = 4;
 
-/// Connections of other processes at a time: two of each of the 1,024 workers that may be joined, and some
-/// hundred of gateways, members and operators. One address has half of them at the most, which is enough
-/// for 600 workers behind it.
+/// Most concurrent connections on the internal port: two for each of up to 1,024 workers, and a few
+/// hundred for gateways, members and operators. One address gets at most half, which is enough for
+/// 600 workers behind it.
 pub(crate) const INTERNAL_MAX: u32 = 2_500;
 
-/// Has the system let this process open as many files as a node needs. Shells and service managers give
-/// 1,024 as a rule, and far more to a process that asks.
-pub fn widen_descriptors() {
+/// Raises the soft limit of open files to what a node needs. Shells and service managers usually
+/// set it to 1,024, with a much higher hard limit.
+pub fn raise_open_file_limit() {
     let limit = getrlimit(Resource::Nofile);
     let wanted = limit.maximum.map_or(WANTED, |maximum| maximum.min(WANTED));
     if limit.current.is_none_or(|current| current >= wanted) {
@@ -30,11 +30,11 @@ pub fn widen_descriptors() {
         maximum: limit.maximum,
     };
     if let Err(error) = setrlimit(Resource::Nofile, wider) {
-        tracing::warn!(%error, wanted, "the limit of open files stays as it is");
+        tracing::warn!(%error, wanted, "cannot raise the limit of open files");
     }
 }
 
-/// How many connections a port takes that would take `most`.
+/// The connection limit of a port: `most`, or less if the limit of open files is low.
 pub(crate) fn connections(port: &'static str, most: u32) -> u32 {
     let files = getrlimit(Resource::Nofile).current;
     let taken = within(files, most);
@@ -44,7 +44,7 @@ pub(crate) fn connections(port: &'static str, most: u32) -> u32 {
             files,
             taken,
             most,
-            "the process may open few files, so the port takes fewer connections: raise its hard limit \
+            "the limit of open files is low, so this port accepts fewer connections: raise the hard limit \
              (ulimit -Hn, LimitNOFILE)"
         );
     }
@@ -58,12 +58,12 @@ fn within(files: Option<u64>, most: u32) -> u32 {
 
 #[cfg(test)]
 mod tests {
-    //! What a port takes of few files, and of many.
+    //! A port's connection limit under low and high limits of open files.
 
     use super::{INTERNAL_MAX, WANTED, within};
 
     #[test]
-    fn a_port_takes_a_quarter_of_the_files_and_no_more_than_it_would() {
+    fn a_port_gets_a_quarter_of_the_files_up_to_its_own_limit() {
         assert_eq!(within(Some(1_024), 1_000), 256);
         assert_eq!(within(Some(1 << 20), 1_000), 1_000);
         assert_eq!(within(Some(u64::MAX), 1_000), 1_000);
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn both_ports_take_all_they_would_of_what_a_node_asks_for() {
+    fn the_requested_file_limit_is_enough_for_both_ports() {
         let http = aureole_gateway::Config::default().connections_max;
         for most in [http, INTERNAL_MAX] {
             assert_eq!(within(Some(WANTED), most), most);

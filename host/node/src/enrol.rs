@@ -5,8 +5,8 @@
 //!          certificate  ◂── sealed by this authority, not expired ──┘
 //! ```
 //!
-//! The key never leaves the joiner. Only coordinators with `tls.enrol = true` sign, and each certificate
-//! is an act on the trail.
+//! The private key never leaves the joining process. Only coordinators with `tls.enrol = true`
+//! sign, and each certificate is recorded in the trail.
 
 use std::time::Duration;
 
@@ -27,42 +27,42 @@ use crate::tls::{
 /// A token, a name and a request are 2 KiB together.
 const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
-/// A coordinator that has not answered by then does not.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// How long to wait for the coordinator's answer.
+const SIGN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a process did not get a certificate.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum EnrolError {
-    /// The process is not one that joins by a token.
+    /// A coordinator cannot join with a token.
     #[error(
-        "a coordinator does not join by a token: `aureole cluster certificate` makes its certificate"
+        "a coordinator cannot join with a token: make its certificate with `aureole cluster certificate`"
     )]
     Coordinator,
-    /// The token is of no use here.
+    /// The token is invalid for this process.
     #[error(transparent)]
     Token(#[from] TokenError),
-    /// The address is none.
+    /// The address is invalid.
     #[error(transparent)]
     Transport(#[from] TransportError),
     /// The key or the request cannot be made.
     #[error(transparent)]
     Request(#[from] AuthorityError),
-    /// The certificate that stands in the folder cannot be used, and is not replaced.
+    /// The existing certificate cannot be used, and is not replaced.
     #[error("the certificate that is already there cannot be used")]
     Identity(#[from] IdentityError),
     /// The coordinator did not sign.
     #[error("the coordinator at {address}: {reason}")]
     Refused {
-        /// Who was asked.
+        /// The coordinator's address.
         address: String,
-        /// What it said, or why it was not reached.
+        /// Its answer, or why it was not reached.
         reason: String,
     },
-    /// What came back is no certificate for this key.
+    /// The returned certificate does not match the request.
     #[error("the coordinator at {address} sent a certificate for another key, name or role")]
     Foreign {
-        /// Who was asked.
+        /// The coordinator's address.
         address: String,
     },
     /// A file cannot be written.
@@ -70,25 +70,25 @@ pub enum EnrolError {
     File(#[from] FileError),
 }
 
-/// Signs for those who have a token.
+/// Signs certificates for processes that present a join token.
 #[derive(Debug)]
 pub(crate) struct EnrolService {
     signer: Option<Signer>,
 }
 
-/// What it takes to sign.
+/// What a coordinator needs to sign certificates.
 #[derive(Debug)]
 pub(crate) struct Signer {
-    /// Whose certificates they are.
+    /// The authority that issues them.
     pub(crate) authority: Authority,
-    /// Whoever tells the trail of them.
+    /// Records each certificate in the trail.
     pub(crate) coordinator: Coordinator,
 }
 
 // === impl EnrolService ===
 
 impl EnrolService {
-    /// The service; without a signer it says so to whoever asks.
+    /// The gRPC service. Without a signer, it refuses every request and says why.
     pub(crate) fn server(signer: Option<Signer>) -> EnrolServer<Self> {
         EnrolServer::new(Self { signer }).max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
@@ -114,19 +114,21 @@ impl enrol_server::Enrol for EnrolService {
         tracing::info!(%name, "signed a certificate for a join token");
         let name = name.to_string();
         let actor = format!("join-token:{}", token.id());
-        // Before it is given: whoever does not wait for that has no certificate.
+        // Record before replying, so that a caller that disconnects early gets no unrecorded
+        // certificate.
         let signed = Act::CertificateSigned { name };
         signer.coordinator.record(signed, &actor).await;
         Ok(Response::new(SignReply { certificate }))
     }
 }
 
-/// Whether the process of this configuration has yet to join by a token: it has no certificate, or its own
-/// counts no longer. Until then nobody needs the token, which may be gone.
+/// Whether this process must join with a token: its certificate is missing or expired. Otherwise
+/// the token is not needed, and its file may be gone.
 ///
 /// # Errors
-/// [`EnrolError::Coordinator`]; [`EnrolError::Identity`] for a certificate that may be another's.
-pub fn is_to_enrol(config: &Config) -> Result<bool, EnrolError> {
+/// [`EnrolError::Coordinator`]; [`EnrolError::Identity`] for a certificate that may belong to
+/// another process.
+pub fn needs_enrolment(config: &Config) -> Result<bool, EnrolError> {
     let (role, folder) = (role_of(config)?, config.tls_dir());
     if Identity::is_absent(&folder) {
         return Ok(true);
@@ -149,13 +151,13 @@ fn role_of(config: &Config) -> Result<Role, EnrolError> {
     }
 }
 
-/// Gets a certificate for the process of this configuration, unless it has one that can be used.
-/// Says whether it got one.
+/// Gets a certificate for the process of this configuration, unless it has a usable one. Returns
+/// whether it got one.
 ///
 /// # Errors
 /// [`EnrolError`].
 pub async fn enrol(config: &Config, address: &str, token: &Token) -> Result<bool, EnrolError> {
-    if !is_to_enrol(config)? {
+    if !needs_enrolment(config)? {
         return Ok(false);
     }
     let (role, folder) = (role_of(config)?, config.tls_dir());
@@ -164,11 +166,11 @@ pub async fn enrol(config: &Config, address: &str, token: &Token) -> Result<bool
         && let Some(cluster) = Identity::cluster_in(&folder)
     {
         token.is_of(&cluster)?;
-        tracing::warn!("this process's certificate has expired: it joins anew");
+        tracing::warn!("this process's certificate has expired: joining again with the token");
     }
     let name = match &config.worker.name {
         Some(name) if role == Role::Worker => name.clone(),
-        _ => format!("{role}-{}", drawn()?),
+        _ => format!("{role}-{}", random_suffix()?),
     };
     let request = KeyRequest::new()?;
     let sign = SignRequest {
@@ -177,12 +179,12 @@ pub async fn enrol(config: &Config, address: &str, token: &Token) -> Result<bool
         request: request.der().to_vec(),
     };
     let channel = enrolment_endpoint(address, token)?
-        .timeout(PATIENCE)
+        .timeout(SIGN_TIMEOUT)
         .connect_lazy();
     let reply = EnrolClient::new(channel).sign(sign).await;
     let reply = reply.map_err(|status| EnrolError::Refused {
         address: address.to_owned(),
-        reason: said(&status),
+        reason: refusal_reason(&status),
     })?;
     let certificate = reply.into_inner().certificate;
     let identity = request.identity(token, role, &name, certificate);
@@ -194,15 +196,15 @@ pub async fn enrol(config: &Config, address: &str, token: &Token) -> Result<bool
     Ok(true)
 }
 
-fn drawn() -> Result<String, AuthorityError> {
+fn random_suffix() -> Result<String, AuthorityError> {
     let mut bytes = [0; 8];
     getrandom::fill(&mut bytes).map_err(AuthorityError::Randomness)?;
     Ok(hex::encode(bytes))
 }
 
-fn said(status: &Status) -> String {
+fn refusal_reason(status: &Status) -> String {
     match status.code() {
-        Code::Unimplemented => "it is no coordinator that takes tokens".to_owned(),
+        Code::Unimplemented => "this server is not a coordinator that accepts join tokens".to_owned(),
         _ => explain(status).unwrap_or_else(|| status.message().to_owned()),
     }
 }

@@ -1,4 +1,5 @@
-//! The administrator's first key of a node on its own: made at the first start, kept in its folder.
+//! The administrator's first key on a single node: made at the first start, kept in the data
+//! folder.
 
 use std::path::{Path, PathBuf};
 
@@ -6,18 +7,18 @@ use aureole_gateway::ApiKey;
 
 use crate::tls::{FileError, read, write_private};
 
-/// The file of the administrator's first key, in the folder of whoever holds it.
+/// The file name of the administrator's first key.
 pub(crate) const KEY_FILE: &str = "admin.key";
 
-/// Why there is no first key.
+/// Why the first key is not available.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FirstKeyError {
     /// The file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The file holds something else.
-    #[error("{} holds no key; remove it to have a new one made", path.display())]
+    /// The file does not hold an API key.
+    #[error("{} does not hold a valid API key; remove the file to get a new key", path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -48,7 +49,7 @@ pub fn first_key(folder: &Path) -> Result<(ApiKey, PathBuf), FirstKeyError> {
 
 #[cfg(test)]
 mod tests {
-    //! The key is made once, for its owner's eyes, and never replaced by itself.
+    //! The key is made once, is readable only by its owner, and is never replaced automatically.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::os::unix::fs::PermissionsExt as _;

@@ -1,10 +1,10 @@
 //! The first-party plugins. They are part of the program, and a new node of `aureole dev` has them without
 //! an upload.
 //!
-//! `aureole dev` writes a marker file into the data folder of a new node. The process that starts there
-//! uploads the plugins and shares them with everybody, as its administrator could, then removes the marker.
-//! A process that was stopped halfway finds the marker again. Older nodes never get one, so what an
-//! administrator retired stays retired.
+//! `aureole dev` writes a marker file into the data folder of a new node. The process that starts
+//! there uploads the plugins as the administrator, shares them with all tenants, then removes the
+//! marker. A process that was stopped halfway finds the marker again. Existing nodes never get a
+//! marker, so a retired plugin stays retired.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,8 @@ use tokio_util::sync::CancellationToken;
 use crate::config::{Config, Founding, NodeRole};
 use crate::node::StartError;
 
-/// Written by `cargo xtask plugins --bundle`, and held to their sources by `cargo xtask plugins`.
+/// Written by `cargo xtask plugins --bundle`. `cargo xtask plugins` checks them against their
+/// sources.
 const COMPONENTS: [(&str, &[u8]); 3] = [
     (
         "merkle",
@@ -42,11 +43,11 @@ const COMPONENTS: [(&str, &[u8]); 3] = [
 /// The marker file, in the data folder.
 const MARKER: &str = "first-party-plugins";
 
-/// How long one request waits for the end of an inspection; then it is made again.
+/// How long one request waits for an inspection before it is repeated.
 const INSPECTION_WAIT: Duration = Duration::from_secs(30);
 
-/// Marks a new node to register the first-party plugins at its start, or not to. A node that has started
-/// before is not marked.
+/// Sets or clears the marker that makes a new node register the first-party plugins at its start. A
+/// node that has started before is never marked.
 ///
 /// # Errors
 /// [`StartError::File`] when the data folder cannot be written.
@@ -64,10 +65,10 @@ pub fn mark_for_first_party(config: &Config, wanted: bool) -> Result<(), StartEr
     done.map_err(|source| StartError::File { path, source })
 }
 
-/// Ends when the plugins of a marked node are registered, or the node stops.
+/// Completes when the plugins of a marked node are registered, or the node stops.
 pub(crate) type Registration = Shared<BoxFuture<'static, ()>>;
 
-/// Begins to register the plugins of a marked node, as the administrator whom its gateway knows.
+/// Starts to register the plugins of a marked node, as the gateway's bootstrap administrator.
 pub(crate) fn register(
     config: &Config,
     administrator: Option<(Arc<dyn Platform>, Caller)>,
@@ -85,7 +86,7 @@ pub(crate) fn register(
         }
     };
     let registration = registration.boxed().shared();
-    // Goes on when the start does not wait for it any more.
+    // Spawned, so that it continues after the start has stopped waiting for it.
     tokio::spawn(registration.clone());
     registration
 }
@@ -107,7 +108,7 @@ async fn register_all(platform: Arc<dyn Platform>, administrator: Caller, marker
     }
 }
 
-/// Uploads a component, waits for its inspection, and shares it with everybody.
+/// Uploads a component, waits for its inspection, and shares it with all tenants.
 async fn register_one(
     platform: &dyn Platform,
     administrator: &Caller,
@@ -118,13 +119,13 @@ async fn register_one(
         component: Bytes::from_static(component),
         signature: None,
     };
-    let (mut plugin, _) = until_led(|| platform.perform(administrator, verb.clone())).await?;
+    let (mut plugin, _) = retry_until_leader(|| platform.perform(administrator, verb.clone())).await?;
     while plugin.state == rest::PluginState::Inspecting {
         let verb = GetPlugin {
             plugin: digest.clone(),
             wait: INSPECTION_WAIT,
         };
-        plugin = until_led(|| platform.perform(administrator, verb.clone())).await?;
+        plugin = retry_until_leader(|| platform.perform(administrator, verb.clone())).await?;
     }
     if let Some(problem) = plugin.problem {
         return Err(problem);
@@ -135,12 +136,12 @@ async fn register_one(
         only_if: Condition::default(),
     };
     let share = || platform.perform(administrator, verb.clone());
-    until_led(share).await.map(drop)
+    retry_until_leader(share).await.map(drop)
 }
 
-/// Asks until there is a leader: the members of a new cluster may still be starting. Each try looks for
-/// one for seconds.
-async fn until_led<T, F>(ask: impl Fn() -> F) -> Result<T, Problem>
+/// Retries until there is a leader: the members of a new cluster may still be starting. Each try
+/// already waits several seconds for one.
+async fn retry_until_leader<T, F>(ask: impl Fn() -> F) -> Result<T, Problem>
 where
     F: Future<Output = Result<T, Problem>>,
 {

@@ -1,9 +1,10 @@
-//! Health: what the process depends on, each with a reason where it fails.
+//! Health checks: one for each thing that the process depends on, with a reason if it fails.
 //!
-//! A process is ready if a leader answered it lately. The other checks are reported and do not count.
-//! Without a worker, tasks are accepted and wait. With a full disk or buffer, submissions are refused with
-//! their own code, while proofs and states are still served. If that counted, replicas that fill together
-//! would leave a load balancer together, and reads would fail too.
+//! A process is ready if a leader has answered it recently. The other checks are reported but do
+//! not affect readiness. Without a worker, tasks are accepted and wait. With a full disk or buffer,
+//! submissions are refused with their own code, but reads still work. Replicas tend to fill up
+//! together: if that made them unready, the load balancer would drop them all and reads would fail
+//! too.
 
 use std::error::Error;
 use std::time::Duration;
@@ -20,34 +21,34 @@ use crate::desk::{Desk, Handle};
 use crate::history::{Unknown, missing, recognise};
 use crate::relay::{Heard, Local};
 
-/// Facts are committed by a leader.
+/// A leader commits commands.
 const LEDGER: &str = "ledger";
-/// Every coordinator answers the leader: one that does not is a loss that the next must not follow.
+/// Every coordinator answers the leader. With one down, the next failure may cost the majority.
 const MEMBERS: &str = "members";
-/// Bytes are stored.
+/// The disk has room for blobs.
 const DEPOT: &str = "depot";
 /// Everything that the ledger refers to is stored.
 const BLOBS: &str = "blobs";
-/// The log of proofs is whole.
+/// The log of proofs is complete.
 const RECEIPTS: &str = "receipts";
-/// Tasks are done.
+/// At least one worker takes tasks.
 const WORKERS: &str = "workers";
-/// This process takes tasks.
+/// This worker has joined a leader.
 const JOINED: &str = "joined";
-/// History is kept.
+/// The archive accepts finished tasks.
 const ARCHIVE: &str = "archive";
-/// The archive is the one that history is in; told only while it is not.
+/// The configured archive is the one that the ledger knows. Reported only when it fails.
 const ARCHIVE_KNOWN: &str = "archive_known";
-/// Finished tasks find room until the archive takes them.
+/// The ledger has room for finished tasks until they are archived.
 const ARCHIVE_BUFFER: &str = "archive_buffer";
-/// What is shared answers.
+/// The shared cache answers.
 const CACHE: &str = "cache";
 
 /// How long the archive may take to answer: a health probe waits two seconds.
-const ARCHIVE_PATIENCE: Duration = Duration::from_millis(500);
+const ARCHIVE_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The health of a process that serves the API: a coordinator's, or a gateway's on its own, which has
-/// no disk but the leader's.
+/// The health of a process that serves the API. A gateway without a coordinator reports the disk
+/// checks of the leader.
 pub(crate) async fn of(
     local: Option<&Local>,
     heard: &Heard,
@@ -66,19 +67,19 @@ pub(crate) async fn of(
         Err(why) => check(
             CACHE,
             false,
-            format!("{why}; everything goes on without it"),
+            format!("{why}; the node continues without the cache"),
         ),
     }));
-    let mut that_count = checks.iter().filter(|check| check.name == LEDGER);
+    let mut decisive = checks.iter().filter(|check| check.name == LEDGER);
     Health {
-        ready: that_count.all(|check| check.ok),
+        ready: decisive.all(|check| check.ok),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         node: local.map(|local| local.member.to_string()),
         checks,
     }
 }
 
-/// Whether a coordinator without the API follows a leader or leads.
+/// Whether a coordinator without a gateway knows a leader, which may be itself.
 pub(crate) fn member(coordinator: &Coordinator) -> Check {
     match coordinator.leader().now() {
         Some(_) => check(LEDGER, true, "has a leader".to_owned()),
@@ -89,8 +90,8 @@ pub(crate) fn member(coordinator: &Coordinator) -> Check {
 /// Whether a worker has a leader that gives it tasks.
 pub(crate) fn worker(joined: bool) -> Check {
     match joined {
-        true => check(JOINED, true, "takes tasks of a leader".to_owned()),
-        false => check(JOINED, false, "no leader has let it in".to_owned()),
+        true => check(JOINED, true, "takes tasks from the leader".to_owned()),
+        false => check(JOINED, false, "no leader has accepted this worker".to_owned()),
     }
 }
 
@@ -104,7 +105,7 @@ impl Handle<GetChecks, Gateway> for Desk {
     }
 }
 
-/// What a coordinator says of its own disk, whether it serves the API or not.
+/// The checks of a coordinator's own disk, with or without a gateway.
 pub(crate) async fn of_disk(
     disk: &Depot,
     upkeep: &watch::Receiver<Upkeep>,
@@ -113,7 +114,7 @@ pub(crate) async fn of_disk(
     vec![depot(disk).await, blobs(upkeep), receipts(coordinator)]
 }
 
-/// Which coordinators answer; nothing where there is one, or where this one does not lead.
+/// Which coordinators answer. `None` in a group of one, and on a follower.
 fn members(members: &[MemberStatus]) -> Option<Check> {
     let silent = members
         .iter()
@@ -134,7 +135,7 @@ fn members(members: &[MemberStatus]) -> Option<Check> {
     })
 }
 
-/// Whether history is kept, and whether what ends meanwhile finds room.
+/// Whether the archive works, and whether the ledger has room for more finished tasks.
 async fn archive(desk: &Desk) -> Vec<Check> {
     let members = desk.coordinator.member_count();
     let (finished, known) = desk
@@ -150,7 +151,7 @@ async fn archive(desk: &Desk) -> Vec<Check> {
         archive.ping().await?;
         recognise(&desk.coordinator, archive).await
     };
-    let asked = tokio::time::timeout(ARCHIVE_PATIENCE, asked).await;
+    let asked = tokio::time::timeout(ARCHIVE_TIMEOUT, asked).await;
     let (state, known) = match asked {
         Ok(Ok(_)) => (
             check(ARCHIVE, true, "takes finished tasks".to_owned()),
@@ -170,8 +171,8 @@ async fn archive(desk: &Desk) -> Vec<Check> {
     [state, buffer].into_iter().chain(known).collect()
 }
 
-/// What a coordinator without an archive tells: where history is in one, this coordinator was configured
-/// otherwise than the others, and keeps what they would move there.
+/// The archive checks of a coordinator that has no archive configured. If the cluster has one, this
+/// coordinator is misconfigured, and keeps finished tasks in the ledger.
 fn no_archive(coordinator: &Coordinator, kept: u64, buffer: Check) -> Vec<Check> {
     match missing(coordinator) {
         Some(unknown) => vec![
@@ -186,13 +187,13 @@ fn no_archive(coordinator: &Coordinator, kept: u64, buffer: Check) -> Vec<Check>
     }
 }
 
-/// What is told where history is in an archive that this coordinator was not given.
-const ABSENT: &str = "is not set here: finished tasks wait in the ledger";
+/// The cluster has an archive, but this coordinator's configuration lacks it.
+const ABSENT: &str = "is not configured on this coordinator: finished tasks wait in the ledger";
 
-/// What is told of an archive that answers and is not the cluster's.
-const UNUSED: &str = "is not the one that history is in: finished tasks wait in the ledger";
+/// The archive answers, but is not the cluster's.
+const UNUSED: &str = "is not the cluster's archive: finished tasks wait in the ledger";
 
-/// What is told of an archive that is away; why stands in the log.
+/// The archive is unreachable. The cause is logged.
 const WAITING: &str = "does not answer: finished tasks wait in the ledger";
 
 fn buffer(finished: u64, room: u64, nearly_full: bool) -> Check {
@@ -215,39 +216,39 @@ fn ledger(local: Option<&Local>, heard: &Heard) -> Check {
     }
 }
 
-/// Whether the disk of this process has room beyond what is kept back.
+/// Whether this process's disk has free space beyond the reserve.
 async fn depot(disk: &Depot) -> Check {
     match disk.space().await {
         Ok(space) => room(space),
         Err(error) => {
             tracing::error!(
                 error = &error as &dyn Error,
-                "the depot does not tell its room"
+                "cannot read the free space of the depot's disk"
             );
             check(DEPOT, false, "the disk does not answer".to_owned())
         }
     }
 }
 
-/// Whether the disk of this process has every blob that it should: while one lacks some, the loss of
-/// another is one loss too many.
+/// Whether this process's disk has every blob that it should. While some are missing, losing
+/// another coordinator could lose data.
 fn blobs(upkeep: &watch::Receiver<Upkeep>) -> Check {
     stored(*upkeep.borrow())
 }
 
 fn stored(upkeep: Upkeep) -> Check {
     match upkeep.lacks() {
-        None => check(BLOBS, false, "not looked through yet".to_owned()),
-        Some(0) => check(BLOBS, true, "all are here".to_owned()),
+        None => check(BLOBS, false, "not checked yet".to_owned()),
+        Some(0) => check(BLOBS, true, "none are missing".to_owned()),
         Some(missing) => check(
             BLOBS,
             false,
-            format!("{missing} are not here yet: until they are, take no other coordinator away"),
+            format!("{missing} are not here yet: do not stop or remove another coordinator until they arrive"),
         ),
     }
 }
 
-/// Whether the log of proofs on the disk of this process is whole and can be read.
+/// Whether the log of proofs on this process's disk is complete and readable.
 fn receipts(coordinator: &Coordinator) -> Check {
     let log = coordinator.log();
     match log.trouble() {
@@ -258,14 +259,14 @@ fn receipts(coordinator: &Coordinator) -> Check {
 
 fn room(space: Space) -> Check {
     let Space { free, reserve, .. } = space;
-    let figures = format!("{} MiB free, {} MiB kept back", free >> 20, reserve >> 20);
+    let figures = format!("{} MiB free, {} MiB reserved", free >> 20, reserve >> 20);
     match space.admits(0) {
         true => check(DEPOT, true, figures),
-        false => check(DEPOT, false, format!("{figures}: nothing more is stored")),
+        false => check(DEPOT, false, format!("{figures}: new blobs are refused")),
     }
 }
 
-/// Workers join the leader; another member knows of none.
+/// Workers join the leader, so a follower sees no workers.
 fn workers(desk: &Desk) -> Check {
     let coordinator = &desk.coordinator;
     let tasks = coordinator.read(|state| (state.queued_count(), state.running_count()));
@@ -277,7 +278,7 @@ fn workforce(workers: &[WorkerStatus], (queued, running): (u64, u64)) -> Check {
     let banned = |worker: &&WorkerStatus| worker.distrust.is_quarantined();
     let willing = workers.iter().filter(|worker| worker.takes_tasks()).count();
     let mut told = match willing {
-        0 => "none takes tasks: submissions are accepted and wait".to_owned(),
+        0 => "no worker takes tasks: submissions are accepted and wait".to_owned(),
         _ => format!("{willing} joined, {running} tasks running, {queued} queued"),
     };
     let banned = workers.iter().filter(banned).count();
@@ -297,7 +298,7 @@ fn check(name: &str, ok: bool, detail: String) -> Check {
 
 #[cfg(test)]
 mod tests {
-    //! What counts for readiness, and what is told of it.
+    //! Which checks decide readiness, and what they report.
 
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
@@ -308,7 +309,7 @@ mod tests {
     use aureole_ledger::{ArchiveId, ArchiveMark, Distrust};
 
     use super::*;
-    use crate::enrol::tests::Alone;
+    use crate::enrol::tests::SingleCoordinator;
 
     #[test]
     fn a_member_that_does_not_answer_is_named_and_one_alone_is_not_counted() {
@@ -362,7 +363,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_refuses_submissions_alone_is_told_and_turns_no_reader_away() {
+    async fn checks_that_affect_only_submissions_do_not_affect_readiness() {
         for name in [DEPOT, ARCHIVE_BUFFER, WORKERS, ARCHIVE] {
             let health = of(None, &heard(Some(0), vec![told(name, false)]), None).await;
             assert!(health.ready, "{name}");
@@ -376,7 +377,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_cache_that_is_away_is_told_and_does_not_count() {
+    async fn a_cache_outage_is_reported_and_does_not_affect_readiness() {
         let away = Some(Err("it was not asked".to_owned()));
         let health = of(None, &heard(Some(0), Vec::new()), away).await;
         let cache = health.checks.iter().find(|check| check.name == CACHE);
@@ -387,7 +388,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_coordinator_without_the_archive_that_history_is_in_says_so() {
-        let alone = Alone::new().await;
+        let alone = SingleCoordinator::new().await;
         let told = no_archive(&alone.coordinator, 9, buffer(1, 9, false));
         assert!(told.iter().all(|check| check.ok), "{told:?}");
         let mark = ArchiveMark {
@@ -442,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn the_buffer_tells_its_figures() {
+    fn the_buffer_check_reports_its_counts() {
         let full = buffer(90, 100, true);
         assert!(!full.ok && buffer(89, 100, false).ok);
         let why = full.detail.unwrap_or_default();
@@ -475,6 +476,6 @@ mod tests {
         let full = room(space(15));
         assert!(!full.ok);
         let why = full.detail.unwrap_or_default();
-        assert_eq!(why, "15 MiB free, 16 MiB kept back: nothing more is stored");
+        assert_eq!(why, "15 MiB free, 16 MiB reserved: new blobs are refused");
     }
 }

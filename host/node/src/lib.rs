@@ -1,4 +1,4 @@
-//! The assembly: configuration, telemetry, wiring, health and shutdown of one process.
+//! Assembles one process: configuration, telemetry, wiring, health and shutdown.
 //!
 //! ```text
 //!  gateway ── Platform ──▸ relay ──▸ desk of the leader ──┬──▸ coordinator ◂── gRPC ──▸ worker
@@ -7,7 +7,7 @@
 //!                                                                                     children
 //! ```
 //!
-//! The node joins what the other rooms do and decides nothing itself.
+//! The node connects the other crates and leaves the decisions to them.
 
 mod archivist;
 mod config;
@@ -17,11 +17,11 @@ mod documents;
 mod enrol;
 mod first_key;
 mod first_party;
-mod found;
 mod health;
 mod history;
 mod hot;
 mod ids;
+mod init;
 mod link;
 mod log_key;
 mod memory;
@@ -46,14 +46,14 @@ pub use config::{
     LogFormat, Metrics, NodeRole, Plugins, Receipts, ServiceUrl, Span, Tls, TokenIssuer, Traces,
     Webhooks, Worker,
 };
-pub use descriptors::widen_descriptors;
-pub use enrol::{EnrolError, enrol, is_to_enrol};
+pub use descriptors::raise_open_file_limit;
+pub use enrol::{EnrolError, enrol, needs_enrolment};
 pub use first_key::{FirstKeyError, first_key};
 pub use first_party::mark_for_first_party;
-pub use found::{FoundError, Founded, Plan, found};
+pub use init::{InitError, NewCluster, Plan, init_cluster};
 pub use log_key::LogKeyError;
 pub use node::{Node, StartError};
 pub use operator::{
-    ArchiveStanding, Collection, MemberCollection, Operator, OperatorError, Standing, Standpoint,
+    ArchiveReport, Collection, MemberCollection, Operator, OperatorError, ClusterReport, MemberReport,
 };
 pub use schema::{Mismatch, Schema};

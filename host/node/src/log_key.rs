@@ -1,7 +1,7 @@
 //! The key that signs the log's checkpoints: a file that only the node's user reads.
 //!
-//! All coordinators of a cluster have the same one, and its name is the log's origin. Whoever has it
-//! can sign another history, so it is made on this machine and never shown.
+//! All coordinators of a cluster share this key, and its name is the log's origin. The key could
+//! sign a forged history, so it is generated locally and never printed.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,15 +11,15 @@ use zeroize::Zeroizing;
 
 use crate::tls::{FileError, write_private};
 
-/// Why there is no key.
+/// Why the log key is not available.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogKeyError {
     /// The file cannot be read or written.
-    #[error("the key of the log")]
+    #[error("cannot read or write the log key's file")]
     File(#[from] FileError),
-    /// The file holds no key.
-    #[error("{} holds no key of a log", path.display())]
+    /// The file does not hold a valid key.
+    #[error("{} does not hold a valid log key", path.display())]
     Key {
         /// The file.
         path: PathBuf,
@@ -27,8 +27,8 @@ pub enum LogKeyError {
         #[source]
         source: KeyError,
     },
-    /// The origin makes no key.
-    #[error("{origin:?} cannot name a log")]
+    /// The origin is not a valid key name.
+    #[error("{origin:?} is not a valid origin for a log")]
     Name {
         /// The origin.
         origin: String,
@@ -36,8 +36,8 @@ pub enum LogKeyError {
         #[source]
         source: KeyError,
     },
-    /// The configuration names another log than the key.
-    #[error("receipts.origin is {configured:?}, the key in {} is of {found:?}", path.display())]
+    /// The configured origin differs from the key's name.
+    #[error("receipts.origin is {configured:?}, but the key in {} is for the log {found:?}", path.display())]
     Origin {
         /// The file.
         path: PathBuf,
@@ -51,7 +51,7 @@ pub enum LogKeyError {
     Randomness(#[from] getrandom::Error),
 }
 
-/// Makes a key for a new log. Without an origin it gets a name that no other log has.
+/// Makes a key for a new log. Without an origin it gets a unique random name.
 ///
 /// # Errors
 /// [`LogKeyError::Name`] or [`LogKeyError::Randomness`].
@@ -69,7 +69,7 @@ pub(crate) fn fresh(origin: Option<&str>) -> Result<SignerKey, LogKeyError> {
     SignerKey::from_seed(&origin, &seed).map_err(|source| LogKeyError::Name { origin, source })
 }
 
-/// Reads the key, which must be of the origin that the configuration names, if it names one.
+/// Reads the key. If an origin is configured, the key's name must match it.
 ///
 /// # Errors
 /// [`LogKeyError`].
@@ -109,7 +109,7 @@ pub(crate) fn open(path: &Path, origin: Option<&str>) -> Result<SignerKey, LogKe
 
 #[cfg(test)]
 mod tests {
-    //! The key is made once, for its owner alone, and is the log's for good.
+    //! The key is made once, is readable only by its owner, and keeps its origin.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::os::unix::fs::PermissionsExt as _;

@@ -4,15 +4,15 @@ use aureole_worker::memory_bytes;
 
 use crate::config::Config;
 
-/// Kept back for the other processes of a worker: its node, the sandboxes and what compiles components,
-/// measured as 110 MiB beside proofs of k = 14 (`cargo xtask bench memory`).
+/// Reserved for a worker's other processes: the node, the sandboxes and the compiler. They were
+/// measured at 110 MiB during proofs of k = 14 (`cargo xtask bench memory`).
 const OTHERS_BYTES_MIN: u64 = 256 << 20;
 
-/// And at least one part in this many.
+/// The reserve is also at least the total memory divided by this.
 const OTHERS_PART: u64 = 8;
 
-/// Returns the bytes that provers may take: what the configuration says, or what there is less what the
-/// other processes take.
+/// Returns the provers' memory limit in bytes: the configured value, or the total memory minus the
+/// reserve for the other processes.
 pub(crate) fn of_provers(config: &Config) -> u64 {
     match config.worker.memory_bytes {
         0 => less_others(memory_bytes()),
@@ -27,7 +27,7 @@ fn less_others(there: u64) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    //! What is kept back of the memory that there is.
+    //! How much memory is reserved.
 
     use super::less_others;
 

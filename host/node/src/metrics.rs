@@ -1,16 +1,16 @@
-//! Figures for Prometheus: what this process counted, and what it looks up when it is asked.
+//! Prometheus metrics: the counters of this process, and values that it reads at each scrape.
 //!
 //! ```text
 //!  Prometheus ── GET /metrics ──▸ serve ──▸ gather ── Facts ──▸ sheet ──▸ page
 //!                                             │ ledger, Raft, disk, worker, health
 //! ```
 //!
-//! Beside it `/health/live` and `/health/ready` answer for every process, whatever its roles: a worker has no
-//! other port that a probe could ask.
+//! The same port serves `/health/live` and `/health/ready` for every role, because a worker has no
+//! other port for probes.
 //!
-//! The listener is one of its own: what is told here is the operator's business, and a path that a
-//! gateway serves to clients is one forgotten rule of a proxy away from everybody's. No key is asked
-//! for, because a collector has none; who reaches the address is the network's business.
+//! Metrics are for operators only, so they have their own listener. On the API's port, one
+//! forgotten proxy rule would make them public. The listener asks for no API key, because
+//! collectors have none: restrict access in the network.
 
 mod facts;
 mod gather;

@@ -1,4 +1,4 @@
-//! `aureole migrate`: the schema of the archive, brought up to date without a node, or looked at.
+//! `aureole migrate`: inspects or updates the archive's schema without starting a node.
 
 use std::fmt;
 
@@ -6,29 +6,29 @@ use aureole_store::{ArchiveError, ArchivePlace, SchemaStep};
 
 use crate::config::{Config, ConfigError};
 
-/// An archive and what its schema lacks.
+/// An archive and the state of its migrations.
 #[derive(Debug)]
 pub struct Schema {
     place: ArchivePlace,
     steps: Vec<SchemaStep>,
 }
 
-/// One numbered step.
+/// One migration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// Its number.
     pub version: i64,
     /// Its name.
     pub name: String,
-    /// Whether the archive has it.
+    /// Whether it has been applied.
     pub applied: bool,
 }
 
-/// Why the schema is not known or not up to date.
+/// Why the schema could not be read or updated.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum SchemaError {
-    /// The configuration names no archive that can be reached.
+    /// The archive's configuration cannot be used.
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// A member of a group without a database has no archive.
@@ -42,10 +42,10 @@ pub enum SchemaError {
 // === impl Schema ===
 
 impl Schema {
-    /// Looks at the archive of a configuration and changes nothing.
+    /// Reads the migration state of the configured archive, without changing it.
     ///
     /// # Errors
-    /// [`SchemaError`]: there is none, or it does not answer.
+    /// [`SchemaError`]: there is no archive, or it does not answer.
     pub async fn look(config: &Config) -> Result<Self, SchemaError> {
         let place = config.archive_place()?.ok_or(SchemaError::None)?;
         let steps = aureole_store::schema_steps(&place).await?;
@@ -61,7 +61,7 @@ impl Schema {
         })
     }
 
-    /// Runs the steps that the archive lacks; nodes that start meanwhile wait.
+    /// Applies the pending migrations. Nodes that start meanwhile wait.
     ///
     /// # Errors
     /// [`SchemaError::Archive`].
@@ -81,7 +81,7 @@ impl fmt::Display for Schema {
 
 #[cfg(test)]
 mod tests {
-    //! What is told before and after, and what is refused.
+    //! The reported steps before and after a migration, and the errors.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_steps_are_told_before_they_are_run_and_after() {
+    async fn the_steps_are_listed_before_and_after_a_migration() {
         let folder = tempfile::tempdir().unwrap();
         let config = config(&format!("data_dir = {:?}\n", folder.path()));
         let schema = Schema::look(&config).await.unwrap();

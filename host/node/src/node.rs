@@ -2,8 +2,8 @@
 
 mod ceremony;
 mod coordinator;
-mod door;
-mod lanes;
+mod acceptor;
+mod runtimes;
 mod params;
 mod worker;
 
@@ -58,8 +58,8 @@ pub enum StartError {
         #[source]
         source: io::Error,
     },
-    /// The connections of the cluster cannot be made.
-    #[error("the connections between the processes of the cluster")]
+    /// Connections between the cluster's processes cannot be set up.
+    #[error("cannot set up connections between the cluster's processes")]
     Transport(#[from] TransportError),
     /// This process's certificate cannot be used.
     #[error("this process's certificate cannot be used")]
@@ -67,17 +67,17 @@ pub enum StartError {
     /// The configuration cannot be used.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// The authority's key, with which join tokens are answered, cannot be used.
+    /// The authority's key, which signs certificates for join tokens, cannot be used.
     #[error("tls.enrol is true, but the authority's key cannot be used")]
     Authority(#[from] AuthorityError),
-    /// The depot does not open.
-    #[error("the depot does not open")]
+    /// The depot cannot be opened.
+    #[error("cannot open the depot")]
     Depot(#[from] aureole_store::DepotError),
-    /// The vault does not open.
-    #[error("the vault of input keys does not open")]
+    /// The vault cannot be opened.
+    #[error("cannot open the vault of input keys")]
     Vault(#[from] aureole_store::VaultError),
     /// The vault cannot be swept.
-    #[error("the vault of input keys cannot be cleared of keys without a task")]
+    #[error("cannot remove keys without a task from the vault of input keys")]
     Keys(#[from] aureole_coordinator::blobs::KeysError),
     /// The key that signs the log's checkpoints cannot be used.
     #[error("the key of the log of proofs cannot be used")]
@@ -85,23 +85,23 @@ pub enum StartError {
     /// The log's key cannot be trusted.
     #[error("the key of the log of proofs cannot be trusted")]
     Trust(#[from] aureole_receipts::TrustError),
-    /// The meters cannot be made.
-    #[error("the meters cannot be made")]
+    /// The metrics cannot be registered.
+    #[error("cannot register the metrics")]
     Meters(#[from] aureole_telemetry::MeterError),
-    /// The archive does not open.
-    #[error("the archive does not open")]
+    /// The archive cannot be opened.
+    #[error("cannot open the archive")]
     Archive(#[from] aureole_store::ArchiveError),
-    /// The file of authorities that receivers of webhooks are known by cannot be used.
-    #[error("webhooks.authorities")]
+    /// The file of certificate authorities for webhook receivers cannot be used.
+    #[error("the file in webhooks.authorities cannot be used")]
     Webhooks(#[from] aureole_webhooks::TrustError),
     /// The coordinator does not start.
-    #[error("the coordinator does not start")]
+    #[error("cannot start the coordinator")]
     Coordinator(#[from] aureole_coordinator::StartError),
     /// The worker or the verifier does not start.
-    #[error("the child processes do not start")]
+    #[error("cannot start the child processes")]
     Worker(#[from] aureole_worker::Error),
-    /// This program cannot find itself, which its child processes are started from.
-    #[error("the program's own file is not to be found")]
+    /// The program cannot find its own executable, which child processes are started from.
+    #[error("cannot find this program's executable, which child processes are started from")]
     Program(#[source] io::Error),
 }
 
@@ -122,7 +122,7 @@ pub struct Node {
 // === impl Node ===
 
 impl Node {
-    /// Starts what the configuration's roles name; when this returns, requests are taken.
+    /// Starts the configured roles. When this returns, the node accepts requests.
     ///
     /// # Errors
     /// [`StartError`] names what could not be opened or started.
@@ -133,7 +133,7 @@ impl Node {
             false => AuthCache::default(),
         };
         let administrator = auth_cache.administrator();
-        // Bound first: two nodes that were told the same address must not share a folder.
+        // Bind first: a second node with the same address must fail before it touches the folder.
         let listener = match config.is(NodeRole::Gateway) {
             true => Some(bind(config.http.listen).await?),
             false => None,
@@ -144,7 +144,7 @@ impl Node {
         };
         let http_addr = address_of(listener.as_ref());
         let metrics_addr = address_of(collector.as_ref());
-        // What nobody asks for is not counted.
+        // Without a metrics listener, nothing is counted.
         let meters = match collector {
             Some(_) => Meters::new()?,
             None => Meters::default(),
@@ -179,7 +179,7 @@ impl Node {
         let blobs = match (&member, &sources.worker) {
             (Some(member), _) => Some(member.blobs().clone()),
             (None, Some(worker)) => worker.blobs.clone().map(|remote| -> SharedBlobs { remote }),
-            // Nobody proves or verifies here.
+            // A process that is only a gateway neither proves nor verifies.
             (None, None) => None,
         };
         let gateway_stop = CancellationToken::new();
@@ -220,7 +220,7 @@ impl Node {
         })
     }
 
-    /// Where figures are served, if they are.
+    /// The address of the metrics listener, if there is one.
     #[must_use]
     pub fn metrics_addr(&self) -> Option<SocketAddr> {
         self.metrics_addr
@@ -232,36 +232,36 @@ impl Node {
         self.http_addr
     }
 
-    /// Waits until a new node has the first-party plugins that it is to start with, for a minute at the most:
-    /// the node works meanwhile, and goes on to prepare them after that.
+    /// Waits up to a minute for a new node's first-party plugins. The node serves requests
+    /// meanwhile, and keeps preparing the plugins after the timeout.
     pub async fn first_party_ready(&self) {
         let registered = tokio::time::timeout(FIRST_PARTY_WAIT, self.first_party.clone());
         if registered.await.is_err() {
             tracing::warn!(
-                "the first-party plugins are not ready yet; the node goes on to prepare them"
+                "the first-party plugins are not ready yet; the node keeps preparing them"
             );
         }
     }
 
-    /// Runs until asked to stop, then stops in order: no new requests or leases; running proofs
-    /// finish, or are handed back when the drain's bound has passed; the log is closed last.
+    /// Runs until asked to stop, then shuts down in order. New requests and leases stop first.
+    /// Running proofs finish, or are handed back after the drain timeout. The log is closed last.
     ///
-    /// Returns why it stopped when nobody asked it to.
+    /// Returns the reason if the node stopped without being asked.
     pub async fn run_until(mut self, asked: impl Future<Output = ()>) -> Option<String> {
         let mut unasked = None;
         tokio::select! {
             () = asked => {}
             () = ended(self.gateway.as_mut()) => {
-                tracing::error!("the gateway ended by itself; stopping the node");
+                tracing::error!("the gateway stopped unexpectedly; stopping the node");
                 self.gateway = None;
-                unasked = Some("the gateway ended by itself".to_owned());
+                unasked = Some("the gateway stopped unexpectedly".to_owned());
             }
             reason = halted(self.member.as_ref()) => {
-                tracing::error!(reason, "the coordinator ended by itself; stopping the node");
-                unasked = Some(format!("the coordinator ended by itself: {reason}"));
+                tracing::error!(reason, "the coordinator stopped unexpectedly; stopping the node");
+                unasked = Some(format!("the coordinator stopped unexpectedly: {reason}"));
             }
         }
-        tracing::info!("stopping: finishing what runs, or handing it back");
+        tracing::info!("stopping: running tasks are finished or handed back");
         if let Some(member) = &self.member {
             member.quiesce().await;
         }
@@ -272,13 +272,13 @@ impl Node {
         if let Some(gateway) = self.gateway
             && let Err(error) = gateway.await
         {
-            tracing::error!(%error, "the gateway did not end well");
+            tracing::error!(%error, "the gateway did not shut down cleanly");
         }
         self.stop.cancel();
         if let Some(metrics) = self.metrics
             && let Err(error) = metrics.await
         {
-            tracing::error!(%error, "the listener of metrics did not end well");
+            tracing::error!(%error, "the metrics listener did not shut down cleanly");
         }
         if let Some(member) = self.member {
             member.stop().await;
@@ -302,7 +302,7 @@ async fn halted(member: Option<&Member>) -> String {
     }
 }
 
-/// How this process speaks to the others of its cluster. A node on its own needs no certificate.
+/// The transport to the cluster's other processes. A single node needs no certificate.
 fn transport(config: &Config) -> Result<Transport, StartError> {
     let alone = config.is(NodeRole::Coordinator)
         && config.cluster.founding == Founding::Alone
@@ -319,7 +319,7 @@ fn transport(config: &Config) -> Result<Transport, StartError> {
     Ok(Transport::Tls(Arc::new(identity)))
 }
 
-/// The gateway's verbs, beside a coordinator or on their own.
+/// The gateway's relay, with or without a coordinator in the same process.
 fn relay(
     config: &Config,
     local: Option<Local>,
@@ -337,7 +337,7 @@ fn relay(
     })
 }
 
-/// Serves the API until it is told to stop.
+/// Serves the API until `stop` is cancelled.
 fn serve(
     config: &Config,
     listener: TcpListener,

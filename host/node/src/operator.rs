@@ -1,7 +1,7 @@
-//! What an operator asks of a cluster: who belongs to it, and changes of that.
+//! The client behind the `aureole cluster` commands: status, membership changes and upkeep.
 //!
-//! Of several coordinators the first is asked that answers: one that stands still accepts connections, and says
-//! nothing.
+//! Given several coordinators, it uses the first that answers. Connecting is not enough: a hung
+//! coordinator accepts connections but never replies.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -21,16 +21,17 @@ use tonic::{Response, Status};
 use crate::config::{Config, ConfigError};
 use crate::tls::{Identity, IdentityError, Role, Transport, TransportError, explain};
 
-/// How long a coordinator may take to say that it is there: a handshake takes a second where provers have every core.
-const PRESENCE_PATIENCE: Duration = Duration::from_secs(4);
+/// Timeout for the first answer of a coordinator. A handshake takes a second while provers use
+/// every core.
+const PING_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// How long a status may take: the leader is asked for two seconds, then each member for two.
-const STATUS_PATIENCE: Duration = Duration::from_secs(10);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a change or a collection may take: a new member catches up within three minutes.
-const CHANGE_PATIENCE: Duration = Duration::from_secs(300);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Asks one coordinator, which passes on what only the leader can do.
+/// A client of one coordinator, which forwards to the leader where needed.
 #[derive(Clone, Debug)]
 pub struct Operator {
     address: String,
@@ -38,14 +39,14 @@ pub struct Operator {
     upkeep: UpkeepClient<Channel>,
 }
 
-/// How a cluster stands.
+/// The status of a cluster.
 #[derive(Clone, Debug, Serialize)]
-pub struct Standing {
+pub struct ClusterReport {
     /// Name of the cluster.
     pub cluster: String,
     /// The member that answered.
     pub member: u64,
-    /// Who leads, as far as it knows.
+    /// The leader, as far as that member knows.
     pub leader: Option<u64>,
     /// The term.
     pub term: u64,
@@ -56,56 +57,56 @@ pub struct Standing {
     /// Index of the last entry in its snapshot.
     pub snapshot: Option<u64>,
     /// Every member.
-    pub members: Vec<Standpoint>,
-    /// Digest of the facts after the entry `applied`, in hexadecimal: equal on members that applied
-    /// the same.
+    pub members: Vec<MemberReport>,
+    /// Digest of the ledger's state after the entry `applied`, in hexadecimal. It is equal on
+    /// members that applied the same entries.
     pub state_digest: Option<String>,
-    /// The cluster's level: what every member's build knows.
+    /// The cluster's level: the highest that every member's build supports.
     pub level: u32,
 }
 
 /// One member.
 #[derive(Clone, Debug, Serialize)]
-pub struct Standpoint {
+pub struct MemberReport {
     /// Its id.
     pub id: u64,
     /// Its internal address.
     pub address: String,
     /// Whether it votes.
     pub voter: bool,
-    /// Whether it will vote when the change of the voters is finished that is about it, if there is one.
+    /// Whether it will vote after the membership change in progress, if that change concerns it.
     pub will_vote: Option<bool>,
-    /// Whether it leads.
+    /// Whether it is the leader.
     pub leader: bool,
     /// How many of the leader's entries it lacks, if the leader answered.
     pub lag: Option<u64>,
-    /// How many blobs its disk lacks that something refers to, if it has looked and answered. While it
-    /// is not 0, no other coordinator should be taken away.
+    /// How many referenced blobs its disk lacks, if it has checked and answered. Until this is 0,
+    /// no other coordinator should be stopped or removed.
     pub missing_blobs: Option<u64>,
     /// The level of its build, if it answered.
     pub level: Option<u32>,
 }
 
-/// What a collection removed, or would remove.
+/// What a garbage collection removed, or would remove.
 #[derive(Clone, Debug, Serialize)]
 pub struct Collection {
-    /// Whether nothing was removed yet.
+    /// Whether this was a dry run, which removes nothing.
     pub dry_run: bool,
     /// Every member that was asked.
     pub members: Vec<MemberCollection>,
 }
 
-/// The archive at a coordinator's hand.
+/// The status of a coordinator's configured archive.
 #[derive(Clone, Debug, Serialize)]
-pub struct ArchiveStanding {
-    /// Which it is; `None` where the coordinator has none.
+pub struct ArchiveReport {
+    /// The archive's id; `None` if the coordinator has no archive.
     pub archive: Option<String>,
-    /// Why it is not the one that history is in, or was not before it was accepted.
+    /// Why it is not the cluster's archive, or was not before it was accepted.
     pub trouble: Option<String>,
     /// Whether it was accepted just now.
     pub accepted: bool,
-    /// While there is trouble: how many blobs of history the coordinator removes once the archive is
-    /// accepted.
+    /// If `trouble` is set: how many blobs of archived tasks the coordinator removes once this
+    /// archive is accepted.
     pub lost_blobs: u64,
     /// Their bytes.
     pub lost_bytes: u64,
@@ -122,19 +123,19 @@ pub struct MemberCollection {
     pub bytes: u64,
     /// Blobs that stay because something refers to them.
     pub referenced: u64,
-    /// Blobs that stay because they are too young to tell.
+    /// Blobs that stay because they are too new to be judged unused.
     pub young: u64,
     /// The first of the removed blobs: digests in hexadecimal.
     pub blobs: Vec<String>,
-    /// Why it did not collect, or not to the end.
+    /// Why its collection failed or did not finish.
     pub failure: Option<String>,
 }
 
-/// Why a cluster did not do what it was asked.
+/// Why an operator's request failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OperatorError {
-    /// There is no way to the coordinator.
+    /// The address or the TLS settings are invalid.
     #[error(transparent)]
     Transport(#[from] TransportError),
     /// The configuration has no usable address.
@@ -143,7 +144,7 @@ pub enum OperatorError {
     /// The certificate cannot be used.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// None of several answers.
+    /// None of the given coordinators answers.
     #[error("no coordinator answers:\n  {}", .reasons.join("\n  "))]
     Silent {
         /// Each address, and why.
@@ -152,9 +153,9 @@ pub enum OperatorError {
     /// It did not answer, or refused.
     #[error("the coordinator at {address}: {reason}")]
     Refused {
-        /// Who was asked.
+        /// The coordinator's address.
         address: String,
-        /// What it said, or why it was not reached.
+        /// Its answer, or why it was not reached.
         reason: String,
     },
 }
@@ -162,7 +163,7 @@ pub enum OperatorError {
 // === impl Operator ===
 
 impl Operator {
-    /// The way to a coordinator; connects with the first request.
+    /// Creates a client of a coordinator. It connects with the first request.
     ///
     /// # Errors
     /// [`OperatorError::Transport`].
@@ -175,16 +176,16 @@ impl Operator {
         })
     }
 
-    /// The way to the first of some coordinators that answers.
+    /// Returns a client of the first coordinator that answers.
     ///
     /// # Errors
-    /// [`OperatorError::Transport`], [`OperatorError::Refused`] if there is one, [`OperatorError::Silent`] if
-    /// none of several answers.
+    /// [`OperatorError::Transport`]. If no coordinator answers: [`OperatorError::Refused`] for a
+    /// single address, [`OperatorError::Silent`] for several.
     pub async fn reach(addresses: &[&str], transport: &Transport) -> Result<Self, OperatorError> {
         let mut failures = Vec::new();
         for address in addresses {
             let operator = Self::new(address, transport)?;
-            match operator.is_there().await {
+            match operator.ping().await {
                 Ok(()) => return Ok(operator),
                 Err(failure) => failures.push(failure),
             }
@@ -196,18 +197,18 @@ impl Operator {
         })
     }
 
-    /// Waits for the shortest answer that the coordinator can give.
-    async fn is_there(&self) -> Result<(), OperatorError> {
+    /// Checks that the coordinator answers, with the cheapest request.
+    async fn ping(&self) -> Result<(), OperatorError> {
         let request = MembersRequest {
             forwarded: true,
             brief: true,
         };
         let mut members = self.members.clone();
-        let answer = self.within(PRESENCE_PATIENCE, members.status(request));
+        let answer = self.within(PING_TIMEOUT, members.status(request));
         answer.await.map(drop)
     }
 
-    /// Waits for an answer, and not for ever.
+    /// Waits for an answer, with a timeout.
     async fn within<T>(
         &self,
         patience: Duration,
@@ -220,7 +221,7 @@ impl Operator {
         let late = |_| {
             let seconds = patience.as_secs();
             refused(format!(
-                "no answer within {seconds} s: the process or its disk stands still; ask another coordinator"
+                "no answer within {seconds} s: the process or its disk hangs; ask another coordinator"
             ))
         };
         let answer = tokio::time::timeout(patience, answer).await.map_err(late)?;
@@ -228,10 +229,12 @@ impl Operator {
         Ok(answer.into_inner())
     }
 
-    /// The way to the coordinator of a configuration file, with that coordinator's certificate.
+    /// Creates a client of the coordinator in a configuration, using that coordinator's
+    /// certificate.
     ///
     /// # Errors
-    /// [`OperatorError`]: the file is no coordinator's, or its certificate cannot be used.
+    /// [`OperatorError`]: the configuration is not a coordinator's, or its certificate cannot be
+    /// used.
     pub fn beside(config: &Config) -> Result<Self, OperatorError> {
         let address = config.cluster.advertised()?.unwrap_or_default();
         let transport = match config.tls.enabled {
@@ -244,26 +247,26 @@ impl Operator {
         Self::new(&address, &transport)
     }
 
-    /// How the cluster stands: as the leader sees it, or, `local`, as the asked member does.
+    /// The cluster's status as the leader sees it or, with `local`, as the asked member does.
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn status(&self, local: bool) -> Result<Standing, OperatorError> {
-        // A member that is asked by another one answers from what it knows itself.
+    pub async fn status(&self, local: bool) -> Result<ClusterReport, OperatorError> {
+        // A member answers a forwarded request from its own state.
         let request = MembersRequest {
             forwarded: local,
             brief: false,
         };
         let mut members = self.members.clone();
-        let answer = self.within(STATUS_PATIENCE, members.status(request));
+        let answer = self.within(STATUS_TIMEOUT, members.status(request));
         answer.await.map(read)
     }
 
-    /// Adds a member, or tells where one is now.
+    /// Adds a member, or updates the address of an existing one.
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn add(&self, id: u64, address: &str) -> Result<Standing, OperatorError> {
+    pub async fn add(&self, id: u64, address: &str) -> Result<ClusterReport, OperatorError> {
         let address = address.to_owned();
         let request = AddMemberRequest {
             id,
@@ -271,7 +274,7 @@ impl Operator {
             ..AddMemberRequest::default()
         };
         let mut members = self.members.clone();
-        let answer = self.within(CHANGE_PATIENCE, members.add(request));
+        let answer = self.within(CHANGE_TIMEOUT, members.add(request));
         answer.await.map(read)
     }
 
@@ -279,13 +282,13 @@ impl Operator {
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn remove(&self, id: u64) -> Result<Standing, OperatorError> {
+    pub async fn remove(&self, id: u64) -> Result<ClusterReport, OperatorError> {
         let request = RemoveMemberRequest {
             id,
             ..RemoveMemberRequest::default()
         };
         let mut members = self.members.clone();
-        let answer = self.within(CHANGE_PATIENCE, members.remove(request));
+        let answer = self.within(CHANGE_TIMEOUT, members.remove(request));
         answer.await.map(read)
     }
 
@@ -293,41 +296,41 @@ impl Operator {
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn transfer(&self, id: u64) -> Result<Standing, OperatorError> {
+    pub async fn transfer(&self, id: u64) -> Result<ClusterReport, OperatorError> {
         let request = TransferLeaderRequest {
             id,
             ..TransferLeaderRequest::default()
         };
         let mut members = self.members.clone();
-        let answer = self.within(CHANGE_PATIENCE, members.transfer(request));
+        let answer = self.within(CHANGE_TIMEOUT, members.transfer(request));
         answer.await.map(read)
     }
 
-    /// Has every member remove the blobs that nothing refers to, or say what that would be.
+    /// Makes every member remove its unreferenced blobs, or only report them in a dry run.
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
     pub async fn collect(&self, dry_run: bool) -> Result<Collection, OperatorError> {
         let mut upkeep = self.upkeep.clone();
         let answer = upkeep.collect(CollectRequest { dry_run });
-        let reply = self.within(CHANGE_PATIENCE, answer).await?;
+        let reply = self.within(CHANGE_TIMEOUT, answer).await?;
         Ok(Collection {
             dry_run,
             members: reply.members.into_iter().map(collection).collect(),
         })
     }
 
-    /// Looks whether the archive at the member's hand is the one that history is in, and makes it that one,
-    /// whatever the one before had, if `accept` says so.
+    /// Checks whether the member's configured archive is the cluster's. With `accept`, makes it the
+    /// cluster's archive, regardless of what the previous one held.
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn archive(&self, accept: bool) -> Result<ArchiveStanding, OperatorError> {
+    pub async fn archive(&self, accept: bool) -> Result<ArchiveReport, OperatorError> {
         let mut upkeep = self.upkeep.clone();
         let answer = upkeep.archive(ArchiveRequest { accept });
-        let reply = self.within(CHANGE_PATIENCE, answer).await?;
+        let reply = self.within(CHANGE_TIMEOUT, answer).await?;
         let lost = reply.lost.unwrap_or_default();
-        Ok(ArchiveStanding {
+        Ok(ArchiveReport {
             archive: reply.archive,
             trouble: reply.trouble,
             accepted: reply.accepted,
@@ -337,7 +340,8 @@ impl Operator {
     }
 }
 
-/// Why there is no answer: the words for a known cause, else what was said and the cause below it.
+/// Describes a failed call: the explanation of a known TLS error, else the message and its root
+/// cause.
 fn reason(status: &Status) -> String {
     if let Some(known) = explain(status) {
         return known;
@@ -346,15 +350,15 @@ fn reason(status: &Status) -> String {
     while let Some(below) = cause.source() {
         cause = below;
     }
-    let (said, cause) = (status.message(), cause.to_string());
+    let (text, cause) = (status.message(), cause.to_string());
     match status.source() {
-        Some(_) if !said.contains(&cause) => format!("{said}: {cause}"),
-        _ => said.to_owned(),
+        Some(_) if !text.contains(&cause) => format!("{text}: {cause}"),
+        _ => text.to_owned(),
     }
 }
 
-fn read(status: ClusterStatus) -> Standing {
-    let members = status.members.into_iter().map(|member| Standpoint {
+fn read(status: ClusterStatus) -> ClusterReport {
+    let members = status.members.into_iter().map(|member| MemberReport {
         id: member.id,
         address: member.address,
         voter: member.voter,
@@ -364,7 +368,7 @@ fn read(status: ClusterStatus) -> Standing {
         missing_blobs: member.missing_blobs,
         level: member.level,
     });
-    Standing {
+    ClusterReport {
         cluster: status.cluster,
         member: status.member,
         leader: status.leader,
@@ -382,7 +386,7 @@ fn collection(member: MemberCollected) -> MemberCollection {
     let (collected, failure) = match member.outcome {
         Some(Outcome::Collected(collected)) => (collected, None),
         Some(Outcome::Failure(why)) => (Default::default(), Some(why)),
-        None => (Default::default(), Some("it sent no outcome".to_owned())),
+        None => (Default::default(), Some("the member sent no result".to_owned())),
     };
     MemberCollection {
         member: member.member,
@@ -411,14 +415,14 @@ mod tests {
     use crate::tls::Transport;
 
     #[tokio::test]
-    async fn a_coordinator_that_stands_still_is_given_up_and_named_like_one_that_is_down() {
+    async fn a_hung_coordinator_times_out_and_is_named_like_one_that_is_down() {
         let listener = async || {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let address = listener.local_addr().unwrap().to_string();
             (listener, address)
         };
-        // The system accepts for a process that does not.
-        let (_standing, still) = listener().await;
+        // The kernel accepts connections even if the process never does.
+        let (_hung, still) = listener().await;
         let (closed, down) = listener().await;
         drop(closed);
         let reached = Operator::reach(&[&still, &down], &Transport::Plain).await;

@@ -1,27 +1,27 @@
-//! Log lines and spans of the process, as its configuration says.
+//! Sets up logging and tracing from the configuration.
 
 pub use aureole_telemetry::{InstallError, Installed};
 use aureole_telemetry::{LogOptions, TraceOptions};
 
 use crate::config::{Config, LogFormat};
 
-/// Why nothing was set up.
+/// Why logging or tracing could not be set up.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TelemetryError {
     /// The subscriber cannot be made.
     #[error(transparent)]
     Install(#[from] InstallError),
-    /// Without randomness the process has no name of its own for its spans.
+    /// The instance id for spans could not be generated.
     #[error("the operating system gives no randomness")]
     Randomness(#[source] getrandom::Error),
 }
 
-/// Installs the process's subscriber. Called once, by the binary, within its runtime, before a node
-/// starts; what it returns is closed after the node has stopped.
+/// Installs the process's subscriber. The binary calls this once, inside its runtime, before a node
+/// starts. It closes the returned value after the node has stopped.
 ///
 /// # Errors
-/// A filter that does not parse, a receiver that is none, or a second call.
+/// An invalid filter or collector address, or a second call.
 pub fn install(config: &Config) -> Result<Installed, TelemetryError> {
     let log = LogOptions {
         json: config.log.format == LogFormat::Json,
@@ -39,7 +39,7 @@ pub fn install(config: &Config) -> Result<Installed, TelemetryError> {
     Ok(aureole_telemetry::install(&log, traces.as_ref())?)
 }
 
-/// A name that no other process has, also not the one before it on the same machine.
+/// A random instance id, which differs even between restarts on one machine.
 fn instance() -> Result<String, getrandom::Error> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes)?;

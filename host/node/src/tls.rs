@@ -1,9 +1,9 @@
-//! Who may speak to whom between the processes of a cluster: mutually authenticated TLS.
+//! Mutual TLS between the processes of a cluster, and which role may call which service.
 //!
-//! A cluster has one authority, made by `aureole cluster init`. Every process holds a certificate of
-//! it that names the cluster, a [`Role`] and the process. Coordinators answer under one fixed name,
-//! which no other role's certificate bears; what a caller may call follows from its role. A worker or
-//! gateway gets its certificate with a [`Token`].
+//! A cluster has one certificate authority, made by `aureole cluster init`. Every process holds a
+//! certificate from it that names the cluster, a [`Role`] and the process. Coordinators use one
+//! fixed server name, which appears in no other role's certificate. The caller's role decides what
+//! it may call. A worker or gateway can get its certificate with a [`Token`].
 //!
 //! ```text
 //!              Raft, Replicas   Members, Upkeep   Blobs, Workers   Desk   Enrol
@@ -11,7 +11,7 @@
 //! worker                                                 x                 x
 //! gateway                                                           x      x
 //! admin                                x                                   x
-//! nobody yet                                                              x
+//! no certificate                                                           x
 //! ```
 
 mod authority;
@@ -37,6 +37,6 @@ pub(crate) use files::{read, write_private, write_public};
 pub(crate) use request::KeyRequest;
 pub(crate) use transport::{enrolment_endpoint, is_loopback};
 
-/// The name in the certificate of every coordinator, and of nobody else. Members are told apart by
-/// their address and their id; that one is a coordinator of this cluster is what TLS proves.
+/// The server name in every coordinator's certificate, and in no other. TLS proves only that the
+/// peer is a coordinator of this cluster. Members are distinguished by address and id.
 pub(crate) const COORDINATOR_NAME: &str = "coordinator.aureole.internal";

@@ -1,5 +1,5 @@
-//! What operators have the coordinators do to their disks: `aureole cluster gc`, and `aureole cluster archive`
-//! for history, on which depends what goes.
+//! The server side of `aureole cluster gc` and `aureole cluster archive`. They belong together
+//! because the archive decides which blobs are still referenced.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use tonic::{Request, Response, Status};
 
 use crate::history::{AcceptedRoots, Unknown, missing, recognise};
 
-/// How long this member may take to apply what the leader has committed, and how often it is looked.
-const APPLY_PATIENCE: Duration = Duration::from_secs(5);
+/// How long this member may take to apply what the leader has committed, and the polling interval.
+const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 const APPLY_PAUSE: Duration = Duration::from_millis(50);
 
-/// Serves operators.
+/// The `Upkeep` gRPC service for operators.
 #[derive(Debug)]
 pub(crate) struct UpkeepService {
     replicated: Replicated,
@@ -48,8 +48,8 @@ impl UpkeepService {
         })
     }
 
-    /// The mark of the archive at hand, if there is one, and why it is not taken for the cluster's.
-    async fn at_hand(&self) -> Result<(Option<ArchiveMark>, Option<Unknown>), Status> {
+    /// The mark of the configured archive, if any, and why it is not the cluster's archive, if so.
+    async fn configured_archive(&self) -> Result<(Option<ArchiveMark>, Option<Unknown>), Status> {
         let away = |error: &dyn Error| Status::unavailable(causes(error));
         let Some(archive) = &self.archive else {
             return Ok((None, missing(&self.coordinator)));
@@ -62,7 +62,7 @@ impl UpkeepService {
         }
     }
 
-    /// What this member's disk loses when the archive at hand is accepted.
+    /// The blobs that this member would remove if the configured archive were accepted.
     async fn losses(&self) -> Result<v1::CollectReply, Status> {
         let accepted = Collector::new(
             self.replicated.local().clone(),
@@ -82,22 +82,23 @@ impl UpkeepService {
         })
     }
 
-    /// Makes the archive at hand the one that history is in, whoever leads.
+    /// Makes the configured archive the cluster's. Works on a follower too.
     async fn accept(&self, mark: Option<ArchiveMark>, actor: &str) -> Result<(), Status> {
         let act = Act::ArchiveAccepted { mark };
         let permitted = self.coordinator.permits(act.level());
         permitted.map_err(|why| Status::failed_precondition(why.to_string()))?;
         self.coordinator.record(act, actor).await;
         let applied = async {
-            while self.at_hand().await?.1.is_some() {
+            while self.configured_archive().await?.1.is_some() {
                 tokio::time::sleep(APPLY_PAUSE).await;
             }
             Ok(())
         };
-        match tokio::time::timeout(APPLY_PATIENCE, applied).await {
+        match tokio::time::timeout(APPLY_TIMEOUT, applied).await {
             Ok(applied) => applied,
             Err(_) => Err(Status::unavailable(
-                "the cluster did not take it in time: look again before you repeat it",
+                "the cluster did not confirm the change in time: check with \
+                 `aureole cluster archive` before you repeat it",
             )),
         }
     }
@@ -113,7 +114,7 @@ impl upkeep_server::Upkeep for UpkeepService {
         let dry_run = request.into_inner().dry_run;
         let (replicated, collector) = (self.replicated.clone(), self.collector.clone());
         let coordinator = self.coordinator.clone();
-        // A caller that goes away neither ends it half-way nor keeps it from the trail.
+        // Spawned, so that the collection finishes and is recorded even if the caller disconnects.
         let collected = tokio::spawn(async move {
             let members = collect_everywhere(&replicated, &collector, dry_run).await;
             if !dry_run {
@@ -124,7 +125,7 @@ impl upkeep_server::Upkeep for UpkeepService {
         let collected = collected.await;
         let mut members = collected.map_err(|error| Status::internal(error.to_string()))?;
         members.sort_by_key(|member| member.member);
-        let members = members.into_iter().map(told).collect();
+        let members = members.into_iter().map(member_reply).collect();
         Ok(Response::new(v1::CollectedReply { members }))
     }
 
@@ -134,10 +135,10 @@ impl upkeep_server::Upkeep for UpkeepService {
     ) -> Result<Response<v1::ArchiveReply>, Status> {
         let asker = Asker::of(&request);
         let accept = request.into_inner().accept;
-        // A member that is behind may not have heard yet which archive is the cluster's.
+        // A member that is behind may not know yet which archive is the cluster's.
         let caught_up = self.coordinator.caught_up().await;
         caught_up.map_err(|behind| Status::unavailable(causes(&behind)))?;
-        let (mark, unknown) = self.at_hand().await?;
+        let (mark, unknown) = self.configured_archive().await?;
         let lost = match &unknown {
             Some(_) => Some(self.losses().await?),
             None => None,
@@ -155,7 +156,7 @@ impl upkeep_server::Upkeep for UpkeepService {
     }
 }
 
-/// What the trail says of a collection.
+/// The trail's record of a garbage collection.
 fn act(members: &[MemberCollected]) -> Act {
     let (mut blobs, mut bytes, mut failed) = (0, 0, 0);
     for member in members {
@@ -174,7 +175,7 @@ fn act(members: &[MemberCollected]) -> Act {
     }
 }
 
-fn told(member: MemberCollected) -> v1::MemberCollected {
+fn member_reply(member: MemberCollected) -> v1::MemberCollected {
     let outcome = match member.outcome {
         Ok(report) => Outcome::Collected(reply(report)),
         Err(error) => Outcome::Failure(causes(&error)),
@@ -201,7 +202,7 @@ fn reply(report: CollectedReport) -> v1::CollectReply {
     }
 }
 
-/// An error with everything that led to it.
+/// Formats an error with its chain of causes.
 pub(crate) fn causes(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
@@ -215,7 +216,7 @@ pub(crate) fn causes(error: &dyn Error) -> String {
 
 #[cfg(test)]
 mod tests {
-    //! What a member did and why one did not arrive whole; who may judge an archive.
+    //! Collection reports and failures, and which members may judge an archive.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_coordinator::DialNothing;
@@ -226,11 +227,11 @@ mod tests {
 
     use super::upkeep_server::Upkeep as _;
     use super::*;
-    use crate::enrol::tests::Alone;
+    use crate::enrol::tests::SingleCoordinator;
 
     #[tokio::test]
     async fn a_member_that_may_be_behind_judges_no_archive() {
-        let (alone, folder) = (Alone::new().await, tempfile::tempdir().unwrap());
+        let (alone, folder) = (SingleCoordinator::new().await, tempfile::tempdir().unwrap());
         let links = Arc::new(Links::new(Arc::new(DialNothing)));
         let replicated = Replicated::new(Depot::open(folder.path()).unwrap(), links);
         let service = UpkeepService {
@@ -246,7 +247,7 @@ mod tests {
         };
         let told = ask().await.unwrap();
         assert_eq!((told.trouble, told.accepted), (None, false));
-        // From now on nobody tells it what it lacks.
+        // From now on it cannot confirm that it is up to date.
         alone.coordinator.shutdown().await;
         let (code, why) = ask().await.unwrap_err();
         assert_eq!(code, Code::Unavailable, "{why}");
@@ -262,7 +263,7 @@ mod tests {
             referenced: 3,
             young: 2,
         };
-        let member = told(MemberCollected {
+        let member = member_reply(MemberCollected {
             member: 2,
             outcome: Ok(report),
         });
@@ -270,7 +271,7 @@ mod tests {
             unreachable!("a report is no failure: {member:?}");
         };
         assert_eq!((member.member, reply.count, reply.young), (2, 1, 2));
-        let member = told(MemberCollected {
+        let member = member_reply(MemberCollected {
             member: 3,
             outcome: Err(CollectError::Roots("far behind".into())),
         });

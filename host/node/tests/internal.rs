@@ -19,7 +19,7 @@ use tokio::runtime::{Builder, Runtime};
 use tonic::transport::Endpoint;
 use tonic::{Code, Status};
 
-/// Longer than any answer takes, shorter than a test should.
+/// Longer than any answer takes, and short enough for a test.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// A desk that has not answered by now is blocked.
@@ -79,7 +79,7 @@ fn raft_is_answered_while_the_runtime_of_the_process_has_no_thread_left() {
     let before = caller.block_on(desk(internal));
     assert_eq!(before.code(), Code::InvalidArgument, "{before:?}");
 
-    // The only thread waits here until the sender goes.
+    // The only thread blocks here until the sender is dropped.
     let (release, blocked) = mpsc::channel::<()>();
     let (entered, started) = mpsc::channel();
     let at_work = node.spawn(async move {

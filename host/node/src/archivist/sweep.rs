@@ -1,8 +1,8 @@
-//! Retention: what has been in the archive for longer than the policy says is removed, in small
-//! portions. The proofs that only it named are collected with the next round of the depots.
+//! Retention: removes expired tasks from the archive, in small batches. The depots' next garbage
+//! collection removes the proofs that only those tasks referred to.
 //!
-//! What is removed is gone for good, and one clock may be wrong: a leader that started with one that is ahead
-//! takes the cluster's time along. So a task is old when the database's clock says so too.
+//! Removal is final, and one clock may be wrong: a leader whose clock is ahead moves the cluster's
+//! time forward too. So a task expires only if the database's clock agrees.
 
 use std::error::Error;
 use std::time::{Duration, Instant};
@@ -12,21 +12,21 @@ use aureole_store::{Retention, SharedArchive};
 
 use crate::history::History;
 
-/// Rows removed by one statement: some milliseconds, so that nobody waits behind it.
+/// Rows removed by one statement. It takes milliseconds, so it does not block other queries.
 const PORTION: u32 = 1_000;
 
-/// Portions of one sweep: a million rows; what is left then goes with the next.
+/// Most statements in one sweep: a million rows. The next sweep removes the rest.
 const PORTIONS_MAX: u32 = 1_000;
 
-/// How often it is looked, at the most and at the least: a tenth of the shortest time that something
-/// is kept, so that nothing stays much longer.
+/// Bounds of the sweep interval. The interval is a tenth of the shortest retention time, so that no
+/// task stays much longer than configured.
 const EVERY_MIN: Duration = Duration::from_secs(5);
 const EVERY_MAX: Duration = Duration::from_secs(3600);
 
-/// How long others leave a sweep to whoever began it.
+/// How long the lock of a sweep keeps other members from starting one.
 const HOLD: Duration = Duration::from_secs(600);
 
-/// Looks from time to time for what is past its time.
+/// Removes expired tasks periodically.
 #[derive(Debug)]
 pub(super) struct Sweeper {
     history: History,
@@ -45,14 +45,14 @@ impl Sweeper {
         }
     }
 
-    /// Removes what is past its time, if it was not looked lately and no other member is at it.
+    /// Removes expired tasks, if a sweep is due and no other member is running one.
     pub(super) async fn sweep(&mut self, archive: &SharedArchive, now: Millis) {
         let due = |every| self.swept.is_none_or(|swept| swept.elapsed() >= every);
         if !self.every.is_some_and(due) {
             return;
         }
         self.swept = Some(Instant::now());
-        // Two that sweep at once do no harm: without the cache nobody is held up.
+        // Concurrent sweeps are harmless, so sweep without the lock if the cache is unavailable.
         let lock = match self.history.cache() {
             Some(cache) => match cache.lock("retention sweep", HOLD).await {
                 Ok(None) => return,
@@ -67,19 +67,19 @@ impl Sweeper {
                 let error: &dyn Error = &error;
                 tracing::warn!(
                     error,
-                    "history past its time stays: the archive tells no time"
+                    "expired tasks were not removed: cannot read the archive's clock"
                 );
                 0
             }
         };
         if removed > 0 {
-            tracing::info!(tasks = removed, "history past its time was removed");
+            tracing::info!(tasks = removed, "removed expired tasks from the archive");
         }
         if let Some(lock) = lock
             && let Err(error) = lock.release().await
         {
             let error: &dyn Error = &error;
-            tracing::debug!(error, "the lock of a sweep ends by itself");
+            tracing::debug!(error, "cannot release the sweep's lock; it will expire");
         }
     }
 }
@@ -97,7 +97,7 @@ async fn remove(archive: &SharedArchive, retention: &Retention, now: Millis) -> 
                 }
                 Err(error) => {
                     let error: &dyn Error = &error;
-                    tracing::warn!(error, "history past its time stays for now");
+                    tracing::warn!(error, "cannot remove expired tasks; the next sweep tries again");
                     return removed;
                 }
             }
@@ -114,7 +114,7 @@ fn every(retention: &Retention) -> Option<Duration> {
 
 #[cfg(test)]
 mod tests {
-    //! How often it is looked, and by which clock.
+    //! The sweep interval, and which clock decides expiry.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_store::{ArchivePlace, ArchivedTask, TaskId, open_archive};
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn the_shortest_time_says_how_often_it_is_looked() {
+    fn the_shortest_retention_sets_the_sweep_interval() {
         let keep = |seconds| Retention {
             keep: Some(Duration::from_secs(seconds)),
             tenants: [("acme".to_owned(), Duration::from_secs(90 * 86_400))].into(),

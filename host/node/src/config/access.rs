@@ -1,4 +1,4 @@
-//! What a gateway is told about its callers.
+//! A gateway's authentication and rate limit settings.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::{Config, ConfigError};
 use crate::relay::Tokens;
 
-/// Who may use the REST API. Of its keys a gateway is told one, the administrator's first; all others
-/// are made with it and kept by the coordinators.
+/// Access to the API. Only the administrator's first key is configured. All other keys are created
+/// with it and stored by the coordinators.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Access {
@@ -20,24 +20,24 @@ pub struct Access {
     pub bootstrap_key: Option<String>,
     /// File with that hash.
     pub bootstrap_key_file: Option<PathBuf>,
-    /// Tokens of an identity provider that count beside keys: none, unless given.
+    /// An identity provider whose tokens are accepted as well as API keys. Default: none.
     pub tokens: Option<TokenIssuer>,
-    /// Requests a second of one key; 0 is no limit.
+    /// Requests per second for one key; 0 means no limit.
     pub key_rate: u32,
-    /// Requests a second of all keys of a tenant together; 0 is no limit.
+    /// Requests per second for all keys of a tenant together; 0 means no limit.
     pub tenant_rate: u32,
-    /// Requests of a tenant in work at a time, those that wait for a task included; 0 is no limit but
-    /// that of all together.
+    /// Most concurrent requests of one tenant, including those that wait for a task. With 0, only
+    /// the gateway's overall limit applies.
     pub tenant_requests: u32,
 }
 
-/// An identity provider whose tokens count (OpenID Connect).
+/// An OpenID Connect provider whose tokens are accepted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TokenIssuer {
-    /// Its name and address, as its tokens write it.
+    /// The issuer's URL, exactly as in its tokens.
     pub issuer: String,
-    /// For whom its tokens are made: other tokens of it do not count.
+    /// The required audience. Tokens for other audiences are refused.
     pub audience: String,
     /// The claim that names the tenant, or a JSON pointer to it.
     #[serde(default = "tenant_claim")]
@@ -90,20 +90,20 @@ impl Config {
         };
         text.trim()
             .parse()
-            .map_err(|_| wrong("is no hash of a key"))
+            .map_err(|_| wrong("is not the hash of an API key"))
     }
 
-    /// Who knows the bearers of tokens, if any count.
+    /// The token verifier, if an identity provider is configured.
     pub(crate) fn tokens(&self) -> Result<Option<Tokens>, ConfigError> {
-        let Some(told) = &self.access.tokens else {
+        let Some(configured) = &self.access.tokens else {
             return Ok(None);
         };
         let wrong = |reason: String| ConfigError::Service {
             key: "access.tokens",
             reason,
         };
-        let (tenant, role) = (&told.tenant_claim, &told.role_claim);
-        let rules = Rules::new(&told.issuer, &told.audience, tenant, role);
+        let (tenant, role) = (&configured.tenant_claim, &configured.role_claim);
+        let rules = Rules::new(&configured.issuer, &configured.audience, tenant, role);
         let rules = rules.map_err(|error| wrong(error.to_string()))?;
         let issuer = Issuer::new(rules).map_err(|error| wrong(error.to_string()))?;
         Ok(Some(Tokens::new(issuer)))
@@ -112,7 +112,7 @@ impl Config {
 
 #[cfg(test)]
 mod tests {
-    //! One key, by its hash, or no gateway.
+    //! A gateway needs the hash of exactly one bootstrap key.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::path::Path;
@@ -120,39 +120,39 @@ mod tests {
     use super::{Config, ConfigError};
 
     #[test]
-    fn a_gateway_is_told_one_first_key_by_its_hash() {
+    fn a_gateway_needs_the_hash_of_exactly_one_bootstrap_key() {
         let key = aureole_gateway::ApiKey::fresh().unwrap();
         let hash = key.hash().to_string();
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("hash");
         std::fs::write(&file, format!("{hash}\n")).unwrap();
-        let told = |text: Option<&str>, file: Option<&Path>| {
+        let configured = |text: Option<&str>, file: Option<&Path>| {
             let mut config = Config::default();
             config.access.bootstrap_key = text.map(str::to_owned);
             config.access.bootstrap_key_file = file.map(Path::to_owned);
             config.bootstrap_key()
         };
-        assert!(told(Some(&hash), None).unwrap().matches(&key.hash()));
-        assert!(told(None, Some(&file)).unwrap().matches(&key.hash()));
+        assert!(configured(Some(&hash), None).unwrap().matches(&key.hash()));
+        assert!(configured(None, Some(&file)).unwrap().matches(&key.hash()));
         for (text, file, found) in [
             (None, None, "is missing"),
             (Some(&*hash), Some(&*file), "is given twice"),
-            (Some(&**key.text()), None, "is no hash of a key"),
+            (Some(&**key.text()), None, "is not the hash of an API key"),
         ] {
-            let error = told(text, file).unwrap_err();
+            let error = configured(text, file).unwrap_err();
             assert!(error.to_string().contains(found), "{error}");
         }
-        let gone = told(None, Some(Path::new("/nowhere/hash"))).unwrap_err();
+        let gone = configured(None, Some(Path::new("/nowhere/hash"))).unwrap_err();
         assert!(matches!(gone, ConfigError::Read { .. }), "{gone:?}");
     }
     #[test]
     fn an_issuer_that_others_could_imitate_is_refused_by_name() {
-        let told = |issuer: &str| {
+        let configured = |issuer: &str| {
             let text = format!("[access.tokens]\nissuer = \"{issuer}\"\naudience = \"aureole\"");
             toml::from_str::<Config>(&text).unwrap().tokens()
         };
-        assert!(told("https://id.example").unwrap().is_some());
-        let error = told("http://id.example").unwrap_err();
+        assert!(configured("https://id.example").unwrap().is_some());
+        let error = configured("http://id.example").unwrap_err();
         assert!(
             matches!(
                 error,

@@ -1,4 +1,4 @@
-//! What a process is told about its cluster: its roles, the members, the certificates.
+//! Cluster configuration: the roles of the process, the members and TLS.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -9,15 +9,15 @@ use serde::{Deserialize, Serialize};
 use super::ConfigError;
 use crate::tls::is_loopback;
 
-/// Members of a group: an odd number, of which each is a disk more to write to before a command is
-/// committed. Seven survive the loss of three.
+/// Most members of a group. Each one adds a disk that commands are written to. Seven survive the
+/// loss of three.
 const MEMBERS_MAX: usize = 7;
 
 /// What a process does; roles combine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum NodeRole {
-    /// A member of the group that keeps the facts and the bytes.
+    /// A member of the Raft group, which stores the ledger and the blobs.
     Coordinator,
     /// Serves the REST API and relays to the leader.
     Gateway,
@@ -25,37 +25,37 @@ pub enum NodeRole {
     Worker,
 }
 
-/// The cluster and this process's place in it.
+/// Cluster membership and addresses.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cluster {
-    /// This coordinator's id, 1 or more; never that of another, nor of one that was lost with its
-    /// disk and not removed.
+    /// This coordinator's id, 1 or higher. It must differ from every other member's, including a
+    /// member that lost its disk and has not been removed.
     pub id: Option<u64>,
-    /// How the group of a coordinator that has no data yet comes about.
+    /// What this coordinator does when it starts without data.
     pub founding: Founding,
     /// The founding coordinators' addresses by their ids, the same on each.
     pub members: BTreeMap<String, String>,
-    /// Where the other processes reach this coordinator, `host:port`. What `members` says of `id`,
-    /// unless given.
+    /// Where the other processes reach this coordinator, `host:port`. Default: the entry for `id`
+    /// in `members`.
     pub advertise: Option<String>,
-    /// Where this coordinator listens for them. The advertised address, unless given.
+    /// Where this coordinator listens for them. Default: the advertised address.
     pub listen: Option<SocketAddr>,
-    /// Coordinators to ask for the leader, for a process that is none: one that answers is enough.
+    /// Coordinators that a gateway or worker asks for the leader. One reachable address is enough.
     pub coordinators: Vec<String>,
-    /// The file of 32 secret bytes that the coordinators share. `secret` below the data directory,
-    /// unless given.
+    /// The file of 32 secret bytes that the coordinators share. Default: `secret` below the data
+    /// directory.
     pub secret_file: Option<PathBuf>,
 }
 
-/// How the group of a new coordinator comes about.
+/// How a new coordinator gets into a group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Founding {
-    /// It is a group of one.
+    /// It forms a group of one.
     #[default]
     Alone,
-    /// It founds the group together with the other `members`.
+    /// It forms a group with the other `members`.
     Founders,
     /// It waits to be added by `aureole cluster add`.
     Join,
@@ -65,14 +65,13 @@ pub enum Founding {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tls {
-    /// Whether the processes of the cluster authenticate each other. Off is for addresses on the
-    /// loopback interface only.
+    /// Whether the processes of the cluster authenticate each other. It can be turned off only if
+    /// every address is on the loopback interface.
     pub enabled: bool,
-    /// The folder of this process's certificate and key. `tls` below the data directory, unless
-    /// given.
+    /// The folder of this process's certificate and key. Default: `tls` below the data directory.
     pub dir: Option<PathBuf>,
     /// Whether this coordinator signs certificates for join tokens. It then needs the authority's
-    /// key, `ca.key`, in that folder: whoever has that key can be anybody in the cluster.
+    /// key, `ca.key`, in that folder. That key can impersonate any process of the cluster.
     pub enrol: bool,
 }
 
@@ -99,7 +98,7 @@ impl Cluster {
     /// The founding members by id.
     ///
     /// # Errors
-    /// [`ConfigError::Cluster`]: an id that is none.
+    /// [`ConfigError::Cluster`] for an invalid id.
     pub(crate) fn members(&self) -> Result<BTreeMap<u64, String>, ConfigError> {
         let read = |(id, address): (&String, &String)| match id.parse() {
             Ok(id) if id > 0 => Ok((id, address.clone())),
@@ -112,7 +111,7 @@ impl Cluster {
         self.members.iter().map(read).collect()
     }
 
-    /// Where others reach this coordinator; nowhere when it is alone and was given no address.
+    /// Where others reach this coordinator. `None` for a single coordinator without an address.
     ///
     /// # Errors
     /// [`ConfigError::Cluster`], as [`Cluster::members`].
@@ -124,10 +123,11 @@ impl Cluster {
         Ok(self.id.and_then(|id| members.get(&id).cloned()))
     }
 
-    /// Where this coordinator listens for others; nowhere when it is alone and was given no address.
+    /// Where this coordinator listens for others. `None` for a single coordinator without an
+    /// address.
     ///
     /// # Errors
-    /// [`ConfigError::Cluster`]: the advertised address is a name, so where to listen is not known.
+    /// [`ConfigError::Cluster`] if the advertised address is a host name and `listen` is not set.
     pub(crate) fn listens(&self) -> Result<Option<SocketAddr>, ConfigError> {
         if self.listen.is_some() {
             return Ok(self.listen);
@@ -139,7 +139,7 @@ impl Cluster {
             refused(
                 "cluster.advertise",
                 &address,
-                "a name and no address: set cluster.listen, such as \"0.0.0.0:7400\"",
+                "which is a host name, not an IP address: set cluster.listen, such as \"0.0.0.0:7400\"",
             )
         })
     }
@@ -150,7 +150,8 @@ impl Cluster {
         roles: &BTreeSet<NodeRole>,
         tls: &Tls,
     ) -> Result<(), ConfigError> {
-        // First: what follows takes an address without a port for a name.
+        // Addresses first: the later checks would mistake an address without a port for a host
+        // name.
         self.validate_addresses(tls)?;
         if roles.contains(&NodeRole::Coordinator) {
             self.validate_coordinator()?;
@@ -158,7 +159,7 @@ impl Cluster {
             return Err(refused(
                 "cluster.coordinators",
                 "empty",
-                "but a process that is no coordinator must know one: coordinators = [\"host:port\"]",
+                "but a gateway or worker needs a coordinator's address: coordinators = [\"host:port\"]",
             ));
         }
         let coordinates = roles.contains(&NodeRole::Coordinator);
@@ -173,7 +174,7 @@ impl Cluster {
             return Err(refused(
                 "roles",
                 "gateway and worker",
-                "but a certificate is for one of them: run two processes, or add the coordinator",
+                "but a certificate has only one role: run two processes, or add the coordinator role",
             ));
         }
         Ok(())
@@ -196,13 +197,13 @@ impl Cluster {
         let listened = listen.iter().map(|address| ("cluster.listen", address));
         for (key, address) in named.chain(advertised).chain(asked).chain(listened) {
             match is_loopback(address) {
-                None => return Err(refused(key, address, "but an address is HOST:PORT")),
+                None => return Err(refused(key, address, "but an address must be HOST:PORT")),
                 Some(false) if !tls.enabled => {
                     return Err(refused(
                         key,
                         address,
-                        "which is not on the loopback interface, and tls.enabled is false: plain \
-                         connections never leave the machine",
+                        "which is not on the loopback interface, and tls.enabled is false: \
+                         connections to other machines need TLS",
                     ));
                 }
                 Some(_) => {}
@@ -229,7 +230,7 @@ impl Cluster {
                 "cluster.id",
                 self.id
                     .map_or_else(|| "absent".to_owned(), |id| id.to_string()),
-                "but a coordinator of a group has an id of its own, from 1",
+                "but a coordinator in a group needs a unique id, 1 or higher",
             ));
         };
         if self.founding == Founding::Founders && !members.contains_key(&id) {
@@ -244,7 +245,7 @@ impl Cluster {
             return Err(refused(
                 "cluster.advertise",
                 "absent",
-                "but a coordinator of a group has an address under which the others reach it",
+                "but a coordinator in a group needs an address where the others can reach it",
             ));
         }
         self.listens().map(drop)
@@ -271,7 +272,7 @@ fn refused(key: &'static str, value: impl Into<String>, reason: &str) -> ConfigE
 
 #[cfg(test)]
 mod tests {
-    //! Every mistake in a cluster's configuration names its key, its value and the way out.
+    //! Every error in the cluster configuration names its key, its value and the fix.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::super::Config;
@@ -321,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn one_who_joins_needs_an_address_and_a_place_to_listen() {
+    fn a_joining_member_needs_advertise_and_listen_addresses() {
         let joins = "[cluster]\nid = 4\nfounding = \"join\"\n";
         assert!(refusal(joins).contains("cluster.advertise is absent"));
         let named = refusal(&format!("{joins}advertise = \"four.example:7400\"\n"));

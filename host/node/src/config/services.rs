@@ -1,5 +1,4 @@
-//! What a process is told about the services beside it: where history is kept and for how long, and
-//! the cache that gateways share.
+//! Configuration of external services: the archive with its retention, and the shared cache.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,35 +12,35 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::{Config, ConfigError, Founding};
 
-/// Finished tasks that an outage of the archive may leave in the ledger: at about a KiB each, memory
-/// and snapshots grow by a hundred MiB.
+/// Most finished tasks that the ledger may hold during an archive outage. At about 1 KiB each, they
+/// add 100 MiB to memory and snapshots.
 const BUFFER_TASKS_MAX: u64 = 100_000;
 
-/// How a task may have ended.
+/// The final states of a task.
 const ENDED: [&str; 3] = ["done", "failed", "cancelled"];
 
-/// History: finished tasks, after the ledger has forgotten them.
+/// The archive, which stores finished tasks after they leave the ledger.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Archive {
-    /// The PostgreSQL database of a cluster, `postgres://USER@HOST:PORT/DATABASE`, the same on every
-    /// coordinator. Without, a group of one has a SQLite file below the data directory, and a larger
-    /// group only what its ledger holds.
+    /// The cluster's PostgreSQL database, `postgres://USER@HOST:PORT/DATABASE`, the same on every
+    /// coordinator. If unset, a single coordinator uses a SQLite file below the data directory, and
+    /// a larger group has no archive.
     pub url: Option<ServiceUrl>,
-    /// The file that holds the database's password and nothing else. Without, it is in `url` or in
-    /// the environment's PGPASSWORD.
+    /// A file that holds only the database's password. If unset, the password comes from `url` or
+    /// from PGPASSWORD.
     pub password_file: Option<PathBuf>,
-    /// How long tasks are kept after their end, such as "90d". For ever, unless given.
+    /// How long finished tasks are kept, such as "90d". Default: forever.
     pub keep: Option<Span>,
-    /// The same for those that ended in a state: done, failed, cancelled.
+    /// Overrides `keep` by final state: done, failed, cancelled.
     pub keep_states: BTreeMap<String, Span>,
-    /// The same for those of a tenant, which counts before the others.
+    /// Overrides `keep` and `keep_states` by tenant.
     pub keep_tenants: BTreeMap<String, Span>,
-    /// Finished tasks that stay in the ledger for an hour, where reads are cheapest; more go to the
-    /// archive at once.
+    /// Most finished tasks that stay in the ledger, where reads are cheapest, for up to an hour
+    /// each. Beyond this number, the oldest move to the archive at once.
     pub ledger_tasks: u64,
-    /// Finished tasks that the ledger holds while the archive does not answer; then submissions are
-    /// refused. In a larger group without an archive, the history that is kept.
+    /// Most finished tasks that the ledger holds while the archive is down; at this limit
+    /// submissions are refused. A group without an archive keeps this many finished tasks.
     pub buffer_tasks: u64,
 }
 
@@ -49,12 +48,12 @@ pub struct Archive {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cache {
-    /// The Redis server, `redis://HOST:PORT` or `rediss://HOST:PORT`. Without, each process has what
-    /// it has in memory.
+    /// The Redis server, `redis://HOST:PORT` or `rediss://HOST:PORT`. If unset, each process uses
+    /// its own memory.
     pub url: Option<ServiceUrl>,
     /// The file that holds the server's password and nothing else.
     pub password_file: Option<PathBuf>,
-    /// What all keys begin with; clusters that share a server have different ones.
+    /// Prefix of all Redis keys. Clusters that share a server need different prefixes.
     pub prefix: String,
 }
 
@@ -87,7 +86,7 @@ impl Archive {
     /// Checks the values against each other.
     pub(super) fn validate(&self) -> Result<(), ConfigError> {
         if let Some(url) = &self.url {
-            url.is_one_of("archive.url", &["postgres", "postgresql"])?;
+            url.check_scheme("archive.url", &["postgres", "postgresql"])?;
         }
         if self.url.is_none()
             && let Some(file) = &self.password_file
@@ -108,7 +107,7 @@ impl Archive {
         {
             return Err(ConfigError::Service {
                 key: "archive.keep_states",
-                reason: format!("`{state}` is no way to end: done, failed, cancelled"),
+                reason: format!("`{state}` is not a final state: use done, failed or cancelled"),
             });
         }
         for tenant in self.keep_tenants.keys() {
@@ -150,7 +149,7 @@ impl Cache {
     /// Checks the values against each other.
     pub(super) fn validate(&self) -> Result<(), ConfigError> {
         if let Some(url) = &self.url {
-            url.is_one_of("cache.url", &["redis", "rediss"])?;
+            url.check_scheme("cache.url", &["redis", "rediss"])?;
         }
         if self.url.is_none()
             && let Some(file) = &self.password_file
@@ -181,11 +180,10 @@ impl Cache {
 // === impl Config ===
 
 impl Config {
-    /// Where this process's history is kept; nowhere but in the ledger when it belongs to a larger
-    /// group without a database.
+    /// Where this process's archive is. `None` for a member of a larger group without a database.
     ///
     /// # Errors
-    /// [`ConfigError::Read`]: the file of the password.
+    /// [`ConfigError::Read`] if the password file cannot be read.
     pub(crate) fn archive_place(&self) -> Result<Option<ArchivePlace>, ConfigError> {
         let Some(url) = &self.archive.url else {
             let alone = self.cluster.founding == Founding::Alone;
@@ -202,14 +200,14 @@ impl Config {
 // === impl ServiceUrl ===
 
 impl ServiceUrl {
-    fn is_one_of(&self, key: &'static str, schemes: &[&str]) -> Result<(), ConfigError> {
+    fn check_scheme(&self, key: &'static str, schemes: &[&str]) -> Result<(), ConfigError> {
         let scheme = self.0.split_once("://").map(|(scheme, _)| scheme);
         match scheme.is_some_and(|scheme| schemes.contains(&scheme)) {
             true => Ok(()),
             false => Err(ConfigError::Service {
                 key,
                 // The rest may hold a password.
-                reason: format!("it must begin with {}://", schemes.join(":// or ")),
+                reason: format!("the URL must begin with {}://", schemes.join(":// or ")),
             }),
         }
     }
@@ -245,7 +243,7 @@ impl FromStr for Span {
     fn from_str(text: &str) -> Result<Self, String> {
         match humantime::parse_duration(text) {
             Ok(span) if !span.is_zero() => Ok(Self(span)),
-            _ => Err(format!("`{text}` is no length of time such as \"90d\"")),
+            _ => Err(format!("`{text}` is not a positive duration, such as \"90d\"")),
         }
     }
 }
@@ -264,13 +262,13 @@ fn password(file: Option<&Path>) -> Result<Option<String>, ConfigError> {
 fn alone(key: &'static str, file: &Path, with: &str) -> ConfigError {
     ConfigError::Service {
         key,
-        reason: format!("it is {}, but there is no {with}", file.display()),
+        reason: format!("it is set to {}, but {with} is not set", file.display()),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    //! Every mistake names its key and the way out, and no password is shown.
+    //! Every error names its key and the fix, and shows no password.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::*;
@@ -306,9 +304,9 @@ mod tests {
             ("[archive]\nbuffer_tasks = 100001\n", "archive.buffer_tasks"),
             (
                 "[archive]\nkeep = \"soon\"\n",
-                "`soon` is no length of time",
+                "`soon` is not a positive duration",
             ),
-            ("[archive]\nkeep = \"0s\"\n", "`0s` is no length of time"),
+            ("[archive]\nkeep = \"0s\"\n", "`0s` is not a positive duration"),
             (
                 "[archive]\nkeep_states = { queued = \"1d\" }\n",
                 "archive.keep_states",

@@ -1,4 +1,4 @@
-//! What a process is told about telling: log lines, figures, spans.
+//! Configuration of logging, metrics and traces.
 
 use std::net::SocketAddr;
 
@@ -6,25 +6,23 @@ use serde::{Deserialize, Serialize};
 
 use super::ConfigError;
 
-/// Figures for a collector, in Prometheus's text format.
+/// Metrics, in Prometheus's text format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Metrics {
-    /// Address and port where `GET /metrics`, `/health/live` and `/health/ready` are answered to whoever
-    /// reaches it: it asks for no key, and tells tenants and what they use. Port 0 takes a free one.
-    /// Nowhere, unless given.
+    /// Address and port that serve `GET /metrics`, `/health/live` and `/health/ready`. They need no
+    /// API key and show tenants and their usage. Port 0 takes a free one. Default: off.
     pub listen: Option<SocketAddr>,
 }
 
-/// Spans for a receiver, over OTLP and gRPC.
+/// Trace export over OTLP/gRPC.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Traces {
-    /// The receiver, `http://HOST:PORT`: a collector beside the process or in its network. Nowhere,
-    /// unless given.
+    /// The collector, `http://HOST:PORT`, on the same machine or network. Default: off.
     pub endpoint: Option<String>,
-    /// Which share of the traces that begin here is told, in thousandths. A trace that a caller began
-    /// is told if the caller tells it.
+    /// Sampling rate for traces that start here, in thousandths. A trace that a caller started
+    /// follows the caller's sampling decision.
     pub per_mille: u32,
 }
 
@@ -32,7 +30,7 @@ pub struct Traces {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Log {
-    /// For people or for machines.
+    /// Human-readable or JSON.
     pub format: LogFormat,
     /// A filter such as `info` or `warn,aureole_worker=debug`.
     pub filter: String,
@@ -71,14 +69,14 @@ impl Default for Traces {
 }
 
 impl Traces {
-    /// Checks that the receiver's address is one.
+    /// Checks that the endpoint is an `http` URL with a host.
     pub(super) fn validate(&self) -> Result<(), ConfigError> {
         let Some(endpoint) = &self.endpoint else {
             return Ok(());
         };
         let reason = match url::Url::parse(endpoint) {
             Ok(url) if url.scheme() != "http" => format!("{} is not http", url.scheme()),
-            Ok(url) if url.host().is_none() => "it names no host".to_owned(),
+            Ok(url) if url.host().is_none() => "the URL has no host".to_owned(),
             Ok(_) => return Ok(()),
             Err(error) => error.to_string(),
         };
@@ -89,7 +87,7 @@ impl Traces {
 
 #[cfg(test)]
 mod tests {
-    //! A receiver is an address that spans can be sent to.
+    //! Validation of the collector's address.
 
     use super::Traces;
 

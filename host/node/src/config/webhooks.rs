@@ -7,26 +7,25 @@ use aureole_webhooks::{Rules, Schedule, limits};
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
-/// Events to receivers outside. All coordinators of a cluster must say the same: whoever leads sends.
+/// Webhook delivery. The leader sends the events, so all coordinators need the same settings.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Webhooks {
-    /// Whether any are sent.
+    /// Whether events are sent.
     pub enabled: bool,
-    /// Networks that are not of the public internet and may be reached all the same, such as
-    /// `10.0.0.0/8`.
+    /// Non-public networks that webhooks may reach, such as `10.0.0.0/8`.
     pub allow: Vec<IpNet>,
-    /// Whether those, and only those, may be reached without TLS.
+    /// Whether plain HTTP is allowed to the networks in `allow`. Other addresses always need TLS.
     pub allow_http: bool,
-    /// Ports that may be connected to.
+    /// Ports that webhooks may connect to.
     pub ports: Vec<u16>,
-    /// PEM file of authorities that are trusted beside the world's.
+    /// PEM file of certificate authorities to trust in addition to the public ones.
     pub authorities: Option<PathBuf>,
-    /// The first wait after a failed attempt, in milliseconds; each is four times the one before.
+    /// Delay before the first retry, in milliseconds. Each further delay is four times as long.
     pub wait_first_ms: u64,
-    /// The longest wait, in milliseconds.
+    /// Longest delay between retries, in milliseconds.
     pub wait_max_ms: u64,
-    /// How long an event is tried before it is given up, in milliseconds.
+    /// How long delivery of an event is retried, in milliseconds.
     pub give_up_ms: u64,
 }
 
@@ -48,7 +47,7 @@ impl Default for Webhooks {
 }
 
 impl Webhooks {
-    /// What may be reached.
+    /// Which addresses and ports webhooks may reach.
     pub(crate) fn rules(&self) -> Rules {
         Rules {
             allow: self.allow.clone(),
@@ -57,7 +56,7 @@ impl Webhooks {
         }
     }
 
-    /// When an event is tried again.
+    /// The retry schedule.
     pub(crate) const fn schedule(&self) -> Schedule {
         Schedule {
             first: Duration::from_millis(self.wait_first_ms),
@@ -69,12 +68,12 @@ impl Webhooks {
 
 #[cfg(test)]
 mod tests {
-    //! The file's numbers are those of the room that keeps them.
+    //! The defaults here match those of the webhooks crate.
 
     use super::{Rules, Schedule, Webhooks};
 
     #[test]
-    fn the_defaults_are_the_rooms() {
+    fn the_defaults_match_the_webhooks_crate() {
         let defaults = Webhooks::default();
         assert_eq!(defaults.rules(), Rules::default());
         assert_eq!(defaults.schedule(), Schedule::default());

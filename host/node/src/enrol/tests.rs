@@ -1,4 +1,4 @@
-//! Joining over real TLS, and everybody who is turned away at the door.
+//! Joining over real TLS, and every case that is refused.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::os::unix::fs::PermissionsExt as _;
@@ -21,20 +21,20 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::service::interceptor::InterceptedService;
 use tonic::{Code, Status};
 
-use super::{EnrolError, EnrolService, Signer, enrol, is_to_enrol};
+use super::{EnrolError, EnrolService, Signer, enrol, needs_enrolment};
 use crate::config::{Config, NodeRole};
 use crate::tls::{Authority, Identity, Role, TokenError, Transport, enrolment_endpoint, explain};
 use crate::verifier::ChildVerifier;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
-/// A coordinator alone, and its folder.
-pub(crate) struct Alone {
+/// A single coordinator and its folder.
+pub(crate) struct SingleCoordinator {
     pub(crate) coordinator: Coordinator,
     _folder: TempDir,
 }
 
-impl Alone {
+impl SingleCoordinator {
     pub(crate) async fn new() -> Self {
         let folder = tempfile::tempdir().unwrap();
         let place = |name: &str| folder.path().join(name);
@@ -57,7 +57,7 @@ impl Alone {
         }
     }
 
-    /// Signs for an authority, and tells the trail here.
+    /// A signer for an authority that records in this coordinator's trail.
     fn signs(&self, authority: &Authority) -> Option<Signer> {
         let (certificate, key) = (authority.certificate_pem(), authority.key_pem());
         Some(Signer {
@@ -67,8 +67,8 @@ impl Alone {
     }
 }
 
-/// The port of a coordinator that signs or not.
-async fn door(authority: &Authority, signs: Option<Signer>) -> String {
+/// Starts the Enrol service, with or without a signer, and returns its address.
+async fn start_server(authority: &Authority, signs: Option<Signer>) -> String {
     let identity = authority.issue(Role::Coordinator, "c1").unwrap();
     let transport = Transport::Tls(Arc::new(identity));
     let router = transport
@@ -95,8 +95,8 @@ fn process(folder: &Path, role: NodeRole) -> Config {
 
 #[tokio::test]
 async fn a_worker_and_a_gateway_join_with_a_token_and_keep_their_certificate() {
-    let (authority, alone) = (Authority::new().unwrap(), Alone::new().await);
-    let address = door(&authority, alone.signs(&authority)).await;
+    let (authority, alone) = (Authority::new().unwrap(), SingleCoordinator::new().await);
+    let address = start_server(&authority, alone.signs(&authority)).await;
     let mut signed = Vec::new();
     for (node, role) in [
         (NodeRole::Worker, Role::Worker),
@@ -110,7 +110,7 @@ async fn a_worker_and_a_gateway_join_with_a_token_and_keep_their_certificate() {
         assert_eq!(identity.name().cluster, authority.cluster());
         let key = std::fs::metadata(config.tls_dir().join("node.key")).unwrap();
         assert_eq!(key.permissions().mode() & 0o777, 0o600);
-        // Nobody is asked again: the coordinator may be gone by then, and the token expired.
+        // No second request: the coordinator may be gone by then, and the token expired.
         assert!(!enrol(&config, "127.0.0.1:1", &token).await.unwrap());
         let name = identity.name().to_string();
         let actor = format!("join-token:{}", token.id());
@@ -126,8 +126,8 @@ async fn a_worker_and_a_gateway_join_with_a_token_and_keep_their_certificate() {
 
 #[tokio::test]
 async fn a_certificate_is_given_also_where_no_leader_hears_of_it() {
-    let (authority, alone) = (Authority::new().unwrap(), Alone::new().await);
-    let address = door(&authority, alone.signs(&authority)).await;
+    let (authority, alone) = (Authority::new().unwrap(), SingleCoordinator::new().await);
+    let address = start_server(&authority, alone.signs(&authority)).await;
     alone.coordinator.shutdown().await;
     let folder = tempfile::tempdir().unwrap();
     let worker = process(folder.path(), NodeRole::Worker);
@@ -136,7 +136,7 @@ async fn a_certificate_is_given_also_where_no_leader_hears_of_it() {
 }
 
 #[tokio::test]
-async fn whoever_may_not_join_is_told_why_and_what_to_do() {
+async fn a_refused_join_says_why_and_what_to_do() {
     let (authority, other) = (Authority::new().unwrap(), Authority::new().unwrap());
     let folder = tempfile::tempdir().unwrap();
     let worker = process(folder.path(), NodeRole::Worker);
@@ -158,25 +158,25 @@ async fn whoever_may_not_join_is_told_why_and_what_to_do() {
     let refused = enrol(&worker, "nowhere", &token).await.unwrap_err();
     assert!(matches!(refused, EnrolError::Transport(_)), "{refused:?}");
 
-    let silent = door(&authority, None).await;
+    let silent = start_server(&authority, None).await;
     let refused = enrol(&worker, &silent, &token).await.unwrap_err();
     assert!(
         refused.to_string().contains("tls.enrol = true"),
         "{refused}"
     );
 
-    // Whoever answers with another authority's certificate is not told the token.
-    let alone = Alone::new().await;
-    let foreign = door(&other, alone.signs(&other)).await;
+    // A server with another authority's certificate never receives the token.
+    let alone = SingleCoordinator::new().await;
+    let foreign = start_server(&other, alone.signs(&other)).await;
     let refused = enrol(&worker, &foreign, &token).await.unwrap_err();
     assert!(refused.to_string().contains("another cluster"), "{refused}");
     assert!(!worker.tls_dir().exists(), "somebody was let in");
 }
 
 #[tokio::test]
-async fn a_request_that_is_none_and_a_name_that_is_none_are_refused() {
-    let (authority, alone) = (Authority::new().unwrap(), Alone::new().await);
-    let address = door(&authority, alone.signs(&authority)).await;
+async fn an_invalid_request_and_an_invalid_name_are_refused() {
+    let (authority, alone) = (Authority::new().unwrap(), SingleCoordinator::new().await);
+    let address = start_server(&authority, alone.signs(&authority)).await;
     let token = authority.token(Role::Worker, HOUR).unwrap();
     let channel = enrolment_endpoint(&address, &token).unwrap().connect_lazy();
     let ask = async |name: &str, text: &str| -> Status {
@@ -191,7 +191,7 @@ async fn a_request_that_is_none_and_a_name_that_is_none_are_refused() {
     let refused = ask("w1", token.text()).await;
     assert_eq!(refused.code(), Code::InvalidArgument, "{refused}");
     let refused = ask("../w1", token.text()).await;
-    assert!(refused.message().contains("no name"), "{refused}");
+    assert!(refused.message().contains("not a valid process name"), "{refused}");
     let refused = ask("w1", "no token").await;
     assert_eq!(refused.code(), Code::Unauthenticated, "{refused}");
 }
@@ -199,7 +199,7 @@ async fn a_request_that_is_none_and_a_name_that_is_none_are_refused() {
 #[tokio::test]
 async fn a_peer_that_never_begins_its_handshake_loses_its_connection() {
     let authority = Authority::new().unwrap();
-    let address = door(&authority, None).await;
+    let address = start_server(&authority, None).await;
     let mut silent = TcpStream::connect(address.as_str()).await.unwrap();
     let mut bytes = Vec::new();
     let closed = timeout(Duration::from_secs(60), silent.read_to_end(&mut bytes)).await;
@@ -207,12 +207,13 @@ async fn a_peer_that_never_begins_its_handshake_loses_its_connection() {
 }
 
 #[tokio::test]
-async fn a_peer_has_so_many_streams_and_so_many_mistakes() {
+async fn streams_and_stream_errors_of_a_peer_are_limited() {
     let mut server = Transport::Plain.server().unwrap();
     let address = serve(server.add_service(EnrolService::server(None))).await;
     let mut peer = TcpStream::connect(address.as_str()).await.unwrap();
     let mut frames = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0".to_vec();
-    // A whole request with a field that HTTP/2 forbids, 17 bytes: each is reset, and the last is one too many.
+    // A 17-byte request with a header that HTTP/2 forbids. Each is reset, and the last exceeds the
+    // limit.
     let head = b"\x82\x86\x84\0\x0aconnection\x01x";
     for number in 0..=10_000_u32 {
         frames.extend([0, 0, 17, 1, 5]);
@@ -244,13 +245,13 @@ async fn a_certificate_in_the_folder_is_never_replaced() {
 
 #[tokio::test]
 async fn a_certificate_that_has_expired_is_replaced_by_a_token_of_its_cluster() {
-    let (authority, alone) = (Authority::new().unwrap(), Alone::new().await);
-    let address = door(&authority, alone.signs(&authority)).await;
+    let (authority, alone) = (Authority::new().unwrap(), SingleCoordinator::new().await);
+    let address = start_server(&authority, alone.signs(&authority)).await;
     let folder = tempfile::tempdir().unwrap();
     let config = process(folder.path(), NodeRole::Worker);
     let old = authority.issue_for(Role::Worker, "w1", Duration::ZERO);
     old.unwrap().store(&config.tls_dir()).unwrap();
-    assert!(is_to_enrol(&config).unwrap());
+    assert!(needs_enrolment(&config).unwrap());
 
     let other = Authority::new().unwrap().token(Role::Worker, HOUR).unwrap();
     let refused = enrol(&config, &address, &other).await.unwrap_err();
@@ -261,13 +262,13 @@ async fn a_certificate_that_has_expired_is_replaced_by_a_token_of_its_cluster() 
     let token = authority.token(Role::Worker, HOUR).unwrap();
     assert!(enrol(&config, &address, &token).await.unwrap());
     Identity::load(&config.tls_dir(), Role::Worker).unwrap();
-    assert!(!is_to_enrol(&config).unwrap());
+    assert!(!needs_enrolment(&config).unwrap());
 }
 
 #[tokio::test]
 async fn a_file_where_the_folder_should_be_is_named() {
-    let (authority, alone) = (Authority::new().unwrap(), Alone::new().await);
-    let address = door(&authority, alone.signs(&authority)).await;
+    let (authority, alone) = (Authority::new().unwrap(), SingleCoordinator::new().await);
+    let address = start_server(&authority, alone.signs(&authority)).await;
     let folder = tempfile::tempdir().unwrap();
     let mut config = process(folder.path(), NodeRole::Worker);
     std::fs::write(folder.path().join("file"), b"").unwrap();
@@ -314,7 +315,7 @@ async fn strangers_foreigners_and_other_roles_are_refused_over_tls_where_only_co
     let plain = Transport::Plain.endpoint(&address).unwrap().connect_lazy();
     let refused = call(plain).await;
     assert_ne!(refused.code(), Code::FailedPrecondition, "{refused}");
-    // And one who may comes through to the service.
+    // An allowed role reaches the service.
     let allowed = call(with(&authority, Role::Coordinator)).await;
     assert_eq!(allowed.code(), Code::FailedPrecondition, "{allowed}");
 }

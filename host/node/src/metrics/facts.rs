@@ -1,4 +1,4 @@
-//! What is known at one moment: plain figures, from which a page is written.
+//! A snapshot of the values that the metrics page is rendered from.
 
 use std::collections::BTreeMap;
 
@@ -7,37 +7,37 @@ use aureole_coordinator::{ClusterStatus, DiskUse};
 use aureole_ledger::{Backlog, Millis, TenantId, Usage};
 use aureole_store::Space;
 
-/// Everything that was looked up.
+/// All values of one scrape.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Facts {
     /// When the process started, in seconds since 1970.
     pub(super) started_at: u64,
     pub(super) roles: String,
-    /// When its certificate ends, in seconds since 1970.
+    /// When its certificate expires, in seconds since 1970.
     pub(super) certificate_ends: Option<u64>,
     pub(super) member: Option<MemberFacts>,
     pub(super) worker: Option<WorkerFacts>,
-    /// Each check of the process's health, and whether it holds.
+    /// Each health check, and whether it passes.
     pub(super) checks: Vec<(String, bool)>,
     pub(super) ready: Option<bool>,
 }
 
-/// What a coordinator knows of itself, and of the cluster while it leads.
+/// A coordinator's own values, and the cluster's if it is the leader.
 #[derive(Clone, Debug)]
 pub(super) struct MemberFacts {
     pub(super) standing: ClusterStatus,
-    /// What this machine's clock and the cluster's time differ by.
+    /// The difference between this machine's clock and the cluster's time.
     pub(super) clock_off_ms: Millis,
     pub(super) disk_use: DiskUse,
     pub(super) space: Option<Space>,
     /// Leaves on this member's disk.
     pub(super) leaves: u64,
-    /// What it lacks of the blobs, and what had rotted.
+    /// Counts of missing, fetched and corrupt blobs.
     pub(super) upkeep: Upkeep,
     pub(super) leader: Option<LeaderFacts>,
 }
 
-/// What one member alone tells, so that no figure counts twice.
+/// Cluster-wide values. Only the leader reports them, so that they are not counted twice.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LeaderFacts {
     pub(super) now: Millis,
@@ -46,17 +46,17 @@ pub(super) struct LeaderFacts {
     pub(super) waiting: u64,
     pub(super) running: u64,
     pub(super) leases: u64,
-    /// Without an archive nothing waits for it: the ledger keeps as many finished tasks as it has room
-    /// for, and forgets older ones.
+    /// `None` without an archive: the ledger then keeps as many finished tasks as it has room for,
+    /// and forgets older ones.
     pub(super) archive: Option<ArchiveFacts>,
     /// Accepted proofs in the log.
     pub(super) receipts: u64,
     pub(super) workers: Vec<JoinedWorker>,
-    /// What is used for good: counters must not go back.
+    /// Settled usage only, because counters must never decrease.
     pub(super) tenants: BTreeMap<TenantId, Usage>,
 }
 
-/// What is on its way to the archive.
+/// Finished tasks that wait to be archived.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ArchiveFacts {
     /// Finished tasks that the ledger still has.
@@ -77,7 +77,7 @@ pub(super) struct JoinedWorker {
     pub(super) quarantined: bool,
 }
 
-/// What a worker knows of itself.
+/// A worker's own values.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct WorkerFacts {
     pub(super) joined: bool,
@@ -87,6 +87,6 @@ pub(super) struct WorkerFacts {
     pub(super) key_bytes: u64,
     /// Compiled code on disk.
     pub(super) code_bytes: u64,
-    /// Blobs of the coordinators on disk; a worker beside a coordinator keeps none.
+    /// Blobs cached on disk. A worker in a coordinator's process has no such cache.
     pub(super) blob_bytes: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! Looking: every figure that a page needs, from where it is true. Nobody's work waits for it.
+//! Reads each value of the metrics page from its source, without holding up other work.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,16 +19,16 @@ use super::sheet;
 use crate::history::History;
 use crate::{archivist, health};
 
-/// Files of compiled code that are looked at: a hundred plugins in ten versions each. What is beyond
-/// is not counted.
+/// Most files of compiled code that are measured: a hundred plugins in ten versions each. Further
+/// files are not counted.
 const CODE_FILES_MAX: usize = 1000;
 
-/// Where figures come from; what the process does not have is left out.
+/// The sources of the metrics. Parts that this process does not run are `None`.
 pub(crate) struct Sources {
     meters: Meters,
     started_at: u64,
     roles: String,
-    /// When the process's certificate ends, in seconds since 1970.
+    /// When the process's certificate expires, in seconds since 1970.
     pub(crate) certificate_ends: Option<u64>,
     pub(crate) member: Option<MemberSource>,
     pub(crate) worker: Option<WorkerSource>,
@@ -54,7 +54,7 @@ pub(crate) struct WorkerSource {
 // === impl Sources ===
 
 impl Sources {
-    /// Nothing to look at yet but what is counted.
+    /// Starts with the counters only. The caller adds the other sources.
     pub(crate) fn new(meters: Meters, roles: String) -> Self {
         let started = SystemTime::now().duration_since(UNIX_EPOCH);
         Self {
@@ -72,14 +72,15 @@ impl Sources {
     /// Looks everything up and writes the page.
     ///
     /// # Errors
-    /// [`MeterError`]: a figure is not made as Prometheus wants it, or there are too many.
+    /// [`MeterError`]: a metric is invalid for Prometheus, or there are too many.
     pub(super) async fn page(&self) -> Result<String, MeterError> {
         let facts = self.facts().await;
         self.meters.page(sheet::of(&facts)?)
     }
 
-    /// Whether the process does its part: of a gateway what its own `/health/ready` says, of another that it
-    /// has a leader. A coordinator tells the checks of its disk too, which do not count there either.
+    /// The health of the process. A gateway reports the same as on its API's `/health/ready`. Any
+    /// other process is ready if it has a leader. A coordinator adds its disk checks, which do not
+    /// affect readiness.
     pub(super) async fn health(&self) -> Health {
         if let Some(platform) = &self.platform {
             return platform.health().await;
@@ -103,7 +104,7 @@ impl Sources {
     }
 
     async fn facts(&self) -> Facts {
-        // A worker alone has one check, and a figure for it.
+        // A process that is only a worker has one check, which has its own metric.
         let health = match self.platform.is_some() || self.member.is_some() {
             true => Some(self.health().await),
             false => None,
@@ -139,7 +140,7 @@ impl MemberSource {
         MemberFacts {
             standing: self.coordinator.standing(),
             clock_off_ms: self.coordinator.now().abs_diff(wall_ms()),
-            // Both are told by health too, with the reason.
+            // The health checks report a failure of these two, with the reason.
             disk_use: disk_use.unwrap_or_default(),
             space: self.disk.space().await.ok(),
             leaves: self.coordinator.log().size(),
@@ -174,7 +175,8 @@ impl MemberSource {
                 waiting: state.waiting_count(),
                 running: state.running_count(),
                 leases: leases_of(state),
-                // Also where only this coordinator was not given the archive.
+                // Also reported if the cluster has an archive that this coordinator's configuration
+                // lacks.
                 archive: (archived || state.archive().is_some()).then(|| ArchiveFacts {
                     waiting: state.finished_count(),
                     waiting_max: self.history.buffer_tasks(),
@@ -215,7 +217,7 @@ impl WorkerSource {
     }
 }
 
-/// What this machine's clock shows.
+/// This machine's wall clock.
 fn wall_ms() -> Millis {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     // A clock before 1970 is not set.
@@ -223,7 +225,7 @@ fn wall_ms() -> Millis {
     Millis::try_from(since).unwrap_or(Millis::MAX)
 }
 
-/// Bytes of the files of a folder; one that cannot be read has none.
+/// Total size of the files in a folder, or 0 if the folder cannot be read.
 fn bytes_in(dir: &Path) -> u64 {
     let files = std::fs::read_dir(dir).into_iter().flatten();
     let files = files.take(CODE_FILES_MAX).filter_map(Result::ok);

@@ -1,5 +1,5 @@
-//! The listener of the collector and of whoever starts and stops processes: three paths, few connections,
-//! an answer in time.
+//! The HTTP listener for metrics and health probes: three paths, with limits on connections and
+//! time.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -23,31 +23,33 @@ use tokio_util::task::TaskTracker;
 
 use super::gather::Sources;
 
-/// The figures.
+/// The metrics page.
 const METRICS: &str = "/metrics";
 /// Whether the process answers.
 const LIVE: &str = "/health/live";
-/// Whether it does its part.
+/// Whether the process is ready.
 const READY: &str = "/health/ready";
 
-/// Connections at a time: a pair of collectors, two probes, and an operator who looks. One more is closed.
+/// Most concurrent connections: two collectors, two probes and an operator fit. Further ones are
+/// closed.
 const CONNECTIONS_MAX: usize = 8;
 
-/// How long a head may take: it is a few hundred bytes from nearby.
+/// Timeout for reading the request head, a few hundred bytes from a nearby peer.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a page may take. Collectors give up after 10 s; looking at health takes 2 s while no
-/// leader answers.
+/// Timeout for rendering the page. Collectors give up after 10 s, and the health checks take 2 s
+/// while no leader answers.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// How long a connection may take in all: a head, a page, and two seconds for a peer to read it. One that
-/// does not read would else keep a place for ever, and a probe without a place has the process killed.
+/// Timeout for a whole connection: head, page, and two seconds for the peer to read. Otherwise a
+/// peer that never reads would hold a slot forever, and a probe that finds no slot gets the process
+/// killed.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The pause after `accept` failed: descriptors come back when connections end.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Serves pages until told to stop.
+/// Serves requests until `stop` is cancelled.
 pub(crate) async fn serve(listener: TcpListener, sources: Sources, stop: CancellationToken) {
     let sources = Arc::new(sources);
     let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
@@ -69,7 +71,7 @@ pub(crate) async fn serve(listener: TcpListener, sources: Sources, stop: Cancell
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "no connection for metrics could be accepted");
+                tracing::warn!(%error, "cannot accept a connection on the metrics port");
                 tokio::select! {
                     () = stop.cancelled() => break,
                     () = tokio::time::sleep(PAUSE) => {}
@@ -89,13 +91,13 @@ async fn connection(stream: TcpStream, sources: Arc<Sources>, stop: Cancellation
     let served = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_TIMEOUT)
-        // One request each: whoever comes every 15 s keeps no place in between.
+        // One request per connection, so that a collector holds no slot between scrapes.
         .keep_alive(false)
         .serve_connection(TokioIo::new(stream), service);
     tokio::select! {
         () = stop.cancelled() => {}
         () = tokio::time::sleep(CONNECTION_TIMEOUT) => {}
-        // What goes wrong on a connection is its peer's business.
+        // A connection error affects only that peer.
         served = served => drop(served),
     }
 }
@@ -103,13 +105,13 @@ async fn connection(stream: TcpStream, sources: Arc<Sources>, stop: Cancellation
 async fn answer(request: &Request<Incoming>, sources: &Sources) -> Response<Full<Bytes>> {
     let path = request.uri().path();
     if ![METRICS, LIVE, READY].contains(&path) {
-        let known = format!("the paths are {METRICS}, {LIVE} and {READY}\n");
+        let known = format!("not found: the paths are {METRICS}, {LIVE} and {READY}\n");
         return plain(StatusCode::NOT_FOUND, known);
     }
     if *request.method() != Method::GET {
         return plain(
             StatusCode::METHOD_NOT_ALLOWED,
-            "the method is GET\n".to_owned(),
+            "only GET is allowed\n".to_owned(),
         );
     }
     match path {
@@ -131,13 +133,13 @@ async fn page(sources: &Sources) -> Response<Full<Bytes>> {
         Ok(Ok(page)) => plain(StatusCode::OK, page),
         Ok(Err(error)) => {
             let error: &dyn std::error::Error = &error;
-            tracing::error!(error, "metrics cannot be told");
+            tracing::error!(error, "cannot render the metrics");
             plain(
                 StatusCode::INTERNAL_SERVER_ERROR,
                 "see the log\n".to_owned(),
             )
         }
-        Err(_) => plain(StatusCode::SERVICE_UNAVAILABLE, "not in time\n".to_owned()),
+        Err(_) => plain(StatusCode::SERVICE_UNAVAILABLE, "collecting the metrics timed out\n".to_owned()),
     }
 }
 
@@ -149,7 +151,7 @@ fn document(status: StatusCode, document: &impl Serialize) -> Response<Full<Byte
     match serde_json::to_vec(document) {
         Ok(bytes) => response(status, "application/json", bytes.into()),
         Err(error) => {
-            tracing::error!(%error, "health cannot be written");
+            tracing::error!(%error, "cannot serialize the health report");
             plain(
                 StatusCode::INTERNAL_SERVER_ERROR,
                 "see the log\n".to_owned(),
@@ -168,7 +170,7 @@ fn response(status: StatusCode, form: &'static str, body: Bytes) -> Response<Ful
 
 #[cfg(test)]
 mod tests {
-    //! Places are for those who ask.
+    //! Idle peers hold no connection slot.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_telemetry::Meters;
@@ -178,7 +180,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn collectors_that_were_answered_and_stay_keep_no_probe_out() {
+    async fn idle_collectors_do_not_block_probes() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let stop = CancellationToken::new();
@@ -190,7 +192,7 @@ mod tests {
             let head = b"GET /health/live HTTP/1.1\r\nhost: here\r\n\r\n";
             stream.write_all(head).await.unwrap();
             let mut answer = String::new();
-            // To the end of the connection, which is the server's to make.
+            // Read until the server closes the connection.
             let read = timeout(HEAD_TIMEOUT / 2, stream.read_to_string(&mut answer));
             read.await.unwrap().unwrap();
             assert!(answer.starts_with("HTTP/1.1 200 "), "{answer}");

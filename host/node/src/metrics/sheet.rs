@@ -1,4 +1,4 @@
-//! Facts to families: names, units, labels. Seconds and bytes throughout, as Prometheus wants it.
+//! Turns a snapshot into metric families. Units are seconds and bytes, as is usual for Prometheus.
 
 use aureole_coordinator::blobs::Upkeep;
 use aureole_telemetry::limits::{MEMBERS_MAX, OTHER, TENANTS_MAX, WORKERS_MAX};
@@ -6,9 +6,9 @@ use aureole_telemetry::{Kind::Counter, Kind::Gauge, MeterError, Sheet};
 
 use super::facts::{Facts, LeaderFacts, MemberFacts, WorkerFacts};
 
-type Told = Result<(), MeterError>;
+type SheetResult = Result<(), MeterError>;
 
-/// Writes what is known.
+/// Renders all values of a snapshot.
 pub(super) fn of(facts: &Facts) -> Result<Sheet, MeterError> {
     let mut sheet = Sheet::default();
     process(&mut sheet, facts)?;
@@ -18,7 +18,7 @@ pub(super) fn of(facts: &Facts) -> Result<Sheet, MeterError> {
         disk(&mut sheet, member)?;
         if let Some(leader) = &member.leader {
             queue(&mut sheet, leader)?;
-            keeping(&mut sheet, leader)?;
+            history(&mut sheet, leader)?;
             workers(&mut sheet, leader)?;
             tenants(&mut sheet, leader)?;
         }
@@ -29,13 +29,13 @@ pub(super) fn of(facts: &Facts) -> Result<Sheet, MeterError> {
     Ok(sheet)
 }
 
-fn process(sheet: &mut Sheet, facts: &Facts) -> Told {
+fn process(sheet: &mut Sheet, facts: &Facts) -> SheetResult {
     let version = env!("CARGO_PKG_VERSION").to_owned();
     sheet.family(
         Gauge,
         (
             "aureole_build_info",
-            "The build and what its process does; always 1.",
+            "Version and roles of the process; always 1.",
         ),
         &["version", "roles"],
         [(vec![version, facts.roles.clone()], 1.0)],
@@ -50,38 +50,38 @@ fn process(sheet: &mut Sheet, facts: &Facts) -> Told {
         sheet.figure(
             Gauge,
             "aureole_certificate_expiry_timestamp_seconds",
-            "When the certificate that the process shows to the others ends, in seconds since 1970. A new \
-             one is taken at a start.",
+            "When the process's cluster certificate expires, in seconds since 1970. A new one is loaded \
+             only at a start.",
             figure(ends),
         )?;
     }
     if let Some(ready) = facts.ready {
-        let help = "Whether the process takes work, as /health/ready says.";
-        sheet.figure(Gauge, "aureole_ready", help, truth(ready))?;
+        let help = "Whether the process is ready, as /health/ready reports.";
+        sheet.figure(Gauge, "aureole_ready", help, flag(ready))?;
     }
     let checks = facts.checks.iter();
     sheet.family(
         Gauge,
         (
             "aureole_health_check",
-            "Whether a check of /health/ready holds.",
+            "Whether a check of /health/ready passes.",
         ),
         &["check"],
-        checks.map(|(name, ok)| (vec![name.clone()], truth(*ok))),
+        checks.map(|(name, ok)| (vec![name.clone()], flag(*ok))),
     )
 }
 
-fn raft(sheet: &mut Sheet, member: &MemberFacts) -> Told {
+fn raft(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
     let standing = &member.standing;
     let leads = standing.leader == Some(standing.member);
     let index = |index: Option<u64>| figure(index.unwrap_or(0));
     for (name, help, value) in [
-        ("term", "The term this member is in.", figure(standing.term)),
-        ("is_leader", "Whether this member leads.", truth(leads)),
+        ("term", "This member's current Raft term.", figure(standing.term)),
+        ("is_leader", "Whether this member is the leader.", flag(leads)),
         (
             "has_leader",
-            "Whether this member knows who leads.",
-            truth(standing.leader.is_some()),
+            "Whether this member knows the current leader.",
+            flag(standing.leader.is_some()),
         ),
         (
             "members",
@@ -90,17 +90,17 @@ fn raft(sheet: &mut Sheet, member: &MemberFacts) -> Told {
         ),
         (
             "last_log_index",
-            "The last entry of this member's log.",
+            "Index of the last entry in this member's log.",
             index(standing.last_log),
         ),
         (
             "applied_index",
-            "The last entry that this member applied.",
+            "Index of the last entry that this member applied.",
             index(standing.applied),
         ),
         (
             "snapshot_index",
-            "The last entry in this member's snapshot.",
+            "Index of the last entry in this member's snapshot.",
             index(standing.snapshot),
         ),
         (
@@ -122,31 +122,31 @@ fn raft(sheet: &mut Sheet, member: &MemberFacts) -> Told {
         Gauge,
         (
             "aureole_raft_lag_entries",
-            "Entries of the leader's log that a member lacks, as the leader knows.",
+            "Log entries by which a member is behind, as seen by the leader.",
         ),
         &["member"],
         lags,
     )
 }
 
-fn clock(sheet: &mut Sheet, off_ms: u64) -> Told {
-    let help = "What this machine's clock and the cluster's time differ by.";
+fn clock(sheet: &mut Sheet, off_ms: u64) -> SheetResult {
+    let help = "Absolute difference between this machine's clock and the cluster's time.";
     let name = "aureole_clock_difference_seconds";
     sheet.figure(Gauge, name, help, seconds(off_ms))
 }
 
-fn disk(sheet: &mut Sheet, member: &MemberFacts) -> Told {
+fn disk(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
     if let Some(space) = member.space {
         for (name, help, value) in [
             (
                 "total",
-                "Bytes of the file system that the data stand on.",
+                "Size of the file system that holds the data folder.",
                 space.total,
             ),
-            ("free", "Bytes of it that may still be written.", space.free),
+            ("free", "Free bytes on the file system that holds the data folder.", space.free),
             (
                 "reserve",
-                "Bytes of those that are kept back for the log.",
+                "Bytes of free space that are reserved for the Raft log.",
                 space.reserve,
             ),
         ] {
@@ -168,8 +168,8 @@ fn disk(sheet: &mut Sheet, member: &MemberFacts) -> Told {
     )
 }
 
-fn blobs(sheet: &mut Sheet, upkeep: Upkeep) -> Told {
-    // Before it has looked nobody knows, and 0 would say that it has everything.
+fn blobs(sheet: &mut Sheet, upkeep: Upkeep) -> SheetResult {
+    // Omitted until the first check, because 0 would mean that no blob is missing.
     if let Some(missing) = upkeep.lacks() {
         let help =
             "Blobs and keys of inputs that the ledger refers to and this member's disk lacks.";
@@ -178,12 +178,12 @@ fn blobs(sheet: &mut Sheet, upkeep: Upkeep) -> Told {
     for (name, help, value) in [
         (
             "aureole_blobs_pulled_total",
-            "Blobs that this member lacked and got from another.",
+            "Missing blobs that this member fetched from another member.",
             upkeep.pulled,
         ),
         (
             "aureole_blobs_rotten_total",
-            "Blobs that were found rotten on this member's disk.",
+            "Corrupt blobs found on this member's disk.",
             upkeep.rotten,
         ),
     ] {
@@ -192,7 +192,7 @@ fn blobs(sheet: &mut Sheet, upkeep: Upkeep) -> Told {
     Ok(())
 }
 
-fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
+fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
     let depths = &leader.backlog.depths;
     let labels = |row: &aureole_ledger::Depth| (row.tenant.to_string(), row.priority.level());
     let tasks = top(depths.iter().map(|row| (labels(row), row.tasks)), |a, b| {
@@ -217,7 +217,7 @@ fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
         &["tenant", "priority"],
         ages.into_iter().map(|(labels, ms)| (labels, seconds(ms))),
     )?;
-    // Told at zero too: an autoscaler that lacks the measure takes no machine away.
+    // Reported at zero too: an autoscaler does not scale down while its metric is missing.
     let work = leader.backlog.work_ms.iter();
     let mut work: Vec<_> = work.map(|(tenant, ms)| (tenant.to_string(), *ms)).collect();
     if work.is_empty() {
@@ -227,7 +227,7 @@ fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
         Gauge,
         (
             "aureole_queue_seconds",
-            "Seconds one worker would need for what is queued, by the planner's estimates.",
+            "Estimated seconds that one worker would need for all queued tasks.",
         ),
         &["tenant"],
         top_tenants(work)
@@ -242,7 +242,7 @@ fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
         ),
         (
             "aureole_tasks_running",
-            "Tasks that workers have.",
+            "Tasks that are leased to workers.",
             leader.running,
         ),
         (
@@ -256,29 +256,29 @@ fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
     Ok(())
 }
 
-fn keeping(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
+fn history(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
     if let Some(archive) = leader.archive {
         for (name, help, value) in [
             (
                 "aureole_archive_waiting_tasks",
-                "Finished tasks that the ledger still has.",
+                "Finished tasks in the ledger that are not archived yet.",
                 figure(archive.waiting),
             ),
             (
                 "aureole_archive_waiting_tasks_max",
-                "Finished tasks that the ledger has room for.",
+                "Most finished tasks that the ledger may hold.",
                 figure(archive.waiting_max),
             ),
             (
                 "aureole_archive_lag_seconds",
-                "How long the oldest finished task is overdue in the archive.",
+                "How long the oldest finished task is overdue for archiving.",
                 seconds(archive.lag_ms),
             ),
         ] {
             sheet.figure(Gauge, name, help, value)?;
         }
     }
-    let help = "Accepted proofs in the log of receipts.";
+    let help = "Accepted proofs in the log of proofs.";
     sheet.figure(
         Counter,
         "aureole_receipts_total",
@@ -287,19 +287,19 @@ fn keeping(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
     )
 }
 
-fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
+fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
     let count = |which: fn(&super::facts::JoinedWorker) -> bool| {
         leader.workers.iter().filter(|worker| which(worker)).count() as u64
     };
     for (name, help, value) in [
         (
             "aureole_workers_joined",
-            "Workers that are joined.",
+            "Workers connected to the leader.",
             count(|_| true),
         ),
         (
             "aureole_workers_available",
-            "Joined workers that are given tasks: they neither drain nor are in quarantine.",
+            "Joined workers that can get tasks: neither draining nor in quarantine.",
             count(|worker| worker.available),
         ),
         (
@@ -309,7 +309,7 @@ fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
         ),
         (
             "aureole_workers_quarantined",
-            "Joined workers whose proofs did not verify.",
+            "Joined workers in quarantine for invalid proofs.",
             count(|worker| worker.quarantined),
         ),
     ] {
@@ -327,50 +327,50 @@ fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
     )
 }
 
-/// The tenants that used most; the others have no series, because counters of changing tenants
-/// together would go backwards.
-fn tenants(sheet: &mut Sheet, leader: &LeaderFacts) -> Told {
+/// Usage of the tenants that used the most. The rest get no combined series: its set of tenants
+/// would change, so its counters could decrease.
+fn tenants(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
     let mut tenants: Vec<_> = leader.tenants.iter().collect();
     tenants.sort_by_key(|(id, usage)| (std::cmp::Reverse(usage.core_ms), id.to_string()));
     tenants.truncate(TENANTS_MAX as usize);
-    let mut tell = |name: &str, help: &str, of: fn(&aureole_ledger::Usage) -> f64| {
+    let mut write = |name: &str, help: &str, of: fn(&aureole_ledger::Usage) -> f64| {
         let rows = tenants.iter();
         let rows = rows.map(|(id, usage)| (vec![id.to_string()], of(usage)));
         sheet.family(Counter, (name, help), &["tenant"], rows)
     };
-    tell(
+    write(
         "aureole_tenant_tasks_total",
-        "Tasks that were accepted of a tenant.",
+        "Tasks accepted from a tenant.",
         |usage| figure(usage.tasks),
     )?;
-    tell(
+    write(
         "aureole_tenant_proofs_total",
         "Proofs that were made for a tenant.",
         |usage| figure(usage.proofs),
     )?;
-    tell(
+    write(
         "aureole_tenant_failed_total",
         "Tasks of a tenant that failed.",
         |usage| figure(usage.failed),
     )?;
-    tell(
+    write(
         "aureole_tenant_core_seconds_total",
-        "Seconds of one core that a tenant used for attempts that have ended.",
+        "Core-seconds that a tenant's finished attempts used.",
         |usage| seconds(usage.core_ms),
     )?;
-    tell(
+    write(
         "aureole_tenant_input_bytes_total",
         "Bytes of a tenant's inputs.",
         |usage| figure(usage.input_bytes),
     )
 }
 
-fn worker(sheet: &mut Sheet, worker: &WorkerFacts) -> Told {
+fn worker(sheet: &mut Sheet, worker: &WorkerFacts) -> SheetResult {
     for (name, help, value) in [
         (
             "joined",
-            "Whether this worker has a leader that it takes leases from.",
-            truth(worker.joined),
+            "Whether this worker has joined a leader.",
+            flag(worker.joined),
         ),
         (
             "slots",
@@ -404,7 +404,8 @@ fn worker(sheet: &mut Sheet, worker: &WorkerFacts) -> Told {
     )
 }
 
-/// Rows of the tenants with most, of all priorities together; those of the others become one tenant.
+/// Keeps the rows of the largest tenants, ranked over all priorities, and merges the rest under one
+/// label.
 fn top(
     rows: impl Iterator<Item = ((String, u8), u64)>,
     join: fn(u64, u64) -> u64,
@@ -431,7 +432,7 @@ fn top(
         .collect()
 }
 
-/// The same for figures that have no priority.
+/// Like [`top`], for values without a priority.
 fn top_tenants(rows: Vec<(String, u64)>) -> Vec<(String, u64)> {
     let rows = rows.into_iter().map(|(tenant, value)| ((tenant, 0), value));
     let told = top(rows, |a, b| a.saturating_add(b)).into_iter();
@@ -443,18 +444,18 @@ fn seconds(ms: u64) -> f64 {
     figure(ms) / 1000.0
 }
 
-/// Prometheus knows one type of number; what it loses above 2^53 nobody reads off a graph.
+/// Prometheus has only floats. The precision lost above 2^53 does not show on a graph.
 fn figure(value: u64) -> f64 {
     value as f64
 }
 
-fn truth(holds: bool) -> f64 {
+fn flag(holds: bool) -> f64 {
     if holds { 1.0 } else { 0.0 }
 }
 
 #[cfg(test)]
 mod tests {
-    //! What is told, and what is not.
+    //! Which metrics are reported, and when.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_telemetry::Meters;
@@ -464,13 +465,13 @@ mod tests {
 
     fn page(leader: &LeaderFacts) -> String {
         let mut sheet = Sheet::default();
-        keeping(&mut sheet, leader).unwrap();
+        history(&mut sheet, leader).unwrap();
         workers(&mut sheet, leader).unwrap();
         Meters::new().unwrap().page(sheet).unwrap()
     }
 
     #[test]
-    fn a_clock_that_is_off_is_told_in_seconds() {
+    fn the_clock_difference_is_reported_in_seconds() {
         let mut sheet = Sheet::default();
         clock(&mut sheet, 90_500).unwrap();
         let page = Meters::new().unwrap().page(sheet).unwrap();
@@ -479,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_waits_for_an_archive_that_there_is_not() {
+    fn archive_metrics_appear_only_with_an_archive() {
         let mut leader = LeaderFacts::default();
         assert!(!page(&leader).contains("aureole_archive_"));
         leader.archive = Some(ArchiveFacts {

@@ -1,5 +1,5 @@
-//! A ceremony's parameters, for proofs that Ethereum checks: imported at one coordinator, they come to all
-//! processes of the cluster.
+//! Distributes a ceremony's parameters, which proofs for Ethereum need, from the coordinator that
+//! imported them to all processes of the cluster.
 //!
 //! ```text
 //! aureole params import ─▸ folder ─▸ depot, ledger ─▸ the folders of the other coordinators
@@ -21,10 +21,11 @@ use tokio_util::sync::CancellationToken;
 use crate::relay::Relay;
 use crate::upkeep::causes;
 
-/// How often the folder and the ledger are compared. A plugin is uploaded right after an import.
+/// How often the folder and the ledger are compared. Short, because a plugin upload often follows
+/// an import at once.
 const ROUND: Duration = Duration::from_secs(1);
 
-/// Keeps the folder of one coordinator and the ledger alike.
+/// Keeps one coordinator's folder and the ledger in sync.
 pub(super) struct Sharing {
     pub(super) coordinator: Coordinator,
     pub(super) relay: Arc<Relay>,
@@ -35,9 +36,9 @@ pub(super) struct Sharing {
 // === impl Sharing ===
 
 impl Sharing {
-    /// Runs until told to stop. A problem that stays is said once.
+    /// Runs until `stop` is cancelled. A lasting problem is logged once.
     pub(super) async fn run(self, stop: CancellationToken) {
-        let mut told = None;
+        let mut logged = None;
         loop {
             tokio::select! {
                 () = stop.cancelled() => return,
@@ -46,14 +47,14 @@ impl Sharing {
             let problem = self.compare().await.err().map(|error| causes(&*error));
             if let Some(problem) = problem
                 .as_ref()
-                .filter(|problem| told.as_ref() != Some(*problem))
+                .filter(|problem| logged.as_ref() != Some(*problem))
             {
                 tracing::warn!(
                     problem,
                     "a ceremony's parameters are not shared with the cluster yet"
                 );
             }
-            told = problem;
+            logged = problem;
         }
     }
 

@@ -1,4 +1,4 @@
-//! The coordinator's part of a process: facts, bytes, keys, and the desk that the gateways reach.
+//! The coordinator role of a process: ledger, depot, vault, and the desk that gateways call.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -21,8 +21,8 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 
-use super::door;
-use super::lanes::{self, Apart};
+use super::acceptor;
+use super::runtimes::{self, OnRuntime};
 use super::{StartError, bind, cores, provers_config, sandboxes_config};
 use crate::archivist;
 use crate::config::{Config, Founding};
@@ -43,12 +43,12 @@ use crate::tls::{Authority, Guard, Role, Transport};
 use crate::upkeep::UpkeepService;
 use crate::verifier::ChildVerifier;
 
-/// The id of a coordinator that is alone and was given none.
-const ALONE: u64 = 1;
+/// The default id of a single coordinator.
+const SINGLE_ID: u64 = 1;
 
-/// The child that verifies for callers keeps this part of the keys that others keep: what is asked
-/// about is seldom of many circuits, and a verifying key is made again in the time of a proof.
-const ASKED_KEYS_PART: u64 = 4;
+/// The child that verifies for API callers gets the usual key cache divided by this. Callers rarely
+/// use many circuits, and rebuilding a verifying key takes about as long as a proof.
+const CALLER_CACHE_DIVISOR: u64 = 4;
 
 /// A running coordinator.
 #[derive(Debug)]
@@ -65,7 +65,7 @@ pub(super) struct Member {
     verifications: Verifications,
     listener: Mutex<Option<(SocketAddr, TcpListener)>>,
     link: Link,
-    /// Left by a worker in this process: checks use its children.
+    /// Set by a worker in this process, so that checks reuse its children.
     checker: Option<Checker>,
     background: Mutex<Vec<JoinHandle<()>>>,
 }
@@ -103,14 +103,14 @@ impl Member {
             threads: cores(),
             ..provers_config(config)?
         };
-        // Callers ask others than completions do: neither waits for the other. Their child is started
-        // when somebody asks, and keeps fewer keys.
-        let asked_config = ProversConfig {
-            key_cache_bytes: verifier_config.key_cache_bytes / ASKED_KEYS_PART,
+        // API callers and task completions have separate verifiers, so neither waits for the other.
+        // The callers' child starts on first use and caches fewer keys.
+        let callers_config = ProversConfig {
+            key_cache_bytes: verifier_config.key_cache_bytes / CALLER_CACHE_DIVISOR,
             ..verifier_config.clone()
         };
         let child = |config| ChildVerifier::new(Provers::new(config, blobs.clone()));
-        let verifications = Verifications::new(child(asked_config));
+        let verifications = Verifications::new(child(callers_config));
         let verifier = Arc::new(child(verifier_config));
         let mut member = member_config(config, transport)?;
         member.meters = meters;
@@ -125,7 +125,7 @@ impl Member {
         .await?;
         coordinator.attach(&links, &keys);
         if config.cluster.founding == Founding::Alone {
-            // Nothing is being submitted yet: a key without a task has lost it.
+            // No submission is in flight yet, so a key without a task is an orphan.
             keys.sweep_orphans(Duration::ZERO).await?;
         }
         // In this order: a task is in the archive before the ledger forgets it.
@@ -168,7 +168,7 @@ impl Member {
         })
     }
 
-    /// Opens the desk and, where there are others, the internal services.
+    /// Starts the desk and, if there is an internal address, the internal services.
     pub(super) async fn open(
         &self,
         config: &Config,
@@ -219,7 +219,7 @@ impl Member {
         Ok(local)
     }
 
-    /// Starts to deliver events, where that is wanted.
+    /// Starts webhook delivery, if it is enabled.
     fn post(
         &self,
         config: &Config,
@@ -242,7 +242,7 @@ impl Member {
         Ok(Some(tokio::spawn(delivering)))
     }
 
-    /// Serves the other processes of the cluster, each what its role may call.
+    /// Serves the internal gRPC services, each restricted to the roles that may call it.
     fn serve(
         &self,
         config: &Config,
@@ -280,41 +280,41 @@ impl Member {
                 coordinator.raft_service(),
                 members.clone(),
             ))
-            .add_service(apart(replicas, members.clone()))
-            .add_service(apart(
+            .add_service(guarded(replicas, members.clone()))
+            .add_service(guarded(
                 LogService::server(coordinator.log().clone()),
                 members,
             ))
-            .add_service(apart(coordinator.members_service(), operators.clone()))
-            .add_service(apart(upkeep, operators))
-            // Whoever has a token has no certificate yet.
-            .add_service(Apart::here(EnrolService::server(signer)))
-            .add_service(apart(coordinator.workers_service(), workers.clone()))
-            .add_service(apart(
+            .add_service(guarded(coordinator.members_service(), operators.clone()))
+            .add_service(guarded(upkeep, operators))
+            // No guard: a process that joins with a token has no certificate yet.
+            .add_service(OnRuntime::here(EnrolService::server(signer)))
+            .add_service(guarded(coordinator.workers_service(), workers.clone()))
+            .add_service(guarded(
                 BlobsService::server(self.replicated.clone()),
                 workers,
             ))
-            .add_service(apart(DeskService::server(local), gateways));
+            .add_service(guarded(DeskService::server(local), gateways));
         let runtime = coordinator.raft_runtime();
-        let listener = lanes::moved(listener, &runtime)
+        let listener = runtimes::move_listener(listener, &runtime)
             .map_err(|source| StartError::Listen { address, source })?;
         let most = descriptors::connections("internal", descriptors::INTERNAL_MAX);
         let stop = stop.clone();
         Ok(runtime.spawn(async move {
-            let guests = door::guests(listener, most);
+            let incoming = acceptor::incoming(listener, most);
             let served =
-                router.serve_with_incoming_shutdown(guests, stop.clone().cancelled_owned());
-            // Streams of workers and members have no end of their own.
+                router.serve_with_incoming_shutdown(incoming, stop.clone().cancelled_owned());
+            // Streams of workers and members never end by themselves, so the wait is limited.
             tokio::select! {
                 result = served => if let Err(error) = result {
-                    tracing::error!(%error, "the internal service ended");
+                    tracing::error!(%error, "the internal gRPC server failed");
                 },
-                () = async { stop.cancelled().await; tokio::time::sleep(CLOSE_PATIENCE).await } => {}
+                () = async { stop.cancelled().await; tokio::time::sleep(CLOSE_TIMEOUT).await } => {}
             }
         }))
     }
 
-    /// What its figures are looked up from.
+    /// The source of this coordinator's metrics.
     pub(super) fn source(&self) -> MemberSource {
         MemberSource {
             coordinator: self.coordinator.clone(),
@@ -341,18 +341,19 @@ impl Member {
         self.checker = Some(checker);
     }
 
-    /// Hands out no further leases, and leadership to another member: nobody waits for an election.
+    /// Stops granting leases and transfers leadership, so that the cluster need not wait for an
+    /// election.
     pub(super) async fn quiesce(&self) {
         self.coordinator.quiesce();
         self.coordinator.step_aside().await;
     }
 
-    /// Waits until the member had to stop, and says why.
+    /// Waits until the member stops by itself, and returns the reason.
     pub(super) async fn halted(&self) -> String {
         self.coordinator.stopped().await
     }
 
-    /// Stops; the node's token is cancelled.
+    /// Shuts down. The node's cancellation token must already be cancelled.
     pub(super) async fn stop(self) {
         let background = self
             .background
@@ -360,7 +361,7 @@ impl Member {
             .unwrap_or_else(PoisonError::into_inner);
         for task in background {
             if let Err(error) = task.await {
-                tracing::error!(%error, "a background task did not end well");
+                tracing::error!(%error, "a background task did not shut down cleanly");
             }
         }
         self.keeper.stop().await;
@@ -370,31 +371,31 @@ impl Member {
     }
 }
 
-/// A service for some roles, done by the runtime of the process.
-fn apart<S>(service: S, guard: Guard) -> InterceptedService<Apart<S>, Guard> {
-    InterceptedService::new(Apart::here(service), guard)
+/// Restricts a service to some roles, and runs its calls on the process's runtime.
+fn guarded<S>(service: S, guard: Guard) -> InterceptedService<OnRuntime<S>, Guard> {
+    InterceptedService::new(OnRuntime::here(service), guard)
 }
 
-/// Why a node with a file of history takes no other members.
-const FILE_OF_ONE: &str = "its history is a file in its data_dir, which no other member could read; set \
-     archive.url to one PostgreSQL database here and on every member to come, start this node again, \
-     have it accept the new archive with `aureole cluster archive --accept`, then add them. The file stays \
-     where it is and is no longer looked at: its history is lost, and so are the proofs of it";
+/// Why a node with a SQLite archive refuses further members.
+const SQLITE_REFUSES_MEMBERS: &str = "its history is a file in its data_dir, which other members cannot read. Set \
+     archive.url to the same PostgreSQL database here and on every new member, restart this node, \
+     run `aureole cluster archive --accept`, then add the members. The file stays on disk but is no \
+     longer read: its history is lost, and so are the proofs of those tasks";
 
-/// How long requests of other processes may go on after a stop was asked for.
-const CLOSE_PATIENCE: Duration = Duration::from_secs(2);
+/// How long requests from other processes may continue after a stop was requested.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn member_config(
     config: &Config,
     transport: &Transport,
 ) -> Result<aureole_coordinator::Config, StartError> {
-    let id = config.cluster.id.unwrap_or(ALONE);
+    let id = config.cluster.id.unwrap_or(SINGLE_ID);
     let mut member = aureole_coordinator::Config::new(id, config.raft_dir());
     member.lease = Duration::from_millis(config.worker.lease_ms);
     member.receipts_dir = config.data_dir.join("receipts");
     member.address = config.cluster.advertised()?.unwrap_or_default();
     member.stays_alone = match config.archive_place()? {
-        Some(ArchivePlace::File(_)) => Some(FILE_OF_ONE.to_owned()),
+        Some(ArchivePlace::File(_)) => Some(SQLITE_REFUSES_MEMBERS.to_owned()),
         Some(ArchivePlace::Postgres(_)) | None => None,
     };
     if let Transport::Tls(identity) = transport {
@@ -409,8 +410,8 @@ fn member_config(
     Ok(member)
 }
 
-/// The secret that idempotency keys are digested with. A lone node makes its own; the members of a
-/// group must have the same, or a repeated key would be new at the next leader.
+/// The secret for hashing idempotency keys. A single node creates its own. Members of a group must
+/// share one, or the next leader would not recognise a repeated key.
 fn secret(config: &Config) -> Result<Secret, StartError> {
     let path = config.secret_file();
     let opened = match config.cluster.founding {
@@ -420,8 +421,8 @@ fn secret(config: &Config) -> Result<Secret, StartError> {
     opened.map_err(|source| StartError::File { path, source })
 }
 
-/// The key of the log. A lone node makes its own; the members of a group must have the same, or each
-/// leader's log would be another one.
+/// The log key. A single node creates its own. Members of a group must share one, or each leader
+/// would sign a different log.
 fn log_key(config: &Config) -> Result<SignerKey, StartError> {
     let path = config.log_key_file();
     let origin = config.receipts.origin.as_deref();
@@ -432,7 +433,7 @@ fn log_key(config: &Config) -> Result<SignerKey, StartError> {
     Ok(key?)
 }
 
-/// Children for checks, in a process that has no worker.
+/// Child processes for checks, in a process that has no worker.
 fn checker(config: &Config, blobs: &SharedBlobs) -> Result<Checker, StartError> {
     let mut provers = provers_config(config)?;
     provers.size = 1;

@@ -1,5 +1,5 @@
-//! The public parameters of a machine that has none yet: made from the first start on, beside everything
-//! else, so that no request has to wait for them. Only the first-party plugins of a new node go first.
+//! Generates missing public parameters in the background at startup, so that requests need not wait
+//! for them. Only the first-party plugins of a new node go first.
 
 use std::ops::RangeInclusive;
 
@@ -12,14 +12,14 @@ use super::{StartError, provers_config};
 use crate::config::Config;
 use crate::first_party::Registration;
 
-/// The least k of a node's own limit; what is smaller is made in no time.
+/// The lowest allowed `limits.k_max`. Parameters for a smaller k take almost no time.
 const K_MIN: u32 = 4;
 
-/// Added to the process's niceness, the most there is: whoever wants a proof meanwhile goes first.
+/// Added to the process's niceness. It is the maximum, so that proofs go first.
 const NICE: i32 = 19;
 
-/// Begins to make what is missing for every size of circuit that this node takes, the smallest first, in a
-/// child that ends with it. A request for a size that is not there yet makes that one itself.
+/// Starts a temporary child that generates the missing parameters for every accepted circuit size,
+/// smallest first. A request that needs a size earlier generates that size itself.
 pub(super) fn make_missing(
     config: &Config,
     blobs: SharedBlobs,
@@ -33,7 +33,7 @@ pub(super) fn make_missing(
         ..provers_config(config)?
     };
     let sizes = K_MIN..=config.limits.k_max;
-    // What is wrong with the folder is told by whoever needs it.
+    // A problem with the folder is reported later, by the task that needs the parameters.
     let lacks = ParamsDir::open(&making.params_dir).is_ok_and(|dir| dir.lacks(sizes.clone()));
     if lacks {
         let provers = Provers::new(making, blobs);
@@ -48,7 +48,7 @@ async fn make(
     first_party: Registration,
     stop: CancellationToken,
 ) {
-    // Their compilation is as nice as this, and the first proof waits for it.
+    // The plugins compile at the same low priority, and the first proof waits for them.
     first_party.await;
     let tell = |k: u32| tracing::info!(k, "making public parameters, once for this folder");
     let made = tokio::select! {

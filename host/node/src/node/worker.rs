@@ -1,4 +1,4 @@
-//! The worker's part of a process.
+//! The worker role of a process.
 
 use std::io;
 use std::path::Path;
@@ -20,19 +20,19 @@ use crate::link::Link;
 use crate::metrics::WorkerSource;
 use crate::tls::{Transport, write_public};
 
-/// Stands for the coordinator of this process, which is reached without a network.
-const HERE: &str = "coordinator.internal:0";
+/// Placeholder address of the coordinator in this process, which is reached in memory.
+const IN_PROCESS: &str = "coordinator.internal:0";
 
-/// The way to coordinators, the one of this process included.
+/// Connects to coordinators, including the one in this process.
 #[derive(Clone)]
-struct Ways {
+struct Connector {
     transport: Transport,
     here: Option<Link>,
 }
 
-impl Connect for Ways {
+impl Connect for Connector {
     fn channel(&self, address: &str) -> Result<Channel, ConnectError> {
-        if let (HERE, Some(link)) = (address, &self.here) {
+        if let (IN_PROCESS, Some(link)) = (address, &self.here) {
             return Ok(link.channel());
         }
         let endpoint = self
@@ -46,7 +46,7 @@ impl Connect for Ways {
     }
 }
 
-/// Starts the worker, at the coordinator of this process where there is one.
+/// Starts the worker. If this process has a coordinator, the worker connects to it.
 pub(super) async fn start(
     config: &Config,
     transport: &Transport,
@@ -58,14 +58,14 @@ pub(super) async fn start(
     let mut sandboxes = sandboxes_config(config, &provers);
     let code_dir = sandboxes.code_dir.clone();
     sandboxes.meters = meters.clone();
-    // One more than there are attempts: a component leaves one to its neighbours.
+    // One more than the slots, because a single component must leave one sandbox to the others.
     sandboxes.size = slots + 1;
-    let ways = Ways {
+    let connector = Connector {
         transport: transport.clone(),
         here: member.as_ref().map(|member| member.link()),
     };
     let coordinators = match &member {
-        Some(_) => vec![HERE.to_owned()],
+        Some(_) => vec![IN_PROCESS.to_owned()],
         None => config.cluster.coordinators.clone(),
     };
     let mut remote = None;
@@ -74,7 +74,7 @@ pub(super) async fn start(
         None => {
             let mut cache = RemoteConfig::new(config.data_dir.join("blobs"), coordinators.clone());
             cache.meters = meters.clone();
-            let opened = Arc::new(RemoteBlobs::open(cache, Arc::new(ways.clone())).await?);
+            let opened = Arc::new(RemoteBlobs::open(cache, Arc::new(connector.clone())).await?);
             remote = Some(opened.clone());
             opened
         }
@@ -93,7 +93,7 @@ pub(super) async fn start(
     if let Some(member) = member {
         member.lend(Checker::new(sandboxes.clone(), provers.clone()));
     }
-    let worker = Worker::start(worker, ways, blobs, sandboxes, provers.clone()).await?;
+    let worker = Worker::start(worker, connector, blobs, sandboxes, provers.clone()).await?;
     let source = WorkerSource {
         lookout: worker.lookout(),
         provers,
@@ -101,14 +101,14 @@ pub(super) async fn start(
         code_dir,
     };
     if let Some(remote) = remote {
-        // The leader has the newest blobs for sure; others may have to pull them first.
+        // Prefer the leader: it has the newest blobs, while others may have to fetch them first.
         worker.tell_coordinators(move |addresses| remote.prefer(addresses));
     }
     Ok((worker, source))
 }
 
-/// The worker's name: configured, or after the coordinator of this process, or drawn at the first
-/// start and kept.
+/// The worker's name: the configured one, else one derived from this process's coordinator, else a
+/// random one that is chosen at the first start and kept.
 fn name(config: &Config, member: Option<&Member>) -> Result<String, StartError> {
     if let Some(name) = &config.worker.name {
         return Ok(name.clone());
@@ -120,8 +120,8 @@ fn name(config: &Config, member: Option<&Member>) -> Result<String, StartError> 
     kept_name(&path).map_err(|source| StartError::File { path, source })
 }
 
-/// Reads the name in a file, or draws one and keeps it there. An empty file has none: that is what a
-/// power cut leaves of one that was not synced, and a worker without a name is let in nowhere.
+/// Reads the name from a file, or generates and stores one. An empty file counts as missing: a
+/// power cut can leave one behind, and coordinators refuse a worker without a name.
 fn kept_name(path: &Path) -> io::Result<String> {
     match std::fs::read_to_string(path) {
         Ok(name) if !name.trim().is_empty() => return Ok(name.trim().to_owned()),
@@ -137,7 +137,7 @@ fn kept_name(path: &Path) -> io::Result<String> {
 
 #[cfg(test)]
 mod tests {
-    //! A worker has one name for good, also on a machine that lost power.
+    //! A worker keeps its name, and recovers from an empty name file.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use aureole_ledger::WorkerId;

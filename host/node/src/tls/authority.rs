@@ -1,7 +1,7 @@
-//! A cluster's authority: it makes itself once and signs certificates.
+//! A cluster's certificate authority: self-signed, created once.
 //!
-//! Its key stands with whoever ran `aureole cluster init`, and on no running node. Whoever has it can
-//! be anybody in the cluster.
+//! Its key stays with the operator who ran `aureole cluster init`. Only coordinators with
+//! `tls.enrol` have a copy. The key can impersonate any process of the cluster.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime};
@@ -18,16 +18,16 @@ use super::{COORDINATOR_NAME, FileError, Identity, Name, Role, read, write_priva
 const CERTIFICATE: &str = "ca.pem";
 const KEY: &str = "ca.key";
 
-/// Clocks of machines that join differ by some minutes; certificates count from an hour ago.
+/// Certificates are valid from an hour ago, because machines' clocks can differ by minutes.
 const BACKDATED: Duration = Duration::from_secs(3_600);
 
 const DAY: Duration = Duration::from_secs(86_400);
 
-/// Why an authority does not do what it should.
+/// Why an operation of the authority failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum AuthorityError {
-    /// The certificate machinery refused.
+    /// The certificate library returned an error.
     #[error("the authority could not {action}")]
     Certificate {
         /// What was tried.
@@ -36,8 +36,8 @@ pub enum AuthorityError {
         #[source]
         source: rcgen::Error,
     },
-    /// A process has a name that cannot stand in a certificate.
-    #[error("`{name}` is no name for a process: 1 to 64 letters, digits, `.`, `-` and `_`")]
+    /// A process name is not allowed in a certificate.
+    #[error("`{name}` is not a valid process name: use 1 to 64 letters, digits, `.`, `-` and `_`")]
     Name {
         /// The name.
         name: String,
@@ -53,8 +53,8 @@ pub enum AuthorityError {
         "the authority's certificate names no cluster: it was not made by `aureole cluster init`"
     )]
     NoCluster,
-    /// The key beside the authority's certificate is another's.
-    #[error("the authority's key is not the one of its certificate: copy both from one folder")]
+    /// The key does not match the authority's certificate.
+    #[error("the authority's key does not match its certificate: copy both from one folder")]
     OtherKey,
 }
 
@@ -86,7 +86,7 @@ impl Authority {
             .push(DnType::CommonName, format!("aureole cluster {cluster}"));
         let uri = format!("aureole://{cluster}")
             .try_into()
-            .map_err(failed("name itself"))?;
+            .map_err(failed("set its own name"))?;
         params.subject_alt_names = vec![SanType::URI(uri)];
         let key = KeyPair::generate().map_err(failed("make its key"))?;
         let certificate = params.self_signed(&key).map_err(failed("sign itself"))?;
@@ -122,13 +122,13 @@ impl Authority {
         &self.cluster
     }
 
-    /// The authority's certificate, which everybody may see.
+    /// The authority's certificate, which is public.
     #[must_use]
     pub fn certificate_pem(&self) -> &str {
         &self.certificate_pem
     }
 
-    /// The authority's key. Whoever has it is the cluster.
+    /// The authority's key, which gives full control of the cluster.
     pub(crate) fn key_pem(&self) -> zeroize::Zeroizing<String> {
         zeroize::Zeroizing::new(self.issuer.key().serialize_pem())
     }
@@ -138,8 +138,8 @@ impl Authority {
         self.issuer.key().serialized_der()
     }
 
-    /// Signs a certificate for the key of a request, DER, and says whose it is. Nothing else in the
-    /// request counts.
+    /// Signs a certificate for the public key in a DER request, and returns it with its name. The
+    /// rest of the request is ignored.
     ///
     /// # Errors
     /// [`AuthorityError::Name`], [`AuthorityError::Certificate`].
@@ -156,7 +156,7 @@ impl Authority {
         Ok((name, certificate))
     }
 
-    /// Reads the authority that stands in a folder.
+    /// Reads the authority from a folder.
     ///
     /// # Errors
     /// [`AuthorityError`], which names the file that is missing or wrong.
@@ -165,7 +165,7 @@ impl Authority {
         Self::from_pem(&read(&folder.join(CERTIFICATE))?, &key)
     }
 
-    /// Writes the authority into a folder; its key for its owner alone.
+    /// Writes the authority into a folder. Only the owner can read the key.
     ///
     /// # Errors
     /// [`AuthorityError::File`].
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_is_none_and_a_key_that_is_none_are_refused() {
+    fn an_invalid_name_and_an_invalid_key_are_refused() {
         let authority = Authority::new().unwrap();
         let refused = authority.issue(Role::Worker, "a/../b").unwrap_err();
         assert!(
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn an_authority_that_is_none_of_ours_is_refused() {
+    fn a_foreign_authority_is_refused() {
         let authority = Authority::new().unwrap();
         let other = rcgen::generate_simple_self_signed(vec!["example".to_owned()]).unwrap();
         let refused = Authority::from_pem(&other.cert.pem(), &authority.key_pem()).unwrap_err();

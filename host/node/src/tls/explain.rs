@@ -1,13 +1,13 @@
-//! What a failed connection means, in words that say what to do.
+//! Turns TLS errors into messages that say what to do.
 //!
-//! TLS errors lie some causes deep; this looks for one it knows.
+//! A TLS error is usually nested in other errors, so this searches the chain of causes.
 
 use std::error::Error;
 use std::io;
 
 use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as TlsError};
 
-/// Explains why a connection failed, if the reason is one of TLS.
+/// Explains why a connection failed, if the cause is a TLS error.
 #[must_use]
 pub fn explain(error: &(dyn Error + 'static)) -> Option<String> {
     let mut cause = Some(error);
@@ -35,22 +35,22 @@ fn words(error: &TlsError) -> String {
                 "the other side's certificate has expired, or this machine's clock is ahead"
             }
             CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-                "the other side's certificate is not valid yet: this machine's clock is late"
+                "the other side's certificate is not valid yet: this machine's clock is behind"
             }
             CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-                "the other side's certificate is of another cluster: its authority is not the one \
+                "the other side's certificate belongs to another cluster: its authority is not the one \
                  in this process's ca.pem"
             }
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
-                "the other side is no coordinator: its certificate is one of another role"
+                "the other side is not a coordinator: its certificate is for another role"
             }
             other => return format!("the other side's certificate is not accepted: {other:?}"),
         }
         .to_owned(),
         TlsError::AlertReceived(alert) => match alert {
             AlertDescription::UnknownCA | AlertDescription::DecryptError => {
-                "the other side does not know this process's authority: the certificate is of \
-                 another cluster"
+                "the other side does not know this process's authority: the certificate \
+                 belongs to another cluster"
             }
             AlertDescription::CertificateExpired => {
                 "the other side says that this process's certificate has expired; check both clocks"
@@ -71,7 +71,7 @@ fn words(error: &TlsError) -> String {
 
 #[cfg(test)]
 mod tests {
-    //! Causes are found where they hide, and each is told apart.
+    //! Nested TLS errors are found, and each gets its own message.
 
     use super::explain;
     use std::io;
@@ -88,7 +88,7 @@ mod tests {
     #[test]
     fn the_usual_mistakes_are_told_apart() {
         let cases = [
-            (CertificateError::NotValidYet, "late"),
+            (CertificateError::NotValidYet, "behind"),
             (CertificateError::UnknownIssuer, "another cluster"),
             (CertificateError::NotValidForName, "another role"),
             (CertificateError::Revoked, "not accepted"),
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_matter_of_tls_is_left_alone() {
+    fn other_errors_get_no_explanation() {
         assert_eq!(
             explain(&io::Error::from(io::ErrorKind::ConnectionRefused)),
             None

@@ -1,18 +1,18 @@
-//! Files of keys and certificates: written whole or not at all, secrets for their owner only.
+//! Files of keys and certificates. Writes are atomic, and only the owner can read secrets.
 
 use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// Larger files are no key or certificate of ours.
+/// Our keys and certificates are never larger than this.
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
 /// A file that cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FileError {
-    /// The system refused.
+    /// Reading or writing failed.
     #[error("{} cannot be {action}", path.display())]
     Io {
         /// What was tried.
@@ -23,8 +23,8 @@ pub enum FileError {
         #[source]
         source: io::Error,
     },
-    /// It is too large to be what it should be.
-    #[error("{} has {bytes} bytes, more than the {FILE_BYTES_MAX} of a key or certificate", path.display())]
+    /// The file is too large for a key or certificate.
+    #[error("{} has {bytes} bytes, but a key or certificate has at most {FILE_BYTES_MAX}", path.display())]
     TooLarge {
         /// Which file.
         path: PathBuf,
@@ -50,12 +50,12 @@ pub(crate) fn read(path: &Path) -> Result<String, FileError> {
     fs::read_to_string(path).map_err(failed)
 }
 
-/// Writes a file that only its owner may read, over what stands there.
+/// Writes or replaces a file that only its owner may read.
 pub(crate) fn write_private(path: &Path, text: &[u8]) -> Result<(), FileError> {
     write(path, text, 0o600)
 }
 
-/// Writes a file that everybody may read, over what stands there.
+/// Writes or replaces a world-readable file.
 pub(crate) fn write_public(path: &Path, text: &[u8]) -> Result<(), FileError> {
     write(path, text, 0o644)
 }
@@ -65,8 +65,8 @@ fn write(path: &Path, text: &[u8], mode: u32) -> Result<(), FileError> {
         if let Some(folder) = path.parent() {
             fs::create_dir_all(folder)?;
         }
-        // Aside and renamed, so that a crash leaves no half a key; removed first, because the mode
-        // of a file that stands there would be kept.
+        // Write a temporary file and rename it, so that a crash leaves no partial key. Remove an
+        // old temporary file first, because it would keep its mode.
         let mut aside = path.as_os_str().to_owned();
         aside.push(".new");
         match fs::remove_file(&aside) {

@@ -1,4 +1,4 @@
-//! What a caller may call: decided by the role in its certificate, before a service sees the request.
+//! Authorises internal calls by the role in the caller's certificate, before a service sees them.
 
 use std::sync::Arc;
 
@@ -8,11 +8,11 @@ use tonic::{Request, Status};
 
 use super::{Name, Role};
 
-/// Lets the calls of some roles through. A service behind it finds the caller's [`Name`] among the
-/// request's extensions, and the [`Asker`] that it is to the trail.
+/// Allows calls from some roles. It adds the caller's [`Name`] to the request's extensions, and an
+/// [`Asker`] that identifies the caller in the trail.
 #[derive(Clone, Debug)]
 pub struct Guard {
-    /// `None` where the transport is plain: then everybody on this machine may call.
+    /// `None` without TLS: then every user of this machine may call.
     cluster: Option<Arc<str>>,
     allowed: &'static [Role],
 }
@@ -20,7 +20,7 @@ pub struct Guard {
 // === impl Guard ===
 
 impl Guard {
-    /// Lets everybody through: for connections within a process, and plain loopback ones.
+    /// Allows every call. For connections within a process, and plain loopback connections.
     pub(crate) fn open() -> Self {
         Self {
             cluster: None,
@@ -28,7 +28,7 @@ impl Guard {
         }
     }
 
-    /// Lets some roles of a cluster through.
+    /// Allows calls from the given roles of a cluster.
     pub(crate) fn of(cluster: &str, allowed: &'static [Role]) -> Self {
         Self {
             cluster: Some(cluster.into()),
@@ -36,7 +36,7 @@ impl Guard {
         }
     }
 
-    /// Says who calls, if that one may.
+    /// Returns the caller's name if the call is allowed.
     fn admit(&self, caller: Option<Name>, cluster: &str) -> Result<Name, Status> {
         let Some(caller) = caller else {
             return Err(Status::unauthenticated(format!(
@@ -45,14 +45,14 @@ impl Guard {
         };
         if caller.cluster != cluster {
             return Err(Status::unauthenticated(format!(
-                "the certificate is of cluster {}, this is cluster {cluster}",
+                "the certificate belongs to cluster {}, but this is cluster {cluster}",
                 caller.cluster
             )));
         }
         if !self.allowed.contains(&caller.role) {
             let allowed: Vec<_> = self.allowed.iter().map(|role| role.name()).collect();
             return Err(Status::permission_denied(format!(
-                "a {} may not call this; it is for: {}",
+                "a {} may not call this; allowed roles: {}",
                 caller.role,
                 allowed.join(", ")
             )));
@@ -82,7 +82,7 @@ impl Interceptor for Guard {
 
 #[cfg(test)]
 mod tests {
-    //! Each way of being refused.
+    //! Each reason for refusing a call.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::Guard;

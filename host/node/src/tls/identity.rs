@@ -16,7 +16,7 @@ const AUTHORITY: &str = "ca.pem";
 const CERTIFICATE: &str = "node.pem";
 const KEY: &str = "node.key";
 
-/// What a process shows to others and trusts in them. Its `Debug` form shows no key.
+/// A process's certificate and key, and the authority it trusts. Its `Debug` form shows no key.
 #[derive(Clone)]
 pub struct Identity {
     name: Name,
@@ -32,16 +32,16 @@ pub enum IdentityError {
     /// A file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// A certificate does not read.
-    #[error("{} is no certificate of a cluster, as `aureole cluster init` makes them", path.display())]
+    /// A certificate cannot be parsed.
+    #[error("{} is not a cluster certificate such as `aureole cluster init` makes", path.display())]
     Certificate {
         /// Which file.
         path: PathBuf,
     },
-    /// The certificate is of another cluster than the authority beside it.
+    /// The certificate and the authority in its folder belong to different clusters.
     #[error(
-        "{} is of cluster {found}, but the authority beside it is of cluster {expected}; copy the \
-         files of one cluster together",
+        "{} belongs to cluster {found}, but ca.pem in the same folder belongs to cluster \
+         {expected}; copy all files from the same cluster",
         path.display()
     )]
     OtherCluster {
@@ -52,38 +52,38 @@ pub enum IdentityError {
         /// The authority's.
         expected: String,
     },
-    /// The certificate is of another role.
+    /// The certificate is for another role.
     #[error("{} is the certificate of a {found}, but this process is a {expected}", path.display())]
     Role {
         /// Which file.
         path: PathBuf,
         /// The certificate's role.
         found: Role,
-        /// What the process is to be.
+        /// The role of this process.
         expected: Role,
     },
-    /// The certificate's time is over.
+    /// The certificate has expired.
     #[error(
         "{} expired {days} days ago; make a new one with `aureole cluster certificate`, or have a worker \
-         or gateway join anew with a token",
+         or gateway join again with a token",
         path.display()
     )]
     Expired {
         /// Which file.
         path: PathBuf,
-        /// Since when.
+        /// Days since it expired.
         days: u64,
     },
-    /// The certificate's time has not come.
+    /// The certificate is not valid yet.
     #[error(
-        "{} is valid only in {seconds} seconds: this machine's clock is late, or the one that made \
-         it was early",
+        "{} becomes valid in {seconds} seconds: this machine's clock is behind, or the clock of \
+         the machine that made it was ahead",
         path.display()
     )]
     NotYet {
         /// Which file.
         path: PathBuf,
-        /// How long.
+        /// Seconds until it is valid.
         seconds: u64,
     },
 }
@@ -139,17 +139,17 @@ impl Identity {
         Ok(identity)
     }
 
-    /// Whether a folder has no certificate of a process.
+    /// Whether the folder lacks a process certificate.
     pub(crate) fn is_absent(folder: &Path) -> bool {
         !folder.join(CERTIFICATE).exists()
     }
 
-    /// The cluster of the authority that stands in a folder, if one does.
+    /// The cluster of the authority in a folder, if there is one.
     pub(crate) fn cluster_in(folder: &Path) -> Option<String> {
         cluster_of(&read(&folder.join(AUTHORITY)).ok()?)
     }
 
-    /// When its certificate ends, in seconds since 1970.
+    /// When its certificate expires, in seconds since 1970.
     pub(crate) fn expires_at(&self) -> Option<u64> {
         let (_, until) = validity_of(&self.certificate)?;
         u64::try_from(until).ok()
@@ -180,7 +180,7 @@ impl Identity {
         write_public(&folder.join(CERTIFICATE), self.certificate.as_bytes())
     }
 
-    /// Whose it is.
+    /// The name in its certificate.
     #[must_use]
     pub fn name(&self) -> &Name {
         &self.name
@@ -207,7 +207,7 @@ impl std::fmt::Debug for Identity {
     }
 }
 
-/// The bytes of a certificate.
+/// Decodes a PEM certificate to DER.
 pub(crate) fn der_of(pem: &str) -> Option<Vec<u8>> {
     let (_, pem) = x509_parser::pem::parse_x509_pem(pem.as_bytes()).ok()?;
     Some(pem.contents)
@@ -243,7 +243,7 @@ pub(super) fn is_of_key(certificate: &str, key: &[u8]) -> bool {
     })
 }
 
-/// From when until when, in seconds since the epoch.
+/// The start and end of a certificate's validity, in seconds since the epoch.
 fn validity_of(pem: &str) -> Option<(i64, i64)> {
     let der = der_of(pem)?;
     let (_, certificate) = X509Certificate::from_der(&der).ok()?;
@@ -261,7 +261,7 @@ fn seconds(time: SystemTime) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    //! What is stored is loaded; every reason not to use it is told.
+    //! A stored identity loads again, and each unusable one gets its own error.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Identity, IdentityError};

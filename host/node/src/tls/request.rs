@@ -1,4 +1,4 @@
-//! A key of this process and the request for a certificate for it.
+//! A new private key and its certificate signing request.
 
 use rcgen::{CertificateParams, KeyPair};
 use zeroize::Zeroizing;
@@ -32,7 +32,8 @@ impl KeyRequest {
         &self.der
     }
 
-    /// The identity that a certificate gives; `None` when it is for another key, name or role.
+    /// Builds the identity from the signed certificate. `None` if it is for another key, name or
+    /// role.
     pub(crate) fn identity(
         self,
         token: &Token,
@@ -53,7 +54,7 @@ impl KeyRequest {
 
 #[cfg(test)]
 mod tests {
-    //! A certificate counts for the key and the name that it was asked for, and for no others.
+    //! A certificate is accepted only for the requested key and name.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::KeyRequest;

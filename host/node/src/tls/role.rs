@@ -1,4 +1,4 @@
-//! What a process is in a cluster, as its certificate says.
+//! The role and name of a process, as stated in its certificate.
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,7 +25,7 @@ pub enum Role {
     Admin,
 }
 
-/// Whose certificate it is: `aureole://CLUSTER/ROLE/PROCESS`, as a URI in its alternative names.
+/// The owner of a certificate: the URI `aureole://CLUSTER/ROLE/PROCESS` in its alternative names.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Name {
     /// The cluster's id.
@@ -71,7 +71,7 @@ impl FromStr for Role {
 // === impl Name ===
 
 impl Name {
-    /// A name, if both texts can stand in one.
+    /// Creates a name, if the cluster and process names are valid.
     #[must_use]
     pub fn new(cluster: &str, role: Role, process: &str) -> Option<Self> {
         (is_plain(cluster) && is_plain(process)).then(|| Self {
@@ -81,8 +81,8 @@ impl Name {
         })
     }
 
-    /// The name in a certificate, DER. Whether the certificate is to be trusted is another matter:
-    /// TLS has decided that before anybody asks.
+    /// Reads the name in a DER certificate. It does not verify the certificate: the TLS handshake
+    /// has already done that.
     #[must_use]
     pub fn of_certificate(der: &[u8]) -> Option<Self> {
         let (_, certificate) = X509Certificate::from_der(der).ok()?;
@@ -126,7 +126,7 @@ fn is_plain(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    //! Names survive being written; what is none is refused.
+    //! Names round-trip through text, and invalid ones are refused.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Name, Role};
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_name_is_refused() {
+    fn invalid_names_are_refused() {
         for text in [
             "",
             "https://c1/worker/a",

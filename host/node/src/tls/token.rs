@@ -1,13 +1,13 @@
-//! Join tokens: a statement of the authority that whoever shows it may have a certificate of a role.
+//! Join tokens: a statement by the authority that the bearer may get a certificate for a role.
 //!
 //! ```text
 //! aureole-join-1.STATEMENT.SEAL     STATEMENT = base64url(JSON: cluster, role, until, authority)
 //!                                   SEAL      = base64url(HMAC-SHA256 under a key of the authority's)
 //! ```
 //!
-//! A token carries the authority's certificate, so whoever joins knows whom to trust, and nothing of
-//! it is stored: whoever has the authority's key can tell a token that it made. It counts until it
-//! expires, for as many processes as have it; keep it as a password.
+//! A token includes the authority's certificate, so the joining process knows which server to
+//! trust. Tokens are not stored: the authority's key is enough to verify one. Any number of
+//! processes can use a token until it expires, so treat it like a password.
 
 use std::fmt;
 use std::path::Path;
@@ -23,19 +23,19 @@ use zeroize::Zeroizing;
 
 use super::{Authority, FileError, Role, identity::cluster_of, read};
 
-/// What a token begins with; a later form has another number.
+/// The prefix of every token. The number is the version of the format.
 const PREFIX: &str = "aureole-join-1";
 
 /// Separates this use of the authority's key from every other.
 const PURPOSE: &[u8] = b"aureole join token 1";
 
-/// A token is about 1 KiB; a longer text is none.
+/// A token is about 1 KiB. Much longer texts are refused.
 const TOKEN_BYTES_MAX: usize = 8 << 10;
 
-/// A token that lives longer is a password on a shelf: make a new one.
+/// The longest lifetime of a token. A longer one would be a permanent password.
 pub const TOKEN_TTL_MAX: Duration = Duration::from_secs(30 * 86_400);
 
-/// A join token. Its `Debug` form shows whose it is, and not the token.
+/// A join token. Its `Debug` form shows cluster, role and expiry, but not the secret text.
 #[derive(Clone)]
 pub struct Token {
     statement: Statement,
@@ -54,22 +54,22 @@ struct Statement {
     authority: String,
 }
 
-/// Why a token gives nothing.
+/// Why a token cannot be made or is refused.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TokenError {
-    /// The text is none.
-    #[error("this is no join token of `aureole cluster token new`, or only a part of one")]
+    /// The text is not a token.
+    #[error("the join token is malformed or incomplete; copy all that `aureole cluster token new` printed")]
     Malformed,
-    /// It is for no role that joins.
-    #[error("a {role} does not join by a token; use `aureole cluster certificate --role {role}`")]
+    /// This role cannot join with a token.
+    #[error("a {role} cannot join with a token; use `aureole cluster certificate --role {role}`")]
     Role {
         /// The role.
         role: Role,
     },
-    /// Its life would be too long or none.
+    /// The requested lifetime is zero or too long.
     #[error(
-        "a token lives from 1 to {} seconds, not {seconds}; make a new one when it is needed",
+        "a token's lifetime must be 1 to {} seconds, not {seconds}; make a new one when it is needed",
         TOKEN_TTL_MAX.as_secs()
     )]
     Ttl {
@@ -84,12 +84,12 @@ pub enum TokenError {
     OtherRole {
         /// The token's.
         found: Role,
-        /// What the process is to be.
+        /// The role of this process.
         expected: Role,
     },
-    /// It is of another cluster.
+    /// It belongs to another cluster.
     #[error(
-        "the token is of cluster {found}, but this is cluster {expected}; make one with the folder of \
+        "the token belongs to cluster {found}, but this is cluster {expected}; make one with the folder of \
          this cluster's authority"
     )]
     OtherCluster {
@@ -98,18 +98,18 @@ pub enum TokenError {
         /// The signer's.
         expected: String,
     },
-    /// It is not what this authority made.
+    /// This authority did not make it, or it was modified.
     #[error(
         "the token was not made by this cluster's authority, or was changed since; make a new one \
          with `aureole cluster token new`"
     )]
     Altered,
-    /// Its time is over.
+    /// It has expired.
     #[error(
         "the token expired {seconds} seconds ago; make a new one with `aureole cluster token new`"
     )]
     Expired {
-        /// Since when.
+        /// Seconds since it expired.
         seconds: u64,
     },
     /// Its file cannot be read.
@@ -128,32 +128,32 @@ impl Token {
         Zeroizing::new(read(path)?).parse()
     }
 
-    /// The text that others are given.
+    /// The secret text to give to a joining process.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// Names the token and gives nothing of it away: the first 16 digits of the SHA-256 of its text. What
-    /// is signed for it stands on the trail as an act of `join-token:` and this.
+    /// An id that does not reveal the token: the first 16 hex digits of the SHA-256 of its text.
+    /// The trail records certificates for this token under the actor `join-token:ID`.
     #[must_use]
     pub fn id(&self) -> String {
         let digest = hex::encode(Sha256::digest(self.text.as_bytes()));
         digest.chars().take(16).collect()
     }
 
-    /// The cluster that it leads into.
+    /// The cluster that it joins.
     #[must_use]
     pub fn cluster(&self) -> &str {
         &self.statement.cluster
     }
 
-    /// The authority that it says to trust.
+    /// The certificate of the authority to trust.
     pub(crate) fn authority(&self) -> &str {
         &self.statement.authority
     }
 
-    /// Whether it is for a process of this role, so that nobody is asked in vain.
+    /// Checks that it is for this role, which saves a request that would fail.
     pub(crate) fn is_for(&self, expected: Role) -> Result<(), TokenError> {
         let found = self.role()?;
         if found != expected {
@@ -162,7 +162,7 @@ impl Token {
         Ok(())
     }
 
-    /// Whether it leads into this cluster.
+    /// Checks that it belongs to this cluster.
     pub(crate) fn is_of(&self, cluster: &str) -> Result<(), TokenError> {
         if self.cluster() == cluster {
             return Ok(());
@@ -194,7 +194,7 @@ impl FromStr for Token {
         let (statement, _) = parts(text).ok_or(TokenError::Malformed)?;
         let statement: Statement =
             serde_json::from_slice(&statement).map_err(|_| TokenError::Malformed)?;
-        // Of another cluster than it says: put together by hand.
+        // The cluster does not match the authority's certificate, so the token was tampered with.
         if cluster_of(&statement.authority).as_ref() != Some(&statement.cluster) {
             return Err(TokenError::Malformed);
         }
@@ -216,7 +216,7 @@ impl fmt::Debug for Token {
 // === impl Authority ===
 
 impl Authority {
-    /// Makes a token with which a worker or a gateway gets a certificate for as long as it lives.
+    /// Makes a token that lets workers or gateways get a certificate until it expires.
     ///
     /// # Errors
     /// [`TokenError::Role`], [`TokenError::Ttl`].
@@ -247,10 +247,10 @@ impl Authority {
         Ok(token)
     }
 
-    /// Says which role a token gives now.
+    /// Verifies a token and returns the role that it grants.
     ///
     /// # Errors
-    /// [`TokenError`]: why it gives none.
+    /// [`TokenError`] says why it is refused.
     pub(crate) fn accept(&self, token: &Token) -> Result<Role, TokenError> {
         token.is_of(self.cluster())?;
         let (statement, seal) = parts(&token.text).ok_or(TokenError::Malformed)?;
@@ -296,7 +296,7 @@ fn now() -> u64 {
 
 #[cfg(test)]
 mod tests {
-    //! A token gives what it says, and every other text is refused with what to do.
+    //! A valid token grants its role. Any other text is refused with advice.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{TOKEN_TTL_MAX, Token, TokenError, URL_SAFE_NO_PAD};
@@ -307,7 +307,7 @@ mod tests {
     const HOUR: Duration = Duration::from_secs(3_600);
 
     #[test]
-    fn a_token_gives_its_role_to_whoever_reads_it_back() {
+    fn a_token_read_from_a_file_grants_its_role() {
         let authority = Authority::new().unwrap();
         let folder = tempfile::tempdir().unwrap();
         authority.store(folder.path()).unwrap();
@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_token_is_refused() {
+    fn malformed_tokens_are_refused() {
         let authority = Authority::new().unwrap();
         let token = authority.token(Role::Worker, HOUR).unwrap();
         let (cut, _) = token.text().split_at(100);

@@ -10,28 +10,28 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Server, 
 
 use super::{COORDINATOR_NAME, Guard, Identity, Role, Token};
 
-/// A member that does not answer by then is asked later; another may be asked at once.
+/// Short, so that the caller can try another member soon and return to this one later.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How often a silent connection is tried, and how long the answer may take: a peer that is cut off
-/// is noticed within the sum, long before TCP would.
+/// The ping interval and timeout of an idle connection. A peer that is cut off is noticed within
+/// their sum, long before TCP would notice.
 const KEEPALIVE: Duration = Duration::from_secs(2);
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How long a caller may take to show who it is. A handshake takes milliseconds, a second where provers
-/// have every core; without an end a peer that says nothing would keep its connection for ever.
+/// Timeout of the TLS handshake. It takes milliseconds, or a second while provers use every core.
+/// Without a timeout, a silent peer would keep its connection forever.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(5);
 
-/// Streams that one connection may have open. A gateway passes on what all its callers ask and watch over one:
-/// twice that. Without a number tonic sets no limit, not even to strangers who have no certificate.
+/// Most open streams on one connection: twice the requests and watchers that a gateway relays over
+/// its single connection. By default tonic sets no limit, even for peers without a certificate.
 const STREAMS_MAX: u32 = 2 * (limits::REQUESTS_MAX + limits::WATCHERS_MAX);
 
-/// Streams that are reset for a fault of the peer's, over a connection's whole life, before it is ended. Bytes that
-/// come late for a call that was refused count as one, and a gateway keeps its connection for
-/// weeks. Without a number tonic sets no limit.
+/// Most streams that may be reset for a peer's error before its connection is closed. Late bytes
+/// for a refused call count too, and a gateway keeps its connection for weeks. By default tonic
+/// sets no limit.
 const FAULTS_MAX: usize = 10_000;
 
-/// How this process speaks to others and lets itself be spoken to.
+/// How this process connects to the others and accepts their connections.
 #[derive(Clone, Debug)]
 pub enum Transport {
     /// Without encryption or authentication: loopback only, by explicit choice.
@@ -40,22 +40,22 @@ pub enum Transport {
     Tls(Arc<Identity>),
 }
 
-/// Why there is no connection to be made.
+/// Why a connection cannot be set up.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TransportError {
-    /// The address is none.
-    #[error("`{address}` is no address: give HOST:PORT")]
+    /// The address is invalid.
+    #[error("`{address}` is not a valid address: give HOST:PORT")]
     Address {
         /// The text.
         address: String,
     },
-    /// Plain connections leave this machine.
+    /// A connection without TLS would leave this machine.
     #[error(
-        "{address} is not on the loopback interface: plain connections never leave the machine; turn \
+        "{address} is not on the loopback interface: connections to other machines need TLS; turn \
          TLS on (tls.enabled) and see `aureole cluster init`"
     )]
-    PlainAbroad {
+    PlainNotLoopback {
         /// The address.
         address: String,
     },
@@ -67,7 +67,7 @@ pub enum TransportError {
 // === impl Transport ===
 
 impl Transport {
-    /// When this process's certificate ends, in seconds since 1970; `None` without one.
+    /// When this process's certificate expires, in seconds since 1970; `None` without one.
     #[must_use]
     pub fn certificate_ends(&self) -> Option<u64> {
         match self {
@@ -76,8 +76,8 @@ impl Transport {
         }
     }
 
-    /// A server for this process's services. Whoever shows a certificate must show one of this
-    /// cluster; what those without may call is the [`Guard`]s' business.
+    /// A server for this process's services. A client certificate is optional, but must belong to
+    /// this cluster. Each service's [`Guard`] decides about clients without one.
     ///
     /// # Errors
     /// [`TransportError::Identity`].
@@ -91,7 +91,7 @@ impl Transport {
             Self::Plain => Ok(server),
             Self::Tls(identity) => {
                 let tls = ServerTlsConfig::new()
-                    .identity(shown(identity))
+                    .identity(tls_identity(identity))
                     .client_ca_root(Certificate::from_pem(identity.authority()))
                     .client_auth_optional(true)
                     .timeout(HANDSHAKE_MAX);
@@ -100,24 +100,24 @@ impl Transport {
         }
     }
 
-    /// The way to a coordinator.
+    /// The endpoint of a coordinator.
     ///
     /// # Errors
-    /// [`TransportError`]: an address that is none or not allowed, or an identity that is not usable.
+    /// [`TransportError`]: the address is invalid or not allowed, or the identity is unusable.
     pub fn endpoint(&self, address: &str) -> Result<Endpoint, TransportError> {
         match self {
             Self::Plain => {
                 let loopback = is_loopback(address).ok_or_else(|| bad(address))?;
                 if !loopback {
                     let address = address.to_owned();
-                    return Err(TransportError::PlainAbroad { address });
+                    return Err(TransportError::PlainNotLoopback { address });
                 }
                 endpoint("http", address)
             }
             Self::Tls(identity) => {
                 let tls = ClientTlsConfig::new()
                     .ca_certificate(Certificate::from_pem(identity.authority()))
-                    .identity(shown(identity))
+                    .identity(tls_identity(identity))
                     .domain_name(COORDINATOR_NAME);
                 endpoint("https", address)?
                     .tls_config(tls)
@@ -126,7 +126,7 @@ impl Transport {
         }
     }
 
-    /// Who may call a service.
+    /// A guard that restricts a service to the given roles.
     #[must_use]
     pub fn guard(&self, allowed: &'static [Role]) -> Guard {
         match self {
@@ -146,11 +146,11 @@ impl Dial for Transport {
     }
 }
 
-fn shown(identity: &Identity) -> tonic::transport::Identity {
+fn tls_identity(identity: &Identity) -> tonic::transport::Identity {
     tonic::transport::Identity::from_pem(identity.certificate(), identity.key())
 }
 
-/// The way to a coordinator of a token's cluster, for a process that has no certificate yet.
+/// The endpoint of a coordinator in a token's cluster, for a process that has no certificate yet.
 pub(crate) fn enrolment_endpoint(address: &str, token: &Token) -> Result<Endpoint, TransportError> {
     let tls = ClientTlsConfig::new()
         .ca_certificate(Certificate::from_pem(token.authority()))
@@ -160,7 +160,7 @@ pub(crate) fn enrolment_endpoint(address: &str, token: &Token) -> Result<Endpoin
         .map_err(TransportError::Identity)
 }
 
-/// An endpoint with this house's timeouts.
+/// An endpoint with the cluster's standard timeouts.
 pub(crate) fn endpoint(scheme: &str, address: &str) -> Result<Endpoint, TransportError> {
     if split(address).is_none() {
         return Err(bad(address));
@@ -174,7 +174,7 @@ pub(crate) fn endpoint(scheme: &str, address: &str) -> Result<Endpoint, Transpor
         .keep_alive_while_idle(true))
 }
 
-/// Whether an address is on the loopback interface; `None` when it is no address.
+/// Whether an address is on the loopback interface; `None` if it is invalid.
 pub(crate) fn is_loopback(address: &str) -> Option<bool> {
     let (host, _) = split(address)?;
     if host == "localhost" {
@@ -202,7 +202,7 @@ fn bad(address: &str) -> TransportError {
 
 #[cfg(test)]
 mod tests {
-    //! Plain stays at home; what is no address is named.
+    //! Plain connections are for loopback only, and invalid addresses are refused.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Transport, TransportError, is_loopback};
@@ -220,14 +220,14 @@ mod tests {
         ] {
             let refused = Transport::Plain.endpoint(far).unwrap_err();
             assert!(
-                matches!(refused, TransportError::PlainAbroad { .. }),
+                matches!(refused, TransportError::PlainNotLoopback { .. }),
                 "{far}"
             );
         }
     }
 
     #[test]
-    fn what_is_no_address_is_named() {
+    fn invalid_addresses_are_refused() {
         for text in [
             "",
             "host",

@@ -1,9 +1,9 @@
-//! The internal port's door: whoever connects has one of so many places until the connection ends.
+//! Accepts connections on the internal port and limits their number.
 //!
-//! Anybody who reaches the port may connect; who it is shows later, if at all. So an address has half of
-//! the places at the most, and whoever falls silent loses its own. While `accept` fails, as it does without a
-//! descriptor left, nobody is asked for a moment: tonic would try again at once, on the threads that answer
-//! Raft's beats.
+//! Any peer that reaches the port can connect before it is authenticated. So one address gets at
+//! most half of the slots, and a silent connection is closed. After `accept` fails, for example for
+//! lack of file descriptors, the acceptor pauses. tonic would retry at once, on the threads that
+//! answer Raft's heartbeats.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -24,54 +24,55 @@ use tonic::transport::server::{Connected, TcpConnectInfo};
 /// The pause after `accept` failed: descriptors come back when connections end.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// How long a guest may say nothing. Whoever speaks HTTP/2 answers the server's pings, which come every two
-/// seconds and have three; but they begin when the client has, so one that shows no certificate and then
-/// says nothing would never be asked.
+/// How long a peer may send nothing. An HTTP/2 peer answers the server's pings, which come every
+/// two seconds with a timeout of three. But pings start only after the client's preface, so they
+/// never catch a peer that shows no certificate and then stays silent.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// One place of all, and one of those that its address may have.
-type Places = [OwnedSemaphorePermit; 2];
+/// One permit of the total limit, and one of the limit for the peer's address.
+type Permits = [OwnedSemaphorePermit; 2];
 
-/// A connection, and its place.
+/// A connection that holds its permits until it is dropped.
 #[derive(Debug)]
-pub(super) struct Guest {
+pub(super) struct Connection {
     stream: TcpStream,
     silence_max: Duration,
-    /// Ends when it has said nothing for so long.
+    /// Fires after `silence_max` without a read.
     silence: Pin<Box<Sleep>>,
-    _places: Places,
+    _permits: Permits,
 }
 
-struct Door {
+struct Acceptor {
     listener: TcpListener,
-    places: Arc<Semaphore>,
-    /// The places of each address that has taken one.
+    permits: Arc<Semaphore>,
+    /// The semaphore of each address that has a connection.
     of_addresses: BTreeMap<IpAddr, Weak<Semaphore>>,
     of_address_max: usize,
     silence_max: Duration,
-    /// Whether the last one was sent away: that is said once.
+    /// Whether the last connection was refused, so that the warning is logged only once.
     full: bool,
 }
 
-/// Those who connect, at most so many at a time; one more is sent away and may try another member.
-pub(super) fn guests(
+/// The stream of accepted connections, at most `most` at a time. Further ones are closed, and their
+/// peers can try another member.
+pub(super) fn incoming(
     listener: TcpListener,
     most: u32,
-) -> impl Stream<Item = io::Result<Guest>> + Send {
-    let door = Door::new(listener, most as usize, SILENCE_MAX);
-    stream::unfold(door, |mut door| async move {
-        let guest = door.next().await;
-        Some((Ok::<_, io::Error>(guest), door))
+) -> impl Stream<Item = io::Result<Connection>> + Send {
+    let acceptor = Acceptor::new(listener, most as usize, SILENCE_MAX);
+    stream::unfold(acceptor, |mut acceptor| async move {
+        let connection = acceptor.next().await;
+        Some((Ok::<_, io::Error>(connection), acceptor))
     })
 }
 
-// === impl Door ===
+// === impl Acceptor ===
 
-impl Door {
+impl Acceptor {
     fn new(listener: TcpListener, most: usize, silence_max: Duration) -> Self {
         Self {
             listener,
-            places: Arc::new(Semaphore::new(most)),
+            permits: Arc::new(Semaphore::new(most)),
             of_addresses: BTreeMap::new(),
             of_address_max: (most / 2).max(1),
             silence_max,
@@ -79,57 +80,57 @@ impl Door {
         }
     }
 
-    async fn next(&mut self) -> Guest {
+    async fn next(&mut self) -> Connection {
         loop {
             let (stream, peer) = match self.listener.accept().await {
                 Ok(accepted) => accepted,
-                // One that went away at once says nothing of the others.
+                // An aborted connection does not affect the others, so no pause is needed.
                 Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => continue,
                 Err(error) => {
-                    tracing::warn!(%error, "no internal connection could be accepted");
+                    tracing::warn!(%error, "cannot accept a connection on the internal port");
                     sleep(PAUSE).await;
                     continue;
                 }
             };
-            let Some(places) = self.take(peer.ip()) else {
+            let Some(permits) = self.take(peer.ip()) else {
                 if !self.full {
-                    tracing::warn!(%peer, "no internal connection is left for it: it is sent away");
+                    tracing::warn!(%peer, "refused a connection: the internal port is at its limit, in total or for this address");
                 }
                 self.full = true;
                 continue;
             };
             self.full = false;
-            // Raft's beats and verbs are small: waiting to fill a segment only delays them.
+            // Heartbeats and verbs are small: waiting to fill a segment only delays them.
             if stream.set_nodelay(true).is_ok() {
-                return Guest {
+                return Connection {
                     stream,
                     silence_max: self.silence_max,
                     silence: Box::pin(sleep(self.silence_max)),
-                    _places: places,
+                    _permits: permits,
                 };
             }
         }
     }
 
-    /// A place for a peer, if there is one, and its address has not all that it may.
-    fn take(&mut self, peer: IpAddr) -> Option<Places> {
-        // Permits keep the places of their address; who has none any more is forgotten.
+    /// Takes permits for a peer, unless the total limit or its address's limit is reached.
+    fn take(&mut self, peer: IpAddr) -> Option<Permits> {
+        // Permits keep their address's semaphore alive. Forget addresses without connections.
         self.of_addresses
-            .retain(|_, places| places.strong_count() > 0);
+            .retain(|_, permits| permits.strong_count() > 0);
         let address = network(peer);
         let known = self.of_addresses.get(&address).and_then(Weak::upgrade);
         let of_address = known.unwrap_or_else(|| Arc::new(Semaphore::new(self.of_address_max)));
         self.of_addresses
             .insert(address, Arc::downgrade(&of_address));
-        let of_all = Arc::clone(&self.places).try_acquire_owned().ok()?;
+        let of_all = Arc::clone(&self.permits).try_acquire_owned().ok()?;
         Some([of_all, of_address.try_acquire_owned().ok()?])
     }
 }
 
-// === impl Guest ===
+// === impl Connection ===
 
-/// As of the connection itself: whose certificate it showed is looked up by this type.
-impl Connected for Guest {
+/// Uses the TCP stream's own info type, because tonic looks up the peer's certificate by this type.
+impl Connected for Connection {
     type ConnectInfo = TcpConnectInfo;
 
     fn connect_info(&self) -> TcpConnectInfo {
@@ -137,7 +138,7 @@ impl Connected for Guest {
     }
 }
 
-impl AsyncRead for Guest {
+impl AsyncRead for Connection {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -155,7 +156,7 @@ impl AsyncRead for Guest {
     }
 }
 
-impl AsyncWrite for Guest {
+impl AsyncWrite for Connection {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -187,7 +188,7 @@ impl AsyncWrite for Guest {
 
 #[cfg(test)]
 mod tests {
-    //! Who gets in, and who is sent away.
+    //! The connection limits and the silence timeout.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use std::pin::pin;
@@ -199,32 +200,32 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn one_guest_too_many_is_sent_away_and_a_place_that_is_free_again_is_given() {
+    async fn a_connection_over_the_limit_is_closed_and_a_freed_slot_is_reused() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let mut door = pin!(guests(listener, 1));
+        let mut acceptor = pin!(incoming(listener, 1));
         let _first = TcpStream::connect(address).await.unwrap();
-        let guest = door.next().await.unwrap().unwrap();
+        let connection = acceptor.next().await.unwrap().unwrap();
         let mut second = TcpStream::connect(address).await.unwrap();
         let mut bytes = Vec::new();
         let sent_away = tokio::select! {
-            // A reset is an end as good as another.
+            // A reset counts as closed too.
             _ended = second.read_to_end(&mut bytes) => true,
-            _let_in = door.next() => false,
+            _let_in = acceptor.next() => false,
         };
-        assert!(sent_away, "two have one place");
-        drop(guest);
+        assert!(sent_away, "two connections share one slot");
+        drop(connection);
         let _third = TcpStream::connect(address).await.unwrap();
-        door.next().await.unwrap().unwrap();
+        acceptor.next().await.unwrap().unwrap();
     }
 
     #[tokio::test]
-    async fn an_address_leaves_others_half_of_the_places() {
+    async fn one_address_gets_at_most_half_of_the_slots() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let mut door = Door::new(listener, 8, SILENCE_MAX);
-        let mut all = |peer: &str| -> Vec<Places> {
+        let mut acceptor = Acceptor::new(listener, 8, SILENCE_MAX);
+        let mut all = |peer: &str| -> Vec<Permits> {
             let peer = peer.parse().unwrap();
-            std::iter::from_fn(|| door.take(peer)).collect()
+            std::iter::from_fn(|| acceptor.take(peer)).collect()
         };
         let held = all("203.0.113.9");
         assert_eq!(held.len(), 4);
@@ -235,15 +236,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_guest_who_falls_silent_loses_its_connection() {
+    async fn a_silent_peer_loses_its_connection() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let mut door = Door::new(listener, 1, Duration::from_millis(50));
+        let mut acceptor = Acceptor::new(listener, 1, Duration::from_millis(50));
         let mut peer = TcpStream::connect(address).await.unwrap();
-        let mut guest = door.next().await;
+        let mut connection = acceptor.next().await;
         peer.write_all(b"!").await.unwrap();
-        assert_eq!(guest.read_u8().await.unwrap(), b'!');
-        let silent = timeout(Duration::from_secs(60), guest.read_u8()).await;
+        assert_eq!(connection.read_u8().await.unwrap(), b'!');
+        let silent = timeout(Duration::from_secs(60), connection.read_u8()).await;
         let ended = silent.unwrap().unwrap_err();
         assert_eq!(ended.kind(), io::ErrorKind::TimedOut);
     }

@@ -1,4 +1,4 @@
-//! Where a process keeps its files, unless its configuration says otherwise.
+//! The paths of a node's files: configured, or by default below the data folder.
 
 use std::path::PathBuf;
 

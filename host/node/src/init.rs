@@ -1,5 +1,5 @@
-//! Founding a cluster: the authority, and for each process a folder with its certificate, what it
-//! shares with the others, and a configuration that `aureole serve` takes as it is.
+//! `aureole cluster init`: creates the certificate authority and one folder for each process. A
+//! folder holds the certificate, the shared secrets and a configuration for `aureole serve`.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -11,29 +11,30 @@ use crate::first_key::KEY_FILE;
 use crate::log_key::{self, LogKeyError};
 use crate::tls::{Authority, AuthorityError, FileError, Role, write_private, write_public};
 
-/// The file of that key's hash, which every gateway is told.
+/// The file with the hash of the administrator's first key, which every gateway needs.
 const HASH_FILE: &str = "admin.hash";
 
-/// What a new cluster is to be.
+/// The layout of a new cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     /// The coordinators' internal addresses, `host:port`; the first one is member 1.
     pub coordinators: Vec<String>,
-    /// Where each coordinator serves the REST API; one that has no place here serves none.
+    /// Where each coordinator serves the REST API. A coordinator without an entry does not serve
+    /// it.
     pub http: Vec<SocketAddr>,
-    /// Workers that are to have a certificate, named `worker-1` and so on.
+    /// How many workers get a certificate, named `worker-1` and so on.
     pub workers: u32,
     /// Whether the coordinators sign certificates for join tokens, with copies of the authority's key.
     pub enrol: bool,
-    /// What the log of accepted proofs is called; a random name unless given.
+    /// The name of the log of proofs. Default: a random name.
     pub origin: Option<String>,
-    /// The folder of proving parameters that all are to share, if they share a machine.
+    /// A shared folder of proving parameters, for processes on one machine.
     pub params_dir: Option<PathBuf>,
 }
 
-/// What was made.
+/// The identity and the files of a new cluster.
 #[derive(Clone, Debug)]
-pub struct Founded {
+pub struct NewCluster {
     /// The cluster's id.
     pub cluster: String,
     /// The key that verifies the checkpoints of its log, to be published.
@@ -46,19 +47,19 @@ pub struct Founded {
     pub admin: PathBuf,
 }
 
-/// Why no cluster was founded.
+/// Why a cluster could not be created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-pub enum FoundError {
-    /// The folder holds one already.
-    #[error("{} holds an authority already: give a new folder", path.display())]
+pub enum InitError {
+    /// The folder already holds a cluster.
+    #[error("{} already holds a certificate authority: give a new folder", path.display())]
     Taken {
         /// The folder.
         path: PathBuf,
     },
-    /// The number of coordinators makes no group.
+    /// The number of coordinators is not 1, 3, 5 or 7.
     #[error(
-        "{count} coordinators make no group: give 1, 3, 5 or 7; an even number survives no more"
+        "a cluster cannot have {count} coordinators: give 1, 3, 5 or 7; an even number tolerates no more failures than one fewer"
     )]
     Count {
         /// How many.
@@ -73,30 +74,30 @@ pub enum FoundError {
     /// A certificate cannot be made.
     #[error(transparent)]
     Authority(#[from] AuthorityError),
-    /// What was asked for makes no configuration.
+    /// The plan results in an invalid configuration.
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// A configuration cannot be written as text.
-    #[error("a configuration cannot be written as text")]
+    #[error("cannot serialize a configuration as TOML")]
     Text(#[from] toml::ser::Error),
     /// The operating system gave no randomness.
     #[error("the operating system gave no randomness for the cluster's secret")]
     Randomness(#[from] getrandom::Error),
 }
 
-/// Makes a cluster in a folder that holds none.
+/// Creates a cluster in a folder that does not hold one yet.
 ///
 /// # Errors
-/// [`FoundError`]; nothing is written for a plan that is no good, so that it can be mended and made in the
-/// same folder. What was written before a file could not be stays.
-pub fn found(folder: &Path, plan: &Plan) -> Result<Founded, FoundError> {
+/// [`InitError`]. An invalid plan writes nothing, so it can be corrected and run in the same
+/// folder. After a failed write, the files written before it remain.
+pub fn init_cluster(folder: &Path, plan: &Plan) -> Result<NewCluster, InitError> {
     let count = plan.coordinators.len();
     if count.is_multiple_of(2) || count > 7 {
-        return Err(FoundError::Count { count });
+        return Err(InitError::Count { count });
     }
     let folder = std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned());
     if folder.join("ca.key").exists() {
-        return Err(FoundError::Taken { path: folder });
+        return Err(InitError::Taken { path: folder });
     }
     let log_key = log_key::fresh(plan.origin.as_deref())?;
     let coordinators = (0..count).map(|index| coordinator(&folder, plan, index));
@@ -112,7 +113,7 @@ pub fn found(folder: &Path, plan: &Plan) -> Result<Founded, FoundError> {
     write_public(&admin.join(HASH_FILE), first.hash().to_string().as_bytes())?;
     let mut secret = zeroize::Zeroizing::new([0; 32]);
     getrandom::fill(secret.as_mut())?;
-    let mut founded = Founded {
+    let mut created = NewCluster {
         cluster: authority.cluster().to_owned(),
         log_key: log_key.verifier().to_string(),
         coordinators: Vec::new(),
@@ -132,15 +133,15 @@ pub fn found(folder: &Path, plan: &Plan) -> Result<Founded, FoundError> {
         if plan.enrol {
             authority.store(&config.tls_dir())?;
         }
-        founded.coordinators.push(write(&config)?);
+        created.coordinators.push(write(&config)?);
     }
     for (number, config) in (1..).zip(workers) {
         authority
             .issue(Role::Worker, &format!("worker-{number}"))?
             .store(&config.tls_dir())?;
-        founded.workers.push(write(&config)?);
+        created.workers.push(write(&config)?);
     }
-    Ok(founded)
+    Ok(created)
 }
 
 fn worker(folder: &Path, plan: &Plan, number: u32) -> Result<Config, ConfigError> {
@@ -179,14 +180,14 @@ fn coordinator(folder: &Path, plan: &Plan, index: usize) -> Result<Config, Confi
         && address.parse::<SocketAddr>().is_err()
         && let Some((_, port)) = address.rsplit_once(':')
     {
-        // A name: the machine it means has it on whichever interface.
+        // A host name may resolve to any interface of its machine, so listen on all.
         config.cluster.listen = format!("0.0.0.0:{port}").parse().ok();
     }
     config.validate()
 }
 
 /// Writes a configuration into its own data folder.
-fn write(config: &Config) -> Result<PathBuf, FoundError> {
+fn write(config: &Config) -> Result<PathBuf, InitError> {
     let path = config.data_dir.join("node.toml");
     let text = toml::to_string(config)?;
     write_public(&path, text.as_bytes())?;
@@ -195,10 +196,10 @@ fn write(config: &Config) -> Result<PathBuf, FoundError> {
 
 #[cfg(test)]
 mod tests {
-    //! What is founded is what `aureole serve` takes; what makes no cluster is refused.
+    //! `aureole serve` accepts the created files, and invalid plans are refused.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use super::{FoundError, Plan, found};
+    use super::{InitError, Plan, init_cluster};
     use crate::config::Config;
     use crate::tls::{Authority, Identity, Role};
 
@@ -217,24 +218,24 @@ mod tests {
     fn every_process_has_a_configuration_and_a_certificate_that_it_can_start_with() {
         let folder = tempfile::tempdir().unwrap();
         let plan = plan(&["10.0.0.1:7400", "two.example:7400", "10.0.0.3:7400"]);
-        let founded = found(folder.path(), &plan).unwrap();
+        let created = init_cluster(folder.path(), &plan).unwrap();
         let (mut secrets, mut log_keys) = (Vec::new(), Vec::new());
-        for file in &founded.coordinators {
+        for file in &created.coordinators {
             let config = Config::load(file).unwrap();
             assert!(config.cluster.listens().unwrap().is_some());
             let identity = Identity::load(&config.tls_dir(), Role::Coordinator).unwrap();
-            assert_eq!(identity.name().cluster, founded.cluster);
+            assert_eq!(identity.name().cluster, created.cluster);
             secrets.push(std::fs::read(config.secret_file()).unwrap());
             log_keys.push(std::fs::read(config.log_key_file()).unwrap());
         }
         secrets.dedup();
         log_keys.dedup();
         assert_eq!(log_keys.len(), 1);
-        assert_eq!((founded.coordinators.len(), secrets.len()), (3, 1));
-        let worker = Config::load(&founded.workers[0]).unwrap();
+        assert_eq!((created.coordinators.len(), secrets.len()), (3, 1));
+        let worker = Config::load(&created.workers[0]).unwrap();
         assert_eq!(worker.cluster.coordinators, plan.coordinators);
         Identity::load(&worker.tls_dir(), Role::Worker).unwrap();
-        Identity::load(&founded.admin, Role::Admin).unwrap();
+        Identity::load(&created.admin, Role::Admin).unwrap();
     }
 
     #[test]
@@ -245,8 +246,8 @@ mod tests {
                 enrol,
                 ..plan(&["10.0.0.1:7400"])
             };
-            let founded = found(&folder.path().join(enrol.to_string()), &plan).unwrap();
-            let config = Config::load(&founded.coordinators[0]).unwrap();
+            let created = init_cluster(&folder.path().join(enrol.to_string()), &plan).unwrap();
+            let config = Config::load(&created.coordinators[0]).unwrap();
             assert_eq!(config.tls.enrol, enrol);
             assert_eq!(Authority::load(&config.tls_dir()).is_ok(), enrol);
             assert_eq!(config.tls_dir().join("ca.key").exists(), enrol);
@@ -257,12 +258,12 @@ mod tests {
     fn a_folder_with_a_cluster_and_a_group_without_a_majority_are_refused() {
         let folder = tempfile::tempdir().unwrap();
         for even in [&[][..], &["10.0.0.1:1", "10.0.0.2:1"]] {
-            let refused = found(folder.path(), &plan(even)).unwrap_err();
-            assert!(matches!(refused, FoundError::Count { .. }), "{refused:?}");
+            let refused = init_cluster(folder.path(), &plan(even)).unwrap_err();
+            assert!(matches!(refused, InitError::Count { .. }), "{refused:?}");
         }
-        found(folder.path(), &plan(&["10.0.0.1:1"])).unwrap();
-        let again = found(folder.path(), &plan(&["10.0.0.1:1"])).unwrap_err();
-        assert!(matches!(again, FoundError::Taken { .. }), "{again:?}");
+        init_cluster(folder.path(), &plan(&["10.0.0.1:1"])).unwrap();
+        let again = init_cluster(folder.path(), &plan(&["10.0.0.1:1"])).unwrap_err();
+        assert!(matches!(again, InitError::Taken { .. }), "{again:?}");
     }
 
     #[test]
@@ -270,15 +271,15 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path().join("cluster");
         let good = plan(&["10.0.0.1:7400"]);
-        let bad = found(&folder, &plan(&["10.0.0.1"])).unwrap_err();
+        let bad = init_cluster(&folder, &plan(&["10.0.0.1"])).unwrap_err();
         assert!(bad.to_string().contains("HOST:PORT"), "{bad}");
         let unnamed = Plan {
             origin: Some("a name with spaces".to_owned()),
             ..good.clone()
         };
-        let bad = found(&folder, &unnamed).unwrap_err();
-        assert!(matches!(bad, FoundError::LogKey(_)), "{bad:?}");
+        let bad = init_cluster(&folder, &unnamed).unwrap_err();
+        assert!(matches!(bad, InitError::LogKey(_)), "{bad:?}");
         assert!(!folder.exists(), "something was written");
-        found(&folder, &good).unwrap();
+        init_cluster(&folder, &good).unwrap();
     }
 }

@@ -1,8 +1,8 @@
 //! The two runtimes behind the internal port.
 //!
-//! Connections, and Raft on them, are served by Raft's own runtime, whose threads have priority: a beat
-//! is answered however busy the gateway is. Everything else that comes by the same port is handed to
-//! the runtime of the process, so that Raft's threads never do long work.
+//! Raft's own runtime serves the connections and the Raft calls. Its threads have priority, so
+//! heartbeats are answered however busy the gateway is. All other calls on this port run on the
+//! process's runtime, so that Raft's threads never do long work.
 
 use std::convert::Infallible;
 use std::io;
@@ -21,21 +21,21 @@ type Reply = tonic::codegen::http::Response<Body>;
 
 /// A service whose calls run on another runtime than the one that serves its connections.
 #[derive(Clone, Debug)]
-pub(super) struct Apart<S> {
+pub(super) struct OnRuntime<S> {
     service: S,
     runtime: Handle,
 }
 
-/// A bound listener that the threads of another runtime accept from.
-pub(super) fn moved(listener: TcpListener, runtime: &Handle) -> io::Result<TcpListener> {
+/// Moves a bound listener to another runtime.
+pub(super) fn move_listener(listener: TcpListener, runtime: &Handle) -> io::Result<TcpListener> {
     let listener = listener.into_std()?;
     let _entered = runtime.enter();
     TcpListener::from_std(listener)
 }
 
-// === impl Apart ===
+// === impl OnRuntime ===
 
-impl<S> Apart<S> {
+impl<S> OnRuntime<S> {
     /// Runs the service's calls on the current runtime.
     pub(super) fn here(service: S) -> Self {
         let runtime = Handle::current();
@@ -43,11 +43,11 @@ impl<S> Apart<S> {
     }
 }
 
-impl<S: NamedService> NamedService for Apart<S> {
+impl<S: NamedService> NamedService for OnRuntime<S> {
     const NAME: &'static str = S::NAME;
 }
 
-impl<S, R> Service<R> for Apart<S>
+impl<S, R> Service<R> for OnRuntime<S>
 where
     S: Service<R, Response = Reply, Error = Infallible>,
     S::Future: Send + 'static,
@@ -61,7 +61,7 @@ where
     }
 
     fn call(&mut self, request: R) -> Self::Future {
-        // Ends with the caller's interest, as it would on the connection's own runtime.
+        // Aborted when the caller goes away, as it would be on the connection's own runtime.
         let work = AbortOnDropHandle::new(self.runtime.spawn(self.service.call(request)));
         Box::pin(async move {
             work.await.unwrap_or_else(|error| {
