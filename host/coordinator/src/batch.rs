@@ -11,9 +11,9 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// Commands that share a log entry, in decoded and encoded form.
 #[derive(Clone)]
-pub(crate) struct Batch(Arc<Both>);
+pub(crate) struct Batch(Arc<Contents>);
 
-struct Both {
+struct Contents {
     commands: Vec<Command>,
     /// postcard of the list of encoded commands.
     bytes: Vec<u8>,
@@ -26,7 +26,7 @@ impl Batch {
     pub(crate) fn of(commands: Vec<Command>, encoded: &[Vec<u8>]) -> Self {
         // Serializing a list of byte vectors into memory cannot fail.
         let bytes = postcard::to_stdvec(encoded).unwrap_or_default();
-        Self(Arc::new(Both { commands, bytes }))
+        Self(Arc::new(Contents { commands, bytes }))
     }
 
     /// Decodes the output of [`Self::bytes`]. The error describes what this build cannot decode.
@@ -38,7 +38,7 @@ impl Batch {
         }
         let commands = encoded.into_iter().map(Command::decode);
         let commands: Result<_, _> = commands.collect();
-        Ok(Self(Arc::new(Both {
+        Ok(Self(Arc::new(Contents {
             commands: commands.map_err(|error| error.to_string())?,
             bytes: bytes.to_vec(),
         })))

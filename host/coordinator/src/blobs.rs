@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!              put                           get
-//!   Replicated ──┬─▶ own depot               own depot ── lacks it, or it rotted ──▶ pull from a peer
+//!   Replicated ──┬─▶ own depot               own depot ── missing or damaged ──▶ pull from a peer
 //!                ├─▶ peer's depot  (on a majority's disks, then Ok)
 //!                └─▶ peer's depot
 //!
@@ -23,7 +23,7 @@ mod peers;
 mod references;
 mod replicated;
 mod service;
-mod sparing;
+mod breakers;
 mod spread;
 
 pub use client::PeerError;
@@ -33,7 +33,7 @@ pub use collect::{
 };
 pub(crate) use keeper::UpkeepSeen;
 pub use keeper::{Keeper, KeeperConfig, Upkeep};
-pub use keys::{Fate, KeyRing, KeysError};
+pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;
 pub use peers::{Links, Membership, Peers};
 pub use references::references;

@@ -21,16 +21,16 @@ pub(crate) struct Tokio;
 
 /// The random number generator `SplitMix64`. It is never used for secrets.
 #[derive(Debug)]
-pub(crate) struct Draws(u64);
+pub(crate) struct SplitMix64(u64);
 
 /// Runs a future whose random numbers come from a seed.
 pub(crate) async fn seeded<F: Future>(seed: u64, future: F) -> F::Output {
     SEED.scope(seed, future).await
 }
 
-// === impl Draws ===
+// === impl SplitMix64 ===
 
-impl Draws {
+impl SplitMix64 {
     fn start() -> Self {
         // The standard library's hashers are seeded by the system, each differently.
         let system = |_| RandomState::new().hash_one(0_u8);
@@ -38,7 +38,7 @@ impl Draws {
     }
 }
 
-impl RngCore for Draws {
+impl RngCore for SplitMix64 {
     fn next_u32(&mut self) -> u32 {
         // The upper half has the better quality.
         u32::try_from(self.next_u64() >> 32).unwrap_or(u32::MAX)
@@ -70,7 +70,7 @@ impl AsyncRuntime for Tokio {
     type TimeoutError = <TokioRuntime as AsyncRuntime>::TimeoutError;
     type Timeout<R, F: Future<Output = R> + OptionalSend> =
         <TokioRuntime as AsyncRuntime>::Timeout<R, F>;
-    type ThreadLocalRng = Draws;
+    type ThreadLocalRng = SplitMix64;
     type OneshotSender<T: OptionalSend> = <TokioRuntime as AsyncRuntime>::OneshotSender<T>;
     type OneshotReceiver<T: OptionalSend> = <TokioRuntime as AsyncRuntime>::OneshotReceiver<T>;
     type OneshotReceiverError = <TokioRuntime as AsyncRuntime>::OneshotReceiverError;
@@ -109,8 +109,8 @@ impl AsyncRuntime for Tokio {
         TokioRuntime::is_panic(join_error)
     }
 
-    fn thread_rng() -> Draws {
-        Draws::start()
+    fn thread_rng() -> SplitMix64 {
+        SplitMix64::start()
     }
 
     fn oneshot<T: OptionalSend>() -> (Self::OneshotSender<T>, Self::OneshotReceiver<T>) {
@@ -139,9 +139,9 @@ mod tests {
     #[test]
     fn bytes_and_halves_come_from_the_same_stream() {
         let mut bytes = [0; 8];
-        Draws(3).fill_bytes(&mut bytes);
-        assert_eq!(u64::from_le_bytes(bytes), Draws(3).next_u64());
-        assert!(Draws(3).try_fill_bytes(&mut bytes).is_ok());
-        assert_eq!(u64::from(Draws(3).next_u32()), Draws(3).next_u64() >> 32);
+        SplitMix64(3).fill_bytes(&mut bytes);
+        assert_eq!(u64::from_le_bytes(bytes), SplitMix64(3).next_u64());
+        assert!(SplitMix64(3).try_fill_bytes(&mut bytes).is_ok());
+        assert_eq!(u64::from(SplitMix64(3).next_u32()), SplitMix64(3).next_u64() >> 32);
     }
 }

@@ -129,7 +129,7 @@ fn a_log_is_open_once() {
 #[test]
 fn a_file_that_is_no_log_is_refused_by_name() {
     for (content, expected) in [
-        (b"not a log".to_vec(), "it was cut"),
+        (b"not a log".to_vec(), "it was truncated"),
         (vec![0; CHUNK], "does not begin as a log"),
         (vec![0x5a; CHUNK], "a checksum differs"),
     ] {
@@ -460,7 +460,7 @@ fn a_snapshot_that_cannot_be_read_is_refused_by_name() {
     // The file must not be read completely either.
     file.set_len(2 * SNAPSHOT_BYTES_MAX).unwrap();
     let error = machine(&dir).unwrap_err();
-    assert!(error.to_string().contains("cut or foreign"), "{error}");
+    assert!(error.to_string().contains("truncated or has an unknown format"), "{error}");
 }
 
 #[tokio::test]

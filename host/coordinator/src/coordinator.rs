@@ -18,7 +18,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::blobs::{Fate, KeyRing, Links, Membership, Upkeep, UpkeepSeen};
+use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep, UpkeepSeen};
 use crate::config::{Clock, Config};
 use crate::dial::Dial;
 use crate::events::Event;
@@ -311,11 +311,11 @@ impl Coordinator {
             }
         });
         let facts = Arc::clone(&self.inner.facts);
-        keys.attach(move |task, input| facts.read(|state| Fate::of(state, task, input)));
+        keys.attach(move |task, input| facts.read(|state| InputStatus::of(state, task, input)));
     }
 
     /// Lets the members' service report what this member's disk lacks. Only the first call counts.
-    pub(crate) fn tell_of_upkeep(&self, upkeep: watch::Receiver<Upkeep>) {
+    pub(crate) fn attach_upkeep(&self, upkeep: watch::Receiver<Upkeep>) {
         let _ = self.inner.upkeep.set(upkeep);
     }
 
@@ -327,7 +327,7 @@ impl Coordinator {
     }
 
     /// Waits until this member belongs to a group, because the group was founded or has added it.
-    pub(crate) async fn let_in(&self) {
+    pub(crate) async fn wait_for_group(&self) {
         let mut metrics = self.inner.group.raft.metrics();
         let known = |metrics: &Metrics| {
             let membership = metrics.membership_config.membership();

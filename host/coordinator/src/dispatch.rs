@@ -98,7 +98,7 @@ impl Inner {
         };
         let trace = self.traces.of(&attempt.task);
         if let Some(trace) = &trace {
-            self.tell_wait(attempt, trace);
+            self.record_queue_span(attempt, trace);
         }
         let lease = v1::Lease {
             traceparent: trace.unwrap_or_default(),
@@ -116,7 +116,7 @@ impl Inner {
 
     /// Records the task's time in the queue as a span, from its submission or from the end of the
     /// previous attempt.
-    fn tell_wait(&self, attempt: AttemptRef, trace: &str) {
+    fn record_queue_span(&self, attempt: AttemptRef, trace: &str) {
         let times = self.facts.read(|state| {
             let task = state.task(&attempt.task)?;
             let lease = task.lease_of(attempt.attempt)?;

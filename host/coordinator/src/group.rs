@@ -108,7 +108,7 @@ impl Group {
                 reason: fatal.to_string(),
             });
         }
-        if is_alone_in_it(&metrics) {
+        if has_lost_quorum(&metrics) {
             return Err(ProposeError::NotLeader { leader: None });
         }
         Ok(())
@@ -140,12 +140,12 @@ impl Group {
 pub(crate) fn leads(metrics: &Metrics) -> bool {
     metrics.running_state.is_ok()
         && metrics.state == ServerState::Leader
-        && !is_alone_in_it(metrics)
+        && !has_lost_quorum(metrics)
 }
 
 /// Returns whether no majority has answered this leader for so long that the others may have
 /// elected another.
-fn is_alone_in_it(metrics: &Metrics) -> bool {
+fn has_lost_quorum(metrics: &Metrics) -> bool {
     let voters = metrics.membership_config.membership().voter_ids().count();
     let silence = metrics.millis_since_quorum_ack.map(Duration::from_millis);
     // A new leader has no acknowledgement yet; its election counts as one.

@@ -13,7 +13,7 @@ use tokio::sync::{mpsc, watch};
 use tonic::Status;
 
 use crate::limits::{
-    ASSIGNMENTS_QUEUED_MAX, MISSED_MAX, MISSED_MS, NAMESAKE_SILENCE_MS, STAGES_REMEMBERED_MAX,
+    ASSIGNMENTS_QUEUED_MAX, MISSED_MAX, MISSED_MS, DUPLICATE_ID_SILENCE_MS, STAGES_REMEMBERED_MAX,
     WORKERS_MAX,
 };
 
@@ -64,13 +64,13 @@ pub(crate) struct Joining {
 
 /// Why a worker may not join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Turned {
+pub(crate) enum JoinRefusal {
     /// Another process with this id is connected. Its last message came `heard_ms` ago.
-    Namesake { heard_ms: Millis },
+    DuplicateId { heard_ms: Millis },
     /// There are too many workers.
     Full,
     /// This member does not lead any more.
-    Away,
+    NotLeader,
 }
 
 #[derive(Debug)]
@@ -83,7 +83,7 @@ struct Session {
 
 /// A worker that left, and may only be restarting.
 #[derive(Debug)]
-struct Missed {
+struct DepartedWorker {
     worker: Joining,
     left_at: Millis,
 }
@@ -92,7 +92,7 @@ struct Missed {
 struct Inner {
     sessions: BTreeMap<WorkerId, Session>,
     /// Workers that disconnected from this leader. Some may have been gone too long to count.
-    missed: BTreeMap<WorkerId, Missed>,
+    missed: BTreeMap<WorkerId, DepartedWorker>,
     joined: u64,
     quiet: bool,
     stages: BTreeMap<TaskId, (u32, Stage)>,
@@ -126,9 +126,9 @@ impl Joining {
     }
 }
 
-// === impl Missed ===
+// === impl DepartedWorker ===
 
-impl Missed {
+impl DepartedWorker {
     const fn may_return(&self, now: Millis) -> bool {
         now.saturating_sub(self.left_at) < MISSED_MS
     }
@@ -150,7 +150,7 @@ impl Inner {
             }
         }
         let (id, left_at) = (worker.id.clone(), now);
-        self.missed.insert(id, Missed { worker, left_at });
+        self.missed.insert(id, DepartedWorker { worker, left_at });
     }
 }
 
@@ -163,13 +163,13 @@ impl Hub {
     }
 
     /// Starts serving workers as the leader. `inherited` are the previous leader's leases.
-    pub(crate) fn preside(&self, inherited: BTreeSet<AttemptRef>) {
+    pub(crate) fn start_leading(&self, inherited: BTreeSet<AttemptRef>) {
         self.lock().inherited = inherited;
         self.presides.send_replace(true);
     }
 
     /// Stops serving workers. Their streams end with `refusal`, which names the new leader.
-    pub(crate) fn abdicate(&self, refusal: &Status) {
+    pub(crate) fn stop_leading(&self, refusal: &Status) {
         self.presides.send_replace(false);
         let mut inner = self.lock();
         inner.stages.clear();
@@ -194,13 +194,13 @@ impl Hub {
         worker: &WorkerId,
         instance: &[u8],
         now: Millis,
-    ) -> Result<(), Turned> {
+    ) -> Result<(), JoinRefusal> {
         let mut inner = self.lock();
         if let Some(session) = inner.sessions.get(worker) {
             let heard_ms = now.saturating_sub(session.heard_at);
-            let is_here = !session.stream.is_closed() && heard_ms < NAMESAKE_SILENCE_MS;
+            let is_here = !session.stream.is_closed() && heard_ms < DUPLICATE_ID_SILENCE_MS;
             if is_here && session.worker.instance != instance {
-                return Err(Turned::Namesake { heard_ms });
+                return Err(JoinRefusal::DuplicateId { heard_ms });
             }
         }
         inner.part(worker, now);
@@ -212,13 +212,13 @@ impl Hub {
         &self,
         worker: Joining,
         now: Millis,
-    ) -> Result<(u64, mpsc::Receiver<Assigned>), Turned> {
+    ) -> Result<(u64, mpsc::Receiver<Assigned>), JoinRefusal> {
         let mut inner = self.lock();
         if !*self.presides.borrow() {
-            return Err(Turned::Away);
+            return Err(JoinRefusal::NotLeader);
         }
         if inner.sessions.len() >= WORKERS_MAX && !inner.sessions.contains_key(&worker.id) {
-            return Err(Turned::Full);
+            return Err(JoinRefusal::Full);
         }
         let (stream, assignments) = mpsc::channel(ASSIGNMENTS_QUEUED_MAX);
         inner.joined += 1;

@@ -17,7 +17,7 @@ use crate::proposer::{ProposeError, Proposer};
 use crate::runtime::RaftRuntime;
 use crate::tally::{Note, count_times};
 use crate::traces::TraceContexts;
-use crate::turns::Turns;
+use crate::turns::ProofLocks;
 use crate::verify::{InputKeys, SharedVerifier};
 
 /// What the parts of a coordinator share.
@@ -27,7 +27,7 @@ pub(crate) struct Inner {
     pub(crate) facts: Arc<Facts>,
     pub(crate) hub: Hub,
     pub(crate) traces: TraceContexts,
-    pub(crate) turns: Arc<Turns>,
+    pub(crate) turns: Arc<ProofLocks>,
     pub(crate) proposer: Proposer,
     pub(crate) audit: AuditRecorder,
     pub(crate) depot: SharedBlobs,

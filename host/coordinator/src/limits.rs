@@ -32,7 +32,7 @@ pub(crate) const WORKERS_MAX: usize = 1024;
 
 /// How long a worker must be silent before another process may join with its id: three heartbeats
 /// of an idle worker. A restarted worker does not wait, because its stream ended with its process.
-pub(crate) const NAMESAKE_SILENCE_MS: u64 = 3_000;
+pub(crate) const DUPLICATE_ID_SILENCE_MS: u64 = 3_000;
 
 /// How long the planner expects a disconnected worker to return. The ledger gives the reason.
 pub(crate) const MISSED_MS: u64 = aureole_ledger::limits::WORKER_RETURN_MS;

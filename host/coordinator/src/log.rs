@@ -7,14 +7,14 @@
 //!
 //! ```text
 //! log.rs       openraft's view of it
-//! writer.rs    the thread; what is written, and when the file is written anew
-//! memory.rs    what the log says; where each entry stands, and the newest as they are
-//! change.rs    what a record says
+//! writer.rs    the thread; what is written, and when the file is rewritten
+//! memory.rs    the position of each entry, and a cache of the newest
+//! change.rs    the content of a record
 //! journal.rs   the file, written      reader.rs   read
 //! sectors.rs   records in sectors
 //! entry.rs     an entry as bytes, on disk and between members
 //! ```
-//! Why a file of our own stands in `host/decisions/0009`.
+//! `host/decisions/0009` explains why the log is a file of our own.
 
 mod change;
 mod entry;

@@ -17,7 +17,7 @@
 //! Each change is recorded as an administrative act, with the name in the caller's certificate. A
 //! member that forwards a request also sends that name.
 
-mod asker;
+mod requester;
 mod change;
 mod forward;
 mod level;
@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-pub use self::asker::Asker;
+pub use self::requester::Requester;
 pub(crate) use self::forward::{Origin, Verb};
 pub(crate) use self::level::keep_level;
 pub use self::serve::MembersService;

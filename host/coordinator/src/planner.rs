@@ -67,18 +67,18 @@ pub(crate) fn start(inner: Arc<Inner>, stop: CancellationToken) -> JoinHandle<()
 async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
     let mut deliveries = Deliveries::default();
     let mut leader = inner.leader.clone();
-    let mut reign = None;
+    let mut leader_term = None;
     let mut since = 0;
     while !stop.is_cancelled() {
-        let now = inner.reign();
-        if reign != now {
-            if reign.take().is_some() {
+        let now = inner.leader_term();
+        if leader_term != now {
+            if leader_term.take().is_some() {
                 deliveries.0.shutdown().await;
-                inner.hub.abdicate(&inner.redirect().into_status());
+                inner.hub.stop_leading(&inner.redirect().into_status());
             }
             if now.is_some() {
-                if inner.accede().await {
-                    reign = now;
+                if inner.take_over().await {
+                    leader_term = now;
                     since = match std::mem::take(&mut is_first) {
                         true => 0,
                         false => inner.clock.now(),
@@ -86,16 +86,16 @@ async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
                 } else {
                     // The hub may already be open, and would admit workers right after the next
                     // election.
-                    inner.hub.abdicate(&inner.redirect().into_status());
+                    inner.hub.stop_leading(&inner.redirect().into_status());
                 }
             }
             continue;
         }
-        if reign.is_some() && inner.plan_once(&mut deliveries, since).await {
+        if leader_term.is_some() && inner.plan_once(&mut deliveries, since).await {
             continue;
         }
         // Only the leader handles deadlines.
-        let pause = match reign {
+        let pause = match leader_term {
             Some(_) => inner.pause(),
             None => inner.config.tick,
         };
@@ -119,13 +119,13 @@ async fn run(inner: Arc<Inner>, stop: CancellationToken, mut is_first: bool) {
 
 impl Inner {
     /// The term in which this member leads; `None` while it does not.
-    fn reign(&self) -> Option<u64> {
+    fn leader_term(&self) -> Option<u64> {
         let leads = self.is_leader();
         leads.then(|| self.group.raft.metrics().borrow().current_term)
     }
 
     /// Takes over the previous leader's leases. Returns false if that is not possible now.
-    async fn accede(self: &Arc<Self>) -> bool {
+    async fn take_over(self: &Arc<Self>) -> bool {
         // Earlier commits must be applied before the leases are read.
         if let Err(error) = self.reads.linearizable().await {
             tracing::warn!(%error, "a majority has not confirmed this leader yet; trying again");
@@ -135,7 +135,7 @@ impl Inner {
         let leases = self.facts.read(leases);
         let inherited: BTreeSet<AttemptRef> = leases.values().flatten().copied().collect();
         tracing::info!(leases = inherited.len(), "this member is now the leader");
-        self.hub.preside(inherited);
+        self.hub.start_leading(inherited);
         let now = self.clock.now();
         let expires_at = now.saturating_add(self.config.lease_ms());
         let renewals = leases.iter().flat_map(|(worker, leases)| {

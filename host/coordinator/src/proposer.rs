@@ -167,7 +167,7 @@ async fn write_batches(
         let raft = group.raft.clone();
         tokio::spawn(async move {
             let written = match begun {
-                Ok(deciding) => decided(&raft, deciding).await,
+                Ok(pending) => decided(&raft, pending).await,
                 Err(error) => Err(error),
             };
             drop(writing);
@@ -198,24 +198,24 @@ fn answer(answers: Vec<oneshot::Sender<Answer>>, written: Result<Vec<Outcome>, P
 
 /// Writes one entry without commands, and waits until it is applied.
 pub(crate) async fn write_nothing(raft: &Raft) -> Result<(), ProposeError> {
-    let deciding = begin(raft, Batch::default()).await?;
-    decided(raft, deciding).await.map(|_| ())
+    let pending = begin(raft, Batch::default()).await?;
+    decided(raft, pending).await.map(|_| ())
 }
 
-type Deciding = oneshot::Receiver<ClientWriteResult<Types>>;
+type PendingWrite = oneshot::Receiver<ClientWriteResult<Types>>;
 
 /// Hands an entry to Raft.
-async fn begin(raft: &Raft, batch: Batch) -> Result<Deciding, ProposeError> {
+async fn begin(raft: &Raft, batch: Batch) -> Result<PendingWrite, ProposeError> {
     let begun = raft.client_write_ff(batch).await;
     begun.map_err(|fatal| stopped(&fatal))
 }
 
 /// Waits until an entry is applied.
-async fn decided(raft: &Raft, deciding: Deciding) -> Result<Vec<Outcome>, ProposeError> {
+async fn decided(raft: &Raft, pending: PendingWrite) -> Result<Vec<Outcome>, ProposeError> {
     let undecided = |_| ProposeError::Undecided {
         waited: PROPOSE_PATIENCE,
     };
-    let decided = tokio::time::timeout(PROPOSE_PATIENCE, deciding).await;
+    let decided = tokio::time::timeout(PROPOSE_PATIENCE, pending).await;
     match decided.map_err(undecided)? {
         Ok(Ok(response)) => Ok(response.data.0),
         Ok(Err(ClientWriteError::ForwardToLeader(forward))) => Err(ProposeError::NotLeader {

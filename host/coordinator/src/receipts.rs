@@ -5,15 +5,15 @@
 //!              ▲                                                            │
 //!  LogService of another member ── a member that installed a snapshot ──────┘
 //!
-//! leader:   Notary ── consistent with the newest checkpoint on this disk? ──▸ signs, keeps
-//! others:   take the leader's checkpoints over, if they are consistent with their own tiles
+//! leader:   CheckpointSigner ── consistent with the newest checkpoint on disk? ──▸ signs, stores
+//! others:   copy the leader's checkpoints, if they are consistent with their own tiles
 //! ```
 
 mod damage;
 mod keeper;
-mod notary;
+mod signer;
 mod service;
 
 pub use keeper::{LogKeeper, LogKeeperConfig};
-pub use notary::{Notary, NotaryError};
+pub use signer::{CheckpointSigner, SignerError};
 pub use service::LogService;

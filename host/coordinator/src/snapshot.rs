@@ -57,7 +57,7 @@ pub enum SnapshotError {
         reason: String,
     },
     /// The state is damaged, or was written by a newer build.
-    #[error("the snapshot {} cannot be used{}", path.display(), whose(source))]
+    #[error("the snapshot {} cannot be used{}", path.display(), advice(source))]
     State {
         /// The file.
         path: PathBuf,
@@ -76,7 +76,7 @@ pub enum SnapshotError {
 }
 
 /// Returns the advice for a state that a newer build wrote, and nothing for a damaged one.
-const fn whose(error: &StateError) -> &'static str {
+const fn advice(error: &StateError) -> &'static str {
     match error.is_newer() {
         true => ", because a newer build wrote it: start this member with the newer build",
         false => "",
@@ -229,7 +229,7 @@ impl SnapshotFile {
             read.map(|_| part).map_err(io)
         };
         let length = meta_length(&next(HEAD_BYTES)?)
-            .ok_or_else(|| damaged("its header is cut or foreign"))?;
+            .ok_or_else(|| damaged("its header is truncated or has an unknown format"))?;
         let meta = next(length)?;
         if next(32)? != Digest::of(&meta).as_bytes() {
             return Err(damaged("the digest of its header differs"));
@@ -251,7 +251,7 @@ impl SnapshotFile {
     /// Reads the snapshot and makes sure that its state decodes. If it does not, that is remembered until it is
     /// written anew.
     pub(crate) fn read_checked(&self) -> Result<Stored, SnapshotError> {
-        let stored = self.read(FILE)?.ok_or_else(|| self.damaged("it is gone"))?;
+        let stored = self.read(FILE)?.ok_or_else(|| self.damaged("the file is missing"))?;
         if let Err(error) = self.decode(&stored) {
             let mut written = self.lock();
             // It may have been replaced since it was read.

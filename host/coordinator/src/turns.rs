@@ -12,7 +12,7 @@ use tokio::sync::Notify;
 
 /// A lock for each proof whose completion is running. The running completions bound their number.
 #[derive(Debug, Default)]
-pub(crate) struct Turns {
+pub(crate) struct ProofLocks {
     taken: Mutex<BTreeSet<Digest>>,
     /// Wakes all waiting tasks when a turn has ended. There are hardly ever any.
     ended: Notify,
@@ -20,25 +20,25 @@ pub(crate) struct Turns {
 
 /// The lock on one proof. Dropping it releases the lock.
 #[derive(Debug)]
-pub(crate) struct Turn {
-    turns: Arc<Turns>,
+pub(crate) struct ProofGuard {
+    turns: Arc<ProofLocks>,
     proof: Digest,
 }
 
-// === impl Turns ===
+// === impl ProofLocks ===
 
-impl Turns {
+impl ProofLocks {
     /// Waits until no other completion with the same proof is running, and takes the lock.
     ///
     /// # Cancel safety
     /// A dropped call takes no lock.
-    pub(crate) async fn take(self: &Arc<Self>, proof: Digest) -> Turn {
+    pub(crate) async fn take(self: &Arc<Self>, proof: Digest) -> ProofGuard {
         loop {
             // Created before the check, so that a release in between is not missed.
             let ended = self.ended.notified();
             if self.lock().insert(proof) {
                 let turns = Arc::clone(self);
-                return Turn { turns, proof };
+                return ProofGuard { turns, proof };
             }
             ended.await;
         }
@@ -50,9 +50,9 @@ impl Turns {
     }
 }
 
-// === impl Turn ===
+// === impl ProofGuard ===
 
-impl Drop for Turn {
+impl Drop for ProofGuard {
     fn drop(&mut self) {
         self.turns.lock().remove(&self.proof);
         self.turns.ended.notify_waiters();

@@ -99,12 +99,12 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
         ..
     } = request;
     if !(1..=SLOTS_MAX).contains(&slots) {
-        let reason = format!("{slots}, a worker has 1 to {SLOTS_MAX}");
+        let reason = format!("{slots} is out of range, expected 1 to {SLOTS_MAX}");
         return Err(wrong("slots", reason));
     }
     let named = |name: &String| !name.is_empty() && name.len() <= BACKEND_BYTES_MAX;
     if backends.len() > BACKENDS_MAX || !backends.iter().all(named) {
-        let reason = format!("up to {BACKENDS_MAX} names of 1 to {BACKEND_BYTES_MAX} bytes each");
+        let reason = format!("expected up to {BACKENDS_MAX} names of 1 to {BACKEND_BYTES_MAX} bytes each");
         return Err(wrong("backends", reason));
     }
     Ok(Joining {

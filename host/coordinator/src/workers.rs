@@ -24,7 +24,7 @@ use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument as _;
 
 use crate::events::Event;
-use crate::hub::{Assigned, Turned};
+use crate::hub::{Assigned, JoinRefusal};
 use crate::inner::Inner;
 use crate::limits::{JOIN_PATIENCE, WORKERS_MAX};
 use crate::proposer::ProposeError;
@@ -126,17 +126,17 @@ impl WorkersService {
         }
     }
 
-    fn turn_away(&self, worker: &WorkerId, turned: Turned) -> Status {
+    fn turn_away(&self, worker: &WorkerId, turned: JoinRefusal) -> Status {
         tracing::warn!(%worker, ?turned, "refused a worker");
         match turned {
-            Turned::Namesake { heard_ms } => Status::already_exists(format!(
+            JoinRefusal::DuplicateId { heard_ms } => Status::already_exists(format!(
                 "another process has the worker id {worker} and sent a message {heard_ms} ms ago; \
                  give each worker its own id"
             )),
-            Turned::Full => Status::resource_exhausted(format!(
+            JoinRefusal::Full => Status::resource_exhausted(format!(
                 "the limit of {WORKERS_MAX} connected workers is reached"
             )),
-            Turned::Away => self.inner.redirect().into_status(),
+            JoinRefusal::NotLeader => self.inner.redirect().into_status(),
         }
     }
 
@@ -390,7 +390,7 @@ impl Workers for WorkersService {
         &self,
         _: Request<Streaming<v1::Ask>>,
     ) -> Result<Response<Self::CallsStream>, Status> {
-        Err(Status::unimplemented("make a call of its own for each"))
+        Err(Status::unimplemented("streams are not supported; make a separate call for each request"))
     }
 
     async fn drain(

@@ -30,7 +30,7 @@ pub enum AuditError<E: Error + 'static> {
     #[error("the log could not be read")]
     Log(#[from] LogError<E>),
     /// The earlier checkpoint belongs to another log.
-    #[error("the earlier checkpoint is of {earlier:?}, the later of {later:?}")]
+    #[error("the checkpoints belong to different logs: the earlier to {earlier:?}, the later to {later:?}")]
     Origin {
         /// The origin of the earlier.
         earlier: String,
@@ -51,7 +51,7 @@ pub enum AuditError<E: Error + 'static> {
         expected: Hash,
     },
     /// A leaf is at the wrong index.
-    #[error("leaf {belongs} stands at index {index}: the leaves were reordered")]
+    #[error("leaf {belongs} is at index {index}: the leaves were reordered")]
     Reordered {
         /// Its actual index.
         index: u64,
@@ -81,7 +81,7 @@ pub enum AuditError<E: Error + 'static> {
         expected: u64,
     },
     /// One task has two leaves.
-    #[error("leaves {first} and {second} are both of {task}")]
+    #[error("leaves {first} and {second} both belong to {task}")]
     Duplicated {
         /// The task.
         task: TaskId,
@@ -91,7 +91,7 @@ pub enum AuditError<E: Error + 'static> {
         second: u64,
     },
     /// An entry is in the tree, but is not a valid leaf.
-    #[error("entry {index} is no leaf")]
+    #[error("entry {index} is not a valid leaf")]
     NoLeaf {
         /// Its index.
         index: u64,
@@ -100,7 +100,7 @@ pub enum AuditError<E: Error + 'static> {
         source: LeafError,
     },
     /// A tile above level 0 does not match the tiles below it.
-    #[error("{tile} is not what the tiles below it hash to")]
+    #[error("{tile} does not match the tiles below it")]
     Tile {
         /// The tile.
         tile: Tile,

@@ -23,7 +23,7 @@ pub enum BundleError {
         max: u16,
     },
     /// An entry is too long for its two-byte length.
-    #[error("an entry of {bytes} bytes, the limit is {max}")]
+    #[error("an entry has {bytes} bytes, the limit is {max}")]
     TooLong {
         /// Its length.
         bytes: u64,

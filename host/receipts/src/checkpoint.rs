@@ -21,22 +21,22 @@ use crate::{Hash, Head, Note, NoteError, SignerKey, TrustError, TrustedKeys, Ver
 #[non_exhaustive]
 pub enum CheckpointError {
     /// An origin is empty, too long, or has a control character.
-    #[error("an origin has 1 to {max} bytes and no control character")]
+    #[error("an origin must have 1 to {max} bytes and no control character")]
     Origin {
         /// The longest origin allowed.
         max: u64,
     },
     /// It lacks three lines that each end in a newline, or has an empty line.
-    #[error("a checkpoint has three lines at least, none of them empty")]
+    #[error("a checkpoint must have at least three lines, and no empty line")]
     Lines,
     /// The second line is not a decimal size, or has leading zeros or a sign.
-    #[error("{text:?} is no size of a log")]
+    #[error("the checkpoint's size {text:?} is not a plain decimal number")]
     Size {
         /// The line, truncated.
         text: String,
     },
     /// The size exceeds this build's limit.
-    #[error("a log of {size} leaves, the limit is {max}")]
+    #[error("the log has {size} leaves, the limit is {max}")]
     TooLarge {
         /// The size.
         size: u64,
@@ -44,10 +44,10 @@ pub enum CheckpointError {
         max: u64,
     },
     /// The third line is not the base64 of 32 bytes.
-    #[error("the checkpoint's root is no hash in base64")]
+    #[error("the checkpoint's root is not a hash in base64")]
     Root,
     /// There are more lines after the third than any checkpoint needs.
-    #[error("a checkpoint with {found} extension lines, the limit is {max}")]
+    #[error("the checkpoint has {found} extension lines, the limit is {max}")]
     Extensions {
         /// How many.
         found: u64,
@@ -55,13 +55,13 @@ pub enum CheckpointError {
         max: u64,
     },
     /// It is not a signed note.
-    #[error("the checkpoint is no signed note")]
+    #[error("the checkpoint is not a signed note")]
     Note(#[from] NoteError),
     /// Its signatures are invalid or too few.
-    #[error("the checkpoint is not signed by those trusted")]
+    #[error("the checkpoint is not signed by the trusted keys")]
     Trust(#[from] TrustError),
     /// Trusted keys signed it, but none of them has the name of its origin.
-    #[error("no trusted key of the name {origin:?} signed the checkpoint of that origin")]
+    #[error("the checkpoint of the log {origin:?} is not signed by a trusted key of that name")]
     Foreign {
         /// The origin.
         origin: String,

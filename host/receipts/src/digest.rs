@@ -24,7 +24,7 @@ const NODE_PREFIX: [u8; 1] = [1];
 #[non_exhaustive]
 pub enum TextError {
     /// The prefix that names the kind is missing.
-    #[error("a text of this kind starts with {expected:?}")]
+    #[error("the text must start with {expected:?}")]
     Prefix {
         /// The prefix it must have.
         expected: &'static str,
@@ -38,7 +38,7 @@ pub enum TextError {
         found: u64,
     },
     /// A character is not a lower-case hexadecimal digit.
-    #[error("only the digits 0-9 and a-f may stand here")]
+    #[error("only the digits 0-9 and a-f are allowed")]
     Digit,
 }
 

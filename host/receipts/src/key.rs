@@ -29,16 +29,16 @@ const SIGNER_PREFIX: &str = "PRIVATE+KEY+";
 #[non_exhaustive]
 pub enum KeyError {
     /// A name is empty, too long, or has a space, a plus or a control character.
-    #[error("a key's name has 1 to {max} bytes, and no space, plus or control character")]
+    #[error("a key's name must have 1 to {max} bytes, and no space, plus or control character")]
     Name {
         /// The longest name allowed.
         max: u64,
     },
     /// It has neither the form `name+id+base64` nor `PRIVATE+KEY+name+id+base64`.
-    #[error("no key in the form of signed notes")]
+    #[error("the key must have the form NAME+ID+BASE64, after PRIVATE+KEY+ for a signing key")]
     Format,
     /// It is longer than any key.
-    #[error("a key of {bytes} bytes, the limit is {max}")]
+    #[error("the key has {bytes} bytes, the limit is {max}")]
     TooLong {
         /// Its length.
         bytes: u64,
@@ -46,7 +46,7 @@ pub enum KeyError {
         max: u64,
     },
     /// It is of another type than Ed25519.
-    #[error("a key of type {found}, this build knows type 1, Ed25519")]
+    #[error("the key has type {found}, this build supports only type 1 (Ed25519)")]
     Type {
         /// Its type.
         found: u8,

@@ -26,10 +26,10 @@ const VERSION: u8 = 1;
 #[non_exhaustive]
 pub enum LeafError {
     /// The input is empty.
-    #[error("a leaf of no bytes")]
+    #[error("the leaf is empty")]
     Empty,
     /// It was written by a version that this one does not know.
-    #[error("a leaf of version {found}, this build reads {known}")]
+    #[error("the leaf has version {found}, this build reads {known}")]
     Version {
         /// Its version byte.
         found: u8,
@@ -37,7 +37,7 @@ pub enum LeafError {
         known: u8,
     },
     /// A leaf of its version has another length.
-    #[error("a leaf of {found} bytes, one of this version has {expected}")]
+    #[error("the leaf has {found} bytes, expected {expected}")]
     Length {
         /// How many bytes there were.
         found: u64,

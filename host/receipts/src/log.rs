@@ -59,7 +59,7 @@ pub enum LogError<E: Error + 'static> {
         expected: u64,
     },
     /// An entry bundle is malformed.
-    #[error("{tile} is no entry bundle")]
+    #[error("{tile} is not a valid entry bundle")]
     Bundle {
         /// The bundle.
         tile: Tile,

@@ -27,7 +27,7 @@ const DASH: &str = "— ";
 #[non_exhaustive]
 pub enum NoteError {
     /// It is longer than a note may be.
-    #[error("a note of {bytes} bytes, the limit is {max}")]
+    #[error("the note has {bytes} bytes, the limit is {max}")]
     TooLong {
         /// Its length.
         bytes: u64,
@@ -35,25 +35,25 @@ pub enum NoteError {
         max: u64,
     },
     /// It holds a control character other than a newline.
-    #[error("a note with the control character {code:#04x}")]
+    #[error("the note contains the control character {code:#04x}")]
     Control {
         /// The character.
         code: u32,
     },
     /// The text does not end in a newline.
-    #[error("a note's text ends in a newline")]
+    #[error("a note's text must end in a newline")]
     Unterminated,
     /// No empty line separates the text from the signatures.
-    #[error("a note without an empty line before its signatures")]
+    #[error("the note lacks an empty line before its signatures")]
     NoSignatures,
     /// A line after the text is not a signature.
-    #[error("line {line} under the text of the note is no signature")]
+    #[error("line {line} after the note's text is not a valid signature")]
     Signature {
         /// Which, counted from 1.
         line: u64,
     },
     /// There are too many signatures.
-    #[error("a note with {found} signatures, the limit is {max}")]
+    #[error("the note has {found} signatures, the limit is {max}")]
     TooMany {
         /// How many.
         found: u64,

@@ -12,7 +12,7 @@ use crate::{Hash, Head, range};
 #[non_exhaustive]
 pub enum ProofError {
     /// The log of this head has no leaf of that index.
-    #[error("no leaf {index} in a log of {size}")]
+    #[error("there is no leaf {index} in a log of {size} leaves")]
     Beyond {
         /// The index asked for.
         index: u64,
@@ -20,7 +20,7 @@ pub enum ProofError {
         size: u64,
     },
     /// The later head has fewer leaves: the log was cut.
-    #[error("a log of {old} leaves cannot become one of {new}")]
+    #[error("a log of {old} leaves cannot shrink to {new}")]
     Shrunk {
         /// The earlier size.
         old: u64,
@@ -28,7 +28,7 @@ pub enum ProofError {
         new: u64,
     },
     /// Two heads of one size have different roots: the log has two histories.
-    #[error("two logs of {size} leaves, with roots {old} and {new}")]
+    #[error("the log has two different roots at {size} leaves: {old} and {new}")]
     Forked {
         /// The size of both.
         size: u64,
@@ -38,7 +38,7 @@ pub enum ProofError {
         new: Hash,
     },
     /// The proof has the wrong number of hashes for its position.
-    #[error("a proof of {found} hashes, this one has {expected}")]
+    #[error("the proof has {found} hashes, expected {expected}")]
     Length {
         /// How many there were.
         found: u64,

@@ -20,7 +20,7 @@ const FORMAT: &str = "aureole-receipt/1";
 #[non_exhaustive]
 pub enum ReceiptError {
     /// It is longer than a receipt can be.
-    #[error("a receipt of {bytes} bytes, the limit is {max}")]
+    #[error("the receipt has {bytes} bytes, the limit is {max}")]
     TooLong {
         /// Its length.
         bytes: u64,
@@ -28,10 +28,10 @@ pub enum ReceiptError {
         max: u64,
     },
     /// It is not the JSON of a receipt.
-    #[error("the document is no receipt")]
+    #[error("the document is not a receipt")]
     Json(#[from] serde_json::Error),
     /// It was written in a layout that this build does not know.
-    #[error("a receipt of the format {found:?}, this build reads {known:?}")]
+    #[error("the receipt has the format {found:?}, this build reads {known:?}")]
     Format {
         /// Its format, truncated.
         found: String,
@@ -39,13 +39,13 @@ pub enum ReceiptError {
         known: &'static str,
     },
     /// The checkpoint is malformed or untrusted.
-    #[error("the checkpoint of the receipt does not hold")]
+    #[error("the checkpoint of the receipt is invalid or untrusted")]
     Checkpoint(#[from] CheckpointError),
     /// The leaf is not in the log of the checkpoint.
     #[error("the leaf of the receipt is not in the log")]
     Inclusion(#[from] ProofError),
     /// Salt and public inputs are not those that the leaf commits to.
-    #[error("the leaf commits to {promised}, the receipt opens {computed}")]
+    #[error("the leaf commits to {promised}, the receipt's salt and public inputs give {computed}")]
     PublicInputs {
         /// What the salt and the digest of the public inputs give.
         computed: Digest,
@@ -53,7 +53,7 @@ pub enum ReceiptError {
         promised: Digest,
     },
     /// The build named is not the one that the leaf has.
-    #[error("the leaf names the verifier {promised}, the receipt's {build:?} is {computed}")]
+    #[error("the leaf names the verifier {promised}, the receipt's {build:?} hashes to {computed}")]
     Verifier {
         /// The name, truncated.
         build: String,
@@ -69,7 +69,7 @@ pub enum ReceiptError {
 #[non_exhaustive]
 pub enum MakeError<E: Error + 'static> {
     /// The checkpoint is malformed or untrusted.
-    #[error("the checkpoint does not hold")]
+    #[error("the checkpoint is invalid or untrusted")]
     Checkpoint(#[from] CheckpointError),
     /// The log could not be read.
     #[error("the log could not be read")]

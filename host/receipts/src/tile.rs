@@ -20,7 +20,7 @@ const WIDTH: u64 = TILE_WIDTH as u64;
 #[non_exhaustive]
 pub enum TileError {
     /// No tile of this log can have that level.
-    #[error("a tile of level {level}, the highest is {max}")]
+    #[error("the tile has level {level}, the highest is {max}")]
     Level {
         /// The level asked for.
         level: u8,
@@ -28,7 +28,7 @@ pub enum TileError {
         max: u8,
     },
     /// No tile of this level can have that index.
-    #[error("tile {index} of its level, of which there are at most {count}")]
+    #[error("tile index {index} is too large: its level has at most {count} tiles")]
     Index {
         /// The index asked for.
         index: u64,
@@ -36,7 +36,7 @@ pub enum TileError {
         count: u64,
     },
     /// A tile holds nothing, or more than a full one.
-    #[error("a tile {width} wide, one has 1 to {max}")]
+    #[error("the tile has width {width}, expected 1 to {max}")]
     Width {
         /// The width asked for.
         width: u16,
@@ -44,7 +44,7 @@ pub enum TileError {
         max: u16,
     },
     /// A text is not a tile's path.
-    #[error("{text:?} is no path of a tile")]
+    #[error("{text:?} is not the path of a tile")]
     Path {
         /// The text, truncated.
         text: String,

@@ -21,7 +21,7 @@ use crate::limits::LEAVES_MAX;
 #[non_exhaustive]
 pub enum TreeError {
     /// It has as many leaves as a log may have.
-    #[error("a log of {size} leaves, the limit is {max}")]
+    #[error("the log has {size} leaves, the limit is {max}")]
     Full {
         /// How many it has.
         size: u64,
@@ -29,7 +29,7 @@ pub enum TreeError {
         max: u64,
     },
     /// The number of peaks does not match the size, so the stored tree is damaged.
-    #[error("a tree of {size} leaves has {expected} peaks, found {found}")]
+    #[error("a tree of {size} leaves must have {expected} peaks, found {found}")]
     Peaks {
         /// Its size.
         size: u64,

@@ -28,7 +28,7 @@ pub enum TrustError {
         id: u32,
     },
     /// More signatures are asked for than there are keys.
-    #[error("{wanted} signatures cannot come from {keys} trusted keys")]
+    #[error("cannot require {wanted} signatures with {keys} trusted keys")]
     Unreachable {
         /// How many are asked for.
         wanted: u64,
@@ -36,7 +36,7 @@ pub enum TrustError {
         keys: u64,
     },
     /// The signature of a trusted key is invalid: the note was changed.
-    #[error("the signature of {name}+{id:08x} does not hold")]
+    #[error("the signature of {name}+{id:08x} is invalid")]
     Forged {
         /// The name of the key.
         name: String,
@@ -44,7 +44,7 @@ pub enum TrustError {
         id: u32,
     },
     /// Too few trusted keys signed.
-    #[error("{found} trusted keys signed, {wanted} must have")]
+    #[error("{found} trusted keys signed, {wanted} are required")]
     TooFew {
         /// How many did.
         found: u64,

@@ -69,7 +69,7 @@ pub enum PeerError {
 
 impl PeerError {
     /// Whether a retry may succeed.
-    pub(super) fn may_pass(&self) -> bool {
+    pub(super) fn is_transient(&self) -> bool {
         match self {
             // A broken connection has several codes, so list the deliberate refusals instead.
             Self::Call { source, .. } => !matches!(
@@ -279,10 +279,10 @@ mod tests {
     use super::*;
 
     /// A peer that sends invalid answers, errors, or no answer.
-    struct Odd;
+    struct FaultyPeer;
 
     #[tonic::async_trait]
-    impl Replicas for Odd {
+    impl Replicas for FaultyPeer {
         type GetStream = tokio_stream::Empty<Result<v1::BlobChunk, Status>>;
 
         async fn get(
@@ -349,10 +349,10 @@ mod tests {
         }
     }
 
-    async fn odd() -> Peer {
+    async fn faulty_peer() -> Peer {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
-        let server = Server::builder().add_service(ReplicasServer::new(Odd));
+        let server = Server::builder().add_service(ReplicasServer::new(FaultyPeer));
         let incoming = TcpListenerStream::new(listener);
         tokio::spawn(server.serve_with_incoming(incoming));
         let group = Membership {
@@ -372,7 +372,7 @@ mod tests {
 
     #[tokio::test]
     async fn nonsense_is_no_answer() {
-        let (peer, digest) = (odd().await, Digest::of(b"x"));
+        let (peer, digest) = (faulty_peer().await, Digest::of(b"x"));
         let task = TaskId::from_bytes([1; 16]);
         let few = peer.has(&[digest]).await.unwrap_err();
         assert!(
@@ -381,27 +381,27 @@ mod tests {
         );
         let short = peer.key(task, &digest).await.unwrap_err();
         assert!(matches!(short, PeerError::Nonsense { .. }), "{short}");
-        assert!(!short.may_pass());
+        assert!(!short.is_transient());
         let empty = peer.part(&digest, 0, 1).await.unwrap_err();
         assert!(empty.reason.contains("without bytes"), "{empty}");
     }
 
     #[tokio::test]
     async fn silence_and_refusals_are_told_apart() {
-        let (peer, digest) = (odd().await, Digest::of(b"x"));
+        let (peer, digest) = (faulty_peer().await, Digest::of(b"x"));
         let patience = Duration::from_millis(50);
         let silent = peer
             .put(&digest, &Bytes::new(), patience)
             .await
             .unwrap_err();
         assert!(matches!(silent, PeerError::Silent { .. }), "{silent}");
-        assert!(silent.may_pass());
+        assert!(silent.is_transient());
         let key = InputKey::from_bytes(vec![7; 32]).unwrap();
         let task = TaskId::from_bytes([1; 16]);
         let refused = peer.put_key(task, &digest, &key).await.unwrap_err();
-        assert!(matches!(refused, PeerError::Call { .. }) && !refused.may_pass());
+        assert!(matches!(refused, PeerError::Call { .. }) && !refused.is_transient());
         assert!(refused.to_string().contains("not you"), "{refused}");
         let busy = peer.collect(true, patience).await.unwrap_err();
-        assert!(busy.may_pass(), "{busy}");
+        assert!(busy.is_transient(), "{busy}");
     }
 }

@@ -4,8 +4,8 @@
 //! events ──▶ watch ── a task ended ─────▶ its key is destroyed, its sealed input removed
 //!              │ ──── a record names blobs ──▶ queue ──▶ pull ◀── every 10 s: all the ledger names
 //!              └ missed some, snapshot ──▶ all of it again
-//! time   ──▶ scrub: re-reads every blob; what has rotted is pulled again
-//!        ──▶ collect: removes what nothing refers to
+//! time   ──▶ scrub: re-reads every blob; damaged ones are fetched again
+//!        ──▶ collect: removes unused blobs
 //! ```
 //!
 //! All of this may happen late or twice. Only the state of the disk depends on it.
@@ -25,7 +25,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
 use super::collect::Collector;
-use super::keys::{Fate, KeyRing, KeysError};
+use super::keys::{InputStatus, KeyRing, KeysError};
 use super::limits::{
     COLLECT_EVERY, ORPHAN_GRACE, PULLS_QUEUED_MAX, REPAIR_BYTES_PER_SECOND, REPAIR_EVERY,
     SCRUB_BYTES_PER_SECOND,
@@ -123,7 +123,7 @@ impl Keeper {
     ) -> Self {
         let stop = CancellationToken::new();
         let (upkeep, seen) = watch::channel(Upkeep::default());
-        coordinator.tell_of_upkeep(seen.clone());
+        coordinator.attach_upkeep(seen.clone());
         // Subscribe before the first check, so that no change is missed.
         let events = coordinator.subscribe();
         let shared = Arc::new(Shared {
@@ -289,7 +289,7 @@ impl Shared {
                 let swept = self.keys.sweep_orphans(ORPHAN_GRACE).await;
                 self.remove_opened(swept).await;
             }
-            Err(error) => tracing::debug!(%error, "keys without a task stay for now"),
+            Err(error) => tracing::debug!(%error, "keeping keys without a task: this member has not caught up"),
         }
     }
 
@@ -313,7 +313,7 @@ impl Shared {
     /// Destroys this member's copy of the key of a task that has ended, and the sealed input.
     async fn settle(&self, id: TaskId) {
         let input = self.coordinator.read(|state| match state.task(&id)?.kind {
-            TaskKind::Prove { input, .. } if Fate::of(state, id, &input) == Fate::Ended => {
+            TaskKind::Prove { input, .. } if InputStatus::of(state, id, &input) == InputStatus::Ended => {
                 Some(input)
             }
             _ => None,

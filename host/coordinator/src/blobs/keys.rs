@@ -17,12 +17,12 @@ use thiserror::Error;
 use super::client::{Peer, peers_of};
 use super::limits::PUT_PATIENCE;
 use super::peers::{Membership, Peers};
-use super::spread::{Lanes, spread};
+use super::spread::{PeerLimits, spread};
 use crate::verify::{InputKeys, KeyError};
 
 /// The status of a sealed input according to the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum InputStatus {
     /// The task is unknown: its submission may be in flight, or it was forgotten long ago.
     Unknown,
     /// The task may still need it.
@@ -63,7 +63,7 @@ pub enum KeysError {
     Stopped,
 }
 
-type Fates = Box<dyn Fn(TaskId, &Digest) -> Fate + Send + Sync>;
+type StatusLookup = Box<dyn Fn(TaskId, &Digest) -> InputStatus + Send + Sync>;
 
 /// The keys of private inputs. Cheap to clone; clones share their state.
 #[derive(Clone)]
@@ -74,14 +74,14 @@ pub struct KeyRing {
 struct Inner {
     vault: InputVault,
     peers: Arc<dyn Peers>,
-    fates: OnceLock<Fates>,
-    lanes: Lanes,
+    lookup: OnceLock<StatusLookup>,
+    lanes: PeerLimits,
     patience: Duration,
 }
 
-// === impl Fate ===
+// === impl InputStatus ===
 
-impl Fate {
+impl InputStatus {
     /// Looks up the status of a task's sealed input.
     pub fn of(state: &State, task: TaskId, input: &Digest) -> Self {
         match state.task(&task) {
@@ -123,8 +123,8 @@ impl KeyRing {
             inner: Arc::new(Inner {
                 vault,
                 peers,
-                fates: OnceLock::new(),
-                lanes: Lanes::default(),
+                lookup: OnceLock::new(),
+                lanes: PeerLimits::default(),
                 patience,
             }),
         }
@@ -132,8 +132,8 @@ impl KeyRing {
 
     /// Sets the function that looks up a sealed input in the ledger. Only the first call counts.
     /// Until then, the status of every input is unknown.
-    pub fn attach(&self, fates: impl Fn(TaskId, &Digest) -> Fate + Send + Sync + 'static) {
-        let _ = self.inner.fates.set(Box::new(fates));
+    pub fn attach(&self, lookup: impl Fn(TaskId, &Digest) -> InputStatus + Send + Sync + 'static) {
+        let _ = self.inner.lookup.set(Box::new(lookup));
     }
 
     /// Encrypts a task's input. When this returns, the key is on a majority's disks. The caller
@@ -173,13 +173,13 @@ impl KeyRing {
         input: Digest,
         key: InputKey,
     ) -> Result<(), KeysError> {
-        if self.fate(task, &input) == Fate::Ended {
+        if self.status(task, &input) == InputStatus::Ended {
             return Ok(());
         }
         let vault = self.inner.vault.clone();
         blocking(move || vault.put(task, &input, &key)).await?;
         // The task may have ended during the write, and its cleanup would have missed this key.
-        if self.fate(task, &input) == Fate::Ended {
+        if self.status(task, &input) == InputStatus::Ended {
             self.forget(task, input).await?;
         }
         Ok(())
@@ -211,7 +211,7 @@ impl KeyRing {
     /// [`KeysError::Vault`]: the next sweep retries the remaining keys.
     pub async fn sweep(&self) -> Result<Vec<(TaskId, Digest)>, KeysError> {
         let mut ended = self.all().await?;
-        ended.retain(|key| self.fate(key.task, &key.input) == Fate::Ended);
+        ended.retain(|key| self.status(key.task, &key.input) == InputStatus::Ended);
         self.destroy(ended).await
     }
 
@@ -233,7 +233,7 @@ impl KeyRing {
     pub(super) async fn orphans(&self, grace: Duration) -> Result<Vec<KeyInfo>, KeysError> {
         let mut orphans = self.all().await?;
         orphans.retain(|key| {
-            self.fate(key.task, &key.input) == Fate::Unknown
+            self.status(key.task, &key.input) == InputStatus::Unknown
                 // After the clock was set back, the time may be in the future. Keep such keys.
                 && key.stored_at.elapsed().is_ok_and(|age| age >= grace)
         });
@@ -298,9 +298,9 @@ impl KeyRing {
         Err(KeysError::Unreachable { task, detail })
     }
 
-    fn fate(&self, task: TaskId, input: &Digest) -> Fate {
-        let fates = self.inner.fates.get();
-        fates.map_or(Fate::Unknown, |fates| fates(task, input))
+    fn status(&self, task: TaskId, input: &Digest) -> InputStatus {
+        let lookup = self.inner.lookup.get();
+        lookup.map_or(InputStatus::Unknown, |lookup| lookup(task, input))
     }
 
     fn peers(&self) -> (Membership, Vec<Peer>) {

@@ -12,8 +12,8 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use super::client::{Peer, peers_of};
 use super::limits::PUT_PATIENCE;
 use super::peers::{Membership, Peers};
-use super::sparing::Breakers;
-use super::spread::{Lanes, spread};
+use super::breakers::Breakers;
+use super::spread::{PeerLimits, spread};
 
 /// Stores blobs on a majority of the members. Cheap to clone; clones share their state.
 ///
@@ -29,7 +29,7 @@ pub struct Replicated {
 struct Inner {
     depot: Depot,
     peers: Arc<dyn Peers>,
-    lanes: Lanes,
+    lanes: PeerLimits,
     breakers: Breakers,
     patience: Duration,
 }
@@ -48,7 +48,7 @@ impl Replicated {
             inner: Arc::new(Inner {
                 depot,
                 peers,
-                lanes: Lanes::default(),
+                lanes: PeerLimits::default(),
                 breakers: Breakers::default(),
                 patience,
             }),

@@ -31,7 +31,7 @@ type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
 
 /// Limits the memory of a service; further callers wait.
 #[derive(Clone, Debug)]
-struct Gates {
+struct TransferLimits {
     received_kib: Arc<Semaphore>,
     sent: Arc<Semaphore>,
 }
@@ -40,7 +40,7 @@ struct Gates {
 #[derive(Clone, Debug)]
 pub struct BlobsService {
     replicated: Replicated,
-    gates: Gates,
+    gates: TransferLimits,
 }
 
 /// This member's disk for the other members.
@@ -49,12 +49,12 @@ pub struct ReplicasService {
     replicated: Replicated,
     keys: KeyRing,
     collector: Collector,
-    gates: Gates,
+    gates: TransferLimits,
 }
 
-// === impl Gates ===
+// === impl TransferLimits ===
 
-impl Gates {
+impl TransferLimits {
     fn new() -> Self {
         Self {
             received_kib: Arc::new(Semaphore::new(RECEIVED_KIB_MAX as usize)),
@@ -141,7 +141,7 @@ impl BlobsService {
     pub fn server(replicated: Replicated) -> BlobsServer<Self> {
         BlobsServer::new(Self {
             replicated,
-            gates: Gates::new(),
+            gates: TransferLimits::new(),
         })
     }
 }
@@ -199,7 +199,7 @@ impl ReplicasService {
             replicated,
             keys,
             collector,
-            gates: Gates::new(),
+            gates: TransferLimits::new(),
         })
     }
 }
@@ -244,7 +244,7 @@ impl replicas_server::Replicas for ReplicasService {
         let request = request.into_inner();
         let (task, input) = (task(&request.task_id)?, digest(&request.input)?);
         let key = InputKey::from_bytes(request.key);
-        let key = key.ok_or_else(|| Status::invalid_argument("a key has 32 bytes"))?;
+        let key = key.ok_or_else(|| Status::invalid_argument("a key must have 32 bytes"))?;
         let kept = self.keys.keep(task, input, key).await;
         kept.map_err(|error| Status::internal(chain(&error)))?;
         Ok(Response::new(v1::PutKeyReply {}))
@@ -322,9 +322,9 @@ fn permit(
 }
 
 fn digest(bytes: &[u8]) -> Result<Digest, Status> {
-    Digest::from_slice(bytes).ok_or_else(|| Status::invalid_argument("a digest has 32 bytes"))
+    Digest::from_slice(bytes).ok_or_else(|| Status::invalid_argument("a digest must have 32 bytes"))
 }
 
 fn task(bytes: &[u8]) -> Result<TaskId, Status> {
-    TaskId::from_slice(bytes).ok_or_else(|| Status::invalid_argument("a task id has 16 bytes"))
+    TaskId::from_slice(bytes).ok_or_else(|| Status::invalid_argument("a task id must have 16 bytes"))
 }

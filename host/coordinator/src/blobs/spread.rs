@@ -15,7 +15,7 @@ use super::peers::Membership;
 
 /// Limits the concurrent writes to each peer.
 #[derive(Debug, Default)]
-pub(super) struct Lanes(Mutex<BTreeMap<u64, Arc<Semaphore>>>);
+pub(super) struct PeerLimits(Mutex<BTreeMap<u64, Arc<Semaphore>>>);
 
 /// No majority stored the data. Counts the voters that did, that must, and that exist.
 #[derive(Clone, Copy, Debug)]
@@ -25,9 +25,9 @@ pub(super) struct TooFew {
     pub(super) members: u32,
 }
 
-// === impl Lanes ===
+// === impl PeerLimits ===
 
-impl Lanes {
+impl PeerLimits {
     fn of(&self, member: u64) -> Arc<Semaphore> {
         let mut lanes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let lane = lanes.entry(member);
@@ -43,7 +43,7 @@ impl Lanes {
 pub(super) async fn spread<W>(
     group: &Membership,
     peers: Vec<Peer>,
-    lanes: &Lanes,
+    lanes: &PeerLimits,
     patience: Duration,
     work: impl Fn(Peer) -> W + Clone + Send + Sync + 'static,
 ) -> Result<(), TooFew>
@@ -69,7 +69,7 @@ where
                 permit = lane.acquire_owned() => permit,
             };
             let member = peer.member;
-            let again = |error: &PeerError| error.may_pass() && !enough.is_cancelled();
+            let again = |error: &PeerError| error.is_transient() && !enough.is_cancelled();
             let tried = (|| work(peer.clone()))
                 .retry(backoff())
                 .sleep(tokio::time::sleep)

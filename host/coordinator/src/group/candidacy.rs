@@ -171,7 +171,7 @@ impl Group {
 
     fn removed(&self) -> Reason {
         format!(
-            "member {} was removed from the group. To have it back, empty its folder, start it to join, and add \
+            "member {} was removed from the group. To bring it back, empty its folder, start it to join, and add \
              it again",
             self.identity.member
         )

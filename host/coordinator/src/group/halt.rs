@@ -99,9 +99,9 @@ mod tests {
 
     /// Counts the log lines in which openraft warns of a second shutdown.
     #[derive(Clone, Default)]
-    struct Complaints(Arc<AtomicUsize>);
+    struct WarningCounter(Arc<AtomicUsize>);
 
-    impl Visit for &Complaints {
+    impl Visit for &WarningCounter {
         fn record_debug(&mut self, _: &Field, value: &dyn fmt::Debug) {
             if format!("{value:?}").contains("Double call") {
                 self.0.fetch_add(1, Ordering::SeqCst);
@@ -109,7 +109,7 @@ mod tests {
         }
     }
 
-    impl Subscriber for Complaints {
+    impl Subscriber for WarningCounter {
         fn enabled(&self, _: &Metadata<'_>) -> bool {
             true
         }
@@ -133,8 +133,8 @@ mod tests {
 
     #[tokio::test]
     async fn raft_is_shut_down_once() {
-        let complaints = Complaints::default();
-        let _heard = tracing::subscriber::set_default(complaints.clone());
+        let warnings = WarningCounter::default();
+        let _heard = tracing::subscriber::set_default(warnings.clone());
         let dir = tempfile::tempdir().unwrap();
         let mut config = Config::new(1, dir.path().join("raft"));
         config.cluster = "tests".to_owned();
@@ -147,9 +147,9 @@ mod tests {
         assert_eq!(group.halt.stopped(&group.raft).await, "it had to");
         group.halt.end(&group.raft).await;
         group.halt.end(&group.raft).await;
-        assert_eq!(complaints.0.load(Ordering::SeqCst), 0);
+        assert_eq!(warnings.0.load(Ordering::SeqCst), 0);
         // Check that a second shutdown would be counted.
         group.raft.shutdown().await.unwrap();
-        assert_eq!(complaints.0.load(Ordering::SeqCst), 1);
+        assert_eq!(warnings.0.load(Ordering::SeqCst), 1);
     }
 }

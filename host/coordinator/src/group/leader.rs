@@ -3,7 +3,7 @@
 use openraft::ServerState;
 use tokio::sync::watch;
 
-use super::is_alone_in_it;
+use super::has_lost_quorum;
 use crate::raft::{Metrics, Raft};
 
 /// The member that leads.
@@ -97,7 +97,7 @@ pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> Le
 pub(crate) fn leader_of(metrics: &Metrics, misses: bool) -> Option<Leader> {
     let lost = (misses && metrics.state != ServerState::Leader)
         || metrics.running_state.is_err()
-        || (metrics.state == ServerState::Leader && is_alone_in_it(metrics))
+        || (metrics.state == ServerState::Leader && has_lost_quorum(metrics))
         // A candidate has no leader.
         || metrics.state == ServerState::Candidate;
     if lost {

@@ -23,7 +23,7 @@ type Answer = Result<(), ProposeError>;
 /// A member could not confirm that it has applied all committed entries. Records that it lacks may
 /// exist.
 #[derive(Debug, Error)]
-#[error("this member may lack facts that the leader has: {why}")]
+#[error("this member may be behind the leader: {why}")]
 pub struct Behind {
     why: String,
 }

@@ -1,7 +1,7 @@
 //! The binary form of a log entry: a checksum, then its position and payload.
 //!
 //! ```text
-//! 8 bytes    the first of SHA-256 over the rest: a flipped bit is noticed on read
+//! 8 bytes    the first bytes of SHA-256 over the rest: a flipped bit is noticed on read
 //! postcard   position and kind
 //! postcard   by kind: nothing; a list of commands, each in the ledger's own versioned encoding; members
 //! ```

@@ -55,7 +55,7 @@ fn as_u64(length: usize) -> u64 {
 
 fn framed(record: u64, content: &[u8], out: &mut Vec<u8>) -> Result<RecordPosition, LogError> {
     cut(record, content, out).ok_or_else(|| LogError::Encode {
-        reason: format!("a record of {} bytes", content.len()),
+        reason: format!("a record of {} bytes is too long", content.len()),
     })?;
     Ok(RecordPosition {
         offset: 0,

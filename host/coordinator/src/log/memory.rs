@@ -170,15 +170,15 @@ impl Memory {
 /// Reads uncached entries from the file. It keeps the last record that it read, because entries are
 /// requested in order.
 #[derive(Debug)]
-pub(super) struct Cold {
+pub(super) struct FileReader {
     path: PathBuf,
     file: Arc<File>,
     record: Option<Record>,
 }
 
-// === impl Cold ===
+// === impl FileReader ===
 
-impl Cold {
+impl FileReader {
     pub(super) const fn new(path: PathBuf, file: Arc<File>) -> Self {
         Self {
             path,

@@ -67,7 +67,7 @@ impl Reader {
         };
         if length == 0 || length % LOG_CHUNK_BYTES != 0 {
             return Err(reader.rotten(format!(
-                "its {length} bytes are not a multiple of {LOG_CHUNK_BYTES}: it was cut"
+                "its {length} bytes are not a multiple of {LOG_CHUNK_BYTES}: it was truncated"
             )));
         }
         let head = reader.next()?;

@@ -6,11 +6,11 @@
 //! record.
 //!
 //! ```text
-//! 0 .. 8      the first of SHA-256 over the rest of the sector
+//! 0 .. 8      the first bytes of SHA-256 over the rest of the sector
 //! 8 .. 16     number of the record, big endian
 //! 16 .. 20    number of the sector in its record
 //! 20 .. 24    bytes of the record's content
-//! 24 .. 512   content, zeros behind its end
+//! 24 .. 512   content, padded with zeros
 //! ```
 
 use super::entry::{CHECKSUM_BYTES, checksum};

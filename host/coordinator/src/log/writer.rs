@@ -8,7 +8,7 @@ use super::LogError;
 use super::change::{Change, Raw};
 use super::entry::encode_entry;
 use super::journal::{FILE, Fresh, Journal};
-use super::memory::{Cold, EntrySource, Memory};
+use super::memory::{FileReader, EntrySource, Memory};
 use super::reader::RecordPosition;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_REWRITE_BYTES_MIN};
 use crate::raft::{Entry, LogId, Vote};
@@ -43,8 +43,8 @@ pub(super) fn locked(shared: &Shared) -> MutexGuard<'_, Contents> {
 // === impl Contents ===
 
 impl Contents {
-    pub(super) fn cold(&self) -> Cold {
-        Cold::new(self.path.clone(), Arc::clone(&self.file))
+    pub(super) fn cold(&self) -> FileReader {
+        FileReader::new(self.path.clone(), Arc::clone(&self.file))
     }
 }
 
@@ -58,7 +58,7 @@ impl Writer {
         old: std::fs::File,
     ) -> Result<Self, LogError> {
         let path = dir.join(FILE);
-        let cold = Cold::new(path.clone(), Arc::new(old));
+        let cold = FileReader::new(path.clone(), Arc::new(old));
         let (journal, places) = rewritten(dir, marks(&memory), memory.range(ALL), cold)?;
         memory.moved(places);
         let file = Arc::clone(&journal.file);
@@ -162,7 +162,7 @@ fn rewritten(
     dir: &Path,
     marks: Vec<Change<'_>>,
     found: Vec<EntrySource>,
-    mut cold: Cold,
+    mut cold: FileReader,
 ) -> Result<(Journal, Vec<(u64, RecordPosition)>), LogError> {
     let mut fresh = Fresh::begin(dir)?;
     for mark in marks {

@@ -46,7 +46,7 @@ impl Group {
                 |mut client: MembersClient<Channel>| async move { client.status(request).await };
             match self.pass_on(&leader, HELLO_PATIENCE, send).await {
                 Ok(status) => return status,
-                Err(error) => tracing::debug!(%error, "the leader did not tell its status"),
+                Err(error) => tracing::debug!(%error, "the leader did not return its status"),
             }
         }
         ClusterStatus::of(self)

@@ -9,7 +9,7 @@ use tonic::{Request, Response, Status};
 
 use super::forward::{Origin, Verb};
 use super::trail::{AuditRecorder, Unrecorded};
-use super::{Asker, ClusterStatus, MemberError, MemberStatus};
+use super::{Requester, ClusterStatus, MemberError, MemberStatus};
 use crate::blobs::UpkeepSeen;
 use crate::group::Group;
 use crate::machine::Facts;
@@ -110,7 +110,7 @@ impl MembersRpc for MembersService {
     }
 
     async fn add(&self, request: Request<v1::AddMemberRequest>) -> Reply {
-        let asker = Asker::of(&request);
+        let requester = Requester::of(&request);
         let v1::AddMemberRequest {
             id,
             address,
@@ -118,36 +118,36 @@ impl MembersRpc for MembersService {
             actor,
         } = request.into_inner();
         let verb = Verb::Add { id, address };
-        self.carry_out(verb, asker.asks(forwarded, actor)).await
+        self.carry_out(verb, requester.into_origin(forwarded, actor)).await
     }
 
     async fn remove(&self, request: Request<v1::RemoveMemberRequest>) -> Reply {
-        let asker = Asker::of(&request);
+        let requester = Requester::of(&request);
         let v1::RemoveMemberRequest {
             id,
             forwarded,
             actor,
         } = request.into_inner();
         let verb = Verb::Remove { id };
-        self.carry_out(verb, asker.asks(forwarded, actor)).await
+        self.carry_out(verb, requester.into_origin(forwarded, actor)).await
     }
 
     async fn transfer(&self, request: Request<v1::TransferLeaderRequest>) -> Reply {
-        let asker = Asker::of(&request);
+        let requester = Requester::of(&request);
         let v1::TransferLeaderRequest {
             id,
             forwarded,
             actor,
         } = request.into_inner();
         let verb = Verb::Transfer { id };
-        self.carry_out(verb, asker.asks(forwarded, actor)).await
+        self.carry_out(verb, requester.into_origin(forwarded, actor)).await
     }
 
     async fn record(
         &self,
         request: Request<v1::RecordActRequest>,
     ) -> Result<Response<v1::RecordActReply>, Status> {
-        if !Asker::of(&request).is_member {
+        if !Requester::of(&request).is_member {
             let why = "only a coordinator may record administrative acts";
             return Err(Status::permission_denied(why));
         }

@@ -41,7 +41,7 @@ impl Dial for Plain {
 
 /// An empty member 2, which answers `Hello` only when the test allows it.
 #[derive(Clone, Default)]
-struct Shy {
+struct GatedMember {
     level: u32,
     asked: Arc<Notify>,
     answers: Arc<Notify>,
@@ -53,7 +53,7 @@ fn silent() -> Reply {
     Err(Status::unimplemented("it only says who it is"))
 }
 
-impl Shy {
+impl GatedMember {
     /// Starts the server and returns its address.
     async fn serve(&self) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -69,7 +69,7 @@ impl Shy {
 }
 
 #[tonic::async_trait]
-impl raft_server::Raft for Shy {
+impl raft_server::Raft for GatedMember {
     type AppendsStream = futures::stream::Empty<Result<v1::RaftReply, Status>>;
 
     async fn append(&self, _: Request<v1::RaftRequest>) -> Reply {
@@ -222,16 +222,16 @@ async fn a_change_that_was_interrupted_is_shown_and_the_same_verb_finishes_it() 
 #[tokio::test]
 async fn a_member_that_stops_during_a_change_says_so() {
     let (started, _dir) = alone().await;
-    let shy = Shy {
+    let gated = GatedMember {
         level: LEVEL,
-        ..Shy::default()
+        ..GatedMember::default()
     };
-    let address = shy.serve().await;
+    let address = gated.serve().await;
     let group = Arc::clone(&started.group);
     let added = tokio::spawn(async move { group.add(2, &address).await });
-    shy.asked.notified().await;
+    gated.asked.notified().await;
     started.group.halt.end(&started.group.raft).await;
-    shy.answers.notify_one();
+    gated.answers.notify_one();
     let error = added.await.unwrap().unwrap_err();
     assert!(matches!(error, MemberError::Stopped { .. }), "{error}");
 }
@@ -239,9 +239,9 @@ async fn a_member_that_stops_during_a_change_says_so() {
 #[tokio::test]
 async fn a_member_of_an_earlier_build_is_not_added() {
     let (started, _dir) = alone().await;
-    let shy = Shy::default();
-    let address = shy.serve().await;
-    shy.answers.notify_one();
+    let gated = GatedMember::default();
+    let address = gated.serve().await;
+    gated.answers.notify_one();
     let error = started.group.add(2, &address).await.unwrap_err();
     assert!(
         matches!(

@@ -2,7 +2,7 @@
 //!
 //! 1. The leader stops writing, and waits until the successor has its whole log.
 //! 2. It tells the other voters, and itself, to forget its lease (`Group::forget_lease`).
-//! 3. It tells the successor to stand for election, which now nobody refuses.
+//! 3. It tells the successor to stand for election, which no lease blocks now.
 //!
 //! A failure on the way only causes an election, because members vote only for a candidate that has
 //! all committed entries.

@@ -18,7 +18,7 @@ const VERSION: u8 = 1;
 #[derive(Debug, Error)]
 pub(crate) enum MessageError {
     /// This build does not support the message's version.
-    #[error("a message of version {found}, this build speaks {known}")]
+    #[error("the message has version {found}, this build speaks {known}")]
     Version { found: u8, known: u8 },
     /// The bytes are malformed.
     #[error("a message of {bytes} bytes is malformed: {reason}")]
@@ -78,7 +78,7 @@ pub(crate) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Messa
         reason,
     };
     match bytes.split_first() {
-        None => Err(malformed("there are none".to_owned())),
+        None => Err(malformed("it is empty".to_owned())),
         Some((&VERSION, body)) => {
             postcard::from_bytes(body).map_err(|error| malformed(error.to_string()))
         }

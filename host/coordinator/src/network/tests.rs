@@ -48,11 +48,11 @@ impl Dial for Plain {
 /// Connects without TLS, and records whether it ran on a multi-threaded runtime like Raft's. A
 /// test's own runtime has one thread.
 #[derive(Debug, Default)]
-struct Noting {
+struct RecordingDial {
     on_rafts: AtomicBool,
 }
 
-impl Dial for Noting {
+impl Dial for RecordingDial {
     fn channel(&self, address: &str) -> Result<Channel, DialError> {
         let flavor = Handle::current().runtime_flavor();
         let on_rafts = flavor == RuntimeFlavor::MultiThread;
@@ -123,13 +123,13 @@ impl raft_server::Raft for Scripted {
 }
 
 /// A leader's connection to a scripted member.
-struct Way {
+struct Connection {
     peer: Peer,
     scripted: Scripted,
     dir: TempDir,
 }
 
-impl Way {
+impl Connection {
     async fn new() -> Self {
         let scripted = Scripted::default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -191,7 +191,7 @@ fn blank(index: u64) -> Entry {
 
 #[tokio::test]
 async fn every_answer_is_the_members_own() {
-    let mut way = Way::new().await;
+    let mut way = Connection::new().await;
     let higher = Vote::new_committed(7, 3);
     for has_entry in [true, false] {
         let answer = way.append(Some(1), Some(1), has_entry).await.unwrap();
@@ -207,7 +207,7 @@ async fn every_answer_is_the_members_own() {
 
 #[tokio::test]
 async fn an_append_without_an_answer_is_an_error_also_where_it_only_reports_a_commit() {
-    let mut way = Way::new().await;
+    let mut way = Connection::new().await;
     way.append(Some(0), None, true).await.unwrap();
     way.script(None);
     let late = way.append(Some(1), Some(1), false).await.unwrap_err();
@@ -219,7 +219,7 @@ async fn an_append_without_an_answer_is_an_error_also_where_it_only_reports_a_co
 
 #[tokio::test]
 async fn a_member_whose_raft_has_stopped_says_so() {
-    let mut way = Way::new().await;
+    let mut way = Connection::new().await;
     way.script(Some(Err(Fatal::Stopped)));
     let stopped = way.append(Some(1), None, true).await.unwrap_err();
     assert!(matches!(stopped, RPCError::RemoteError(_)), "{stopped}");
@@ -228,7 +228,7 @@ async fn a_member_whose_raft_has_stopped_says_so() {
 
 #[tokio::test]
 async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_appends() {
-    let mut way = Way::new().await;
+    let mut way = Connection::new().await;
     way.append(None, None, true).await.unwrap();
     way.script(None);
     way.append(Some(0), None, true).await.unwrap_err();
@@ -253,7 +253,7 @@ async fn entries_that_do_not_pass_a_slow_link_in_time_are_sent_in_smaller_append
 
 #[tokio::test]
 async fn no_snapshot_is_read_for_a_member_that_does_not_say_who_it_is() {
-    let mut way = Way::new().await;
+    let mut way = Connection::new().await;
     let file = SnapshotFile::open(way.dir.path()).unwrap();
     let snapshot = Snapshot {
         meta: SnapshotMeta::default(),
@@ -272,7 +272,7 @@ async fn no_snapshot_is_read_for_a_member_that_does_not_say_who_it_is() {
 
 #[tokio::test]
 async fn a_member_that_is_down_fails_a_read_when_the_others_have_had_time_to_answer() {
-    let mut way = Way::new().await;
+    let mut way = Connection::new().await;
     way.peer.member.address = "127.0.0.1:1".to_owned();
     let begun = Instant::now();
     let down = way.append(Some(0), None, false).await.unwrap_err();
@@ -285,7 +285,7 @@ async fn the_way_to_a_member_is_rafts_whoever_goes_it_first() {
     let dir = tempfile::tempdir().unwrap();
     let log = LogStore::open(dir.path()).unwrap();
     let identity = Identity::draw("tests", 1).unwrap();
-    let dial = Arc::new(Noting::default());
+    let dial = Arc::new(RecordingDial::default());
     let runtime = RaftRuntime::start().unwrap();
     let network = {
         let _on_raft = runtime.handle().enter();

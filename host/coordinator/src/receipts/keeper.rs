@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
 
 use super::damage::{Verdict, chain, inspect};
-use super::notary::{Notary, NotaryError};
+use super::signer::{CheckpointSigner, SignerError};
 use crate::Coordinator;
 use crate::blobs::Peers;
 use crate::limits::{AUDIT_EVERY, AUDITS_APART, CHECKPOINT_EVERY, LOG_CALL_PATIENCE};
@@ -36,12 +36,12 @@ pub struct LogKeeper {
 }
 
 /// The state that the background tasks share.
-struct Keeping {
+struct Shared {
     every: Duration,
     coordinator: Coordinator,
     log: Arc<TileLog>,
     peers: Arc<dyn Peers>,
-    notary: Notary,
+    signer: CheckpointSigner,
 }
 
 /// Why a member could not send missing entries.
@@ -75,19 +75,19 @@ impl LogKeeper {
         config: LogKeeperConfig,
         coordinator: Coordinator,
         peers: Arc<dyn Peers>,
-        notary: Notary,
+        signer: CheckpointSigner,
     ) -> Self {
         let stop = CancellationToken::new();
-        let keeping = Arc::new(Keeping {
+        let shared = Arc::new(Shared {
             every: config.every,
             log: Arc::clone(coordinator.log()),
             coordinator,
             peers,
-            notary,
+            signer,
         });
         // An audit takes minutes while new leaves arrive, so it has its own task.
-        let audits = tokio::spawn(run_audits(Arc::clone(&keeping), stop.clone()));
-        let rounds = tokio::spawn(run_rounds(keeping, stop.clone()));
+        let audits = tokio::spawn(run_audits(Arc::clone(&shared), stop.clone()));
+        let rounds = tokio::spawn(run_rounds(shared, stop.clone()));
         Self {
             stop,
             tasks: vec![rounds, audits],
@@ -112,21 +112,21 @@ impl Drop for LogKeeper {
     }
 }
 
-async fn run_rounds(keeping: Arc<Keeping>, stop: CancellationToken) {
-    let mut round = interval(keeping.every);
+async fn run_rounds(shared: Arc<Shared>, stop: CancellationToken) {
+    let mut round = interval(shared.every);
     round.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
             biased;
             () = stop.cancelled() => return,
             _ = round.tick() => {}
-            () = keeping.log.many_waiting() => {}
+            () = shared.log.many_waiting() => {}
         }
-        keeping.round().await;
+        shared.round().await;
     }
 }
 
-async fn run_audits(keeping: Arc<Keeping>, stop: CancellationToken) {
+async fn run_audits(shared: Arc<Shared>, stop: CancellationToken) {
     let mut audit = interval(AUDIT_EVERY);
     audit.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -134,21 +134,21 @@ async fn run_audits(keeping: Arc<Keeping>, stop: CancellationToken) {
             biased;
             () = stop.cancelled() => return,
             _ = audit.tick() => {}
-            () = keeping.log.suspected() => {}
+            () = shared.log.suspected() => {}
         }
-        keeping.audit().await;
+        shared.audit().await;
         // Limits how often repeated reports of a damaged tile cause a full audit.
         tokio::select! {
             biased;
             () = stop.cancelled() => return,
-            () = tokio::time::sleep(keeping.every * AUDITS_APART) => {}
+            () = tokio::time::sleep(shared.every * AUDITS_APART) => {}
         }
     }
 }
 
-// === impl Keeping ===
+// === impl Shared ===
 
-impl Keeping {
+impl Shared {
     async fn round(&self) {
         let tree = self.coordinator.read(|state| state.log().clone());
         if tree.size() == 0 {
@@ -159,7 +159,7 @@ impl Keeping {
         let complete = match settled {
             Ok(Ok(size)) => size >= tree.size() && self.is_of(&tree).await,
             Ok(Err(TileLogError::Behind { have, needed })) => {
-                tracing::debug!(have, needed, "leaves before those at hand are missing");
+                tracing::debug!(have, needed, "earlier leaves are missing on this disk");
                 false
             }
             Ok(Err(error)) => {
@@ -321,8 +321,8 @@ impl Keeping {
     /// Signs a checkpoint on the leader. Other members fetch and store the signed ones.
     async fn checkpoint(&self, size: u64) {
         if self.coordinator.is_leading() {
-            match self.notary.covering(size).await {
-                Ok(_) | Err(NotaryError::NotLeader(_)) => {}
+            match self.signer.covering(size).await {
+                Ok(_) | Err(SignerError::NotLeader(_)) => {}
                 Err(error) => tracing::error!(
                     error = &error as &dyn std::error::Error,
                     "the new checkpoint could not be signed"
@@ -330,7 +330,7 @@ impl Keeping {
             }
             return;
         }
-        if let Ok(Some((newest, _))) = self.notary.newest().await
+        if let Ok(Some((newest, _))) = self.signer.newest().await
             && newest >= size
         {
             return;
@@ -339,7 +339,7 @@ impl Keeping {
             let Ok(Some(note)) = self.fetch(address).await else {
                 continue;
             };
-            if let Err(error) = self.notary.adopt(note).await {
+            if let Err(error) = self.signer.adopt(note).await {
                 tracing::error!(
                     member,
                     error = &error as &dyn std::error::Error,
@@ -368,9 +368,9 @@ fn may_be_of(head: &Head, tree: &Tree) -> bool {
     head.size != tree.size() || head.root == tree.root()
 }
 
-impl fmt::Debug for Keeping {
+impl fmt::Debug for Shared {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Keeping").finish_non_exhaustive()
+        f.debug_struct("Shared").finish_non_exhaustive()
     }
 }
 

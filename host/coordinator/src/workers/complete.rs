@@ -24,7 +24,7 @@ use tracing::{Instrument as _, Span};
 use crate::inner::Inner;
 use crate::limits::PUBLIC_INPUT_BYTES_MAX;
 use crate::proposer::ProposeError;
-use crate::turns::Turn;
+use crate::turns::ProofGuard;
 use crate::verify::{Claim, Verdict};
 use crate::wire;
 
@@ -81,15 +81,15 @@ impl Inner {
             Completion::Proved { proof, .. } => Some(self.turns.take(*proof).await),
             _ => None,
         };
-        let looked = self.facts.read(|state| look(state, &reported));
-        let facts = match looked {
-            Ok(Looked::Fresh(facts)) => facts,
-            Ok(Looked::Repeated) => return Ok(v1::CompleteReply { refused: None }),
+        let prechecked = self.facts.read(|state| look(state, &reported));
+        let facts = match prechecked {
+            Ok(Precheck::Fresh(facts)) => facts,
+            Ok(Precheck::Repeated) => return Ok(v1::CompleteReply { refused: None }),
             Err(refusal @ Refusal::CompletionMismatch(_)) => {
                 let problem = Problem::new(refusal.code(), refusal.to_string());
                 return self.refuse(reported, problem).await;
             }
-            Ok(Looked::Copied(other)) => {
+            Ok(Precheck::Copied(other)) => {
                 let problem = invalid(&format!("it is the proof of task {other}"));
                 return self.refuse(reported, problem).await;
             }
@@ -136,7 +136,7 @@ impl Inner {
         self: &Arc<Self>,
         reported: Reported,
         acceptance: Acceptance,
-        turn: Option<Turn>,
+        turn: Option<ProofGuard>,
     ) -> Result<v1::CompleteReply, ProposeError> {
         let inner = Arc::clone(self);
         let proposed = async move {
@@ -319,7 +319,7 @@ impl Inner {
 }
 
 /// The ledger's view of a result before it is verified.
-enum Looked {
+enum Precheck {
     /// It is new and acceptable. A proof must be valid for this circuit.
     Fresh(Option<CircuitFacts>),
     /// It was already accepted.
@@ -328,7 +328,7 @@ enum Looked {
     Copied(TaskId),
 }
 
-fn look(state: &State, reported: &Reported) -> Result<Looked, Refusal> {
+fn look(state: &State, reported: &Reported) -> Result<Precheck, Refusal> {
     let Reported {
         worker,
         attempt,
@@ -336,19 +336,19 @@ fn look(state: &State, reported: &Reported) -> Result<Looked, Refusal> {
         ..
     } = reported;
     if state.check_completion(*attempt, worker, completion)? {
-        return Ok(Looked::Repeated);
+        return Ok(Precheck::Repeated);
     }
     if let Completion::Proved { proof, .. } = completion
         && let Some(other) = state.task_of_proof(proof)
     {
-        return Ok(Looked::Copied(other));
+        return Ok(Precheck::Copied(other));
     }
     let kind = state.task(&attempt.task).map(|task| task.kind);
     let Some(TaskKind::Prove { circuit, .. }) = kind else {
-        return Ok(Looked::Fresh(None));
+        return Ok(Precheck::Fresh(None));
     };
     match state.ready_circuit(&circuit) {
-        Some((_, facts)) => Ok(Looked::Fresh(Some(*facts))),
+        Some((_, facts)) => Ok(Precheck::Fresh(Some(*facts))),
         None => Err(Refusal::UnknownCircuit(circuit)),
     }
 }

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::Shared;
-use crate::blobs::keys::Fate;
+use crate::blobs::keys::InputStatus;
 use crate::blobs::limits::{CAUGHT_UP_PATIENCE, CAUGHT_UP_PAUSE, REPAIR_REST_MAX, REPAIR_SHARE};
 use crate::blobs::references::references;
 
@@ -20,7 +20,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut named: mpsc::Receiver<Digest>) 
     let stop = shared.stop.clone();
     let work = async {
         // A member that is not in the group yet has no references, so it lacks nothing.
-        shared.coordinator.let_in().await;
+        shared.coordinator.wait_for_group().await;
         loop {
             tokio::select! {
                 digest = named.recv() => match digest {
@@ -77,7 +77,7 @@ impl Shared {
     async fn has_caught_up(&self) -> bool {
         let caught_up = async {
             while let Err(error) = self.coordinator.caught_up().await {
-                tracing::debug!(%error, "what this member lacks is not known yet");
+                tracing::debug!(%error, "waiting to catch up before checking for missing blobs");
                 sleep(CAUGHT_UP_PAUSE).await;
             }
         };
@@ -155,15 +155,15 @@ impl Shared {
             }
             match self.keys.find(task, input).await {
                 Ok(Some(_)) => continue,
-                Ok(None) => tracing::debug!(%task, "nobody has the key of an input"),
+                Ok(None) => tracing::debug!(%task, "no member has the key of an input"),
                 Err(error) => {
                     tracing::warn!(%task, error = &error as &dyn std::error::Error,
                         "a missing input key could not be fetched from another member");
                 }
             }
             // The key of a task that ended meanwhile was destroyed, and is not missing.
-            let fate = self.coordinator.read(|state| Fate::of(state, task, &input));
-            lacking += u64::from(fate == Fate::Live);
+            let status = self.coordinator.read(|state| InputStatus::of(state, task, &input));
+            lacking += u64::from(status == InputStatus::Live);
         }
         self.upkeep.send_modify(|upkeep| upkeep.keys = lacking);
     }
@@ -208,7 +208,7 @@ impl Shared {
             }
             // The record and its blob may have been removed meanwhile.
             Err(DepotError::NotFound { .. }) => {
-                tracing::debug!(%digest, "nobody has a blob that the ledger refers to");
+                tracing::debug!(%digest, "no member has a blob that the ledger refers to");
                 false
             }
             Err(error) => {

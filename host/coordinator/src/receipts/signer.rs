@@ -16,7 +16,7 @@ use crate::{Coordinator, ProposeError};
 /// Why there is no checkpoint.
 #[derive(Debug, Error)]
 #[non_exhaustive]
-pub enum NotaryError {
+pub enum SignerError {
     /// This member does not lead, or has stopped: it signs nothing.
     #[error("only the leader signs checkpoints")]
     NotLeader(#[from] ProposeError),
@@ -70,15 +70,15 @@ pub enum NotaryError {
 
 /// Signs checkpoints of the log, on the leader.
 #[derive(Clone, Debug)]
-pub struct Notary {
+pub struct CheckpointSigner {
     coordinator: Coordinator,
     key: Arc<SignerKey>,
     trusted: Arc<TrustedKeys>,
 }
 
-// === impl Notary ===
+// === impl CheckpointSigner ===
 
-impl Notary {
+impl CheckpointSigner {
     /// Creates a signer with the log key, which all members share.
     ///
     /// # Errors
@@ -105,8 +105,8 @@ impl Notary {
     /// Returns the size and text of the newest checkpoint on this disk.
     ///
     /// # Errors
-    /// [`NotaryError`] if it cannot be read or belongs to another log.
-    pub async fn newest(&self) -> Result<Option<(u64, String)>, NotaryError> {
+    /// [`SignerError`] if it cannot be read or belongs to another log.
+    pub async fn newest(&self) -> Result<Option<(u64, String)>, SignerError> {
         let (log, origin) = (Arc::clone(self.coordinator.log()), self.origin());
         on_disk(move || {
             let Some(note) = log.checkpoint()? else {
@@ -122,8 +122,8 @@ impl Notary {
     /// otherwise a new one. It is on disk when this returns.
     ///
     /// # Errors
-    /// [`NotaryError`]: nothing was signed.
-    pub async fn covering(&self, leaves: u64) -> Result<String, NotaryError> {
+    /// [`SignerError`]: nothing was signed.
+    pub async fn covering(&self, leaves: u64) -> Result<String, SignerError> {
         match self.newest().await? {
             Some((size, note)) if size >= leaves => return Ok(note),
             _ => {}
@@ -132,7 +132,7 @@ impl Notary {
         self.coordinator.linearizable().await?;
         let head = self.coordinator.read(|state| state.log().head());
         if head.size < leaves {
-            return Err(NotaryError::Short {
+            return Err(SignerError::Short {
                 have: head.size,
                 needed: leaves,
             });
@@ -145,8 +145,8 @@ impl Notary {
     /// Does nothing if this member has the same or a newer one, or lacks some of its leaves.
     ///
     /// # Errors
-    /// [`NotaryError`]: the checkpoint is invalid, or inconsistent with this member's log.
-    pub async fn adopt(&self, note: String) -> Result<(), NotaryError> {
+    /// [`SignerError`]: the checkpoint is invalid, or inconsistent with this member's log.
+    pub async fn adopt(&self, note: String) -> Result<(), SignerError> {
         let log = Arc::clone(self.coordinator.log());
         let trusted = Arc::clone(&self.trusted);
         on_disk(move || {
@@ -158,7 +158,7 @@ impl Notary {
             }
             log.sign(head.size, |newest| {
                 let fresh = continues(&log, newest.as_deref(), &origin, &head)?;
-                Ok::<_, NotaryError>(fresh.then_some(note))
+                Ok::<_, SignerError>(fresh.then_some(note))
             })?;
             Ok(())
         })
@@ -171,10 +171,10 @@ impl Notary {
 }
 
 /// Signs a head of the ledger's tree, unless the newest checkpoint has as many leaves.
-fn sign(log: &TileLog, key: &SignerKey, head: &Head) -> Result<String, NotaryError> {
+fn sign(log: &TileLog, key: &SignerKey, head: &Head) -> Result<String, SignerError> {
     let have = log.settle()?;
     if have < head.size {
-        return Err(NotaryError::Short {
+        return Err(SignerError::Short {
             have,
             needed: head.size,
         });
@@ -185,13 +185,13 @@ fn sign(log: &TileLog, key: &SignerKey, head: &Head) -> Result<String, NotaryErr
             return Ok(None);
         }
         let note = Checkpoint::new(origin, *head)?.sign(&[key])?;
-        Ok::<_, NotaryError>(Some(note.to_string()))
+        Ok::<_, SignerError>(Some(note.to_string()))
     })?;
     let newest = match signed {
         Some(note) => Some(note),
         None => log.checkpoint()?,
     };
-    newest.ok_or(NotaryError::Short {
+    newest.ok_or(SignerError::Short {
         have: 0,
         needed: head.size,
     })
@@ -204,11 +204,11 @@ fn continues(
     newest: Option<&str>,
     origin: &str,
     head: &Head,
-) -> Result<bool, NotaryError> {
+) -> Result<bool, SignerError> {
     let mut tiles = Log::new(log, head.size);
     let found = tiles.root_at(head.size)?;
     if found != head.root {
-        return Err(NotaryError::Root {
+        return Err(SignerError::Root {
             size: head.size,
             found,
             expected: head.root,
@@ -224,16 +224,16 @@ fn continues(
         false => (head, &before),
     };
     let proof = Log::new(log, new.size).consistency(old.size)?;
-    verify_consistency(old, new, &proof).map_err(NotaryError::Inconsistent)?;
+    verify_consistency(old, new, &proof).map_err(SignerError::Inconsistent)?;
     Ok(head.size > before.size)
 }
 
 /// Reads the head of a checkpoint that this member has kept.
-fn head_of(note: &str, origin: &str) -> Result<Head, NotaryError> {
+fn head_of(note: &str, origin: &str) -> Result<Head, SignerError> {
     let note: Note = note.parse()?;
     let checkpoint: Checkpoint = note.text().parse()?;
     if checkpoint.origin() != origin {
-        return Err(NotaryError::Origin {
+        return Err(SignerError::Origin {
             found: checkpoint.origin().to_owned(),
             expected: origin.to_owned(),
         });
@@ -243,7 +243,7 @@ fn head_of(note: &str, origin: &str) -> Result<Head, NotaryError> {
 
 /// Runs file work where it may block.
 async fn on_disk<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T, NotaryError> + Send + 'static,
-) -> Result<T, NotaryError> {
-    apart(work).await.map_err(|_| NotaryError::Stopped)?
+    work: impl FnOnce() -> Result<T, SignerError> + Send + 'static,
+) -> Result<T, SignerError> {
+    apart(work).await.map_err(|_| SignerError::Stopped)?
 }

@@ -22,7 +22,7 @@ pub(super) struct Breakers(Mutex<BTreeMap<u64, AsyncRecloser>>);
 
 /// A peer behind its breaker.
 #[derive(Debug)]
-struct Spared {
+struct GuardedPeer {
     peer: Arc<dyn Holder>,
     breaker: AsyncRecloser,
     /// Whether the breaker rejected a call.
@@ -55,21 +55,21 @@ impl Breakers {
         max: u64,
         peers: Vec<(u64, Arc<dyn Holder>)>,
     ) -> Result<Bytes, DepotError> {
-        let spare = |(member, peer): &(u64, Arc<dyn Holder>)| {
-            Arc::new(Spared {
+        let guard = |(member, peer): &(u64, Arc<dyn Holder>)| {
+            Arc::new(GuardedPeer {
                 peer: Arc::clone(peer),
                 breaker: self.of(*member),
                 left_out: AtomicBool::new(false),
             })
         };
-        let spared: Vec<_> = peers.iter().map(spare).collect();
-        let holders: Vec<_> = spared
+        let guarded: Vec<_> = peers.iter().map(guard).collect();
+        let holders: Vec<_> = guarded
             .iter()
-            .map(|spared| Arc::clone(spared) as Arc<dyn Holder>)
+            .map(|guarded| Arc::clone(guarded) as Arc<dyn Holder>)
             .collect();
-        let left_out = |spared: &Arc<Spared>| spared.left_out.load(Ordering::Relaxed);
+        let left_out = |guarded: &Arc<GuardedPeer>| guarded.left_out.load(Ordering::Relaxed);
         match pull(digest, max, &holders).await {
-            Err(DepotError::Unreachable { .. }) if spared.iter().any(left_out) => {
+            Err(DepotError::Unreachable { .. }) if guarded.iter().any(left_out) => {
                 let everybody: Vec<_> = peers.into_iter().map(|(_, peer)| peer).collect();
                 pull(digest, max, &everybody).await
             }
@@ -79,7 +79,7 @@ impl Breakers {
 }
 
 #[async_trait]
-impl Holder for Spared {
+impl Holder for GuardedPeer {
     fn name(&self) -> String {
         self.peer.name()
     }

@@ -11,7 +11,7 @@ const UNNAMED: &str = "loopback";
 /// The sender of a request. The server adds it to the request's extensions, from the caller's
 /// certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Asker {
+pub struct Requester {
     /// Its name, as it is recorded on the trail.
     pub name: String,
     /// Whether it is a coordinator. Only coordinators may forward requests in another caller's
@@ -19,9 +19,9 @@ pub struct Asker {
     pub is_member: bool,
 }
 
-// === impl Asker ===
+// === impl Requester ===
 
-impl Asker {
+impl Requester {
     /// Returns the sender of a request. Without certificates, the sender is unknown.
     pub fn of<T>(request: &Request<T>) -> Self {
         let known = request.extensions().get::<Self>();
@@ -32,7 +32,7 @@ impl Asker {
     }
 
     /// Returns the actor for the request: the sender, or the caller that a coordinator names.
-    pub(super) fn asks(self, forwarded: bool, named: Option<String>) -> Origin {
+    pub(super) fn into_origin(self, forwarded: bool, named: Option<String>) -> Origin {
         let named = named.filter(|_| self.is_member);
         Origin {
             forwarded,
