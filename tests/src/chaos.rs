@@ -18,7 +18,7 @@ use anyhow::Context as _;
 use aureole_client::TaskQuery;
 use aureole_client::rest::TaskState;
 
-use crate::cluster::{Cluster, TrafficProfile, Layout, Traffic, Verdict};
+use crate::cluster::{Cluster, Layout, Traffic, TrafficProfile, Verdict};
 use crate::net::Net;
 use crate::random::Random;
 use crate::wait::eventually;

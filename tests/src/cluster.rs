@@ -32,7 +32,7 @@ use crate::wait::eventually;
 pub use audit::Verdict;
 pub use server::Server;
 pub use status::Status;
-pub use traffic::{Acknowledged, TrafficProfile, Recorded, Traffic};
+pub use traffic::{Acknowledged, Recorded, Traffic, TrafficProfile};
 
 /// How long an inspection may take while other tests use the processors.
 const REQUEST_WAIT: Duration = Duration::from_secs(240);

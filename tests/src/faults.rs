@@ -241,7 +241,7 @@ fn build() -> anyhow::Result<PathBuf> {
 mod tests {
     //! The faults reach a real program, are counted there, and end.
 
-    use super::{Faults, FaultCounts};
+    use super::{FaultCounts, Faults};
     use std::process::{Command, Output};
     use std::time::{Duration, Instant};
 

@@ -41,7 +41,7 @@ mod slow;
 mod wait;
 
 pub use evm::verify_on_chain;
-pub use faults::{Faults, FaultCounts};
+pub use faults::{FaultCounts, Faults};
 pub use inputs::{MERKLE_REQUEST, merkle_input, preimage_input, range_input};
 pub use key::{ACCESS, KEY, client, client_of, key_of};
 pub use native::{Instance, Native};

@@ -20,7 +20,7 @@ mod story;
 
 pub use facts::Caller;
 pub use interfaces::{Interfaces, of_program, of_sources};
-pub use kept::{ReleasedData, LocalPaths, releases};
+pub use kept::{LocalPaths, ReleasedData, releases};
 pub use lost::lost;
 pub use output::of_node;
 pub use story::{RECEIVER, TENANT};

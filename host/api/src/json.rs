@@ -37,7 +37,10 @@ const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 /// Every code of the family `json` except those of [`typed`].
 pub fn read(bytes: &[u8]) -> Result<Value, Problem> {
     if matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
-        return Err(Problem::new(json::ENCODING, "the text is UTF-16, not UTF-8"));
+        return Err(Problem::new(
+            json::ENCODING,
+            "the text is UTF-16, not UTF-8",
+        ));
     }
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let place = format!("byte {} is not UTF-8", error.valid_up_to());

@@ -62,7 +62,8 @@ pub async fn read_head(
 ) -> Result<BlobHead, Status> {
     let first = stream.message().await?;
     let head = first.and_then(|first| first.head);
-    let head = head.ok_or_else(|| Status::invalid_argument("the blob's first message has no head"))?;
+    let head =
+        head.ok_or_else(|| Status::invalid_argument("the blob's first message has no head"))?;
     if head.total > max {
         let total = head.total;
         let told = format!("the blob has {total} bytes; the limit is {max}");

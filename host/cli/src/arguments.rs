@@ -20,7 +20,7 @@ mod task;
 mod webhook;
 
 pub(crate) use admin::{Admin, Key, KeyRole, Quotas, Tenant};
-pub(crate) use cluster::{Cluster, JoinToken, Role, Serve, CoordinatorAccess};
+pub(crate) use cluster::{Cluster, CoordinatorAccess, JoinToken, Role, Serve};
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
 pub(crate) use task::{List, Moment, Order, Submit, Task};

@@ -14,6 +14,7 @@
 //! Any member can store a blob: blobs are named by their digest, so no order is needed. They are
 //! not in Raft's log; the ledger only refers to them.
 
+mod breakers;
 mod client;
 mod collect;
 mod keeper;
@@ -23,7 +24,6 @@ mod peers;
 mod references;
 mod replicated;
 mod service;
-mod breakers;
 mod spread;
 
 pub use client::PeerError;

@@ -142,6 +142,9 @@ mod tests {
         SplitMix64(3).fill_bytes(&mut bytes);
         assert_eq!(u64::from_le_bytes(bytes), SplitMix64(3).next_u64());
         assert!(SplitMix64(3).try_fill_bytes(&mut bytes).is_ok());
-        assert_eq!(u64::from(SplitMix64(3).next_u32()), SplitMix64(3).next_u64() >> 32);
+        assert_eq!(
+            u64::from(SplitMix64(3).next_u32()),
+            SplitMix64(3).next_u64() >> 32
+        );
     }
 }

@@ -460,7 +460,12 @@ fn a_snapshot_that_cannot_be_read_is_refused_by_name() {
     // The file must not be read completely either.
     file.set_len(2 * SNAPSHOT_BYTES_MAX).unwrap();
     let error = machine(&dir).unwrap_err();
-    assert!(error.to_string().contains("truncated or has an unknown format"), "{error}");
+    assert!(
+        error
+            .to_string()
+            .contains("truncated or has an unknown format"),
+        "{error}"
+    );
 }
 
 #[tokio::test]

@@ -51,7 +51,7 @@ pub use events::Event;
 pub use group::{Behind, Ended, Leader, LeaderWatch};
 pub use hub::WorkerStatus;
 pub use log::LogError;
-pub use members::{Requester, ClusterStatus, MemberError, MemberStatus, MembersService};
+pub use members::{ClusterStatus, MemberError, MemberStatus, MembersService, Requester};
 pub use network::RaftService;
 pub use proposer::ProposeError;
 pub use snapshot::SnapshotError;

@@ -17,10 +17,10 @@
 //! Each change is recorded as an administrative act, with the name in the caller's certificate. A
 //! member that forwards a request also sends that name.
 
-mod requester;
 mod change;
 mod forward;
 mod level;
+mod requester;
 mod serve;
 mod status;
 #[cfg(test)]
@@ -32,9 +32,9 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-pub use self::requester::Requester;
 pub(crate) use self::forward::{Origin, Verb};
 pub(crate) use self::level::keep_level;
+pub use self::requester::Requester;
 pub use self::serve::MembersService;
 pub use self::status::{ClusterStatus, MemberStatus};
 pub(crate) use self::trail::AuditRecorder;

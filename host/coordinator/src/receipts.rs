@@ -11,9 +11,9 @@
 
 mod damage;
 mod keeper;
-mod signer;
 mod service;
+mod signer;
 
 pub use keeper::{LogKeeper, LogKeeperConfig};
-pub use signer::{CheckpointSigner, SignerError};
 pub use service::LogService;
+pub use signer::{CheckpointSigner, SignerError};

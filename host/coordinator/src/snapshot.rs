@@ -251,7 +251,9 @@ impl SnapshotFile {
     /// Reads the snapshot and makes sure that its state decodes. If it does not, that is remembered until it is
     /// written anew.
     pub(crate) fn read_checked(&self) -> Result<Stored, SnapshotError> {
-        let stored = self.read(FILE)?.ok_or_else(|| self.damaged("the file is missing"))?;
+        let stored = self
+            .read(FILE)?
+            .ok_or_else(|| self.damaged("the file is missing"))?;
         if let Err(error) = self.decode(&stored) {
             let mut written = self.lock();
             // It may have been replaced since it was read.

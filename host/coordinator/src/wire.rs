@@ -104,7 +104,8 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
     }
     let named = |name: &String| !name.is_empty() && name.len() <= BACKEND_BYTES_MAX;
     if backends.len() > BACKENDS_MAX || !backends.iter().all(named) {
-        let reason = format!("expected up to {BACKENDS_MAX} names of 1 to {BACKEND_BYTES_MAX} bytes each");
+        let reason =
+            format!("expected up to {BACKENDS_MAX} names of 1 to {BACKEND_BYTES_MAX} bytes each");
         return Err(wrong("backends", reason));
     }
     Ok(Joining {

@@ -390,7 +390,9 @@ impl Workers for WorkersService {
         &self,
         _: Request<Streaming<v1::Ask>>,
     ) -> Result<Response<Self::CallsStream>, Status> {
-        Err(Status::unimplemented("streams are not supported; make a separate call for each request"))
+        Err(Status::unimplemented(
+            "streams are not supported; make a separate call for each request",
+        ))
     }
 
     async fn drain(

@@ -128,7 +128,10 @@ pub(crate) async fn condition<T: Serialize>(
 fn written(document: &impl Serialize) -> Result<Vec<u8>, Problem> {
     serde_json::to_vec(document).map_err(|error| {
         tracing::error!(%error, "could not serialise a response");
-        Problem::new(codes::node::INTERNAL, "the node could not serialise the response")
+        Problem::new(
+            codes::node::INTERNAL,
+            "the node could not serialise the response",
+        )
     })
 }
 

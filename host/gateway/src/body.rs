@@ -93,7 +93,11 @@ where
         )
     };
     // A message holds JSON as text.
-    let bounded = budgeted(reservation, chunks(shared, body, max, over), Weight::of_json);
+    let bounded = budgeted(
+        reservation,
+        chunks(shared, body, max, over),
+        Weight::of_json,
+    );
     Body::from_stream(bounded.map(move |chunk| chunk.map_err(|problem| refusal(&problem))))
 }
 

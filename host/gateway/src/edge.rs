@@ -112,7 +112,10 @@ async fn guarded(shared: &Shared, route: &str, request: Request, next: Next) -> 
         Ok(slot) => Some(slot),
         Err(_) if route.starts_with("/health/") || route.starts_with(GRPC_HEALTH) => None,
         Err(_) => {
-            let busy = Problem::new(codes::node::BUSY, "this node has too many requests in progress");
+            let busy = Problem::new(
+                codes::node::BUSY,
+                "this node has too many requests in progress",
+            );
             return Refusal(busy).into_response();
         }
     };

@@ -406,8 +406,10 @@ fn is_key(text: &str, max: u32) -> bool {
 }
 
 fn malformed_key(max: u32) -> Problem {
-    let detail = format!("Idempotency-Key must be given once and have 1 to {max} visible \
-        characters");
+    let detail = format!(
+        "Idempotency-Key must be given once and have 1 to {max} visible \
+        characters"
+    );
     Problem::new(request::IDEMPOTENCY_KEY, detail)
 }
 

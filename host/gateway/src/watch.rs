@@ -279,9 +279,15 @@ async fn state_update(shared: &Shared, caller: &Caller, id: TaskId, task: &Task)
         state: task.state,
         stage: task.stage,
         attempt: seen.attempt,
-        summary: explanation.as_ref().map(|explanation| explanation.summary.clone()),
-        starts_in_ms: explanation.as_ref().and_then(|explanation| explanation.starts_in_ms),
-        ends_in_ms: explanation.as_ref().and_then(|explanation| explanation.ends_in_ms),
+        summary: explanation
+            .as_ref()
+            .map(|explanation| explanation.summary.clone()),
+        starts_in_ms: explanation
+            .as_ref()
+            .and_then(|explanation| explanation.starts_in_ms),
+        ends_in_ms: explanation
+            .as_ref()
+            .and_then(|explanation| explanation.ends_in_ms),
         error: task.error.clone(),
     };
     Update::State {
@@ -325,7 +331,9 @@ impl Subscription {
                     }
                 }
                 Update::Heartbeat => {}
-                Update::Lagged { .. } | Update::Problem(_) | Update::Stopping => self.updates = None,
+                Update::Lagged { .. } | Update::Problem(_) | Update::Stopping => {
+                    self.updates = None
+                }
             }
             return Some(update);
         }

@@ -280,7 +280,11 @@ async fn move_batch(desk: &Desk, archive: &SharedArchive) -> Moved {
     }
     if let Err(error) = archive.put_tasks(&rows).await {
         let error: &dyn Error = &error;
-        tracing::error!(error, tasks = rows.len(), "cannot write tasks to the archive");
+        tracing::error!(
+            error,
+            tasks = rows.len(),
+            "cannot write tasks to the archive"
+        );
         return Moved::Failed;
     }
     match raise_mark(desk, archive).await {
@@ -308,7 +312,11 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
         let acts: Vec<ArchivedAct> = batch.iter().filter_map(act_row).collect();
         if let Err(error) = archive.put_acts(&acts).await {
             let error: &dyn Error = &error;
-            tracing::error!(error, acts = acts.len(), "cannot write administrative acts to the archive");
+            tracing::error!(
+                error,
+                acts = acts.len(),
+                "cannot write administrative acts to the archive"
+            );
             return false;
         }
         match raise_mark(desk, archive).await {
@@ -319,7 +327,10 @@ async fn move_acts(desk: &Desk, archive: &SharedArchive) -> bool {
         let noted = desk.coordinator.propose(ArchiveActs { through });
         if let Err(error) = noted.await {
             let error: &dyn Error = &error;
-            tracing::warn!(error, "cannot mark administrative acts as archived: they stay in the ledger for now");
+            tracing::warn!(
+                error,
+                "cannot mark administrative acts as archived: they stay in the ledger for now"
+            );
             return true;
         }
     }
@@ -362,7 +373,10 @@ async fn forget(coordinator: &Coordinator, batch: &[TaskRecord]) -> bool {
     let forgotten = coordinator.propose(ForgetTasks { tasks, now }).await;
     if let Err(error) = &forgotten {
         let error: &dyn Error = error;
-        tracing::warn!(error, "cannot remove finished tasks from the ledger: they stay for now");
+        tracing::warn!(
+            error,
+            "cannot remove finished tasks from the ledger: they stay for now"
+        );
     }
     forgotten.is_ok()
 }
@@ -480,6 +494,9 @@ mod tests {
             assert_eq!(MarkState::new(false, known), MarkState::Unsupported);
         }
         assert_eq!(MarkState::new(true, None), MarkState::Unrecorded);
-        assert_eq!(MarkState::new(true, Some(known)), MarkState::Recorded(known));
+        assert_eq!(
+            MarkState::new(true, Some(known)),
+            MarkState::Recorded(known)
+        );
     }
 }

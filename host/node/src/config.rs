@@ -336,12 +336,14 @@ impl Config {
             return Err(ConfigError::Cluster {
                 key: "roles",
                 value: "empty".to_owned(),
-                reason: "but a process needs at least one of: coordinator, gateway, worker".to_owned(),
+                reason: "but a process needs at least one of: coordinator, gateway, worker"
+                    .to_owned(),
             });
         }
         self.cluster.validate(&self.roles, &self.tls)?;
         if let Some(reserve) = self.depot.reserve_bytes {
-            let bounds = "16777216 (16 MiB) or more: a coordinator stops if it cannot write its log";
+            let bounds =
+                "16777216 (16 MiB) or more: a coordinator stops if it cannot write its log";
             within(
                 "depot.reserve_bytes",
                 reserve,

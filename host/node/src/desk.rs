@@ -37,7 +37,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use async_trait::async_trait;
 use aureole_api::{Problem, codes};
 use aureole_coordinator::blobs::{KeyRing, KeysError, Upkeep};
-use aureole_coordinator::receipts::Notary;
+use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, ProposeError};
 use aureole_ledger::{Command, Digest, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
@@ -74,7 +74,7 @@ pub(crate) struct Parts {
     pub(crate) history: History,
     pub(crate) coordinator: Coordinator,
     verifications: verdicts::Verifications,
-    notary: Notary,
+    notary: CheckpointSigner,
     /// The depot on this member's own disk.
     pub(crate) disk: Depot,
     /// What upkeep has found on that disk.
@@ -120,7 +120,7 @@ impl Desk {
         stores: Stores,
         coordinator: Coordinator,
         verifications: verdicts::Verifications,
-        notary: Notary,
+        notary: CheckpointSigner,
         secret: Secret,
         signers: Signers,
         checker: check::Checker,
@@ -234,7 +234,10 @@ async fn blocking<T: Send + 'static>(
 ) -> Result<T, Problem> {
     tokio::task::spawn_blocking(work).await.map_err(|error| {
         tracing::error!(%error, "a blocking task ended without a result");
-        Problem::new(codes::node::INTERNAL, "the request failed with an internal error")
+        Problem::new(
+            codes::node::INTERNAL,
+            "the request failed with an internal error",
+        )
     })
 }
 
@@ -242,7 +245,10 @@ async fn blocking<T: Send + 'static>(
 fn not_committed(error: &ProposeError) -> Problem {
     match error {
         ProposeError::Level { .. } => Problem::new(codes::node::UPGRADING, error.to_string()),
-        _ => Problem::new(codes::node::NO_LEADER, "the cluster cannot accept changes at the moment"),
+        _ => Problem::new(
+            codes::node::NO_LEADER,
+            "the cluster cannot accept changes at the moment",
+        ),
     }
 }
 

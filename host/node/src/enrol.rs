@@ -204,7 +204,9 @@ fn random_suffix() -> Result<String, AuthorityError> {
 
 fn refusal_reason(status: &Status) -> String {
     match status.code() {
-        Code::Unimplemented => "this server is not a coordinator that accepts join tokens".to_owned(),
+        Code::Unimplemented => {
+            "this server is not a coordinator that accepts join tokens".to_owned()
+        }
         _ => explain(status).unwrap_or_else(|| status.message().to_owned()),
     }
 }

@@ -119,7 +119,8 @@ async fn register_one(
         component: Bytes::from_static(component),
         signature: None,
     };
-    let (mut plugin, _) = retry_until_leader(|| platform.perform(administrator, verb.clone())).await?;
+    let (mut plugin, _) =
+        retry_until_leader(|| platform.perform(administrator, verb.clone())).await?;
     while plugin.state == rest::PluginState::Inspecting {
         let verb = GetPlugin {
             plugin: digest.clone(),

@@ -18,8 +18,8 @@ use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
 
 use crate::desk::{Desk, Handle};
-use crate::history::{Unknown, missing, recognise};
-use crate::relay::{Heard, Local};
+use crate::history::{UnusableArchive, missing, recognise};
+use crate::relay::{LeaderReport, Local};
 
 /// A leader commits commands.
 const LEDGER: &str = "ledger";
@@ -51,7 +51,7 @@ const ARCHIVE_TIMEOUT: Duration = Duration::from_millis(500);
 /// checks of the leader.
 pub(crate) async fn of(
     local: Option<&Local>,
-    heard: &Heard,
+    heard: &LeaderReport,
     cache: Option<Result<(), String>>,
 ) -> Health {
     let mut checks = vec![ledger(local, heard)];
@@ -91,7 +91,11 @@ pub(crate) fn member(coordinator: &Coordinator) -> Check {
 pub(crate) fn worker(joined: bool) -> Check {
     match joined {
         true => check(JOINED, true, "takes tasks from the leader".to_owned()),
-        false => check(JOINED, false, "no leader has accepted this worker".to_owned()),
+        false => check(
+            JOINED,
+            false,
+            "no leader has accepted this worker".to_owned(),
+        ),
     }
 }
 
@@ -157,7 +161,7 @@ async fn archive(desk: &Desk) -> Vec<Check> {
             check(ARCHIVE, true, "takes finished tasks".to_owned()),
             None,
         ),
-        Ok(Err(Unknown::Archive(error))) => {
+        Ok(Err(UnusableArchive::Archive(error))) => {
             let error: &dyn Error = &error;
             tracing::debug!(error, "the archive does not answer");
             (check(ARCHIVE, false, WAITING.to_owned()), None)
@@ -201,7 +205,7 @@ fn buffer(finished: u64, room: u64, nearly_full: bool) -> Check {
     check(ARCHIVE_BUFFER, !nearly_full, figures)
 }
 
-fn ledger(local: Option<&Local>, heard: &Heard) -> Check {
+fn ledger(local: Option<&Local>, heard: &LeaderReport) -> Check {
     let member = local.map(|local| &local.coordinator);
     if member.is_some_and(|member| member.leader().now().is_none()) {
         return check(LEDGER, false, "has no leader".to_owned());
@@ -243,7 +247,9 @@ fn stored(upkeep: Upkeep) -> Check {
         Some(missing) => check(
             BLOBS,
             false,
-            format!("{missing} are not here yet: do not stop or remove another coordinator until they arrive"),
+            format!(
+                "{missing} are not here yet: do not stop or remove another coordinator until they arrive"
+            ),
         ),
     }
 }
@@ -337,9 +343,9 @@ mod tests {
         assert_eq!(members(&[first, member(2, None)]), None, "it does not lead");
     }
 
-    fn heard(age: Option<u64>, checks: Vec<Check>) -> Heard {
+    fn heard(age: Option<u64>, checks: Vec<Check>) -> LeaderReport {
         let age = age.map(Duration::from_secs);
-        Heard { age, checks }
+        LeaderReport { age, checks }
     }
 
     fn told(name: &str, ok: bool) -> Check {

@@ -131,8 +131,9 @@ impl History {
         if !self.waits(members, known) || finished < self.0.buffer_tasks {
             return Ok(());
         }
-        let detail =
-            format!("{finished} finished tasks wait for the archive, which is not accepting them; try again later");
+        let detail = format!(
+            "{finished} finished tasks wait for the archive, which is not accepting them; try again later"
+        );
         Err(Problem::new(codes::node::ARCHIVE_BEHIND, detail))
     }
 
@@ -157,7 +158,7 @@ mod tests {
     use aureole_ledger::{ArchiveId, ArchiveMark, Outcome};
 
     use super::*;
-    use crate::enrol::tests::Alone;
+    use crate::enrol::tests::SingleCoordinator;
 
     async fn history(text: &str) -> History {
         let config: Config = toml::from_str(text).unwrap();
@@ -210,7 +211,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_the_archive_that_history_is_in_says_that_there_is_no_such_task() {
-        let (alone, folder) = (Alone::new().await, tempfile::tempdir().unwrap());
+        let (alone, folder) = (SingleCoordinator::new().await, tempfile::tempdir().unwrap());
         let coordinator = &alone.coordinator;
         let own = history(&format!("data_dir = {:?}\n", folder.path())).await;
         let none = history(
@@ -233,7 +234,10 @@ mod tests {
             "{another:?}"
         );
         let absent = none.task(coordinator, id).await;
-        assert!(matches!(absent, Err(UnusableArchive::Missing { .. })), "{absent:?}");
+        assert!(
+            matches!(absent, Err(UnusableArchive::Missing { .. })),
+            "{absent:?}"
+        );
         own.close().await;
     }
 

@@ -54,6 +54,7 @@ pub use init::{InitError, NewCluster, Plan, init_cluster};
 pub use log_key::LogKeyError;
 pub use node::{Node, StartError};
 pub use operator::{
-    ArchiveReport, Collection, MemberCollection, Operator, OperatorError, ClusterReport, MemberReport,
+    ArchiveReport, ClusterReport, Collection, MemberCollection, MemberReport, Operator,
+    OperatorError,
 };
 pub use schema::{Mismatch, Schema};

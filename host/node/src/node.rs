@@ -1,10 +1,10 @@
 //! One process: a coordinator, a worker with its children, a gateway, or several of them.
 
+mod acceptor;
 mod ceremony;
 mod coordinator;
-mod acceptor;
-mod runtimes;
 mod params;
+mod runtimes;
 mod worker;
 
 use std::io;
@@ -26,7 +26,7 @@ use self::coordinator::Member;
 use crate::config::{Config, ConfigError, Founding, NodeRole};
 use crate::descriptors;
 use crate::first_party::{self, Registration};
-use crate::hot::Hot;
+use crate::hot::TaskCache;
 use crate::memory;
 use crate::metrics::{self, Sources};
 use crate::rates::SharedLimiter;
@@ -327,12 +327,12 @@ fn relay(
     cache: Option<Cache>,
     auth_cache: AuthCache,
 ) -> Arc<Relay> {
-    let hot = Hot::new(cache);
+    let hot = TaskCache::new(cache);
     Arc::new(match local {
-        Some(local) => Relay::beside(local, transport, hot, auth_cache),
+        Some(local) => Relay::with_coordinator(local, transport, hot, auth_cache),
         None => {
             let known = config.cluster.coordinators.clone();
-            Relay::apart(known, transport, hot, auth_cache)
+            Relay::standalone(known, transport, hot, auth_cache)
         }
     })
 }

@@ -386,7 +386,10 @@ fn collection(member: MemberCollected) -> MemberCollection {
     let (collected, failure) = match member.outcome {
         Some(Outcome::Collected(collected)) => (collected, None),
         Some(Outcome::Failure(why)) => (Default::default(), Some(why)),
-        None => (Default::default(), Some("the member sent no result".to_owned())),
+        None => (
+            Default::default(),
+            Some("the member sent no result".to_owned()),
+        ),
     };
     MemberCollection {
         member: member.member,

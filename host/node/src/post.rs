@@ -240,13 +240,13 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::enrol::tests::Alone;
+    use crate::enrol::tests::SingleCoordinator;
     use serde_json::json;
     use tokio::sync::{broadcast, mpsc};
 
     #[tokio::test]
     async fn a_leader_delivers_only_while_its_facts_are_those_of_its_reign() {
-        let alone = Alone::new().await;
+        let alone = SingleCoordinator::new().await;
         let coordinator = &alone.coordinator;
         let outbox = LedgerOutbox {
             coordinator: coordinator.clone(),

@@ -15,9 +15,9 @@
 //! even if the network fails: see `retries`.
 
 mod auth_cache;
-mod retries;
 mod probe;
 mod remote;
+mod retries;
 mod service;
 #[cfg(test)]
 mod tests;
@@ -40,9 +40,9 @@ pub(crate) use probe::LeaderReport;
 pub(crate) use service::DeskService;
 pub(crate) use tokens::Tokens;
 
-use self::retries::{Retries, Wait};
 use self::probe::LeaderProbe;
 use self::remote::Remote;
+use self::retries::{Retries, Wait};
 use crate::desk::Desk;
 use crate::health;
 use crate::hot::TaskCache;
@@ -246,13 +246,19 @@ impl fmt::Debug for Relay {
 
 impl Local {
     /// Performs a verb here, if this member leads.
-    async fn perform<V: Verb<By>, By: Asker>(&self, by: &By, verb: V) -> Result<V::Answer, RelayError>
+    async fn perform<V: Verb<By>, By: Asker>(
+        &self,
+        by: &By,
+        verb: V,
+    ) -> Result<V::Answer, RelayError>
     where
         Desk: Perform<V, By>,
     {
         self.confirm().await?;
         if let Some(caller) = by.caller() {
-            self.desk.recheck_caller(caller).map_err(RelayError::Problem)?;
+            self.desk
+                .recheck_caller(caller)
+                .map_err(RelayError::Problem)?;
         }
         let done = aureole_verbs::perform(&self.desk, by, verb).await;
         done.map_err(RelayError::Problem)

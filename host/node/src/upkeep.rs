@@ -11,12 +11,12 @@ use aureole_api::internal::v1::{self, member_collected::Outcome};
 use aureole_coordinator::blobs::{
     CollectedReport, Collector, MemberCollected, Replicated, collect_everywhere,
 };
-use aureole_coordinator::{Asker, Coordinator};
+use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::{Act, ArchiveMark};
 use aureole_store::SharedArchive;
 use tonic::{Request, Response, Status};
 
-use crate::history::{AcceptedRoots, Unknown, missing, recognise};
+use crate::history::{AcceptedRoots, UnusableArchive, missing, recognise};
 
 /// How long this member may take to apply what the leader has committed, and the polling interval.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,7 +49,9 @@ impl UpkeepService {
     }
 
     /// The mark of the configured archive, if any, and why it is not the cluster's archive, if so.
-    async fn configured_archive(&self) -> Result<(Option<ArchiveMark>, Option<Unknown>), Status> {
+    async fn configured_archive(
+        &self,
+    ) -> Result<(Option<ArchiveMark>, Option<UnusableArchive>), Status> {
         let away = |error: &dyn Error| Status::unavailable(causes(error));
         let Some(archive) = &self.archive else {
             return Ok((None, missing(&self.coordinator)));
@@ -57,7 +59,7 @@ impl UpkeepService {
         let mark = archive.mark().await.map_err(|error| away(&error))?;
         match recognise(&self.coordinator, archive).await {
             Ok(mark) => Ok((Some(mark), None)),
-            Err(Unknown::Archive(error)) => Err(away(&error)),
+            Err(UnusableArchive::Archive(error)) => Err(away(&error)),
             Err(unknown) => Ok((Some(mark), Some(unknown))),
         }
     }
@@ -110,7 +112,7 @@ impl upkeep_server::Upkeep for UpkeepService {
         &self,
         request: Request<v1::CollectRequest>,
     ) -> Result<Response<v1::CollectedReply>, Status> {
-        let asker = Asker::of(&request);
+        let asker = Requester::of(&request);
         let dry_run = request.into_inner().dry_run;
         let (replicated, collector) = (self.replicated.clone(), self.collector.clone());
         let coordinator = self.coordinator.clone();
@@ -133,7 +135,7 @@ impl upkeep_server::Upkeep for UpkeepService {
         &self,
         request: Request<v1::ArchiveRequest>,
     ) -> Result<Response<v1::ArchiveReply>, Status> {
-        let asker = Asker::of(&request);
+        let asker = Requester::of(&request);
         let accept = request.into_inner().accept;
         // A member that is behind may not know yet which archive is the cluster's.
         let caught_up = self.coordinator.caught_up().await;
@@ -251,7 +253,7 @@ mod tests {
         alone.coordinator.shutdown().await;
         let (code, why) = ask().await.unwrap_err();
         assert_eq!(code, Code::Unavailable, "{why}");
-        assert!(why.contains("may lack facts"), "{why}");
+        assert!(why.contains("may be behind the leader"), "{why}");
     }
 
     #[test]

@@ -193,7 +193,9 @@ fn describe(mood: &ProviderBehaviour, url: &str) -> Response {
         ProviderBehaviour::Failing => StatusCode::BAD_GATEWAY.into_response(),
         ProviderBehaviour::Chatty => Body::from(vec![b' '; 300_000]).into_response(),
         ProviderBehaviour::Garbled => "<html>".into_response(),
-        ProviderBehaviour::Elsewhere(keys) => Json(json!({"issuer": url, "jwks_uri": keys})).into_response(),
+        ProviderBehaviour::Elsewhere(keys) => {
+            Json(json!({"issuer": url, "jwks_uri": keys})).into_response()
+        }
     }
 }
 
@@ -361,7 +363,10 @@ async fn an_issuer_that_gives_no_keys_is_away_and_says_why() {
             "names another issuer: `https://id.example`",
         ),
         (ProviderBehaviour::Chatty, "returns more than 262144 bytes"),
-        (ProviderBehaviour::Garbled, "returns a document that cannot be read"),
+        (
+            ProviderBehaviour::Garbled,
+            "returns a document that cannot be read",
+        ),
         (
             ProviderBehaviour::Elsewhere("http://192.0.2.1/keys".to_owned()),
             "must begin with https://",

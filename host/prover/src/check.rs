@@ -28,7 +28,7 @@ use self::{
     program::{Outcome, Program},
 };
 use crate::{
-    Error, Failure, Fault, CellLocation, Unsatisfied, Values,
+    CellLocation, Error, Failure, Fault, Unsatisfied, Values,
     limits::{CHECK_ROWS_PER_JOB, FAILURES_MAX},
     randomness::OsRandomness,
     rebuild,
@@ -377,8 +377,9 @@ fn check_copies<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Vec<LocatedFai
             continue;
         };
         if cells.at(left, copy.left_row) != cells.at(right, copy.right_row) {
-            let place =
-                |column, row| CellLocation::new(column, row, places::public_input(circuit, column, row));
+            let place = |column, row| {
+                CellLocation::new(column, row, places::public_input(circuit, column, row))
+            };
             // The row of the cell that is not a public input says where the author looks.
             let row = if left.kind == ColumnKind::Instance {
                 copy.right_row

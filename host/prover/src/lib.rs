@@ -51,7 +51,7 @@ pub use check::{
 };
 pub use error::Error;
 pub use estimate::{Estimate, estimate, verifying_bytes};
-pub use failure::{Cell, CellValue, Failure, Fault, CellLocation, RegionRow, Unsatisfied, Values};
+pub use failure::{Cell, CellLocation, CellValue, Failure, Fault, RegionRow, Unsatisfied, Values};
 pub use halo2_ipa::{Assigned, Halo2Ipa};
 pub use keys::{CRATES, KEY_DOMAIN, KeyDigest, ProvingKeys, VerifyingKeys};
 pub use limits::{BATCH_MAX, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, K_MAX};

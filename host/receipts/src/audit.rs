@@ -30,7 +30,9 @@ pub enum AuditError<E: Error + 'static> {
     #[error("the log could not be read")]
     Log(#[from] LogError<E>),
     /// The earlier checkpoint belongs to another log.
-    #[error("the checkpoints belong to different logs: the earlier to {earlier:?}, the later to {later:?}")]
+    #[error(
+        "the checkpoints belong to different logs: the earlier to {earlier:?}, the later to {later:?}"
+    )]
     Origin {
         /// The origin of the earlier.
         earlier: String,

@@ -138,10 +138,16 @@ async fn wrong_bytes_are_never_given() {
 #[tokio::test]
 async fn not_found_is_said_only_when_everybody_says_so() {
     let digest = Digest::of(b"x");
-    let (_, nobody) = holders(&Bytes::new(), &[HolderBehaviour::Lacks, HolderBehaviour::Lacks]);
+    let (_, nobody) = holders(
+        &Bytes::new(),
+        &[HolderBehaviour::Lacks, HolderBehaviour::Lacks],
+    );
     let error = pull(&digest, 10, &nobody).await.unwrap_err();
     assert!(matches!(error, DepotError::NotFound { .. }), "{error}");
-    let (_, unsure) = holders(&Bytes::new(), &[HolderBehaviour::Lacks, HolderBehaviour::Fails]);
+    let (_, unsure) = holders(
+        &Bytes::new(),
+        &[HolderBehaviour::Lacks, HolderBehaviour::Fails],
+    );
     let error = pull(&digest, 10, &unsure).await.unwrap_err();
     assert!(matches!(error, DepotError::Unreachable { .. }), "{error}");
     let error = pull(&digest, 10, &[]).await.unwrap_err();

@@ -278,7 +278,11 @@ impl Sandboxes {
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
-    pub async fn circuit(&self, component: &Digest, params: &[u8]) -> Result<Timed<Vec<u8>>, Error> {
+    pub async fn circuit(
+        &self,
+        component: &Digest,
+        params: &[u8],
+    ) -> Result<Timed<Vec<u8>>, Error> {
         let request = Request::Circuit {
             component: Key(*component.as_bytes()),
         };
@@ -306,7 +310,11 @@ impl Sandboxes {
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
-    pub async fn regions(&self, component: &Digest, params: &[u8]) -> Result<Timed<Vec<u8>>, Error> {
+    pub async fn regions(
+        &self,
+        component: &Digest,
+        params: &[u8],
+    ) -> Result<Timed<Vec<u8>>, Error> {
         let request = Request::Regions {
             component: Key(*component.as_bytes()),
         };

@@ -97,7 +97,9 @@ pub enum RecordError {
         expected: u64,
     },
     /// halo2's debug form is not what this crate was written for.
-    #[error("the constraint system's debug form cannot be read; check that halo2_proofs has version 0.4")]
+    #[error(
+        "the constraint system's debug form cannot be read; check that halo2_proofs has version 0.4"
+    )]
     Debug(#[from] ParseError),
 }
 

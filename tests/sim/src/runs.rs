@@ -1,6 +1,6 @@
 //! Runs the simulation with many seeds, or with the one seed that failed.
 
-use crate::{Invariant, Profile, EventCounts, World};
+use crate::{EventCounts, Invariant, Profile, World};
 
 /// The variable that names one seed.
 const SEED: &str = "AUREOLE_SIM_SEED";

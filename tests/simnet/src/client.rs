@@ -9,7 +9,7 @@ use aureole_ledger::{Digest, TaskId};
 use aureole_sim::Random;
 use turmoil::net::TcpStream;
 
-use crate::history::{SharedHistory, Deed, Promise};
+use crate::history::{Deed, Promise, SharedHistory};
 use crate::limits::{AGAIN, ANSWER_PATIENCE, CLIENTS_PORT, PAUSE_MAX_MS};
 use crate::member::{Time, name};
 use crate::wire::{Reply, hear, say};

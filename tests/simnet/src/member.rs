@@ -24,7 +24,7 @@ use turmoil::net::{TcpListener, TcpStream};
 
 use crate::deeds::command;
 use crate::dial::SimulatedDial;
-use crate::history::{SharedHistory, Reign, Sample, State};
+use crate::history::{Reign, Sample, SharedHistory, State};
 use crate::limits::{
     CLIENTS_PORT, EPOCH_MS, KEEPALIVE, KEEPALIVE_TIMEOUT, MEMBERS_PORT, TICK, WATCH,
 };

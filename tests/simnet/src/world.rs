@@ -13,7 +13,7 @@ use turmoil::{Builder, Sim};
 
 use crate::client::Client;
 use crate::folder;
-use crate::history::{SharedHistory, End, History};
+use crate::history::{End, History, SharedHistory};
 use crate::limits::{
     CALM_MAX_MS, CLIENTS, EPOCH_MS, LOOK_MS, SEGMENTS_QUEUED_MAX, STORM_TO_MS, TICK,
 };

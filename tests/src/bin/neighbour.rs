@@ -195,7 +195,10 @@ impl SharedResources {
         let circuit = Arc::new(multiply().0.encode());
         let mut ways = vec![
             (format!("{HONEST}calls"), Activity::Call(honest, input)),
-            (format!("{HONEST}compilations"), Activity::Compile(component)),
+            (
+                format!("{HONEST}compilations"),
+                Activity::Compile(component),
+            ),
             (format!("{HONEST}preparations"), Activity::Prepare(circuit)),
         ];
         let input = Arc::new(ATTACK_INPUT.to_owned());

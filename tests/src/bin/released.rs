@@ -13,7 +13,9 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
-use aureole_tests::released::{Caller, ReleasedData, LocalPaths, TENANT, of_node, of_program, of_sources};
+use aureole_tests::released::{
+    Caller, LocalPaths, ReleasedData, TENANT, of_node, of_program, of_sources,
+};
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 use serde_json::{Value, json};
 

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use anyhow::ensure;
 use aureole_servers::Redis;
-use aureole_tests::cluster::{TrafficProfile, Layout};
+use aureole_tests::cluster::{Layout, TrafficProfile};
 
 use crate::story::{calm, clients, ends_well, rounds};
 

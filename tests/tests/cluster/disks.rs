@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use aureole_client::codes;
-use aureole_tests::cluster::{Cluster, TrafficProfile, Layout};
+use aureole_tests::cluster::{Cluster, Layout, TrafficProfile};
 use aureole_tests::damage::{self, NewestRecord};
 use aureole_tests::{PATIENCE, eventually, http, plugin, preimage_input};
 use serde_json::json;

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use anyhow::ensure;
-use aureole_tests::cluster::{Cluster, TrafficProfile, Layout};
+use aureole_tests::cluster::{Cluster, Layout, TrafficProfile};
 use aureole_tests::{PATIENCE, Random, damage};
 
 use crate::story::{calm, clients, ends_well, rounds};

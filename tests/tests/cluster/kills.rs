@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use aureole_tests::cluster::{TrafficProfile, Layout};
+use aureole_tests::cluster::{Layout, TrafficProfile};
 use aureole_tests::eventually;
 
 use crate::story::{calm, clients, ends_well, rounds};

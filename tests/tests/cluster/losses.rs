@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use aureole_client::codes;
 use aureole_client::rest::TaskState;
-use aureole_tests::cluster::{Cluster, TrafficProfile, Layout, Recorded};
+use aureole_tests::cluster::{Cluster, Layout, Recorded, TrafficProfile};
 use aureole_tests::{PATIENCE, Random, http, plugin, preimage_input};
 use serde_json::json;
 

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_tests::cluster::{Cluster, TrafficProfile, Layout, Traffic};
+use aureole_tests::cluster::{Cluster, Layout, Traffic, TrafficProfile};
 use aureole_tests::{PATIENCE, eventually, http, preimage_input};
 use serde_json::json;
 

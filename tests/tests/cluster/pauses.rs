@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_tests::cluster::{TrafficProfile, Layout};
+use aureole_tests::cluster::{Layout, TrafficProfile};
 
 use crate::story::{calm, clients, ends_well, rounds};
 

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use aureole_tests::cluster::{TrafficProfile, Layout};
+use aureole_tests::cluster::{Layout, TrafficProfile};
 use aureole_tests::{PATIENCE, eventually, http, preimage_input};
 use serde_json::json;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use aureole_servers::{Postgres, Redis};
-use aureole_tests::cluster::{Cluster, TrafficProfile, Layout};
+use aureole_tests::cluster::{Cluster, Layout, TrafficProfile};
 use aureole_tests::damage::files;
 use aureole_tests::{PATIENCE, Random, Secret, eventually, preimage_input};
 use serde_json::Value;

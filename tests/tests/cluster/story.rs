@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::anyhow;
 use aureole_tests::Random;
-use aureole_tests::cluster::{Cluster, TrafficProfile, Layout, Recorded, Traffic};
+use aureole_tests::cluster::{Cluster, Layout, Recorded, Traffic, TrafficProfile};
 
 /// Tells a story once, or as often as `AUREOLE_TEST_ROUNDS` says; each round has a cluster and choices
 /// of its own. The logs' ends are shown of one that fails.

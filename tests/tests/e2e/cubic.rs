@@ -344,7 +344,7 @@ fn what_is_no_module_or_not_a_plugins_is_not_encoded() -> anyhow::Result<()> {
     fs::write(folder.path().join("text.wasm"), "(module)")?;
     fs::write(folder.path().join("empty.wasm"), b"\0asm\x01\0\0\0")?;
     for (file, words) in [
-        ("text.wasm", "no core WebAssembly module"),
+        ("text.wasm", "not a core WebAssembly module"),
         ("empty.wasm", "wit/circuit.wit"),
         ("none.wasm", "could not read"),
     ] {

@@ -31,7 +31,7 @@ fn a_folder_that_is_there_is_left_alone() -> anyhow::Result<()> {
 fn an_sdk_that_is_none_is_refused_before_anything_is_written() -> anyhow::Result<()> {
     let author = Author::new(None)?;
     let said = refusal(&author, &["plugin", "new", "circles", "--sdk", "/tmp"])?;
-    assert!(said.contains("no Aureole checkout"), "{said}");
+    assert!(said.contains("not an Aureole checkout"), "{said}");
     assert!(!author.path().join("circles").exists());
     Ok(())
 }

@@ -12,7 +12,7 @@ use aureole_preimage::Preimage;
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
-use aureole_tests::released::{Caller, ReleasedData, LocalPaths, RECEIVER, TENANT, lost};
+use aureole_tests::released::{Caller, LocalPaths, RECEIVER, ReleasedData, TENANT, lost};
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,
 };

@@ -8,12 +8,12 @@ use std::time::Duration;
 use anyhow::anyhow;
 use aureole_node::tls::{Authority, Identity, Role, Transport};
 use aureole_node::{
-    ArchiveStanding, Collection, Config, Operator, Plan, Standing, Standpoint, found,
+    ArchiveReport, ClusterReport, Collection, Config, MemberReport, Operator, Plan, init_cluster,
 };
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::{Cluster, JoinToken, CoordinatorAccess};
+use crate::arguments::{Cluster, CoordinatorAccess, JoinToken};
 use crate::print;
 
 /// Runs a verb.
@@ -57,7 +57,11 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             return print::result(context.output, &archive, archive_told);
         }
         Cluster::Status { local, access } => operator(&access).await?.status(local).await?,
-        Cluster::Add { id, address, access } => operator(&access).await?.add(id, &address).await?,
+        Cluster::Add {
+            id,
+            address,
+            access,
+        } => operator(&access).await?.add(id, &address).await?,
         Cluster::Remove { id, access } => operator(&access).await?.remove(id).await?,
         Cluster::TransferLeader { id, access } => operator(&access).await?.transfer(id).await?,
     };
@@ -65,7 +69,7 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
 }
 
 fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
-    let founded = found(dir, plan)?;
+    let founded = init_cluster(dir, plan)?;
     let made = json!({
         "cluster": founded.cluster,
         "coordinators": founded.coordinators,
@@ -145,7 +149,7 @@ fn collected(collection: &Collection) {
     }
 }
 
-fn archive_told(archive: &ArchiveStanding) {
+fn archive_told(archive: &ArchiveReport) {
     let name = archive.archive.as_deref().unwrap_or("no archive");
     let Some(trouble) = &archive.trouble else {
         return print::line(format_args!("history is in {name}"));
@@ -181,7 +185,7 @@ async fn operator(access: &CoordinatorAccess) -> anyhow::Result<Operator> {
     Ok(Operator::reach(&addresses, &transport).await?)
 }
 
-fn show(standing: &Standing) {
+fn show(standing: &ClusterReport) {
     let number =
         |value: Option<u64>| value.map_or_else(|| "-".to_owned(), |value| value.to_string());
     print::line(format_args!(
@@ -218,8 +222,8 @@ fn show(standing: &Standing) {
 }
 
 /// What to do about a member that is half a voter.
-fn half(member: &Standpoint) -> Option<String> {
-    let Standpoint { id, address, .. } = member;
+fn half(member: &MemberReport) -> Option<String> {
+    let MemberReport { id, address, .. } = member;
     let (change, verb) = match member.will_vote? {
         true => ("added", format!("add {id} {address}")),
         false => ("removed", format!("remove {id}")),
@@ -232,10 +236,10 @@ fn half(member: &Standpoint) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Standpoint, half};
+    use super::{MemberReport, half};
 
-    fn member(will_vote: Option<bool>) -> Standpoint {
-        Standpoint {
+    fn member(will_vote: Option<bool>) -> MemberReport {
+        MemberReport {
             id: 4,
             address: "d:7400".to_owned(),
             voter: true,

@@ -5,8 +5,8 @@ use std::io::IsTerminal as _;
 use anyhow::anyhow;
 use aureole_node::tls::Token;
 use aureole_node::{
-    Config, LogFormat as NodeLogFormat, Node, NodeRole, enrol, is_to_enrol, telemetry,
-    widen_descriptors,
+    Config, LogFormat as NodeLogFormat, Node, NodeRole, enrol, needs_enrolment,
+    raise_open_file_limit, telemetry,
 };
 use futures::FutureExt as _;
 use rustix::process::{Resource, Rlimit, setrlimit};
@@ -22,7 +22,7 @@ pub(crate) async fn run(context: &Context, options: Serve) -> anyhow::Result<()>
     let config = configure(options.settings, &options.role, options.join.as_deref())?;
     let told = telemetry::install(&config)?;
     if let (Some(address), Some(file)) = (&options.join, &options.token_file)
-        && is_to_enrol(&config)?
+        && needs_enrolment(&config)?
     {
         enrol(&config, address, &Token::load(file)?).await?;
     }
@@ -51,7 +51,7 @@ pub(super) async fn node(
     greet: impl FnOnce(Option<&str>),
 ) -> anyhow::Result<()> {
     no_core_files()?;
-    widen_descriptors();
+    raise_open_file_limit();
     // Installed before the start, so that a signal during the start also stops the node.
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;

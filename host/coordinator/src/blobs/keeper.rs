@@ -289,7 +289,9 @@ impl Shared {
                 let swept = self.keys.sweep_orphans(ORPHAN_GRACE).await;
                 self.remove_opened(swept).await;
             }
-            Err(error) => tracing::debug!(%error, "keeping keys without a task: this member has not caught up"),
+            Err(error) => {
+                tracing::debug!(%error, "keeping keys without a task: this member has not caught up")
+            }
         }
     }
 
@@ -313,7 +315,9 @@ impl Shared {
     /// Destroys this member's copy of the key of a task that has ended, and the sealed input.
     async fn settle(&self, id: TaskId) {
         let input = self.coordinator.read(|state| match state.task(&id)?.kind {
-            TaskKind::Prove { input, .. } if InputStatus::of(state, id, &input) == InputStatus::Ended => {
+            TaskKind::Prove { input, .. }
+                if InputStatus::of(state, id, &input) == InputStatus::Ended =>
+            {
                 Some(input)
             }
             _ => None,

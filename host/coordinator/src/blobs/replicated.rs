@@ -9,10 +9,10 @@ use aureole_store::{BLOB_BYTES_MAX, BlobSource, Blobs, Depot, DepotError, Holder
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 
+use super::breakers::Breakers;
 use super::client::{Peer, peers_of};
 use super::limits::PUT_PATIENCE;
 use super::peers::{Membership, Peers};
-use super::breakers::Breakers;
 use super::spread::{PeerLimits, spread};
 
 /// Stores blobs on a majority of the members. Cheap to clone; clones share their state.

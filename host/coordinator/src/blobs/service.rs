@@ -326,5 +326,6 @@ fn digest(bytes: &[u8]) -> Result<Digest, Status> {
 }
 
 fn task(bytes: &[u8]) -> Result<TaskId, Status> {
-    TaskId::from_slice(bytes).ok_or_else(|| Status::invalid_argument("a task id must have 16 bytes"))
+    TaskId::from_slice(bytes)
+        .ok_or_else(|| Status::invalid_argument("a task id must have 16 bytes"))
 }

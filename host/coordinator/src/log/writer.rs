@@ -8,7 +8,7 @@ use super::LogError;
 use super::change::{Change, Raw};
 use super::entry::encode_entry;
 use super::journal::{FILE, Fresh, Journal};
-use super::memory::{FileReader, EntrySource, Memory};
+use super::memory::{EntrySource, FileReader, Memory};
 use super::reader::RecordPosition;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_REWRITE_BYTES_MIN};
 use crate::raft::{Entry, LogId, Vote};

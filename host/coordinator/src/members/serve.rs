@@ -9,7 +9,7 @@ use tonic::{Request, Response, Status};
 
 use super::forward::{Origin, Verb};
 use super::trail::{AuditRecorder, Unrecorded};
-use super::{Requester, ClusterStatus, MemberError, MemberStatus};
+use super::{ClusterStatus, MemberError, MemberStatus, Requester};
 use crate::blobs::UpkeepSeen;
 use crate::group::Group;
 use crate::machine::Facts;
@@ -118,7 +118,8 @@ impl MembersRpc for MembersService {
             actor,
         } = request.into_inner();
         let verb = Verb::Add { id, address };
-        self.carry_out(verb, requester.into_origin(forwarded, actor)).await
+        self.carry_out(verb, requester.into_origin(forwarded, actor))
+            .await
     }
 
     async fn remove(&self, request: Request<v1::RemoveMemberRequest>) -> Reply {
@@ -129,7 +130,8 @@ impl MembersRpc for MembersService {
             actor,
         } = request.into_inner();
         let verb = Verb::Remove { id };
-        self.carry_out(verb, requester.into_origin(forwarded, actor)).await
+        self.carry_out(verb, requester.into_origin(forwarded, actor))
+            .await
     }
 
     async fn transfer(&self, request: Request<v1::TransferLeaderRequest>) -> Reply {
@@ -140,7 +142,8 @@ impl MembersRpc for MembersService {
             actor,
         } = request.into_inner();
         let verb = Verb::Transfer { id };
-        self.carry_out(verb, requester.into_origin(forwarded, actor)).await
+        self.carry_out(verb, requester.into_origin(forwarded, actor))
+            .await
     }
 
     async fn record(

@@ -59,8 +59,8 @@ impl RaftService {
     /// Refuses a request that is not addressed to this member.
     fn check(&self, envelope: Option<&v1::Envelope>) -> Result<(), Status> {
         let me = &self.group.identity;
-        let envelope =
-            envelope.ok_or_else(|| Status::invalid_argument("a request without an envelope is invalid"))?;
+        let envelope = envelope
+            .ok_or_else(|| Status::invalid_argument("a request without an envelope is invalid"))?;
         if envelope.cluster != me.cluster {
             return Err(Status::failed_precondition(format!(
                 "this is a member of cluster {:?}, not of {:?}",
@@ -177,7 +177,8 @@ impl RaftService {
         mut parts: Streaming<v1::SnapshotPart>,
     ) -> Result<(SnapshotHeader, Vec<u8>), Status> {
         let first = next_part(&mut parts).await?;
-        let first = first.ok_or_else(|| Status::invalid_argument("a snapshot without a header is invalid"))?;
+        let first = first
+            .ok_or_else(|| Status::invalid_argument("a snapshot without a header is invalid"))?;
         self.check(first.envelope.as_ref())?;
         let header: SnapshotHeader =
             decode(&first.header).map_err(|error| self.unusable(&error))?;
@@ -191,7 +192,9 @@ impl RaftService {
         while let Some(part) = next_part(&mut parts).await? {
             data.extend_from_slice(&part.data);
             if length(&data) > header.bytes || part.data.len() > SNAPSHOT_PART_BYTES {
-                return Err(Status::data_loss("the snapshot is longer than its header says"));
+                return Err(Status::data_loss(
+                    "the snapshot is longer than its header says",
+                ));
             }
         }
         if length(&data) != header.bytes {
@@ -253,7 +256,9 @@ impl RaftRpc for RaftService {
         &self,
         _: Request<Streaming<v1::RaftRequest>>,
     ) -> Result<Response<Self::AppendsStream>, Status> {
-        Err(Status::unimplemented("streams are not supported; call Append for each message"))
+        Err(Status::unimplemented(
+            "streams are not supported; call Append for each message",
+        ))
     }
 
     async fn vote(&self, request: Request<v1::RaftRequest>) -> Reply {

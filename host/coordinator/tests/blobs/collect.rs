@@ -68,7 +68,8 @@ async fn while_one_root_does_not_know_nothing_is_removed() {
     let town = BlobCluster::of(1).await;
     let member = town.member(1);
     let orphan = member.replicated.put("orphan".into()).await.unwrap();
-    let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(member.coordinator.clone()), Arc::new(FailingRoots)];
+    let roots: Vec<Arc<dyn Roots>> =
+        vec![Arc::new(member.coordinator.clone()), Arc::new(FailingRoots)];
     let local = member.replicated.local().clone();
     let collector = Collector::with_grace(local, roots, Duration::ZERO);
     let error = collector.collect(false).await.unwrap_err();

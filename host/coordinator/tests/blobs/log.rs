@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_coordinator::receipts::{LogKeeper, LogKeeperConfig, Notary, NotaryError};
+use aureole_coordinator::receipts::{CheckpointSigner, LogKeeper, LogKeeperConfig, SignerError};
 use aureole_ledger::commands::{CompleteTask, LeaseTask};
 use aureole_ledger::{Acceptance, Command, Completion, Digest, Salt, Timings, WorkerId};
 use aureole_receipts::{Checkpoint, Head, Log, SignerKey, Tree, audit, verify_consistency};
 
-use crate::town::{Member, BlobCluster, task_id, until};
+use crate::town::{BlobCluster, Member, task_id, until};
 
 const ORIGIN: &str = "log.example";
 
@@ -58,9 +58,9 @@ async fn town(members: u64, proofs: u8) -> BlobCluster {
     town
 }
 
-fn notary(member: &Member) -> Notary {
+fn checkpoint_signer(member: &Member) -> CheckpointSigner {
     let key = SignerKey::from_seed(ORIGIN, &[5; 32]).unwrap();
-    Notary::new(member.coordinator.clone(), key).unwrap()
+    CheckpointSigner::new(member.coordinator.clone(), key).unwrap()
 }
 
 fn keep(member: &Member) -> LogKeeper {
@@ -68,7 +68,12 @@ fn keep(member: &Member) -> LogKeeper {
         every: Duration::from_millis(20),
     };
     let peers = Arc::clone(&member.peers);
-    LogKeeper::start(config, member.coordinator.clone(), peers, notary(member))
+    LogKeeper::start(
+        config,
+        member.coordinator.clone(),
+        peers,
+        checkpoint_signer(member),
+    )
 }
 
 fn tree(member: &Member) -> Tree {
@@ -251,9 +256,9 @@ async fn checkpoints_follow_the_log_and_continue_each_other() {
     for size in [3, 4] {
         accept(&mut town, size..=size).await;
         let signed = |member: u64| {
-            let notary = notary(town.member(member));
+            let checkpoint_signer = checkpoint_signer(town.member(member));
             async move {
-                let newest = notary.newest().await.unwrap();
+                let newest = checkpoint_signer.newest().await.unwrap();
                 newest.is_some_and(|(newest, _)| newest >= u64::from(size))
             }
         };
@@ -265,7 +270,7 @@ async fn checkpoints_follow_the_log_and_continue_each_other() {
     }
     let log = town.member(1).coordinator.log();
     let kept = log.folder().checkpoints().unwrap();
-    let trusted = notary(town.member(1)).trusted().clone();
+    let trusted = checkpoint_signer(town.member(1)).trusted().clone();
     let open = |note: &String| Checkpoint::open(note, &trusted).unwrap().checkpoint;
     let heads: Vec<Head> = kept.iter().map(|note| *open(note).head()).collect();
     for pair in heads.windows(2) {
@@ -278,26 +283,26 @@ async fn checkpoints_follow_the_log_and_continue_each_other() {
 #[tokio::test]
 async fn a_checkpoint_covers_what_is_asked_for_and_is_signed_once() {
     let mut town = town(1, 2).await;
-    let notary = notary(town.member(1));
-    assert_eq!(notary.newest().await.unwrap(), None);
-    let first = notary.covering(1).await.unwrap();
-    assert_eq!(notary.covering(2).await.unwrap(), first);
-    let beyond = notary.covering(3).await.unwrap_err();
+    let checkpoint_signer = checkpoint_signer(town.member(1));
+    assert_eq!(checkpoint_signer.newest().await.unwrap(), None);
+    let first = checkpoint_signer.covering(1).await.unwrap();
+    assert_eq!(checkpoint_signer.covering(2).await.unwrap(), first);
+    let beyond = checkpoint_signer.covering(3).await.unwrap_err();
     assert!(
-        matches!(beyond, NotaryError::Short { have: 2, needed: 3 }),
+        matches!(beyond, SignerError::Short { have: 2, needed: 3 }),
         "{beyond}"
     );
     accept(&mut town, 3..=3).await;
-    let second = notary.covering(3).await.unwrap();
+    let second = checkpoint_signer.covering(3).await.unwrap();
     assert_ne!(first, second);
-    assert_eq!(notary.newest().await.unwrap(), Some((3, second)));
+    assert_eq!(checkpoint_signer.newest().await.unwrap(), Some((3, second)));
 }
 
 #[tokio::test]
 async fn nothing_is_signed_that_does_not_continue_what_was_signed() {
     let mut town = town(1, 2).await;
-    let notary = notary(town.member(1));
-    notary.covering(2).await.unwrap();
+    let checkpoint_signer = checkpoint_signer(town.member(1));
+    checkpoint_signer.covering(2).await.unwrap();
     accept(&mut town, 3..=3).await;
     let file = town.receipts_of(1).join("checkpoint");
     let key = SignerKey::from_seed(ORIGIN, &[5; 32]).unwrap();
@@ -309,22 +314,22 @@ async fn nothing_is_signed_that_does_not_continue_what_was_signed() {
     let mut forged = tree(town.member(1)).head();
     forged.size = 2;
     std::fs::write(&file, signed(ORIGIN, forged, &key)).unwrap();
-    let refused = notary.covering(3).await.unwrap_err();
-    assert!(matches!(refused, NotaryError::Inconsistent(_)), "{refused}");
+    let refused = checkpoint_signer.covering(3).await.unwrap_err();
+    assert!(matches!(refused, SignerError::Inconsistent(_)), "{refused}");
     let stranger = SignerKey::from_seed("other.example", &[6; 32]).unwrap();
     std::fs::write(&file, signed("other.example", forged, &stranger)).unwrap();
-    let refused = notary.covering(3).await.unwrap_err();
-    assert!(matches!(refused, NotaryError::Origin { .. }), "{refused}");
+    let refused = checkpoint_signer.covering(3).await.unwrap_err();
+    assert!(matches!(refused, SignerError::Origin { .. }), "{refused}");
     std::fs::write(&file, "no note").unwrap();
-    let refused = notary.covering(3).await.unwrap_err();
-    assert!(matches!(refused, NotaryError::Note(_)), "{refused}");
+    let refused = checkpoint_signer.covering(3).await.unwrap_err();
+    assert!(matches!(refused, SignerError::Note(_)), "{refused}");
 }
 
 #[tokio::test]
 async fn a_checkpoint_of_another_history_or_of_nobody_is_not_taken_over() {
     let town = town(1, 3).await;
     let member = town.member(1);
-    let notary = notary(member);
+    let checkpoint_signer = checkpoint_signer(member);
     member.coordinator.log().settle().unwrap();
     let head = tree(member).head();
     let note = |head: Head, seed: u8| {
@@ -332,25 +337,29 @@ async fn a_checkpoint_of_another_history_or_of_nobody_is_not_taken_over() {
         let note = Checkpoint::new(ORIGIN, head).unwrap().sign(&[&key]);
         note.unwrap().to_string()
     };
-    let unknown = notary.adopt(note(head, 9)).await.unwrap_err();
-    assert!(matches!(unknown, NotaryError::Checkpoint(_)), "{unknown}");
+    let unknown = checkpoint_signer.adopt(note(head, 9)).await.unwrap_err();
+    assert!(matches!(unknown, SignerError::Checkpoint(_)), "{unknown}");
     let mut foreign = head;
     foreign.size = 2;
-    let refused = notary.adopt(note(foreign, 5)).await.unwrap_err();
+    let refused = checkpoint_signer.adopt(note(foreign, 5)).await.unwrap_err();
     assert!(
-        matches!(refused, NotaryError::Root { size: 2, .. }),
+        matches!(refused, SignerError::Root { size: 2, .. }),
         "{refused}"
     );
     foreign.size = 99;
-    notary.adopt(note(foreign, 5)).await.unwrap();
+    checkpoint_signer.adopt(note(foreign, 5)).await.unwrap();
     assert_eq!(
-        notary.newest().await.unwrap(),
+        checkpoint_signer.newest().await.unwrap(),
         None,
         "it cannot be compared yet"
     );
-    notary.adopt(note(head, 5)).await.unwrap();
+    checkpoint_signer.adopt(note(head, 5)).await.unwrap();
     assert_eq!(
-        notary.newest().await.unwrap().map(|(size, _)| size),
+        checkpoint_signer
+            .newest()
+            .await
+            .unwrap()
+            .map(|(size, _)| size),
         Some(3)
     );
 }

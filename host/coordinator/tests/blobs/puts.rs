@@ -6,7 +6,7 @@ use std::time::Instant;
 use aureole_ledger::Digest;
 use aureole_store::{Blobs, DepotError};
 
-use crate::town::{PUT, BlobCluster, until};
+use crate::town::{BlobCluster, PUT, until};
 
 #[tokio::test]
 async fn a_put_is_on_a_majority_when_it_returns_and_soon_on_all() {

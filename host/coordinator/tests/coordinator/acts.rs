@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::members_client::MembersClient;
-use aureole_coordinator::{Asker, Coordinator};
+use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::commands::{ArchiveActs, RecordAct};
 use aureole_ledger::limits::SUBJECT_BYTES_MAX;
 use aureole_ledger::{Act, Command};
@@ -22,7 +22,7 @@ const BOB: &str = "aureole://tests/admin/bob";
 /// An operator's request, as a node's guard lets it through.
 fn by<T>(name: &str, message: T) -> Request<T> {
     let mut request = Request::new(message);
-    request.extensions_mut().insert(Asker {
+    request.extensions_mut().insert(Requester {
         name: name.to_owned(),
         is_member: false,
     });

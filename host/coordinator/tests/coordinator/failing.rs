@@ -14,7 +14,7 @@ use aureole_ledger::Outcome;
 use aureole_store::Depot;
 use rustix::process::{Resource, Rlimit, setrlimit};
 
-use crate::group::{SkewedClock, Group, Wires, numbered, serve, try_submit, until};
+use crate::group::{Group, SkewedClock, Wires, numbered, serve, try_submit, until};
 use crate::kit::make_ready;
 
 /// Names the folder to the child.

@@ -10,7 +10,7 @@ use aureole_coordinator::{Coordinator, Founding, MemberError, StartError};
 use aureole_store::Depot;
 use tokio::task::JoinHandle;
 
-use crate::group::{SkewedClock, Group, PATIENCE, numbered, serve, try_submit, until};
+use crate::group::{Group, PATIENCE, SkewedClock, numbered, serve, try_submit, until};
 
 /// Submits to the current leader until stopped; returns how much was acknowledged.
 struct Load {
@@ -170,7 +170,14 @@ async fn a_copy_of_a_members_folder_stops_and_disturbs_nobody() {
     let elsewhere = group.seat(9).await.parse().unwrap();
     let depot = Depot::open(&group.dir.path().join("copied-depot")).unwrap();
     let wires = group.wires.clone();
-    let started = serve(config, depot, elsewhere, SkewedClock::default(), wires, |_| {});
+    let started = serve(
+        config,
+        depot,
+        elsewhere,
+        SkewedClock::default(),
+        wires,
+        |_| {},
+    );
     let (clone, stop) = started.await.unwrap();
 
     let reason = tokio::time::timeout(PATIENCE, clone.stopped()).await;

@@ -39,25 +39,28 @@ impl Health for HealthService {
         let slot = slot.map_err(|problem| status::of(&problem))?;
         let first: Option<i32> = None;
         let ends = Instant::now() + limits::HEALTH_WATCH_MAX;
-        let answers = stream::unfold((self.clone(), first), move |(service, last_sent)| async move {
-            loop {
-                let now = match known {
-                    true => service.serving().await,
-                    false => HealthCheckResponse {
-                        status: ServingStatus::ServiceUnknown.into(),
-                    },
-                };
-                if last_sent != Some(now.status) {
-                    let last_sent = Some(now.status);
-                    return Some((Ok(now), (service, last_sent)));
+        let answers = stream::unfold(
+            (self.clone(), first),
+            move |(service, last_sent)| async move {
+                loop {
+                    let now = match known {
+                        true => service.serving().await,
+                        false => HealthCheckResponse {
+                            status: ServingStatus::ServiceUnknown.into(),
+                        },
+                    };
+                    if last_sent != Some(now.status) {
+                        let last_sent = Some(now.status);
+                        return Some((Ok(now), (service, last_sent)));
+                    }
+                    tokio::select! {
+                        () = service.0.stopping.cancelled() => return None,
+                        () = sleep_until(ends) => return None,
+                        () = sleep(limits::ESTIMATE_EVERY) => {}
+                    }
                 }
-                tokio::select! {
-                    () = service.0.stopping.cancelled() => return None,
-                    () = sleep_until(ends) => return None,
-                    () = sleep(limits::ESTIMATE_EVERY) => {}
-                }
-            }
-        });
+            },
+        );
         let answers: Answers = Box::pin(answers);
         let mut response = Response::new(answers);
         response.extensions_mut().insert(Streaming::new(slot));

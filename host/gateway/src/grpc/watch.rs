@@ -24,7 +24,7 @@ use crate::{
     limits,
     serve::Streaming,
     shared::Shared,
-    watch::{Update, Subscription},
+    watch::{Subscription, Update},
 };
 
 /// The method's path.
@@ -94,7 +94,10 @@ fn events(method: &MethodDescriptor, watched: Subscription) -> Messages {
                     let detail = format!("{missed} events were not read in time: watch again");
                     Problem::new(codes::node::BUSY, detail)
                 }
-                Update::Stopping => Problem::new(codes::node::STOPPING, "the stream is closing; watch the task again"),
+                Update::Stopping => Problem::new(
+                    codes::node::STOPPING,
+                    "the stream is closing; watch the task again",
+                ),
             };
             return Some((Err(status::of(&problem)), None));
         }

@@ -10,7 +10,7 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, node_errors, families, storage_errors},
+    refusals::{OF_COMPONENTS, families, node_errors, storage_errors},
     tasks::input,
 };
 
@@ -41,7 +41,11 @@ fn put() -> Operation {
             "The circuit already existed and is ready.",
         )
         .answers::<Circuit>(201, &[Header::Location], "The circuit is new and ready.")
-        .answers::<Circuit>(202, &[Header::Location], "The circuit is still being prepared.")
+        .answers::<Circuit>(
+            202,
+            &[Header::Location],
+            "The circuit is still being prepared.",
+        )
         .refuses(families(OF_COMPONENTS))
         .refuses(families(&["task"]))
         .refuses(node_errors())
@@ -94,13 +98,7 @@ fn ir() -> Operation {
         &[Header::Etag],
         "The canonical bytes.",
     )
-    .replies(
-        304,
-        "",
-        Shape::Empty,
-        &[Header::Etag],
-        "Not modified.",
-    )
+    .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
     .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
     .refuses(families(OF_COMPONENTS))
     .refuses(node_errors())

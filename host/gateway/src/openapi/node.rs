@@ -41,7 +41,10 @@ pub(super) fn operations() -> Vec<Operation> {
             .says("Returns this document", "")
             .replies(200, "application/json", Shape::Json, &[], "OpenAPI 3.1."),
         get("docs", "/docs")
-            .says("Shows this document as a web page", "The page loads nothing from other servers.")
+            .says(
+                "Shows this document as a web page",
+                "The page loads nothing from other servers.",
+            )
             .replies(200, "text/html; charset=utf-8", Shape::Text, &[], "A page."),
         get("docsScript", "/docs/page.js")
             .says("Returns the script of the `/docs` page", "")
@@ -70,7 +73,10 @@ pub(super) fn operations() -> Vec<Operation> {
 fn console() -> [Operation; 3] {
     let get = |id, path| Operation::new(TAG, id, Method::GET, path);
     let file = get("consoleFile", "/console/{*file}")
-        .says("Returns a script, a style sheet or the icon of the console", "")
+        .says(
+            "Returns a script, a style sheet or the icon of the console",
+            "",
+        )
         .with(parameters::console_file())
         .with(parameters::if_none_match());
     let kinds = [
@@ -82,13 +88,15 @@ fn console() -> [Operation; 3] {
         file.replies(200, media, Shape::Text, ETAG, "A file.")
     });
     [
-        get("root", "/").says("Redirects to the console", "").replies(
-            307,
-            "",
-            Shape::Empty,
-            &[Header::Location],
-            "A redirect to `/console`.",
-        ),
+        get("root", "/")
+            .says("Redirects to the console", "")
+            .replies(
+                307,
+                "",
+                Shape::Empty,
+                &[Header::Location],
+                "A redirect to `/console`.",
+            ),
         get("console", "/console")
             .says(
                 "Shows the console",

@@ -227,8 +227,10 @@ impl Header {
     pub(super) const fn says(self) -> &'static str {
         match self {
             Self::Location => "The path of the resource on this node.",
-            Self::Etag => "Changes when the response changes. Use it in If-None-Match and \
-                If-Match.",
+            Self::Etag => {
+                "Changes when the response changes. Use it in If-None-Match and \
+                If-Match."
+            }
         }
     }
 }

@@ -9,7 +9,7 @@ use axum::http::Method;
 use super::{
     operation::{Body, Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, node_errors, families, storage_errors},
+    refusals::{OF_COMPONENTS, families, node_errors, storage_errors},
 };
 
 const TAG: &str = "plugins";
@@ -69,7 +69,11 @@ fn put() -> Operation {
         })
         .answers::<Plugin>(200, &[Header::Location], "The plugin already existed.")
         .answers::<Plugin>(201, &[Header::Location], "The plugin is new and ready.")
-        .answers::<Plugin>(202, &[Header::Location], "The plugin is still being inspected.")
+        .answers::<Plugin>(
+            202,
+            &[Header::Location],
+            "The plugin is still being inspected.",
+        )
         .refuses(families(OF_COMPONENTS))
         .refuses(node_errors())
         .refuses(storage_errors())

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{
     operation::Operation,
-    refusals::{OF_COMPONENTS, node_errors, families},
+    refusals::{OF_COMPONENTS, families, node_errors},
 };
 
 const TAG: &str = "proofs";

@@ -13,7 +13,7 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, OF_TASKS, node_errors, families},
+    refusals::{OF_COMPONENTS, OF_TASKS, families, node_errors},
 };
 
 const TAG: &str = "receipts";
@@ -50,7 +50,13 @@ fn receipt() -> Operation {
 fn read(id: &'static str, path: &'static str, media: &'static str, shape: Shape) -> Operation {
     Operation::new(TAG, id, Method::GET, path)
         .with(parameters::if_none_match())
-        .replies(200, media, shape, &[Header::Etag], "The requested part of the log.")
+        .replies(
+            200,
+            media,
+            shape,
+            &[Header::Etag],
+            "The requested part of the log.",
+        )
         .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
         .refuses(OF_LOG)
         .refuses(node_errors())
@@ -95,7 +101,10 @@ fn proofs() -> [Operation; 2] {
     let number = parameters::number;
     [
         of("inclusion", "/api/v1/log/inclusion")
-            .says("Proves that the log contains a leaf", "RFC 9162, section 2.1.3.")
+            .says(
+                "Proves that the log contains a leaf",
+                "RFC 9162, section 2.1.3.",
+            )
             .with(number("index", "The index of the leaf.", true))
             .with(number(
                 "size",

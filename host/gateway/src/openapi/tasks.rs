@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{
     operation::{Body, Header, Operation, Shape},
     parameters,
-    refusals::{OF_TASKS, node_errors, families, storage_errors},
+    refusals::{OF_TASKS, families, node_errors, storage_errors},
 };
 
 const TAG: &str = "tasks";
@@ -53,11 +53,7 @@ fn submit() -> Operation {
         .with(parameters::idempotency_key(parameters::KEY_OF_TASK))
         .takes::<TaskRequest>("A circuit or a plugin, and the input.")
         .example("merkle", request())
-        .answers::<Task>(
-            200,
-            &[Header::Location],
-            "The task is done or cancelled.",
-        )
+        .answers::<Task>(200, &[Header::Location], "The task is done or cancelled.")
         .answers::<Task>(202, &[Header::Location], "The task was accepted.")
         .refuses([request::ID, request::IDEMPOTENCY_CONFLICT])
         .refuses(families(OF_TASKS))
@@ -92,11 +88,7 @@ fn submit_to() -> Operation {
             shape: Shape::Json,
             examples: vec![("merkle", input())],
         })
-        .answers::<Task>(
-            200,
-            &[Header::Location],
-            "The task is done or cancelled.",
-        )
+        .answers::<Task>(200, &[Header::Location], "The task is done or cancelled.")
         .answers::<Task>(202, &[Header::Location], "The task was accepted.")
         .refuses([request::IDEMPOTENCY_CONFLICT])
         .refuses(families(OF_TASKS))

@@ -13,7 +13,7 @@ use serde_json::json;
 use super::{
     operation::{Header, Operation, Shape},
     parameters,
-    refusals::{OF_COMPONENTS, node_errors, families},
+    refusals::{OF_COMPONENTS, families, node_errors},
 };
 
 const TAG: &str = "tenants";
@@ -87,7 +87,10 @@ fn tenants() -> [Operation; 4] {
     let one = "/api/v1/admin/tenants/{tenant}";
     [
         Operation::new(TAG, "listTenants", Method::GET, "/api/v1/admin/tenants")
-            .says("Lists tenants", "Sorted by name, each with its weight and quotas.")
+            .says(
+                "Lists tenants",
+                "Sorted by name, each with its weight and quotas.",
+            )
             .answers::<TenantList>(200, &[], "All tenants.")
             .refuses(node_errors()),
         of("showTenant", Method::GET, one)

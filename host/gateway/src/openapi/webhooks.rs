@@ -64,10 +64,7 @@ fn hooks() -> Vec<Operation> {
             .says("Shows a webhook", "")
             .answers::<Webhook>(200, &[], "The webhook."),
         of("deleteWebhook", Method::DELETE, one)
-            .says(
-                "Deletes a webhook",
-                "Its pending events are dropped.",
-            )
+            .says("Deletes a webhook", "Its pending events are dropped.")
             .replies(204, "", Shape::Empty, &[], "The webhook was deleted."),
         of(
             "testWebhook",
@@ -103,10 +100,7 @@ fn deliveries() -> [Operation; 2] {
             Method::GET,
             "/api/v1/webhooks/{webhook}/deliveries",
         )
-        .says(
-            "Lists a webhook's pending and ended deliveries",
-            "",
-        )
+        .says("Lists a webhook's pending and ended deliveries", "")
         .answers::<DeliveryList>(200, &[], "The deliveries."),
         of(
             "replayDelivery",

@@ -22,7 +22,7 @@ use crate::{
     Caller,
     answer::{self, Answer},
     body::read_json,
-    extract::{Acts, StrictQuery, NoParameters, Segment, idempotency_key},
+    extract::{Acts, NoParameters, Segment, StrictQuery, idempotency_key},
     json,
     shared::Shared,
 };

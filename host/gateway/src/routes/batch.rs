@@ -17,7 +17,7 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{StrictQuery, NoParameters, batch_key},
+    extract::{NoParameters, StrictQuery, batch_key},
     json, limits,
     shared::Shared,
     submission::submission,

@@ -16,7 +16,7 @@ use crate::{
     Caller,
     answer::{self, Answer, Created},
     body::read_json,
-    extract::{StrictQuery, NoParameters, Segment, Wait, idempotency_key},
+    extract::{NoParameters, Segment, StrictQuery, Wait, idempotency_key},
     json,
     shared::Shared,
 };

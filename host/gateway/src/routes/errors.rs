@@ -2,7 +2,7 @@
 
 use crate::{
     answer::Answer,
-    extract::{StrictQuery, NoParameters, Segment},
+    extract::{NoParameters, Segment, StrictQuery},
 };
 use aureole_api::{
     Problem,
@@ -21,6 +21,10 @@ pub(super) async fn list(_: StrictQuery<NoParameters>) -> Answer {
 pub(super) async fn show(segment: Segment, _: StrictQuery<NoParameters>) -> Answer {
     match codes::find(segment.text()) {
         Some(code) => Ok(Json(code).into_response()),
-        None => Err(Problem::new(request::ROUTE, "no such error code; GET /api/v1/errors lists all").into()),
+        None => Err(Problem::new(
+            request::ROUTE,
+            "no such error code; GET /api/v1/errors lists all",
+        )
+        .into()),
     }
 }

@@ -15,11 +15,11 @@ use futures::{Stream, stream};
 use crate::{
     Caller,
     answer::Answer,
-    extract::{StrictQuery, NoParameters, Segment},
+    extract::{NoParameters, Segment, StrictQuery},
     limits,
     serve::Streaming,
     shared::Shared,
-    watch::{Update, Subscription},
+    watch::{Subscription, Update},
 };
 
 /// The header that a reconnecting client sends.

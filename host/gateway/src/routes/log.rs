@@ -13,7 +13,7 @@ use serde::Deserialize;
 use crate::{
     Caller,
     answer::{self, Answer},
-    extract::{StrictQuery, NoParameters, Segment},
+    extract::{NoParameters, Segment, StrictQuery},
     shared::Shared,
 };
 
@@ -131,5 +131,10 @@ async fn proof(shared: &Shared, caller: &Caller, read: ReadLog, headers: &Header
 fn number(name: &str, text: &str) -> Result<u64, Problem> {
     let plain = text.bytes().all(|byte| byte.is_ascii_digit());
     let number = text.parse().ok().filter(|_| plain);
-    number.ok_or_else(|| Problem::new(request::QUERY, format!("{name} must be a non-negative integer")))
+    number.ok_or_else(|| {
+        Problem::new(
+            request::QUERY,
+            format!("{name} must be a non-negative integer"),
+        )
+    })
 }

@@ -10,14 +10,17 @@ use serde::Serialize;
 use crate::{
     Caller, Platform,
     answer::Answer,
-    extract::{StrictQuery, NoParameters, Segment},
+    extract::{NoParameters, Segment, StrictQuery},
     shared::Shared,
 };
 
 /// Performs a verb without arguments.
 pub(super) fn all<V>(
     verb: V,
-) -> impl Fn(State<Shared>, Caller, StrictQuery<NoParameters>) -> BoxFuture<'static, Answer> + Clone + Send + Sync
+) -> impl Fn(State<Shared>, Caller, StrictQuery<NoParameters>) -> BoxFuture<'static, Answer>
++ Clone
++ Send
++ Sync
 where
     V: Verb<Answer: Serialize>,
     dyn Platform: Perform<V>,

@@ -19,7 +19,7 @@ use crate::{
     Caller,
     answer::{self, Answer, Created},
     body::read_component,
-    extract::{StrictQuery, NoParameters, Segment, Versioned, Wait, idempotency_key},
+    extract::{NoParameters, Segment, StrictQuery, Versioned, Wait, idempotency_key},
     shared::Shared,
 };
 

@@ -20,7 +20,7 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{StrictQuery, NoParameters},
+    extract::{NoParameters, StrictQuery},
     json,
     shared::Shared,
 };
@@ -99,7 +99,10 @@ fn decoded(proof: &str, pointer: &str) -> Result<Vec<u8>, Problem> {
     })
 }
 
-fn elements(given: &PublicInputs, pointer: &str) -> Result<BTreeMap<String, Vec<[u8; 32]>>, Problem> {
+fn elements(
+    given: &PublicInputs,
+    pointer: &str,
+) -> Result<BTreeMap<String, Vec<[u8; 32]>>, Problem> {
     let each = given.iter().map(|(name, elements)| {
         let texts = elements.texts().iter().enumerate();
         let parsed = texts.map(|(index, text)| {

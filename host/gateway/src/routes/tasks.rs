@@ -21,7 +21,7 @@ use crate::{
     answer::{self, Answer},
     body::{JsonBody, read_json},
     budget::Reservation,
-    extract::{StrictQuery, NoParameters, Page, Segment, Wait, idempotency_key},
+    extract::{NoParameters, Page, Segment, StrictQuery, Wait, idempotency_key},
     json,
     shared::Shared,
     submission::{fresh_id, submission, submit_and_wait},

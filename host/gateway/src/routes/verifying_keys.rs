@@ -14,7 +14,7 @@ use crate::{
     Caller,
     answer::{self, Answer},
     body::read_json,
-    extract::{StrictQuery, NoParameters, Segment},
+    extract::{NoParameters, Segment, StrictQuery},
     json,
     shared::Shared,
 };

@@ -19,7 +19,7 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{StrictQuery, Event, NoParameters, Segment, idempotency_key},
+    extract::{Event, NoParameters, Segment, StrictQuery, idempotency_key},
     json,
     shared::Shared,
     submission::fresh_id,

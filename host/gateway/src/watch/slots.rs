@@ -69,7 +69,12 @@ impl WatcherSlots {
 }
 
 fn permit(of: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Problem> {
-    let busy = |_| Problem::new(codes::node::BUSY, "this node has too many watchers; try again later");
+    let busy = |_| {
+        Problem::new(
+            codes::node::BUSY,
+            "this node has too many watchers; try again later",
+        )
+    };
     Arc::clone(of).try_acquire_owned().map_err(busy)
 }
 

@@ -43,7 +43,10 @@ impl Interceptor for KeyInterceptor {
 }
 
 /// A connection that shows a key with every call.
-pub(crate) async fn with(server: &Server, key: &'static str) -> InterceptedService<Channel, KeyInterceptor> {
+pub(crate) async fn with(
+    server: &Server,
+    key: &'static str,
+) -> InterceptedService<Channel, KeyInterceptor> {
     InterceptedService::new(bare(server).await, KeyInterceptor(key))
 }
 

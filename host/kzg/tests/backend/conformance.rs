@@ -15,7 +15,7 @@ use halo2_axiom::{
 
 use crate::{
     degree::with_max_degree,
-    random::{SpecCircuit, Spec},
+    random::{Spec, SpecCircuit},
     record,
     stock::Stock,
 };

@@ -12,7 +12,7 @@ use crate::{
     conformance::{K as RANDOM_K, params},
     degree::with_max_degree,
     evm::call,
-    random::{SpecCircuit, Spec},
+    random::{Spec, SpecCircuit},
     record,
     wide::{self, Wide},
 };

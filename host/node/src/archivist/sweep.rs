@@ -97,7 +97,10 @@ async fn remove(archive: &SharedArchive, retention: &Retention, now: Millis) -> 
                 }
                 Err(error) => {
                     let error: &dyn Error = &error;
-                    tracing::warn!(error, "cannot remove expired tasks; the next sweep tries again");
+                    tracing::warn!(
+                        error,
+                        "cannot remove expired tasks; the next sweep tries again"
+                    );
                     return removed;
                 }
             }

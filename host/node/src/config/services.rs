@@ -243,7 +243,9 @@ impl FromStr for Span {
     fn from_str(text: &str) -> Result<Self, String> {
         match humantime::parse_duration(text) {
             Ok(span) if !span.is_zero() => Ok(Self(span)),
-            _ => Err(format!("`{text}` is not a positive duration, such as \"90d\"")),
+            _ => Err(format!(
+                "`{text}` is not a positive duration, such as \"90d\""
+            )),
         }
     }
 }
@@ -306,7 +308,10 @@ mod tests {
                 "[archive]\nkeep = \"soon\"\n",
                 "`soon` is not a positive duration",
             ),
-            ("[archive]\nkeep = \"0s\"\n", "`0s` is not a positive duration"),
+            (
+                "[archive]\nkeep = \"0s\"\n",
+                "`0s` is not a positive duration",
+            ),
             (
                 "[archive]\nkeep_states = { queued = \"1d\" }\n",
                 "archive.keep_states",

@@ -60,7 +60,9 @@ impl Handle<PutTenant> for Desk {
             change,
             only_if,
         } = put;
-        let _guard = self.lock_for_change(&only_if, async { self.tenant(&tenant) }).await?;
+        let _guard = self
+            .lock_for_change(&only_if, async { self.tenant(&tenant) })
+            .await?;
         if let Some(weight) = change.weight
             && !(1..=WEIGHT_MAX).contains(&weight)
         {
@@ -127,7 +129,9 @@ impl Handle<ListActs> for Desk {
                 archived.map_err(|error| storage(&error, "the archive cannot be read"))?;
             for act in archived {
                 let read = serde_json::from_value(act.document);
-                acts.push(read.map_err(|error| storage(&error, "an archived audit entry is damaged"))?);
+                acts.push(
+                    read.map_err(|error| storage(&error, "an archived audit entry is damaged"))?,
+                );
             }
         }
         let more = acts.len() >= wanted;

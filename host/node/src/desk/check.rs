@@ -146,7 +146,10 @@ impl Desk {
     /// Converts a problem and adds the failures from the report that the worker stored in the
     /// depot. If the report cannot be read, the problem is returned alone: its text names the first
     /// failures.
-    pub(super) async fn api_problem_with_failures(&self, problem: &aureole_ledger::Problem) -> Problem {
+    pub(super) async fn api_problem_with_failures(
+        &self,
+        problem: &aureole_ledger::Problem,
+    ) -> Problem {
         let shown = super::api_problem(problem);
         let Some(digest) = &problem.report else {
             return shown;

@@ -131,7 +131,8 @@ impl Desk {
             .put(canonical.into())
             .await
             .map_err(|error| self.not_stored(&error, "the parameters cannot be stored"))?;
-        let task = ids::task_id().map_err(|error| storage(&error, "cannot generate a random id"))?;
+        let task =
+            ids::task_id().map_err(|error| storage(&error, "cannot generate a random id"))?;
         let command = RegisterCircuit {
             plugin,
             params,
@@ -165,7 +166,8 @@ impl Desk {
                 sees(caller, plugin).then(|| circuit.clone())
             })
             .ok_or_else(|| {
-                let detail = format!("there is no circuit {id}; create it with POST /api/v1/circuits");
+                let detail =
+                    format!("there is no circuit {id}; create it with POST /api/v1/circuits");
                 Problem::new(codes::circuit::UNKNOWN, detail)
             })
     }

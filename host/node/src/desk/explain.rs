@@ -99,7 +99,8 @@ fn words(wait: &Wait) -> (rest::Wait, String) {
             (rest::Wait::Circuit, text)
         }
         Wait::BackOff { until, strikes } => {
-            let text = format!("{strikes} attempts failed or expired; the next is at {until} ms");
+            let until = rest::Timestamp::from_millis(*until);
+            let text = format!("{strikes} attempts failed or expired; the next starts at {until}");
             (rest::Wait::BackOff, text)
         }
         Wait::Worker => {

@@ -204,7 +204,11 @@ impl Drop for Reservation {
 impl Desk {
     /// Reserves quota for a tenant's bytes, or refuses them before they reach a disk. Hold the
     /// reservation until the command is applied.
-    pub(super) fn reserve(&self, tenant: &TenantId, incoming: Incoming) -> Result<Reservation, Problem> {
+    pub(super) fn reserve(
+        &self,
+        tenant: &TenantId,
+        incoming: Incoming,
+    ) -> Result<Reservation, Problem> {
         let now = self.coordinator.now();
         let admitted = self
             .coordinator

@@ -123,8 +123,7 @@ impl Handle<SharePlugin> for Desk {
             return Err(not_yours(&plugin));
         }
         if sharing == rest::Sharing::Public && caller.role != Role::Admin {
-            let detail =
-                "only an administrator may make a plugin public, because all tenants share public names";
+            let detail = "only an administrator may make a plugin public, because all tenants share public names";
             return Err(Problem::new(codes::access::FORBIDDEN, detail));
         }
         let visibility = match sharing {
@@ -184,7 +183,8 @@ impl Handle<PutPlugin> for Desk {
             .put(content)
             .await
             .map_err(|error| self.not_stored(&error, "the component cannot be stored"))?;
-        let task = ids::task_id().map_err(|error| storage(&error, "cannot generate a random id"))?;
+        let task =
+            ids::task_id().map_err(|error| storage(&error, "cannot generate a random id"))?;
         let command = commands::RegisterPlugin {
             component,
             bytes,

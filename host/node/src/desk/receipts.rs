@@ -3,7 +3,7 @@
 use std::error::Error;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_coordinator::receipts::{Notary, NotaryError};
+use aureole_coordinator::receipts::{CheckpointSigner, SignerError};
 use aureole_ledger::Digest;
 use aureole_receipts::{Checkpoint, Head, Log, LogError, Opening, Receipt, Tile, TileReader as _};
 use aureole_store::TileLogError;
@@ -152,9 +152,9 @@ impl Desk {
 
     /// Returns a checkpoint that covers at least `leaves` leaves.
     async fn covering(&self, leaves: u64) -> Result<String, Problem> {
-        let notary: &Notary = &self.notary;
+        let notary: &CheckpointSigner = &self.notary;
         notary.covering(leaves).await.map_err(|error| match error {
-            NotaryError::NotLeader(_) => Problem::new(
+            SignerError::NotLeader(_) => Problem::new(
                 codes::node::NO_LEADER,
                 "only the leader can sign checkpoints",
             ),

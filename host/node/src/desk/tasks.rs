@@ -163,7 +163,9 @@ impl Handle<CancelTask> for Desk {
         caller: &Caller,
         CancelTask { task: id, only_if }: CancelTask,
     ) -> Result<rest::Task, Problem> {
-        let _guard = self.lock_for_change(&only_if, self.task_anywhere(caller, id)).await?;
+        let _guard = self
+            .lock_for_change(&only_if, self.task_anywhere(caller, id))
+            .await?;
         if !self.owns(caller, &id) {
             let task = self.task_anywhere(caller, id).await?;
             if task.state == rest::TaskState::Cancelled {

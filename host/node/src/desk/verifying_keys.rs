@@ -121,7 +121,9 @@ impl Handle<RevokeVerifyingKey> for Desk {
             Err(problem.at("/reason"))
         };
         if reason.trim().is_empty() || bytes > max {
-            return refused(format!("the reason has {bytes} bytes; it must have 1 to {max}"));
+            return refused(format!(
+                "the reason has {bytes} bytes; it must have 1 to {max}"
+            ));
         }
         // The reason is shown in terminals, and databases cannot store a NUL character.
         if reason.chars().any(char::is_control) {
@@ -228,5 +230,8 @@ fn key_view(state: &State, name: &VerifyingKeyName) -> rest::VerifyingKey {
 }
 
 fn unexpected_outcome() -> Problem {
-    Problem::new(codes::node::INTERNAL, "the ledger returned an unexpected outcome")
+    Problem::new(
+        codes::node::INTERNAL,
+        "the ledger returned an unexpected outcome",
+    )
 }

@@ -180,7 +180,11 @@ impl Desk {
             error: None,
         };
         if let Some(problem) = record.problem() {
-            view.error = Some(self.api_problem_with_failures(problem).await.of_task(record.id));
+            view.error = Some(
+                self.api_problem_with_failures(problem)
+                    .await
+                    .of_task(record.id),
+            );
         }
         if let (
             Some(Completion::Proved {

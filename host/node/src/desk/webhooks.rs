@@ -279,7 +279,9 @@ impl Desk {
         if known || count < WEBHOOKS_OF_TENANT_MAX {
             return Ok(());
         }
-        let detail = format!("your tenant already has {count} webhooks, which is the limit; delete one first");
+        let detail = format!(
+            "your tenant already has {count} webhooks, which is the limit; delete one first"
+        );
         Err(Problem::new(codes::webhook::LIMIT, detail))
     }
 

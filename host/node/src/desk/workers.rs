@@ -58,7 +58,8 @@ impl Handle<TrustWorker> for Desk {
             .iter()
             .any(|known| known.name == worker.as_str())
         {
-            let detail = format!("worker {worker} is not connected and has no invalid proofs on record");
+            let detail =
+                format!("worker {worker} is not connected and has no invalid proofs on record");
             return Err(Problem::new(codes::worker::UNKNOWN, detail));
         }
         let command = commands::TrustWorker {

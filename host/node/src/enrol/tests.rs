@@ -191,7 +191,10 @@ async fn an_invalid_request_and_an_invalid_name_are_refused() {
     let refused = ask("w1", token.text()).await;
     assert_eq!(refused.code(), Code::InvalidArgument, "{refused}");
     let refused = ask("../w1", token.text()).await;
-    assert!(refused.message().contains("not a valid process name"), "{refused}");
+    assert!(
+        refused.message().contains("not a valid process name"),
+        "{refused}"
+    );
     let refused = ask("w1", "no token").await;
     assert_eq!(refused.code(), Code::Unauthenticated, "{refused}");
 }

@@ -35,7 +35,9 @@ pub(crate) enum UnusableArchive {
     )]
     Lacking { known: u64, found: u64 },
     /// This coordinator has no archive.
-    #[error("history is in the archive {known}, but this coordinator has no archive configured: see archive.url")]
+    #[error(
+        "history is in the archive {known}, but this coordinator has no archive configured: see archive.url"
+    )]
     Missing { known: ArchiveId },
 }
 
@@ -157,11 +159,11 @@ mod tests {
     use aureole_store::{ArchivePlace, ArchivedAct, open_archive};
 
     use super::*;
-    use crate::enrol::tests::Alone;
+    use crate::enrol::tests::SingleCoordinator;
 
     #[tokio::test]
     async fn what_is_collected_is_told_by_the_archive_that_the_ledger_knows_and_by_no_other() {
-        let (alone, folder) = (Alone::new().await, tempfile::tempdir().unwrap());
+        let (alone, folder) = (SingleCoordinator::new().await, tempfile::tempdir().unwrap());
         let coordinator = &alone.coordinator;
         let place = |name: &str| ArchivePlace::File(folder.path().join(name));
         let own = open_archive(&place("own")).await.unwrap();
@@ -195,7 +197,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_archive_from_before_there_were_marks_is_known_by_its_acts() {
-        let (alone, folder) = (Alone::new().await, tempfile::tempdir().unwrap());
+        let (alone, folder) = (SingleCoordinator::new().await, tempfile::tempdir().unwrap());
         let coordinator = &alone.coordinator;
         let place = ArchivePlace::File(folder.path().join("archive"));
         let archive = open_archive(&place).await.unwrap();
@@ -209,7 +211,10 @@ mod tests {
         assert_eq!(moved.await.unwrap(), Outcome::ActsArchived);
         let lacking = recognise(coordinator, &archive).await;
         assert!(
-            matches!(lacking, Err(UnusableArchive::Lacking { known: 1, found: 0 })),
+            matches!(
+                lacking,
+                Err(UnusableArchive::Lacking { known: 1, found: 0 })
+            ),
             "{lacking:?}"
         );
         let act = ArchivedAct {

@@ -11,7 +11,7 @@ use aureole_gateway::Platform;
 use aureole_ledger::{Millis, State};
 use aureole_store::Depot;
 use aureole_telemetry::{MeterError, Meters};
-use aureole_worker::{Lookout, Provers, RemoteBlobs};
+use aureole_worker::{Provers, RemoteBlobs, WorkerMonitor};
 use tokio::sync::watch;
 
 use super::facts::{ArchiveFacts, Facts, JoinedWorker, LeaderFacts, MemberFacts, WorkerFacts};
@@ -45,7 +45,7 @@ pub(crate) struct MemberSource {
 
 /// A worker.
 pub(crate) struct WorkerSource {
-    pub(crate) lookout: Lookout,
+    pub(crate) monitor: WorkerMonitor,
     pub(crate) provers: Provers,
     pub(crate) blobs: Option<Arc<RemoteBlobs>>,
     pub(crate) code_dir: PathBuf,
@@ -88,7 +88,7 @@ impl Sources {
         let member = self.member.as_ref();
         let member = member.map(|member| health::member(&member.coordinator));
         let worker = self.worker.as_ref();
-        let worker = worker.map(|worker| health::worker(worker.lookout.is_joined()));
+        let worker = worker.map(|worker| health::worker(worker.monitor.is_joined()));
         let mut checks: Vec<_> = member.into_iter().chain(worker).collect();
         let ready = checks.iter().all(|check| check.ok);
         if let Some(member) = &self.member {
@@ -206,9 +206,9 @@ impl WorkerSource {
         let dir = self.code_dir.clone();
         let code_bytes = tokio::task::spawn_blocking(move || bytes_in(&dir)).await;
         WorkerFacts {
-            joined: self.lookout.is_joined(),
-            slots: self.lookout.slots(),
-            running: self.lookout.running() as u64,
+            joined: self.monitor.is_joined(),
+            slots: self.monitor.slots(),
+            running: self.monitor.running() as u64,
             warm_keys: self.provers.warm().len() as u64,
             key_bytes: self.provers.warm_bytes(),
             code_bytes: code_bytes.unwrap_or_default(),

@@ -139,7 +139,10 @@ async fn page(sources: &Sources) -> Response<Full<Bytes>> {
                 "see the log\n".to_owned(),
             )
         }
-        Err(_) => plain(StatusCode::SERVICE_UNAVAILABLE, "collecting the metrics timed out\n".to_owned()),
+        Err(_) => plain(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "collecting the metrics timed out\n".to_owned(),
+        ),
     }
 }
 

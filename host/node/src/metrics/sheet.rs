@@ -76,8 +76,16 @@ fn raft(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
     let leads = standing.leader == Some(standing.member);
     let index = |index: Option<u64>| figure(index.unwrap_or(0));
     for (name, help, value) in [
-        ("term", "This member's current Raft term.", figure(standing.term)),
-        ("is_leader", "Whether this member is the leader.", flag(leads)),
+        (
+            "term",
+            "This member's current Raft term.",
+            figure(standing.term),
+        ),
+        (
+            "is_leader",
+            "Whether this member is the leader.",
+            flag(leads),
+        ),
         (
             "has_leader",
             "Whether this member knows the current leader.",
@@ -143,7 +151,11 @@ fn disk(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
                 "Size of the file system that holds the data folder.",
                 space.total,
             ),
-            ("free", "Free bytes on the file system that holds the data folder.", space.free),
+            (
+                "free",
+                "Free bytes on the file system that holds the data folder.",
+                space.free,
+            ),
             (
                 "reserve",
                 "Bytes of free space that are reserved for the Raft log.",

@@ -9,7 +9,7 @@ use aureole_coordinator::blobs::{
     BlobsService, Collector, Keeper, KeeperConfig, KeyRing, Links, ReplicasService, Replicated,
     Roots,
 };
-use aureole_coordinator::receipts::{LogKeeper, LogKeeperConfig, LogService, Notary};
+use aureole_coordinator::receipts::{CheckpointSigner, LogKeeper, LogKeeperConfig, LogService};
 use aureole_coordinator::{Coordinator, SystemClock};
 use aureole_receipts::SignerKey;
 use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
@@ -35,7 +35,7 @@ use crate::history::{ArchiveRoots, History};
 use crate::link::Link;
 use crate::log_key;
 use crate::metrics::MemberSource;
-use crate::post::{self, PostOffice};
+use crate::post::{self, LedgerOutbox};
 use crate::relay::{DeskService, Local};
 use crate::secret::Secret;
 use crate::signers::Signers;
@@ -60,7 +60,7 @@ pub(super) struct Member {
     collector: Collector,
     keeper: Keeper,
     history: History,
-    notary: Notary,
+    notary: CheckpointSigner,
     log_keeper: LogKeeper,
     verifications: Verifications,
     listener: Mutex<Option<(SocketAddr, TcpListener)>>,
@@ -141,7 +141,7 @@ impl Member {
             keys.clone(),
             collector.clone(),
         );
-        let notary = Notary::new(coordinator.clone(), log_key)?;
+        let notary = CheckpointSigner::new(coordinator.clone(), log_key)?;
         let log_keeper = LogKeeper::start(
             LogKeeperConfig::default(),
             coordinator.clone(),
@@ -235,7 +235,7 @@ impl Member {
             Arc::new(SystemResolver::default()),
             webhooks.authorities.as_deref(),
         )?;
-        let office = Arc::new(PostOffice::new(self.coordinator.clone(), desk));
+        let office = Arc::new(LedgerOutbox::new(self.coordinator.clone(), desk));
         let courier = Courier::new(office, sender, webhooks.schedule());
         desk.deliver_by(courier.clone());
         let delivering = post::run(self.coordinator.clone(), courier, stop.clone());

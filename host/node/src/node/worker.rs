@@ -95,7 +95,7 @@ pub(super) async fn start(
     }
     let worker = Worker::start(worker, connector, blobs, sandboxes, provers.clone()).await?;
     let source = WorkerSource {
-        lookout: worker.lookout(),
+        monitor: worker.monitor(),
         provers,
         blobs: remote.clone(),
         code_dir,

@@ -238,7 +238,10 @@ mod tests {
         );
         auth_cache.note_accepted(&bearer("acme"), now);
         assert!(auth_cache.was_accepted(&bearer("acme"), now));
-        assert!(!auth_cache.was_accepted(&bearer("beta"), now), "another tenant");
+        assert!(
+            !auth_cache.was_accepted(&bearer("beta"), now),
+            "another tenant"
+        );
         let later = now + REMEMBERED_FOR;
         assert!(
             !auth_cache.was_accepted(&bearer("acme"), later),

@@ -154,9 +154,7 @@ impl Remote {
                 digest.ok_or_else(|| Status::data_loss("the blob came without a digest"))?;
             let bytes = Bytes::from(bytes);
             if Digest::of(&bytes) != digest {
-                return Err(Status::data_loss(
-                    "the blob does not match its digest",
-                ));
+                return Err(Status::data_loss("the blob does not match its digest"));
             }
             Ok(Ok(Packed::Blob(Blob { digest, bytes })))
         };

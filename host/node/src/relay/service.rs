@@ -224,7 +224,8 @@ async fn receive(mut parts: Streaming<v1::UploadPart>) -> Result<(Caller, PutPlu
             return Err(Status::out_of_range("the component is too large"));
         }
     }
-    let caller = caller.ok_or_else(|| Status::invalid_argument("the upload does not name its caller"))?;
+    let caller =
+        caller.ok_or_else(|| Status::invalid_argument("the upload does not name its caller"))?;
     let component = bytes.into();
     let upload = PutPlugin {
         component,

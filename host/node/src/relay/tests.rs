@@ -19,7 +19,7 @@ use aureole_api::internal::v1::{self, verb_reply};
 use aureole_api::rest::{Health, TaskState, TenantRequest};
 use aureole_api::{Problem, codes};
 use aureole_coordinator::blobs::{KeyRing, Links, Upkeep};
-use aureole_coordinator::receipts::Notary;
+use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
 use aureole_gateway::Platform as _;
 use aureole_ledger::commands;
@@ -389,7 +389,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         stores,
         coordinator.clone(),
         Verifications::new(verifier),
-        Notary::new(coordinator.clone(), signer).unwrap(),
+        CheckpointSigner::new(coordinator.clone(), signer).unwrap(),
         Secret::open(&place("secret")).unwrap(),
         Signers::new(&config.plugins).unwrap(),
         Checker::new(sandboxes, provers),

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use aureole_coordinator::Asker;
+use aureole_coordinator::Requester;
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
 use super::{Name, Role};
 
 /// Allows calls from some roles. It adds the caller's [`Name`] to the request's extensions, and an
-/// [`Asker`] that identifies the caller in the trail.
+/// [`Requester`] that identifies the caller in the trail.
 #[derive(Clone, Debug)]
 pub struct Guard {
     /// `None` without TLS: then every user of this machine may call.
@@ -69,7 +69,7 @@ impl Interceptor for Guard {
                 .as_ref()
                 .and_then(|chain| Name::of_certificate(chain.first()?));
             let caller = self.admit(caller, cluster)?;
-            let asker = Asker {
+            let asker = Requester {
                 name: caller.to_string(),
                 is_member: caller.role == Role::Coordinator,
             };

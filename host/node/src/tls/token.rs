@@ -59,7 +59,9 @@ struct Statement {
 #[non_exhaustive]
 pub enum TokenError {
     /// The text is not a token.
-    #[error("the join token is malformed or incomplete; copy all that `aureole cluster token new` printed")]
+    #[error(
+        "the join token is malformed or incomplete; copy all that `aureole cluster token new` printed"
+    )]
     Malformed,
     /// This role cannot join with a token.
     #[error("a {role} cannot join with a token; use `aureole cluster certificate --role {role}`")]

@@ -3,7 +3,9 @@
 use aureole_ir::{Circuit, Column, ColumnKind, ConstraintSystem, NodeIndex, Region};
 
 use super::{cells::Cells, program, program::Outcome};
-use crate::{Cell, CellValue, CellLocation, RegionRow, Values, limits::FAILURE_CELLS_MAX, values::Field};
+use crate::{
+    Cell, CellLocation, CellValue, RegionRow, Values, limits::FAILURE_CELLS_MAX, values::Field,
+};
 
 /// A cell that was read.
 #[derive(Clone, Copy)]

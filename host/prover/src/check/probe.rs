@@ -31,7 +31,7 @@ use self::{
 };
 use super::{cells::Cells, explain, over_field, places};
 use crate::{
-    Cell, Error, CellLocation, RegionRow, Unsatisfied, Values,
+    Cell, CellLocation, Error, RegionRow, Unsatisfied, Values,
     limits::{FINDINGS_MAX, PROBE_PARTNERS_MAX},
     values::Field,
 };

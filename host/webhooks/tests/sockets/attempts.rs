@@ -224,7 +224,9 @@ async fn what_a_name_leads_to_is_not_told_to_whoever_makes_a_webhook() {
         ports: [80, 443].into_iter().collect(),
         ..Rules::default()
     };
-    let told = |answers: &[&str]| Sender::new(rules.clone(), ScriptedResolver::new(answers), None).unwrap();
+    let told = |answers: &[&str]| {
+        Sender::new(rules.clone(), ScriptedResolver::new(answers), None).unwrap()
+    };
     let (inside, public, nowhere) = (told(&["10.1.2.3"]), told(&["1.1.1.1"]), told(&[]));
     let denied = [
         inside.check("https://db.internal/").await.unwrap_err(),

@@ -14,7 +14,7 @@ use aureole_ledger::{Failure, Settlement, TaskId};
 use aureole_webhooks::limits::TRIALS_MAX;
 use aureole_webhooks::{Courier, Denied, Letter, Resolve, ResolveError, Rules, SendError, Sender};
 
-use crate::kit::{KEY, Receiver, MemoryOutbox, millis, round, rules, task, webhook};
+use crate::kit::{KEY, MemoryOutbox, Receiver, millis, round, rules, task, webhook};
 
 /// Longer than any of these stories.
 const NEVER: Duration = Duration::from_secs(600);

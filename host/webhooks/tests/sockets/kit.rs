@@ -163,7 +163,10 @@ impl Receiver {
     }
 
     /// What came, once it is what is waited for.
-    pub(crate) async fn until(&self, enough: impl FnMut(&Vec<ReceivedRequest>) -> bool) -> Vec<ReceivedRequest> {
+    pub(crate) async fn until(
+        &self,
+        enough: impl FnMut(&Vec<ReceivedRequest>) -> bool,
+    ) -> Vec<ReceivedRequest> {
         let mut got = self.got.clone();
         let waited = tokio::time::timeout(Duration::from_secs(20), got.wait_for(enough)).await;
         waited.expect("it never came").unwrap().clone()

@@ -63,7 +63,12 @@ fn rules(port: u16) -> Rules {
 async fn send(name_of_certificate: &str, trusted: bool) -> Result<u16, SendError> {
     let (address, file) = receiver(name_of_certificate).await;
     let file = trusted.then(|| file.path());
-    let sender = Sender::new(rules(address.port()), ScriptedResolver::new(&["127.0.0.1"]), file).unwrap();
+    let sender = Sender::new(
+        rules(address.port()),
+        ScriptedResolver::new(&["127.0.0.1"]),
+        file,
+    )
+    .unwrap();
     let letter = Letter {
         id: "evt_1",
         body: "{}".into(),

@@ -374,7 +374,8 @@ impl Spec {
             return;
         }
         // Copies join places into classes; a class has one value, that of its first exposure.
-        let mut class: BTreeMap<CellPosition, CellPosition> = places.iter().map(|at| (*at, *at)).collect();
+        let mut class: BTreeMap<CellPosition, CellPosition> =
+            places.iter().map(|at| (*at, *at)).collect();
         let find = |class: &BTreeMap<CellPosition, CellPosition>, mut at: CellPosition| {
             while class[&at] != at {
                 at = class[&at];

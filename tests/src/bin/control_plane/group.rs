@@ -27,7 +27,7 @@ use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Channel, Endpoint, Server};
 
 use crate::Queue;
-use crate::door::{LeaderService, LeaderRoute};
+use crate::door::{LeaderRoute, LeaderService};
 
 /// How long the members are given to find a leader.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -238,7 +238,9 @@ impl Group {
             actor: "bench".to_owned(),
             now: 1,
         };
-        LeaderRoute::Here(self.leader.clone()).propose(command).await
+        LeaderRoute::Here(self.leader.clone())
+            .propose(command)
+            .await
     }
 
     pub(crate) async fn stop(&self) {

@@ -11,7 +11,7 @@ use std::process::{ExitCode, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_node::{Config, Plan, found, mark_for_first_party};
+use aureole_node::{Config, Plan, init_cluster, mark_for_first_party};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
@@ -125,7 +125,7 @@ fn lay(folder: &Path, nodes: u32, workers: u32, params: PathBuf) -> anyhow::Resu
         origin: None,
         params_dir: Some(params),
     };
-    let founded = found(folder, &plan)?;
+    let founded = init_cluster(folder, &plan)?;
     Ok(ClusterFiles {
         configs: [founded.coordinators, founded.workers].concat(),
         internal: plan.coordinators,
@@ -233,7 +233,12 @@ fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Pa
     })
 }
 
-fn tell(context: &Context, folder: &Path, laid: &ClusterFiles, parts: &[Part]) -> anyhow::Result<()> {
+fn tell(
+    context: &Context,
+    folder: &Path,
+    laid: &ClusterFiles,
+    parts: &[Part],
+) -> anyhow::Result<()> {
     let internal = |index: usize| laid.internal.get(index);
     let described = parts.iter().enumerate().map(|(index, part)| {
         json!({

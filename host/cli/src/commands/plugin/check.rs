@@ -10,7 +10,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::host::{Answer, Host, Keys, KeyedCircuit, Schemas, nondeterministic};
+use super::host::{Answer, Host, KeyedCircuit, Keys, Schemas, nondeterministic};
 use super::source::Source;
 use crate::commands::{Context, read_json};
 use crate::{print, progress};
@@ -122,10 +122,9 @@ pub(super) async fn steps(
             findings.warn(&Lint {
                 code: "lint.wide_integer",
                 item: format!("{document}{place}"),
-                detail:
-                    "JSON numbers end at 64 bits, so this u128 or i128 cannot receive larger \
+                detail: "JSON numbers end at 64 bits, so this u128 or i128 cannot receive larger \
                      values: use `aureole_sdk::Decimal`, which also accepts a string of digits"
-                        .to_owned(),
+                    .to_owned(),
             });
         }
     }

@@ -115,7 +115,10 @@ mod tests {
     fn a_folder_that_is_no_checkout_is_named() {
         let folder = tempfile::tempdir().unwrap();
         let error = find(folder.path()).unwrap_err();
-        assert!(error.to_string().contains("not an Aureole checkout"), "{error}");
+        assert!(
+            error.to_string().contains("not an Aureole checkout"),
+            "{error}"
+        );
     }
 
     #[test]

@@ -105,8 +105,10 @@ fn read(file: &Path) -> anyhow::Result<SigningKey> {
         .strip_prefix(PREFIX)
         .and_then(|digits| hex::decode_to_slice(digits, &mut *secret).ok())
         .with_context(|| {
-            format!("{shown} is not a key: expected {PREFIX} and 64 hex digits, as `aureole plugin key \
-             new` writes it")
+            format!(
+                "{shown} is not a key: expected {PREFIX} and 64 hex digits, as `aureole plugin key \
+             new` writes it"
+            )
         })?;
     Ok(SigningKey::from_bytes(&secret))
 }
@@ -166,7 +168,10 @@ mod tests {
             fs::write(&file, text).unwrap();
             fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
             assert!(
-                read(&file).unwrap_err().to_string().contains("is not a key"),
+                read(&file)
+                    .unwrap_err()
+                    .to_string()
+                    .contains("is not a key"),
                 "{text}"
             );
         }

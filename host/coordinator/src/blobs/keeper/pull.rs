@@ -162,7 +162,9 @@ impl Shared {
                 }
             }
             // The key of a task that ended meanwhile was destroyed, and is not missing.
-            let status = self.coordinator.read(|state| InputStatus::of(state, task, &input));
+            let status = self
+                .coordinator
+                .read(|state| InputStatus::of(state, task, &input));
             lacking += u64::from(status == InputStatus::Live);
         }
         self.upkeep.send_modify(|upkeep| upkeep.keys = lacking);

@@ -216,7 +216,9 @@ impl<F: Field> Units<F> {
     /// Names of constraints and lookups, each once.
     pub(super) fn names(&self, circuit: &Circuit, unit_rows: &[UnitRow]) -> Vec<String> {
         let mut names: Vec<String> = Vec::new();
-        let units = unit_rows.iter().filter_map(|unit_row| self.units.get(unit_row.unit));
+        let units = unit_rows
+            .iter()
+            .filter_map(|unit_row| self.units.get(unit_row.unit));
         for name in units.map(|unit| unit.name(circuit)) {
             if !names.contains(&name) && names.len() < FINDING_READERS_MAX {
                 names.push(name);
