@@ -50,6 +50,13 @@ const problemOf = (status, text) => {
   return new Problem({ code: "console.answer", title: "the answer does not come from the API", status, detail: text.slice(0, 200) });
 };
 
+// The problem of a refused request. A refused key also logs the user out.
+const refusal = (status, text) => {
+  const problem = problemOf(status, text);
+  if (problem.status === 401 && key) refused(problem);
+  return problem;
+};
+
 // Sends a request. Throws `console.network` if the node does not answer.
 const reach = async (path, options) => {
   try {
@@ -69,9 +76,7 @@ const send = async (method, path, { body, type, signal, accept } = {}) => {
     signal,
   });
   if (answer.ok) return answer;
-  const problem = problemOf(answer.status, await answer.text());
-  if (problem.status === 401 && key) refused(problem);
-  throw problem;
+  throw refusal(answer.status, await answer.text());
 };
 
 // A JSON document; `text` is a body that is JSON already.
@@ -118,7 +123,7 @@ export const upload = (file, told) => new Promise((resolve, reject) => {
   request.addEventListener("error", () => reject(unreachable("the upload was interrupted")));
   request.addEventListener("load", () => {
     if (request.status >= 200 && request.status < 300) resolve(JSON.parse(request.responseText));
-    else reject(problemOf(request.status, request.responseText));
+    else reject(refusal(request.status, request.responseText));
   });
   request.send(file);
 });

@@ -8,6 +8,8 @@ use aureole_ledger::Digest;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
+use crate::tls::{FileError, write_private};
+
 /// 32 random bytes, made at the first start and kept in a file that only the node's user reads.
 pub(crate) struct Secret([u8; 32]);
 
@@ -43,21 +45,12 @@ impl Secret {
     }
 
     fn create(path: &Path) -> io::Result<Self> {
-        use std::io::Write as _;
-        use std::os::unix::fs::OpenOptionsExt as _;
         let mut bytes = [0; 32];
         getrandom::fill(&mut bytes).map_err(io::Error::other)?;
-        // Write a temporary file and rename it, so that a crash cannot leave a partial secret.
-        let aside = path.with_extension("new");
-        let mut file = fs::OpenOptions::new()
-            .write(true)
-            .create(true)
-            .truncate(true)
-            .mode(0o600)
-            .open(&aside)?;
-        file.write_all(&bytes)?;
-        file.sync_all()?;
-        fs::rename(&aside, path)?;
+        write_private(path, &bytes).map_err(|error| match error {
+            FileError::Io { source, .. } => source,
+            other => io::Error::other(other),
+        })?;
         Ok(Self(bytes))
     }
 

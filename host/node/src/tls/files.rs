@@ -80,7 +80,10 @@ fn write(path: &Path, text: &[u8], mode: u32) -> Result<(), FileError> {
             .open(&aside)?;
         file.write_all(text)?;
         file.sync_all()?;
-        fs::rename(&aside, path)
+        fs::rename(&aside, path)?;
+        // Sync the folder too, or a power failure could undo the rename.
+        let path = std::path::absolute(path)?;
+        fs::File::open(path.parent().unwrap_or(&path))?.sync_all()
     };
     written().map_err(|source| FileError::Io {
         action: "written",
