@@ -21,7 +21,7 @@ pub struct BlobChunk {
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PutBlobRequest {
-    /// In the first message: what the bytes must turn out to be.
+    /// Only in the first message: the expected digest and length.
     #[prost(message, optional, tag = "1")]
     pub head: ::core::option::Option<BlobHead>,
     #[prost(bytes = "bytes", tag = "2")]
@@ -81,15 +81,15 @@ pub struct CollectRequest {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CollectReply {
-    /// The first of what was removed, or would be.
+    /// The first blobs that were removed, or would be in a dry run.
     #[prost(message, repeated, tag = "1")]
     pub blobs: ::prost::alloc::vec::Vec<CollectedBlob>,
-    /// How many that were, and their bytes.
+    /// The total number and size of those blobs.
     #[prost(uint64, tag = "2")]
     pub count: u64,
     #[prost(uint64, tag = "3")]
     pub bytes: u64,
-    /// What stays: because something refers to it, and because it is too young to tell.
+    /// The numbers of kept blobs: referenced ones, and those too new to judge.
     #[prost(uint64, tag = "4")]
     pub referenced: u64,
     #[prost(uint64, tag = "5")]
@@ -113,8 +113,8 @@ pub mod blobs_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Bytes by digest (SHA-256, 32 bytes), for workers. Any coordinator answers: it pulls what it lacks
-    /// from the others, and stores on a majority of them.
+    /// Blobs by digest (SHA-256, 32 bytes), for workers. Any coordinator answers: it fetches missing
+    /// blobs from the others, and stores new ones on a majority.
     #[derive(Debug, Clone)]
     pub struct BlobsClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -184,7 +184,7 @@ pub mod blobs_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Sends a range of a blob whose whole was checked before.
+        /// Sends a range of a blob, after the whole blob was checked.
         pub async fn get(
             &mut self,
             request: impl tonic::IntoRequest<super::GetBlobRequest>,
@@ -231,7 +231,7 @@ pub mod blobs_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Blobs", "Put"));
             self.inner.client_streaming(req, path, codec).await
         }
-        /// Says which of some blobs can be had.
+        /// Reports which of the given blobs are available.
         pub async fn has(
             &mut self,
             request: impl tonic::IntoRequest<super::HasBlobsRequest>,
@@ -274,7 +274,7 @@ pub mod blobs_server {
             >
             + std::marker::Send
             + 'static;
-        /// Sends a range of a blob whose whole was checked before.
+        /// Sends a range of a blob, after the whole blob was checked.
         async fn get(
             &self,
             request: tonic::Request<super::GetBlobRequest>,
@@ -284,14 +284,14 @@ pub mod blobs_server {
             &self,
             request: tonic::Request<tonic::Streaming<super::PutBlobRequest>>,
         ) -> std::result::Result<tonic::Response<super::PutBlobReply>, tonic::Status>;
-        /// Says which of some blobs can be had.
+        /// Reports which of the given blobs are available.
         async fn has(
             &self,
             request: tonic::Request<super::HasBlobsRequest>,
         ) -> std::result::Result<tonic::Response<super::HasBlobsReply>, tonic::Status>;
     }
-    /// Bytes by digest (SHA-256, 32 bytes), for workers. Any coordinator answers: it pulls what it lacks
-    /// from the others, and stores on a majority of them.
+    /// Blobs by digest (SHA-256, 32 bytes), for workers. Any coordinator answers: it fetches missing
+    /// blobs from the others, and stores new ones on a majority.
     #[derive(Debug)]
     pub struct BlobsServer<T> {
         inner: Arc<T>,
@@ -555,7 +555,7 @@ pub mod replicas_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// The same between coordinators, each of which answers from its own disk alone, and the keys of
+    /// Blobs between coordinators, each of which answers from its own disk only. Also the keys of
     /// private inputs, which only coordinators may see.
     #[derive(Debug, Clone)]
     pub struct ReplicasClient<T> {
@@ -736,7 +736,7 @@ pub mod replicas_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Replicas", "GetKey"));
             self.inner.unary(req, path, codec).await
         }
-        /// Removes from this member what nothing refers to any more, or says what that would be.
+        /// Removes unreferenced blobs from this member, or only reports them in a dry run.
         pub async fn collect(
             &mut self,
             request: impl tonic::IntoRequest<super::CollectRequest>,
@@ -801,13 +801,13 @@ pub mod replicas_server {
             &self,
             request: tonic::Request<super::GetKeyRequest>,
         ) -> std::result::Result<tonic::Response<super::GetKeyReply>, tonic::Status>;
-        /// Removes from this member what nothing refers to any more, or says what that would be.
+        /// Removes unreferenced blobs from this member, or only reports them in a dry run.
         async fn collect(
             &self,
             request: tonic::Request<super::CollectRequest>,
         ) -> std::result::Result<tonic::Response<super::CollectReply>, tonic::Status>;
     }
-    /// The same between coordinators, each of which answers from its own disk alone, and the keys of
+    /// Blobs between coordinators, each of which answers from its own disk only. Also the keys of
     /// private inputs, which only coordinators may see.
     #[derive(Debug)]
     pub struct ReplicasServer<T> {
@@ -1249,7 +1249,7 @@ pub struct VerbCall {
     pub verb: ::prost::alloc::string::String,
     #[prost(bytes = "vec", tag = "2")]
     pub arguments: ::prost::alloc::vec::Vec<u8>,
-    /// Who asks, as the gateway found out; absent only where a process asks for itself.
+    /// The caller that the gateway authenticated. Absent only for a process's own calls.
     #[prost(bytes = "vec", optional, tag = "3")]
     pub caller: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
@@ -1277,12 +1277,12 @@ pub struct UploadPart {
 pub mod upload_part {
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Part {
-        /// The publisher's signature, as the header of an upload has it.
+        /// The publisher's signature, in the format of the upload's header.
         #[prost(bytes, tag = "1")]
         Signature(::prost::alloc::vec::Vec<u8>),
         #[prost(bytes, tag = "2")]
         Bytes(::prost::alloc::vec::Vec<u8>),
-        /// Who asks, as the gateway found out; first of all.
+        /// The caller that the gateway authenticated. This part comes first.
         #[prost(bytes, tag = "3")]
         Caller(::prost::alloc::vec::Vec<u8>),
     }
@@ -1316,9 +1316,8 @@ pub mod desk_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// What a gateway asks of the coordinator that leads. Arguments, answers and problems are the JSON of
-    /// the public API's documents. A member that does not lead refuses, and says in the refusal's
-    /// metadata who does; nothing was done then.
+    /// Calls from a gateway to the leader. Arguments, answers and problems are the JSON documents of the
+    /// public API. A follower refuses without doing anything, and names the leader in the metadata.
     #[derive(Debug, Clone)]
     pub struct DeskClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -1530,9 +1529,8 @@ pub mod desk_server {
             request: tonic::Request<super::VerbCall>,
         ) -> std::result::Result<tonic::Response<Self::FetchStream>, tonic::Status>;
     }
-    /// What a gateway asks of the coordinator that leads. Arguments, answers and problems are the JSON of
-    /// the public API's documents. A member that does not lead refuses, and says in the refusal's
-    /// metadata who does; nothing was done then.
+    /// Calls from a gateway to the leader. Arguments, answers and problems are the JSON documents of the
+    /// public API. A follower refuses without doing anything, and names the leader in the metadata.
     #[derive(Debug)]
     pub struct DeskServer<T> {
         inner: Arc<T>,
@@ -1832,7 +1830,7 @@ pub struct SignRequest {
     /// The join token, as `aureole cluster token new` made it.
     #[prost(string, tag = "1")]
     pub token: ::prost::alloc::string::String,
-    /// A name for the process, which stands in its certificate.
+    /// A name for the process, which goes into its certificate.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
     /// The certificate signing request, DER. Only its key counts.
@@ -1856,7 +1854,7 @@ pub mod enrol_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// How a process without a certificate gets one. The only service that is reachable without.
+    /// Issues a certificate to a new process. It is the only service that is reachable without one.
     #[derive(Debug, Clone)]
     pub struct EnrolClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -1969,7 +1967,7 @@ pub mod enrol_server {
             request: tonic::Request<super::SignRequest>,
         ) -> std::result::Result<tonic::Response<super::SignReply>, tonic::Status>;
     }
-    /// How a process without a certificate gets one. The only service that is reachable without.
+    /// Issues a certificate to a new process. It is the only service that is reachable without one.
     #[derive(Debug)]
     pub struct EnrolServer<T> {
         inner: Arc<T>,
@@ -2513,7 +2511,7 @@ pub struct MembersRequest {
     /// Set by a member that passes a request on: it is not passed on again.
     #[prost(bool, tag = "1")]
     pub forwarded: bool,
-    /// Leaves out the digest of the facts, for which all of them are read.
+    /// Leaves out the state digest, which needs a read of the whole ledger.
     #[prost(bool, tag = "2")]
     pub brief: bool,
 }
@@ -2526,7 +2524,7 @@ pub struct AddMemberRequest {
     pub address: ::prost::alloc::string::String,
     #[prost(bool, tag = "3")]
     pub forwarded: bool,
-    /// Set by a member that passes a request on: who asked for it, as the trail is to say.
+    /// Set by a member that forwards the request: the original caller, for the audit trail.
     #[prost(string, optional, tag = "4")]
     pub actor: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -2536,7 +2534,7 @@ pub struct RemoveMemberRequest {
     pub id: u64,
     #[prost(bool, tag = "2")]
     pub forwarded: bool,
-    /// As with an addition.
+    /// As in AddMemberRequest.
     #[prost(string, optional, tag = "3")]
     pub actor: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -2546,13 +2544,13 @@ pub struct TransferLeaderRequest {
     pub id: u64,
     #[prost(bool, tag = "2")]
     pub forwarded: bool,
-    /// As with an addition.
+    /// As in AddMemberRequest.
     #[prost(string, optional, tag = "3")]
     pub actor: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RecordActRequest {
-    /// The ledger's command, in the form in which it stands in the log.
+    /// The ledger's command, encoded as in the Raft log.
     #[prost(bytes = "vec", tag = "1")]
     pub command: ::prost::alloc::vec::Vec<u8>,
 }
@@ -2562,7 +2560,7 @@ pub struct RecordActReply {}
 pub struct ClusterStatus {
     #[prost(string, tag = "1")]
     pub cluster: ::prost::alloc::string::String,
-    /// Who answers.
+    /// The member that answers.
     #[prost(uint64, tag = "2")]
     pub member: u64,
     #[prost(uint64, optional, tag = "3")]
@@ -2577,7 +2575,7 @@ pub struct ClusterStatus {
     pub snapshot: ::core::option::Option<u64>,
     #[prost(message, repeated, tag = "8")]
     pub members: ::prost::alloc::vec::Vec<MemberStatus>,
-    /// SHA-256 of the facts after the entry `applied`: equal on members that applied the same.
+    /// SHA-256 of the ledger after the entry `applied`. It is equal on members at the same entry.
     #[prost(bytes = "vec", optional, tag = "9")]
     pub state_digest: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
     /// The cluster's level: no command above it is written to the log, and every member's build has it.
@@ -2599,14 +2597,14 @@ pub struct MemberStatus {
     pub matched: ::core::option::Option<u64>,
     #[prost(uint64, optional, tag = "6")]
     pub lag: ::core::option::Option<u64>,
-    /// Set while a change of the voters is not finished, for whom it is about: whether it votes after it.
+    /// Set for an affected member during a change of voters: whether it votes afterwards.
     #[prost(bool, optional, tag = "7")]
     pub will_vote: ::core::option::Option<bool>,
-    /// How many blobs its disk lacks that something refers to. Absent until it has looked, and where it
-    /// did not say.
+    /// The number of referenced blobs that its disk lacks. Absent before its first scan, or if it did
+    /// not report.
     #[prost(uint64, optional, tag = "8")]
     pub missing_blobs: ::core::option::Option<u64>,
-    /// The level of its build. Absent where it did not answer.
+    /// The level of its build. Absent if it did not answer.
     #[prost(uint32, optional, tag = "9")]
     pub level: ::core::option::Option<u32>,
 }
@@ -2621,7 +2619,7 @@ pub mod members_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Who belongs to the group of coordinators. Any member answers: it passes the request to the leader.
+    /// Membership of the group of coordinators. Any member answers by forwarding to the leader.
     #[derive(Debug, Clone)]
     pub struct MembersClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -2691,7 +2689,7 @@ pub mod members_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Tells how the group stands. Without a leader, how the member asked sees it.
+        /// Returns the group's status. Without a leader, it returns the called member's own view.
         pub async fn status(
             &mut self,
             request: impl tonic::IntoRequest<super::MembersRequest>,
@@ -2713,7 +2711,7 @@ pub mod members_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Members", "Status"));
             self.inner.unary(req, path, codec).await
         }
-        /// Adds a member: it becomes a learner, catches up, then votes. Or tells where a member is now.
+        /// Adds a member: it becomes a learner, catches up, then votes. Also updates a member's address.
         pub async fn add(
             &mut self,
             request: impl tonic::IntoRequest<super::AddMemberRequest>,
@@ -2779,7 +2777,8 @@ pub mod members_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Members", "Transfer"));
             self.inner.unary(req, path, codec).await
         }
-        /// Puts an act on the trail, if the member asked leads. Only members may ask.
+        /// Records an act in the audit trail, if the called member is the leader. Only members may call
+        /// it.
         pub async fn record(
             &mut self,
             request: impl tonic::IntoRequest<super::RecordActRequest>,
@@ -2816,12 +2815,12 @@ pub mod members_server {
     /// Generated trait containing gRPC methods that should be implemented for use with MembersServer.
     #[async_trait]
     pub trait Members: std::marker::Send + std::marker::Sync + 'static {
-        /// Tells how the group stands. Without a leader, how the member asked sees it.
+        /// Returns the group's status. Without a leader, it returns the called member's own view.
         async fn status(
             &self,
             request: tonic::Request<super::MembersRequest>,
         ) -> std::result::Result<tonic::Response<super::ClusterStatus>, tonic::Status>;
-        /// Adds a member: it becomes a learner, catches up, then votes. Or tells where a member is now.
+        /// Adds a member: it becomes a learner, catches up, then votes. Also updates a member's address.
         async fn add(
             &self,
             request: tonic::Request<super::AddMemberRequest>,
@@ -2836,13 +2835,14 @@ pub mod members_server {
             &self,
             request: tonic::Request<super::TransferLeaderRequest>,
         ) -> std::result::Result<tonic::Response<super::ClusterStatus>, tonic::Status>;
-        /// Puts an act on the trail, if the member asked leads. Only members may ask.
+        /// Records an act in the audit trail, if the called member is the leader. Only members may call
+        /// it.
         async fn record(
             &self,
             request: tonic::Request<super::RecordActRequest>,
         ) -> std::result::Result<tonic::Response<super::RecordActReply>, tonic::Status>;
     }
-    /// Who belongs to the group of coordinators. Any member answers: it passes the request to the leader.
+    /// Membership of the group of coordinators. Any member answers by forwarding to the leader.
     #[derive(Debug)]
     pub struct MembersServer<T> {
         inner: Arc<T>,
@@ -3186,10 +3186,11 @@ pub struct Envelope {
     /// The caller.
     #[prost(uint64, tag = "2")]
     pub from: u64,
-    /// The member it means.
+    /// The intended receiver.
     #[prost(uint64, tag = "3")]
     pub to: u64,
-    /// Drawn when that member's folder was made: a member that lost its disk is another one.
+    /// Chosen at random when the receiver's folder was created. A member that lost its disk has a new
+    /// one.
     #[prost(fixed64, tag = "4")]
     pub incarnation: u64,
 }
@@ -3218,7 +3219,7 @@ pub struct SnapshotPart {
 pub struct HelloRequest {
     #[prost(string, tag = "1")]
     pub cluster: ::prost::alloc::string::String,
-    /// Set by a member that asks before it stands for election.
+    /// Set by a member that is about to start an election.
     #[prost(message, optional, tag = "2")]
     pub caller: ::core::option::Option<KnownMember>,
 }
@@ -3228,7 +3229,7 @@ pub struct KnownMember {
     pub member: u64,
     #[prost(fixed64, tag = "2")]
     pub incarnation: u64,
-    /// Where in the log the newest change of the members stands by which the caller is one.
+    /// The log index of the newest membership change that includes the caller.
     #[prost(uint64, tag = "3")]
     pub since: u64,
 }
@@ -3244,13 +3245,14 @@ pub struct HelloReply {
     /// The level of its build: which commands of the ledger it knows.
     #[prost(uint32, tag = "4")]
     pub level: u32,
-    /// Drawn when the process started: two processes that run as one member differ in it.
+    /// Chosen at random when the process started. It distinguishes two processes that run as one
+    /// member.
     #[prost(fixed64, optional, tag = "5")]
     pub process: ::core::option::Option<u64>,
-    /// Whether it hears a leader, or leads itself and is heard.
+    /// Whether it hears a leader, or is the leader and is heard by the others.
     #[prost(bool, optional, tag = "6")]
     pub hears_leader: ::core::option::Option<bool>,
-    /// Whether a later change of the members than the caller knows has removed the caller.
+    /// Whether a membership change that the caller has not seen has removed the caller.
     #[prost(bool, optional, tag = "7")]
     pub removed: ::core::option::Option<bool>,
 }
@@ -3265,10 +3267,9 @@ pub mod raft_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// What the members of the Raft group say to each other. Payloads are postcard behind a version byte:
-    /// both ends are this program, and log entries travel in the form in which they stand on disk.
-    /// A request whose envelope means another cluster, another member or another incarnation is answered
-    /// FAILED_PRECONDITION and changes nothing.
+    /// Calls between the members of the Raft group. Payloads are a version byte and postcard: both ends
+    /// are this program, and log entries are sent in their on-disk encoding. A request whose envelope
+    /// names another cluster, member or incarnation gets FAILED_PRECONDITION and changes nothing.
     #[derive(Debug, Clone)]
     pub struct RaftClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -3338,7 +3339,7 @@ pub mod raft_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Appends entries, or says that the leader lives.
+        /// Appends entries, or serves as the leader's heartbeat.
         pub async fn append(
             &mut self,
             request: impl tonic::IntoRequest<super::RaftRequest>,
@@ -3407,7 +3408,7 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Raft", "Vote"));
             self.inner.unary(req, path, codec).await
         }
-        /// Brings a snapshot: the first part has the envelope and the header, the others have data.
+        /// Sends a snapshot: the first part has the envelope and the header, the others have data.
         pub async fn install(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::SnapshotPart>,
@@ -3429,7 +3430,8 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Raft", "Install"));
             self.inner.client_streaming(req, path, codec).await
         }
-        /// Sent by a leader that hands over: forget its lease, and vote for whoever it names.
+        /// Sent during a leadership transfer: forget the leader's lease, and vote for the member that it
+        /// names.
         pub async fn step_down(
             &mut self,
             request: impl tonic::IntoRequest<super::RaftRequest>,
@@ -3451,7 +3453,7 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Raft", "StepDown"));
             self.inner.unary(req, path, codec).await
         }
-        /// Sent by a leader that hands over: stand for election now.
+        /// Sent during a leadership transfer: start an election now.
         pub async fn elect(
             &mut self,
             request: impl tonic::IntoRequest<super::RaftRequest>,
@@ -3473,7 +3475,7 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Raft", "Elect"));
             self.inner.unary(req, path, codec).await
         }
-        /// Asks a leader up to where the log is committed. It answers when a majority has said that it leads.
+        /// Asks the leader for its commit index. It answers after a majority has confirmed its leadership.
         pub async fn read_index(
             &mut self,
             request: impl tonic::IntoRequest<super::RaftRequest>,
@@ -3495,8 +3497,8 @@ pub mod raft_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Raft", "ReadIndex"));
             self.inner.unary(req, path, codec).await
         }
-        /// Asks who answers at an address, before it is made a member; and each member whether it hears a leader,
-        /// before the caller stands for election.
+        /// Identifies the process at an address before it is added as a member. Before starting an
+        /// election, a member also uses it to ask the others whether they hear a leader.
         pub async fn hello(
             &mut self,
             request: impl tonic::IntoRequest<super::HelloRequest>,
@@ -3533,7 +3535,7 @@ pub mod raft_server {
     /// Generated trait containing gRPC methods that should be implemented for use with RaftServer.
     #[async_trait]
     pub trait Raft: std::marker::Send + std::marker::Sync + 'static {
-        /// Appends entries, or says that the leader lives.
+        /// Appends entries, or serves as the leader's heartbeat.
         async fn append(
             &self,
             request: tonic::Request<super::RaftRequest>,
@@ -3554,37 +3556,37 @@ pub mod raft_server {
             &self,
             request: tonic::Request<super::RaftRequest>,
         ) -> std::result::Result<tonic::Response<super::RaftReply>, tonic::Status>;
-        /// Brings a snapshot: the first part has the envelope and the header, the others have data.
+        /// Sends a snapshot: the first part has the envelope and the header, the others have data.
         async fn install(
             &self,
             request: tonic::Request<tonic::Streaming<super::SnapshotPart>>,
         ) -> std::result::Result<tonic::Response<super::RaftReply>, tonic::Status>;
-        /// Sent by a leader that hands over: forget its lease, and vote for whoever it names.
+        /// Sent during a leadership transfer: forget the leader's lease, and vote for the member that it
+        /// names.
         async fn step_down(
             &self,
             request: tonic::Request<super::RaftRequest>,
         ) -> std::result::Result<tonic::Response<super::RaftReply>, tonic::Status>;
-        /// Sent by a leader that hands over: stand for election now.
+        /// Sent during a leadership transfer: start an election now.
         async fn elect(
             &self,
             request: tonic::Request<super::RaftRequest>,
         ) -> std::result::Result<tonic::Response<super::RaftReply>, tonic::Status>;
-        /// Asks a leader up to where the log is committed. It answers when a majority has said that it leads.
+        /// Asks the leader for its commit index. It answers after a majority has confirmed its leadership.
         async fn read_index(
             &self,
             request: tonic::Request<super::RaftRequest>,
         ) -> std::result::Result<tonic::Response<super::RaftReply>, tonic::Status>;
-        /// Asks who answers at an address, before it is made a member; and each member whether it hears a leader,
-        /// before the caller stands for election.
+        /// Identifies the process at an address before it is added as a member. Before starting an
+        /// election, a member also uses it to ask the others whether they hear a leader.
         async fn hello(
             &self,
             request: tonic::Request<super::HelloRequest>,
         ) -> std::result::Result<tonic::Response<super::HelloReply>, tonic::Status>;
     }
-    /// What the members of the Raft group say to each other. Payloads are postcard behind a version byte:
-    /// both ends are this program, and log entries travel in the form in which they stand on disk.
-    /// A request whose envelope means another cluster, another member or another incarnation is answered
-    /// FAILED_PRECONDITION and changes nothing.
+    /// Calls between the members of the Raft group. Payloads are a version byte and postcard: both ends
+    /// are this program, and log entries are sent in their on-disk encoding. A request whose envelope
+    /// names another cluster, member or incarnation gets FAILED_PRECONDITION and changes nothing.
     #[derive(Debug)]
     pub struct RaftServer<T> {
         inner: Arc<T>,
@@ -4052,19 +4054,19 @@ pub mod raft_server {
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ArchiveRequest {
-    /// Whether history is to be in the archive at hand, whatever the one before had.
+    /// Whether to accept the configured archive, regardless of what the previous one held.
     #[prost(bool, tag = "1")]
     pub accept: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ArchiveReply {
-    /// The archive at hand. Absent when the member has none.
+    /// The configured archive. Absent when the member has none.
     #[prost(string, optional, tag = "1")]
     pub archive: ::core::option::Option<::prost::alloc::string::String>,
-    /// Why it is not the one that history is in, before it was accepted. Absent when it is.
+    /// Why it was not the archive with the history, before any acceptance. Absent if it was.
     #[prost(string, optional, tag = "2")]
     pub trouble: ::core::option::Option<::prost::alloc::string::String>,
-    /// While it is not: what this member's disk loses once it is accepted, without the list.
+    /// With `trouble`: what accepting it deletes from this member's disk, without the list of blobs.
     #[prost(message, optional, tag = "3")]
     pub lost: ::core::option::Option<CollectReply>,
     /// Whether it was accepted just now.
@@ -4090,7 +4092,7 @@ pub mod member_collected {
     pub enum Outcome {
         #[prost(message, tag = "2")]
         Collected(super::CollectReply),
-        /// Why it did not, or not to the end.
+        /// Why the collection failed or was incomplete.
         #[prost(string, tag = "3")]
         Failure(::prost::alloc::string::String),
     }
@@ -4106,7 +4108,7 @@ pub mod upkeep_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// What an operator has the coordinators do to their disks. Any of them answers for all.
+    /// An operator's maintenance of the coordinators' disks. Any coordinator answers for all.
     #[derive(Debug, Clone)]
     pub struct UpkeepClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -4176,7 +4178,7 @@ pub mod upkeep_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Has every member remove the blobs that nothing refers to any more, or say what that would be.
+        /// Removes unreferenced blobs on every member, or only reports them in a dry run.
         pub async fn collect(
             &mut self,
             request: impl tonic::IntoRequest<super::CollectRequest>,
@@ -4198,8 +4200,8 @@ pub mod upkeep_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Upkeep", "Collect"));
             self.inner.unary(req, path, codec).await
         }
-        /// Tells whether the archive at hand is the one that history is in, and makes it that one where it is
-        /// wanted. The member asked answers for its own archive, which is everybody's.
+        /// Checks whether the configured archive is the one that holds the history, and accepts it on
+        /// request. The called member checks its own archive, which all members share.
         pub async fn archive(
             &mut self,
             request: impl tonic::IntoRequest<super::ArchiveRequest>,
@@ -4236,19 +4238,19 @@ pub mod upkeep_server {
     /// Generated trait containing gRPC methods that should be implemented for use with UpkeepServer.
     #[async_trait]
     pub trait Upkeep: std::marker::Send + std::marker::Sync + 'static {
-        /// Has every member remove the blobs that nothing refers to any more, or say what that would be.
+        /// Removes unreferenced blobs on every member, or only reports them in a dry run.
         async fn collect(
             &self,
             request: tonic::Request<super::CollectRequest>,
         ) -> std::result::Result<tonic::Response<super::CollectedReply>, tonic::Status>;
-        /// Tells whether the archive at hand is the one that history is in, and makes it that one where it is
-        /// wanted. The member asked answers for its own archive, which is everybody's.
+        /// Checks whether the configured archive is the one that holds the history, and accepts it on
+        /// request. The called member checks its own archive, which all members share.
         async fn archive(
             &self,
             request: tonic::Request<super::ArchiveRequest>,
         ) -> std::result::Result<tonic::Response<super::ArchiveReply>, tonic::Status>;
     }
-    /// What an operator has the coordinators do to their disks. Any of them answers for all.
+    /// An operator's maintenance of the coordinators' disks. Any coordinator answers for all.
     #[derive(Debug)]
     pub struct UpkeepServer<T> {
         inner: Arc<T>,
@@ -4462,12 +4464,13 @@ pub struct JoinRequest {
     /// Attempts the worker runs at a time.
     #[prost(uint32, tag = "4")]
     pub slots: u32,
-    /// Attempts that are still running from an earlier stream. Every other lease this worker holds is
-    /// lost and expires at once: a worker that was restarted names none.
+    /// Attempts that are still running from an earlier stream. All other leases of this worker expire
+    /// at once. A restarted worker lists none.
     #[prost(message, repeated, tag = "5")]
     pub running: ::prost::alloc::vec::Vec<AttemptId>,
-    /// Drawn when the worker's process starts, 16 bytes: tells a worker that comes back from another
-    /// one of the same name, which is refused with ALREADY_EXISTS while the first one beats.
+    /// 16 random bytes, chosen when the worker's process starts. They distinguish a reconnecting
+    /// worker from another one with the same name, which gets ALREADY_EXISTS while the first sends
+    /// heartbeats.
     #[prost(bytes = "vec", tag = "6")]
     pub instance: ::prost::alloc::vec::Vec<u8>,
     /// Proving backends it has, by name.
@@ -4475,11 +4478,11 @@ pub struct JoinRequest {
     pub backends: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     #[prost(message, optional, tag = "8")]
     pub warm: ::core::option::Option<WarmCircuits>,
-    /// It takes no leases: it only finishes, under their leases, what it runs.
+    /// Whether the worker is draining: it finishes its running attempts and takes no new leases.
     #[prost(bool, tag = "9")]
     pub draining: bool,
-    /// Address of the leader that this worker just lost, if any: a member that follows it too waits a
-    /// moment for news of an election before it answers.
+    /// Address of the leader that this worker just lost, if any. A member that still follows that
+    /// leader waits briefly for an election before it answers.
     #[prost(string, tag = "10")]
     pub lost_leader: ::prost::alloc::string::String,
 }
@@ -4519,10 +4522,10 @@ pub struct Lease {
     /// How long the lease lasts without a heartbeat.
     #[prost(uint64, tag = "2")]
     pub lease_ms: u64,
-    /// Threads for the work; 0 is all that the worker has for one attempt.
+    /// Threads for the work; 0 means all that the worker has for one attempt.
     #[prost(uint32, tag = "6")]
     pub threads: u32,
-    /// The W3C traceparent of the request that the task came with; empty if nobody follows it.
+    /// The W3C traceparent of the request that submitted the task; empty if it is not traced.
     #[prost(string, tag = "7")]
     pub traceparent: ::prost::alloc::string::String,
     /// Digest of the ceremony's parameters, with which the worker makes proofs for Ethereum. Empty until
@@ -4570,7 +4573,7 @@ pub struct Prove {
     /// Digest of the sealed input.
     #[prost(bytes = "vec", tag = "4")]
     pub input: ::prost::alloc::vec::Vec<u8>,
-    /// Opens the sealed input: 32 bytes, of this task alone.
+    /// The key of the sealed input: 32 bytes, used only for this task.
     #[prost(bytes = "vec", tag = "5")]
     pub input_key: ::prost::alloc::vec::Vec<u8>,
 }
@@ -4580,7 +4583,7 @@ pub struct HeartbeatRequest {
     pub worker_id: ::prost::alloc::string::String,
     #[prost(message, repeated, tag = "2")]
     pub running: ::prost::alloc::vec::Vec<AttemptId>,
-    /// As in JoinRequest. The heartbeats of a process that is not the joined one renew nothing.
+    /// As in JoinRequest. Only heartbeats from the joined process renew leases.
     #[prost(bytes = "vec", tag = "3")]
     pub instance: ::prost::alloc::vec::Vec<u8>,
     /// Present when it changed since the last heartbeat that was answered.
@@ -4591,7 +4594,7 @@ pub struct HeartbeatRequest {
 pub struct HeartbeatReply {
     #[prost(message, repeated, tag = "1")]
     pub lost: ::prost::alloc::vec::Vec<AttemptId>,
-    /// The members of the group now, as host:port: where to look when this one is gone.
+    /// The current members, as host:port. The worker tries them when it loses the leader.
     #[prost(string, repeated, tag = "2")]
     pub coordinators: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -4621,7 +4624,7 @@ pub struct CompleteRequest {
     pub attempt: ::core::option::Option<AttemptId>,
     #[prost(message, repeated, tag = "3")]
     pub timings: ::prost::alloc::vec::Vec<StageTiming>,
-    /// The most memory that a process of this attempt had resident at a time; 0 is unknown.
+    /// The peak resident memory of any process of this attempt; 0 means unknown.
     #[prost(uint64, tag = "7")]
     pub peak_memory_bytes: u64,
     /// Threads that it ran with; 0 is unknown.
@@ -4671,8 +4674,8 @@ pub struct CircuitPrepared {
     pub k: u32,
     #[prost(uint32, tag = "5")]
     pub proof_bytes: u32,
-    /// Predicted from the shape: memory that one proof takes with its parameters and keys, and terms of
-    /// all its multiexponentiations, which its time is proportional to. 0 is unknown.
+    /// Predicted from the shape: the memory for one proof with its parameters and keys, and the number
+    /// of terms in its multiexponentiations, which is proportional to its time. 0 means unknown.
     #[prost(uint64, tag = "6")]
     pub memory_bytes: u64,
     #[prost(uint64, tag = "7")]
@@ -4697,7 +4700,7 @@ pub struct Problem {
     /// JSON pointer into the input or parameters.
     #[prost(string, optional, tag = "3")]
     pub path: ::core::option::Option<::prost::alloc::string::String>,
-    /// Digest of a longer report in the depot: what an input breaks, without values.
+    /// Digest of a longer report in the depot: the constraints that the input fails, without values.
     #[prost(bytes = "vec", optional, tag = "4")]
     pub report: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
@@ -4720,8 +4723,8 @@ pub struct FailRequest {
     /// Whether another attempt could end differently.
     #[prost(bool, tag = "4")]
     pub retryable: bool,
-    /// The memory that the task needs, when the worker has less: the next attempt is for one that has as
-    /// much, and this one does not count. 0 in every other case.
+    /// The memory that the task needs, if this worker has less; otherwise 0. The next attempt goes to
+    /// a worker with that much, and this one does not count.
     #[prost(uint64, tag = "5")]
     pub needed_memory_bytes: u64,
 }
@@ -4789,8 +4792,8 @@ pub mod workers_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// What a worker asks of the coordinators. Digests are 32 bytes (SHA-256), task ids 16. Bytes of
-    /// components, inputs and proofs travel through the depot, never through these messages.
+    /// Calls from a worker to the coordinators. Digests are 32 bytes (SHA-256), task ids 16. Components,
+    /// inputs and proofs are transferred through the depot, never in these messages.
     ///
     /// The leader alone answers. Any other member refuses with UNAVAILABLE and the metadata
     /// `aureole-not-leader: 1`, `aureole-leader: host:port` where the leader is known, and
@@ -4912,7 +4915,8 @@ pub mod workers_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Workers", "Heartbeat"));
             self.inner.unary(req, path, codec).await
         }
-        /// Says which stage an attempt has reached. Lost reports lose nothing but a progress line.
+        /// Reports the stage that an attempt has reached. A lost report only affects the displayed
+        /// progress.
         pub async fn progress(
             &mut self,
             request: impl tonic::IntoRequest<super::ProgressRequest>,
@@ -4956,7 +4960,7 @@ pub mod workers_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Workers", "Complete"));
             self.inner.unary(req, path, codec).await
         }
-        /// Ends an attempt without one.
+        /// Ends an attempt without a result.
         pub async fn fail(
             &mut self,
             request: impl tonic::IntoRequest<super::FailRequest>,
@@ -5003,7 +5007,7 @@ pub mod workers_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Workers", "Calls"));
             self.inner.streaming(req, path, codec).await
         }
-        /// Asks for no further assignments. The stream stays open until what runs has ended.
+        /// Asks for no further assignments. The stream stays open until the running attempts have ended.
         pub async fn drain(
             &mut self,
             request: impl tonic::IntoRequest<super::DrainRequest>,
@@ -5056,7 +5060,8 @@ pub mod workers_server {
             &self,
             request: tonic::Request<super::HeartbeatRequest>,
         ) -> std::result::Result<tonic::Response<super::HeartbeatReply>, tonic::Status>;
-        /// Says which stage an attempt has reached. Lost reports lose nothing but a progress line.
+        /// Reports the stage that an attempt has reached. A lost report only affects the displayed
+        /// progress.
         async fn progress(
             &self,
             request: tonic::Request<super::ProgressRequest>,
@@ -5066,7 +5071,7 @@ pub mod workers_server {
             &self,
             request: tonic::Request<super::CompleteRequest>,
         ) -> std::result::Result<tonic::Response<super::CompleteReply>, tonic::Status>;
-        /// Ends an attempt without one.
+        /// Ends an attempt without a result.
         async fn fail(
             &self,
             request: tonic::Request<super::FailRequest>,
@@ -5082,14 +5087,14 @@ pub mod workers_server {
             &self,
             request: tonic::Request<tonic::Streaming<super::Ask>>,
         ) -> std::result::Result<tonic::Response<Self::CallsStream>, tonic::Status>;
-        /// Asks for no further assignments. The stream stays open until what runs has ended.
+        /// Asks for no further assignments. The stream stays open until the running attempts have ended.
         async fn drain(
             &self,
             request: tonic::Request<super::DrainRequest>,
         ) -> std::result::Result<tonic::Response<super::DrainReply>, tonic::Status>;
     }
-    /// What a worker asks of the coordinators. Digests are 32 bytes (SHA-256), task ids 16. Bytes of
-    /// components, inputs and proofs travel through the depot, never through these messages.
+    /// Calls from a worker to the coordinators. Digests are 32 bytes (SHA-256), task ids 16. Components,
+    /// inputs and proofs are transferred through the depot, never in these messages.
     ///
     /// The leader alone answers. Any other member refuses with UNAVAILABLE and the metadata
     /// `aureole-not-leader: 1`, `aureole-leader: host:port` where the leader is known, and

@@ -115,7 +115,7 @@ pub struct Contract {
     pub solc_settings: ::prost::alloc::string::String,
     #[prost(string, tag = "5")]
     pub key_digest: ::prost::alloc::string::String,
-    /// What it takes on Ethereum.
+    /// Its cost on Ethereum.
     #[prost(message, optional, tag = "6")]
     pub cost: ::core::option::Option<ContractCost>,
 }
@@ -204,7 +204,7 @@ pub struct Circuit {
     /// Its named regions in the order of their rows: the 64 names with the most rows.
     #[prost(message, repeated, tag = "16")]
     pub regions: ::prost::alloc::vec::Vec<circuit::NamedRegions>,
-    /// What the contract takes on Ethereum that verifies its proofs, if one can.
+    /// The cost of the Ethereum contract that verifies its proofs, if one can.
     #[prost(message, optional, tag = "17")]
     pub contract: ::core::option::Option<ContractCost>,
 }
@@ -2278,7 +2278,7 @@ pub struct Task {
     /// The tenant that owns it.
     #[prost(string, tag = "16")]
     pub tenant: ::prost::alloc::string::String,
-    /// The place of its proof in the log of proofs.
+    /// The position of its proof in the log of proofs.
     #[prost(message, optional, tag = "17")]
     pub receipt: ::core::option::Option<TaskReceipt>,
 }
