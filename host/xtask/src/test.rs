@@ -2,6 +2,7 @@
 //! tests.
 
 use std::path::Path;
+use std::process::Command;
 
 use crate::{browser, schemathesis, servers, shell};
 
@@ -69,9 +70,13 @@ fn threads() -> String {
 
 /// Builds what tests start.
 fn build(workspace: &Path) -> anyhow::Result<()> {
-    build_plugins(workspace, &["first-party", "fixtures"])?;
     shell::step("building the node that the tests start");
-    shell::run(shell::cargo(workspace).args(["build", "--workspace", "--bins"]))
+    shell::run(shell::cargo(workspace).args(["build", "--workspace", "--bins"]))?;
+    // The builder of plugins is one of those programs. `cargo run` would build it again, with other features.
+    let builder = std::env::current_exe()?.with_file_name("aureole-build");
+    let mut plugins = Command::new(builder);
+    plugins.current_dir(workspace);
+    shell::run(plugins.args(["first-party", "fixtures"]))
 }
 
 /// Builds plugins of this repository: the `first-party` ones into `target/plugins`, the `fixtures` that only
