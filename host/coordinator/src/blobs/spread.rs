@@ -91,9 +91,16 @@ where
             }
             Ok(Err(error)) => {
                 let error = &error as &dyn std::error::Error;
-                tracing::warn!(member, error, "a member could not store a blob or an input's key");
+                tracing::warn!(
+                    member,
+                    error,
+                    "a member could not store a blob or an input's key"
+                );
             }
-            Err(_) => tracing::warn!(member, "a member did not store a blob or an input's key in time"),
+            Err(_) => tracing::warn!(
+                member,
+                "a member did not store a blob or an input's key in time"
+            ),
         }
     }
     let (stored, needed, members) = group.tally(&stored);
