@@ -15,15 +15,7 @@ mod verifying_keys;
 mod webhooks;
 
 use aureole_api::{Problem, codes::request};
-use aureole_verbs::{
-    CancelTask, CheckInput, CreateApiKey, CreateWebhook, DeleteWebhook, DownloadCircuit,
-    ExplainTask, GetCircuit, GetCircuitKey, GetContract, GetMe, GetOverview, GetPlugin, GetProof,
-    GetReceipt, GetTask, GetTenant, GetUsage, GetVerifyingKey, GetWebhook, ListActs, ListApiKeys,
-    ListDeliveries, ListPlugins, ListTasks, ListTenants, ListVerifyingKeys, ListVersions,
-    ListWebhooks, ListWorkers, PublishVerifyingKey, PutCircuit, PutPlugin, PutTenant, ReadLog,
-    ReplayDelivery, RetirePlugin, RevokeApiKey, RevokeVerifyingKey, RotateWebhookSecret,
-    SharePlugin, SubmitTask, TestWebhook, TrustWorker, VerifyProof, VerifyProofs, WatchTask,
-};
+use aureole_verbs::*;
 use axum::{
     Router,
     handler::Handler,

@@ -24,7 +24,7 @@ use recorder::{CIRCUIT, EMPTY, KEY, KEY_DIGEST, Recorder, TASK, checkpoint};
 const OPENAPI: &str = include_str!("../../../api/openapi.json");
 
 /// Operations that no command asks for.
-const ABSENT: [(&str, &str); 11] = [
+const ABSENT: &[(&str, &str)] = &[
     ("listVersions", "they stand in `aureole plugin list`"),
     (
         "prove",

@@ -18,16 +18,7 @@ use aureole_client::{
 };
 use aureole_gateway::Platform;
 use aureole_ledger::{CircuitId, Digest, KeyId, TenantId};
-use aureole_verbs::{
-    ApiKey, Blob, Caller, CancelTask, CheckInput, Claim, CreateApiKey, CreateWebhook, CreatedKey,
-    Credential, DeleteWebhook, DownloadCircuit, ExplainTask, GetCircuit, GetCircuitKey,
-    GetContract, GetMe, GetOverview, GetPlugin, GetProof, GetReceipt, GetTask, GetTenant, GetUsage,
-    GetVerifyingKey, GetWebhook, KeyHash, ListActs, ListApiKeys, ListDeliveries, ListPlugins,
-    ListTasks, ListTenants, ListVerifyingKeys, ListVersions, ListWebhooks, ListWorkers, NewWebhook,
-    Perform, PublishVerifyingKey, PutCircuit, PutPlugin, PutTenant, ReadLog, ReplayDelivery,
-    RetirePlugin, RevokeApiKey, RevokeVerifyingKey, RotateWebhookSecret, Seen, SharePlugin,
-    SubmitTask, TestWebhook, TrustWorker, VerifyProof, VerifyProofs, WatchTask,
-};
+use aureole_verbs::*;
 use bytes::Bytes;
 use serde_json::{Value, json};
 use tokio::{sync::watch, time::timeout};

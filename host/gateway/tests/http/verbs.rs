@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The operations of REST by their ids, and the method that does the same.
-pub(crate) const METHODS: [(&str, &str); 59] = [
+pub(crate) const METHODS: &[(&str, &str)] = &[
     ("listPlugins", "aureole.v1.Plugins/ListPlugins"),
     ("listVersions", "aureole.v1.Plugins/ListVersions"),
     ("putPlugin", "aureole.v1.Plugins/PutPlugin"),
