@@ -409,6 +409,10 @@ class Aureole:
         body = _given(tenant=tenant, role=role, label=label, expires_at=_instant(expires_at))
         return self._json("POST", "/admin/keys", body=body, key=_fresh_key())
 
+    def api_key(self, key):
+        """An API key, given by its public part."""
+        return self._json("GET", "/admin/keys/" + _quoted(key))
+
     def revoke_key(self, key):
         """Revokes an API key, given by its public part."""
         return self._json("DELETE", "/admin/keys/" + _quoted(key))

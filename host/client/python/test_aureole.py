@@ -226,6 +226,7 @@ class Proving(unittest.TestCase):
         with self.assertRaises(AureoleError):
             theirs.plugin("merkle")
         self.assertEqual(self.node.usage(name)["live_tasks"], 0)
+        self.assertEqual(self.node.api_key(made["key"]["id"]), made["key"])
         self.assertTrue(self.node.revoke_key(made["key"]["id"])["revoked_at"])
         with self.assertRaises(AureoleError) as refused:
             theirs.me()

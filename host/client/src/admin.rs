@@ -86,6 +86,12 @@ impl Client {
         answer.await?.document()
     }
 
+    /// Shows an API key, given by its public part.
+    pub async fn api_key(&self, key: &str) -> Result<Key, Error> {
+        let path = path(&["admin", "keys", key]);
+        self.http.get(&path, &[], Duration::ZERO).await
+    }
+
     /// Revokes an API key, given by its public part.
     pub async fn revoke_key(&self, key: &str) -> Result<Key, Error> {
         let path = path(&["admin", "keys", key]);

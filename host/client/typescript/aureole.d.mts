@@ -499,6 +499,7 @@ export class Aureole {
   keys(options?: { tenant?: string }): Promise<Key[]>;
   /** Creates an API key. Only this answer has its secret. */
   createKey(request: KeyRequest): Promise<{ key: Key; secret: string }>;
+  apiKey(key: string): Promise<Key>;
   revokeKey(key: string): Promise<Key>;
   /** One page of administrative acts, newest first. `next` is the `before` of the next page; the last has none. */
   audit(page?: { before?: number; limit?: number }): Promise<{ acts: AuditEntry[]; next?: number }>;

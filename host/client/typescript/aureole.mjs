@@ -365,6 +365,10 @@ export class Aureole {
     return this.#json("POST", "/admin/keys", { body: request, key: freshKey() });
   }
 
+  apiKey(key) {
+    return this.#json("GET", `/admin/keys/${quoted(key)}`);
+  }
+
   revokeKey(key) {
     return this.#json("DELETE", `/admin/keys/${quoted(key)}`);
   }

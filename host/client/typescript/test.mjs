@@ -213,6 +213,7 @@ test("tenants, keys and quotas are administered", async () => {
   await node.share("merkle", { visibility: "private" });
   await assert.rejects(theirs.plugin("merkle"), AureoleError);
   assert.equal((await node.usage(name)).live_tasks, 0);
+  assert.deepEqual(await node.apiKey(made.key.id), made.key);
   assert.ok((await node.revokeKey(made.key.id)).revoked_at);
   await assert.rejects(theirs.me(), (error) => error.status === 401);
   const acts = (await node.audit()).acts.filter((act) => act.tenant === name).map((act) => act.act);

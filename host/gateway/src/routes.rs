@@ -331,6 +331,12 @@ fn administration() -> Vec<Row> {
             admin::create_key,
         )
         .rpc("/aureole.v1.Tenants/CreateApiKey"),
+        get(
+            "/api/v1/admin/keys/{key}",
+            of::<GetApiKey>(),
+            one(|path| Ok(GetApiKey { key: path.key()? })),
+        )
+        .rpc("/aureole.v1.Tenants/GetApiKey"),
         delete(
             "/api/v1/admin/keys/{key}",
             of::<RevokeApiKey>(),

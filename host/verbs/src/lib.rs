@@ -38,8 +38,8 @@ pub use tasks::{
     WatchTask,
 };
 pub use tenants::{
-    CreateApiKey, CreatedKey, GetMe, GetOverview, GetTenant, GetUsage, ListActs, ListApiKeys,
-    ListTenants, PutTenant, RevokeApiKey,
+    CreateApiKey, CreatedKey, GetApiKey, GetMe, GetOverview, GetTenant, GetUsage, ListActs,
+    ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
 };
 pub use webhooks::{
     CreateWebhook, DeleteWebhook, GetWebhook, ListDeliveries, ListWebhooks, NewWebhook,
@@ -206,6 +206,7 @@ verbs! {
         GetUsage,
         ListApiKeys,
         CreateApiKey,
+        GetApiKey,
         RevokeApiKey,
         ListActs,
         GetOverview,

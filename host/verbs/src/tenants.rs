@@ -83,6 +83,13 @@ pub enum CreatedKey {
     NewKey(NewKey),
 }
 
+/// Shows an API key, without its secret.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct GetApiKey {
+    /// The key's public part.
+    pub key: KeyId,
+}
+
 /// Revokes an API key.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
@@ -148,6 +155,12 @@ impl Verb for ListApiKeys {
 impl Verb for CreateApiKey {
     type Answer = CreatedKey;
     const NAME: &'static str = "administer.create_key";
+    const ROLES: Roles = ADMINS;
+}
+
+impl Verb for GetApiKey {
+    type Answer = Key;
+    const NAME: &'static str = "api_key";
     const ROLES: Roles = ADMINS;
 }
 

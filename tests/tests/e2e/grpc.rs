@@ -94,6 +94,8 @@ async fn a_tenant_and_a_key_are_made_over_grpc_and_prove_with_it() -> anyhow::Re
     let revoke = v1::RevokeApiKeyRequest { key: id.clone() };
     let revoked = tenants.revoke_api_key(by(KEY, revoke)?).await?.into_inner();
     ensure!(revoked.revoked_at.is_some(), "{revoked:?}");
+    let show = v1::GetApiKeyRequest { key: id.clone() };
+    ensure!(tenants.get_api_key(by(KEY, show)?).await?.into_inner() == revoked);
     let refused = tenants
         .get_me(by(&made.secret, v1::GetMeRequest {})?)
         .await

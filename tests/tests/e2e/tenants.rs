@@ -334,6 +334,7 @@ async fn a_key_that_was_revoked_expired_or_suspended_opens_nothing_at_once() -> 
     };
     ensure!(code(admin.create_key(&nobody).await)? == "tenant.unknown");
     ensure!(code(admin.revoke_key("aur_0000000000000000").await)? == "key.unknown");
+    ensure!(code(admin.api_key("aur_0000000000000000").await)? == "key.unknown");
     ensure!(code(admin.usage("nobody").await)? == "tenant.unknown");
     // The trail names who did it, and the secret stands nowhere.
     let trail = serde_json::to_string(&admin.audit().await?)?;

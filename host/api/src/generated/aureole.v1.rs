@@ -2807,6 +2807,12 @@ pub struct CreateApiKeyReply {
     pub secret: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetApiKeyRequest {
+    /// Its public part.
+    #[prost(string, tag = "1")]
+    pub key: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RevokeApiKeyRequest {
     /// Its public part.
     #[prost(string, tag = "1")]
@@ -3219,6 +3225,28 @@ pub mod tenants_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Tenants", "CreateApiKey"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Shows an API key, without its secret.
+        pub async fn get_api_key(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetApiKeyRequest>,
+        ) -> std::result::Result<tonic::Response<super::ApiKey>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Tenants/GetApiKey",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Tenants", "GetApiKey"));
             self.inner.unary(req, path, codec).await
         }
         /// Revokes an API key. Revoking it again is allowed.

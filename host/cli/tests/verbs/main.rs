@@ -25,6 +25,7 @@ const OPENAPI: &str = include_str!("../../../api/openapi.json");
 
 /// Operations that no command asks for.
 const ABSENT: &[(&str, &str)] = &[
+    ("showKey", "`aureole admin key list` shows the same fields"),
     ("listVersions", "they stand in `aureole plugin list`"),
     (
         "prove",

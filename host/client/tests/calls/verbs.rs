@@ -130,6 +130,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "showUsage": |client| client.usage("acme");
     "listKeys": |client| client.keys(Some("acme"));
     "createKey": |client| client.create_key(&key());
+    "showKey": |client| client.api_key("aur_0000000000000000");
     "revokeKey": |client| client.revoke_key("aur_0000000000000000");
     "audit": |client| client.audit_page(Some(7), 10);
     "overview": |client| client.overview();

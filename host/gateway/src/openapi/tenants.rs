@@ -127,7 +127,7 @@ fn tenants() -> [Operation; 4] {
     ]
 }
 
-fn keys() -> [Operation; 3] {
+fn keys() -> [Operation; 4] {
     let all = "/api/v1/admin/keys";
     [
         Operation::new(TAG, "listKeys", Method::GET, all)
@@ -161,6 +161,12 @@ fn keys() -> [Operation; 3] {
             .refuses([request::IDEMPOTENCY_CONFLICT])
             .refuses(node_errors())
             .leads_to("revokeKey", "key", "$response.body#/key/id"),
+        Operation::new(TAG, "showKey", Method::GET, "/api/v1/admin/keys/{key}")
+            .says("Shows an API key", "The secret is never shown.")
+            .with(parameters::key())
+            .answers::<Key>(200, &[], "The key.")
+            .refuses([access::KEY_UNKNOWN])
+            .refuses(node_errors()),
         Operation::new(TAG, "revokeKey", Method::DELETE, "/api/v1/admin/keys/{key}")
             .says(
                 "Revokes an API key",

@@ -873,6 +873,13 @@ impl Perform<CreateApiKey> for FakePlatform {
 }
 
 #[async_trait]
+impl Perform<GetApiKey> for FakePlatform {
+    async fn perform(&self, _: &Caller, get: GetApiKey) -> Result<Key, Problem> {
+        Ok(key(get.key))
+    }
+}
+
+#[async_trait]
 impl Perform<RevokeApiKey> for FakePlatform {
     async fn perform(&self, _: &Caller, revoke: RevokeApiKey) -> Result<Key, Problem> {
         Ok(key(revoke.key))

@@ -76,6 +76,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("showUsage", "aureole.v1.Tenants/GetUsage"),
     ("listKeys", "aureole.v1.Tenants/ListApiKeys"),
     ("createKey", "aureole.v1.Tenants/CreateApiKey"),
+    ("showKey", "aureole.v1.Tenants/GetApiKey"),
     ("revokeKey", "aureole.v1.Tenants/RevokeApiKey"),
     ("audit", "aureole.v1.Tenants/ListActs"),
     ("overview", "aureole.v1.Cluster/GetOverview"),

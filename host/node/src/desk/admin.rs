@@ -7,8 +7,8 @@ use aureole_ledger::{
     Act, AuditEntry, KeyRecord, Millis, Quotas, Role, State, TenantId, TenantRecord, Visibility,
 };
 use aureole_verbs::{
-    Authenticate, Caller, CreateApiKey, CreatedKey, Credential, Gateway, GetMe, GetTenant,
-    GetUsage, KeyHash, ListActs, ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
+    Authenticate, Caller, CreateApiKey, CreatedKey, Credential, Gateway, GetApiKey, GetMe,
+    GetTenant, GetUsage, KeyHash, ListActs, ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
     unauthenticated,
 };
 
@@ -176,6 +176,14 @@ impl Handle<CreateApiKey> for Desk {
     }
 }
 
+impl Handle<GetApiKey> for Desk {
+    async fn handle(&self, _: &Caller, GetApiKey { key }: GetApiKey) -> Result<rest::Key, Problem> {
+        let record = self.coordinator.read(|state| state.key(&key).map(key_view));
+        let unknown = || Problem::new(codes::access::KEY_UNKNOWN, format!("there is no key {key}"));
+        record.ok_or_else(unknown)
+    }
+}
+
 impl Handle<RevokeApiKey> for Desk {
     async fn handle(
         &self,
@@ -190,9 +198,7 @@ impl Handle<RevokeApiKey> for Desk {
         // The outcome is not needed: the record is read back below.
         let _ = self.propose(command).await?;
         tracing::info!(target: "audit", actor = %caller.credential, %key, "key revoked");
-        let record = self.coordinator.read(|state| state.key(&key).map(key_view));
-        let gone = || Problem::new(codes::access::KEY_UNKNOWN, "the key no longer exists");
-        record.ok_or_else(gone)
+        self.handle(caller, GetApiKey { key }).await
     }
 }
 
