@@ -1,7 +1,6 @@
 //! Writes the benchmark page: a section for each bench, a row for each figure, and a picture.
 
 mod promises;
-mod words;
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -12,7 +11,6 @@ use anyhow::Context as _;
 use serde_json::Value;
 
 use promises::{PROMISES, Promise, Target};
-use words::{NOTES, REASONS};
 
 /// The page and its picture, relative to the workspace.
 const PAGE: &str = "host/BENCHMARKS.md";
@@ -75,7 +73,7 @@ impl Page {
         table
     }
 
-    /// A section for each bench: its command, when it was measured, what to know, and its figures.
+    /// A section for each bench: its command, when it was measured, a link to its method, and its figures.
     fn sections(&self) -> String {
         let mut text = String::new();
         for bench in benches() {
@@ -83,11 +81,8 @@ impl Page {
             let measured = measured.map_or("Not measured.", String::as_str);
             let _ = writeln!(
                 text,
-                "## {bench}\n\n`cargo xtask bench {bench}`. {measured}"
+                "## {bench}\n\n`cargo xtask bench {bench}` ([method](../tests/BENCHES.md#{bench})). {measured}"
             );
-            for (_, note) in NOTES.iter().filter(|(of, _)| *of == bench) {
-                let _ = writeln!(text, "{note}");
-            }
             text.push_str("\n| figure | measured | how | target | met |\n|---|---|---|---|---|\n");
             for row in self.rows.iter().filter(|row| row.promise.bench == bench) {
                 let _ = writeln!(
@@ -103,28 +98,6 @@ impl Page {
             text.push('\n');
         }
         text
-    }
-
-    /// The reasons of missed targets.
-    fn reasons(&self) -> String {
-        let mut text = String::new();
-        for row in self.rows.iter().filter(|row| row.verdict() == "no") {
-            let Promise {
-                bench,
-                pointer,
-                what,
-                ..
-            } = row.promise;
-            let reason = REASONS
-                .iter()
-                .find(|(of, at, _)| (of, at) == (bench, pointer))
-                .map_or("The reason is not known yet.", |(_, _, reason)| reason);
-            let _ = writeln!(text, "- {bench}, {what}: {reason}");
-        }
-        if text.is_empty() {
-            return text;
-        }
-        format!("## Missed targets\n\n{text}")
     }
 
     /// Stores a bench's result. The page uses the newest result of each bench.
@@ -163,11 +136,11 @@ impl Page {
              | absolute | one value, in the unit given |\n\
              | calculated | from other figures of the run |\n\n\
              `cargo xtask bench` measures everything and writes this page. `cargo xtask bench NAME` measures one bench, `cargo xtask bench page` writes the page from the newest results, and `cargo xtask bench --quick` runs fewer rounds in a few minutes.\n\
-             [The benches' page](../tests/BENCHES.md) explains each bench.\n\n\
-             ![Each figure compared with its target](BENCHMARKS.svg)\n\n{}{}",
-            self.sections(),
-            self.reasons()
+             [The benches' page](../tests/BENCHES.md) explains each bench, and why a target is missed.\n\n\
+             ![Each figure compared with its target](BENCHMARKS.svg)\n\n{}",
+            self.sections()
         );
+        let page = format!("{}\n", page.trim_end());
         for (path, text) in [(PAGE, page), (PICTURE, self.picture())] {
             let path = workspace.join(path);
             fs::write(&path, text)
@@ -316,19 +289,10 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_that_does_not_hold_has_its_reason_beside_it() {
-        let page = Page::of(&[
-            json!({"bench": "cold-start", "ratio": 2.5}),
-            json!({"bench": "scale", "ratio": 1.95}),
-        ]);
-        let reasons = page.reasons();
-        assert!(reasons.contains("- cold-start, time from upload to first proof"));
-        assert_eq!(reasons.matches("\n- ").count(), 1, "{reasons}");
-        assert!(Page::of(&[]).reasons().is_empty());
-        for (bench, pointer, _) in REASONS {
-            let is_promised =
-                |promise: &Promise| (promise.bench, promise.pointer) == (*bench, *pointer);
-            assert!(PROMISES.iter().any(is_promised), "{bench} {pointer}");
+    fn each_bench_has_the_section_that_its_figures_link_to() {
+        let methods = include_str!("../../../../tests/BENCHES.md");
+        for bench in benches() {
+            assert!(methods.contains(&format!("\n## {bench}\n")), "{bench}");
         }
     }
 
@@ -339,21 +303,17 @@ mod tests {
             json!({"bench": "failover", "median_s": 1.6}),
         ]);
         let sections = page.sections();
-        assert!(sections.contains(
-            "## scale\n\n`cargo xtask bench scale`. Measured on 2026-11-24 at 0123abcd.\n"
-        ));
+        assert!(sections.contains("## scale\n\n`cargo xtask bench scale` ([method]("));
+        assert!(sections.contains("#scale)). Measured on 2026-11-24 at 0123abcd.\n"));
         assert!(sections.contains("| 1.950 | alternating | at least 1.9 | yes |"));
-        assert!(sections.contains("`cargo xtask bench failover`. Measured before dates"));
-        assert!(sections.contains("`cargo xtask bench prove`. Not measured."));
+        assert!(sections.contains("#failover)). Measured before dates"));
+        assert!(sections.contains("#prove)). Not measured."));
         let mut names: Vec<_> = benches().collect();
         let count = names.len();
         assert_eq!(sections.matches("\n| figure |").count(), count);
         names.sort_unstable();
         names.dedup();
         assert_eq!(names.len(), count, "a bench's promises stand together");
-        for (bench, _) in NOTES {
-            assert!(names.contains(bench), "{bench} has a note and no promise");
-        }
     }
 
     #[test]
