@@ -245,18 +245,14 @@ async fn next_state(
     published_at: Instant,
 ) -> Result<Task, Problem> {
     let apart = published_at + limits::EVENTS_APART;
-    let look = async |seen: &Seen| {
-        let verb = WatchTask {
-            task,
-            seen: *seen,
-            wait: limits::ESTIMATE_EVERY,
-        };
-        // Bypasses `Shared::perform`, which would repeat the query at shutdown.
-        shared.platform.perform(caller, verb).await
-    };
+    let mut wait = limits::ESTIMATE_EVERY;
     for _ in 0..limits::LOOKS_APART {
-        let found = look(&seen).await?;
-        if found.state.is_final() || Instant::now() >= apart {
+        // Bypasses `Shared::perform`, which would repeat the query at shutdown.
+        let verb = WatchTask { task, seen, wait };
+        let found = shared.platform.perform(caller, verb).await?;
+        // A change is held back now, so wait for the next one only until this one is due.
+        wait = apart.saturating_duration_since(Instant::now());
+        if found.state.is_final() || wait.is_zero() {
             return Ok(found);
         }
         seen = Seen::of(&found);

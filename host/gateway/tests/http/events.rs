@@ -113,6 +113,22 @@ async fn the_end_of_a_task_is_told_at_once_although_a_stage_was_told_a_moment_be
 }
 
 #[tokio::test]
+async fn a_stage_that_follows_an_event_closely_does_not_wait_for_the_next_estimate() {
+    // On a busy machine any one of them may take long; if the stage waited, all would.
+    let mut least = Duration::MAX;
+    for _ in 0..5 {
+        let server = with_a_task(Config::default()).await;
+        let mut watcher = Watcher::new(&server, FIRST, "").await;
+        watcher.until("event: task", 1).await;
+        let changed = Instant::now();
+        run(&server, Stage::Prove);
+        watcher.until("\"prove\"", 1).await;
+        least = least.min(changed.elapsed());
+    }
+    assert!(least < limits::ESTIMATE_EVERY / 2, "{least:?}");
+}
+
+#[tokio::test]
 async fn every_stage_is_told_with_what_remains_until_the_task_has_ended() {
     let server = with_a_task(Config::default()).await;
     let mut watcher = Watcher::new(&server, FIRST, "").await;
