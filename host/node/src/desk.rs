@@ -74,7 +74,7 @@ pub(crate) struct Parts {
     pub(crate) history: History,
     pub(crate) coordinator: Coordinator,
     verifications: verdicts::Verifications,
-    notary: CheckpointSigner,
+    checkpoint_signer: CheckpointSigner,
     /// The depot on this member's own disk.
     pub(crate) disk: Depot,
     /// What upkeep has found on that disk.
@@ -120,7 +120,7 @@ impl Desk {
         stores: Stores,
         coordinator: Coordinator,
         verifications: verdicts::Verifications,
-        notary: CheckpointSigner,
+        checkpoint_signer: CheckpointSigner,
         secret: Secret,
         signers: Signers,
         checker: check::Checker,
@@ -140,7 +140,7 @@ impl Desk {
             history,
             coordinator,
             verifications,
-            notary,
+            checkpoint_signer,
             disk,
             upkeep,
             secret,

@@ -34,10 +34,19 @@ impl Handle<GetReceipt> for Desk {
         };
         let index = accepted.leaf;
         let note = self.covering(index.saturating_add(1)).await?;
-        let (log, notary) = (self.coordinator.log().clone(), self.notary.clone());
+        let (log, checkpoint_signer) = (
+            self.coordinator.log().clone(),
+            self.checkpoint_signer.clone(),
+        );
         let made = blocking(move || -> Result<Receipt, Failure> {
             let leaf = log.leaf(index)?;
-            Ok(Receipt::make(&*log, leaf, index, &note, notary.trusted())?)
+            Ok(Receipt::make(
+                &*log,
+                leaf,
+                index,
+                &note,
+                checkpoint_signer.trusted(),
+            )?)
         });
         let receipt = made.await?.map_err(|error| self.unreadable(&*error))?;
         let build = Digest::from_bytes(*receipt.leaf.verifier.as_bytes());
@@ -63,7 +72,9 @@ impl Handle<GetReceipt> for Desk {
 impl Handle<ReadLog> for Desk {
     async fn handle(&self, _: &Caller, read: ReadLog) -> Result<Blob, Problem> {
         match read {
-            ReadLog::Key => Ok(blob(format!("{}\n", self.notary.verifier()).into_bytes())),
+            ReadLog::Key => Ok(blob(
+                format!("{}\n", self.checkpoint_signer.verifier()).into_bytes(),
+            )),
             ReadLog::Checkpoint => Ok(blob(self.newest().await?.1.into_bytes())),
             ReadLog::Tile(path) => self.tile(path).await,
             ReadLog::Inclusion { index, size } => {
@@ -145,21 +156,24 @@ impl Desk {
             return Err(Problem::new(codes::log::EMPTY, "the log has no leaf yet"));
         }
         let note = self.covering(leaves).await?;
-        let opened = Checkpoint::open(&note, self.notary.trusted());
+        let opened = Checkpoint::open(&note, self.checkpoint_signer.trusted());
         let opened = opened.map_err(|error| self.unreadable(&error))?;
         Ok((opened.checkpoint.head().size, note))
     }
 
     /// Returns a checkpoint that covers at least `leaves` leaves.
     async fn covering(&self, leaves: u64) -> Result<String, Problem> {
-        let notary: &CheckpointSigner = &self.notary;
-        notary.covering(leaves).await.map_err(|error| match error {
-            SignerError::NotLeader(_) => Problem::new(
-                codes::node::NO_LEADER,
-                "only the leader can sign checkpoints",
-            ),
-            error => self.unreadable(&error),
-        })
+        let checkpoint_signer: &CheckpointSigner = &self.checkpoint_signer;
+        checkpoint_signer
+            .covering(leaves)
+            .await
+            .map_err(|error| match error {
+                SignerError::NotLeader(_) => Problem::new(
+                    codes::node::NO_LEADER,
+                    "only the leader can sign checkpoints",
+                ),
+                error => self.unreadable(&error),
+            })
     }
 
     /// Reports a read error and requests an early audit of the log on this disk. The audit's result

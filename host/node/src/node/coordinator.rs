@@ -60,7 +60,7 @@ pub(super) struct Member {
     collector: Collector,
     keeper: Keeper,
     history: History,
-    notary: CheckpointSigner,
+    checkpoint_signer: CheckpointSigner,
     log_keeper: LogKeeper,
     verifications: Verifications,
     listener: Mutex<Option<(SocketAddr, TcpListener)>>,
@@ -141,12 +141,12 @@ impl Member {
             keys.clone(),
             collector.clone(),
         );
-        let notary = CheckpointSigner::new(coordinator.clone(), log_key)?;
+        let checkpoint_signer = CheckpointSigner::new(coordinator.clone(), log_key)?;
         let log_keeper = LogKeeper::start(
             LogKeeperConfig::default(),
             coordinator.clone(),
             links,
-            notary.clone(),
+            checkpoint_signer.clone(),
         );
         let router = tonic::transport::Server::builder().add_service(coordinator.workers_service());
         let (link, served) = Link::serve(router, stop.clone());
@@ -158,7 +158,7 @@ impl Member {
             collector,
             keeper,
             history,
-            notary,
+            checkpoint_signer,
             log_keeper,
             verifications,
             listener: Mutex::new(listener),
@@ -190,7 +190,7 @@ impl Member {
             stores,
             self.coordinator.clone(),
             self.verifications.clone(),
-            self.notary.clone(),
+            self.checkpoint_signer.clone(),
             secret(config)?,
             Signers::new(&config.plugins)?,
             checker,
