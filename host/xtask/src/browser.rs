@@ -8,16 +8,16 @@ use anyhow::Context as _;
 
 use crate::{servers, shell};
 
-/// What names the browser to the test.
+/// The environment variable that gives the test the browser's path.
 pub(crate) const BROWSER: &str = "AUREOLE_BROWSER";
 
-/// What stands for a browser where there is none and that is known.
+/// The variable's value when no browser could be installed.
 pub(crate) const NONE: &str = "none";
 
-/// What names the folder of the packages to the test.
+/// The environment variable that gives the test the folder of the npm packages.
 pub(crate) const TOOLS: &str = "AUREOLE_BROWSER_TOOLS";
 
-/// The packages: what drives the browser, and what looks for pages that keep people out.
+/// The npm packages that drive the browser and check accessibility.
 const PACKAGES: [&str; 2] = ["playwright-core@1.65.1", "axe-core@4.14.1"];
 
 /// Where they are put, below the workspace.
@@ -97,7 +97,7 @@ fn packages(workspace: &Path) -> anyhow::Result<PathBuf> {
 
 #[cfg(test)]
 mod tests {
-    //! What is looked for.
+    //! Tests of the search for a browser.
 
     use super::find;
 

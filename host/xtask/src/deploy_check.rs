@@ -1,8 +1,8 @@
-//! `cargo xtask deploy-check`: everything below `deployments/` and the workflows, by real validators, by
-//! processes and by containers.
+//! `cargo xtask deploy-check`: checks `deployments/` and the workflows with validators, as processes and
+//! as containers.
 //!
-//! What a machine cannot do is said in the table with its reason, and counted apart from what failed:
-//! nothing is skipped in silence, and `--strict` takes it for a failure.
+//! The table lists each check that cannot run on this machine with its reason, apart from the failures.
+//! `--strict` counts it as a failure.
 
 mod containers;
 mod report;
@@ -16,7 +16,7 @@ use anyhow::{Context as _, ensure};
 use self::report::Report;
 use crate::{shell, test};
 
-/// What names a binary to the scripts of `deployments/`.
+/// The environment variable that gives a binary's path to the scripts of `deployments/`.
 const BINARY: &str = "AUREOLE_BIN";
 
 /// The groups of `deployments/check.sh` that look at files, and start nothing.

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use crate::{shell, test};
 
-/// What names the tool to the test; `none` where there is none and that is known.
+/// The environment variable that gives the test the tool's path, or `none` if it could not be installed.
 pub(crate) const VARIABLE: &str = "AUREOLE_SCHEMATHESIS";
 
 /// The tool, with the version that the figures in `REQUESTS.md` are of.

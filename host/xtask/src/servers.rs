@@ -79,7 +79,7 @@ fn may_install() -> bool {
 
 #[cfg(test)]
 mod tests {
-    //! What is looked for, and what is asked for when it is not there.
+    //! Tests of the search for servers, and of the packages that are suggested.
 
     use super::*;
 

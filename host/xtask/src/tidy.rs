@@ -1,9 +1,9 @@
 //! `cargo xtask tidy`: house rules that compilers do not check.
 //!
-//! Every Rust file says what it is for, no file holds two rooms, nothing stands at the top level
-//! that the layout has no place for, crates import only along the arrows of
-//! `host/ARCHITECTURE.md`, heavy dependencies stay with their owners, none is locked below the
-//! version that is safe, and none is built twice because tests want more of it.
+//! - Every Rust file has a header and a limited length.
+//! - The top level has only the known names.
+//! - Crates import only what `host/ARCHITECTURE.md` allows, and each heavy dependency has one owner.
+//! - No dependency is older than its safe version, or built twice because tests need more features.
 
 mod features;
 mod floors;
@@ -15,7 +15,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, bail};
 
-/// A file longer than this is perhaps two rooms in one; generated code is exempt.
+/// A longer file probably has two jobs; generated code is exempt.
 const FILE_LINES_MAX: usize = 600;
 
 /// The only names at the top level, beside dotfiles and licences.
@@ -199,7 +199,7 @@ fn dependencies(manifest: &str) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 mod tests {
-    //! The house is tidy, and each rule can tell when it is not.
+    //! The workspace keeps the rules, and each rule detects a breach.
 
     use super::{ARROWS, arrows, rooms, run, source_file, top_level, tracked};
 

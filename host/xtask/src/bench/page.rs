@@ -260,7 +260,7 @@ fn escaped(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    //! What the page says of figures.
+    //! Tests of the page's rows, sections and picture.
 
     use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! Which code is measured, on which day and machine: written into each bench's line.
+//! Adds the commit, the date and the machine to each bench's result.
 
 use std::fs;
 use std::path::Path;

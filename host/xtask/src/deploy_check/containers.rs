@@ -1,9 +1,9 @@
 //! The image, the cluster of `deployments/compose` and the pods of `deployments/kubernetes`, as containers,
 //! where docker can run.
 //!
-//! A docker that answers is used as it is. Without one, root starts a daemon of its own in a folder of
-//! its own and ends it again. What a registry would give is made where none is reached: the base from
-//! Debian's packages, PostgreSQL, Redis and Prometheus on top of it.
+//! A running docker daemon is used if there is one. Otherwise root starts a private daemon and stops it
+//! afterwards. Without a registry, the base image, PostgreSQL, Redis and Prometheus are built from
+//! Debian's packages.
 
 use std::ffi::{OsStr, OsString};
 use std::fs;
@@ -305,7 +305,7 @@ impl Docker {
 impl Drop for Docker {
     fn drop(&mut self) {
         let Some((daemon, _)) = &mut self.daemon else {
-            // The images of a docker that others use: nobody else needs them.
+            // Remove our images from a shared docker daemon.
             self.quietly(&["image", "rm", "--force", IMAGE]);
             return;
         };

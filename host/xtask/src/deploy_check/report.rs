@@ -1,6 +1,6 @@
-//! What was tried, and what came of it: one row a group, and by name what failed or could not be tried.
+//! The report: one row for each group of checks, then each check that failed or could not run.
 //!
-//! Scripts tell `ok NAME`, `FAIL NAME` with indented lines of why, and `MISSING WHAT: where from`.
+//! Scripts print `ok NAME`, `FAIL NAME` with the reason on indented lines, and `MISSING WHAT: where from`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -156,7 +156,7 @@ impl Group {
 
 #[cfg(test)]
 mod tests {
-    //! What scripts say, and what the table makes of it.
+    //! Tests of how the scripts' output becomes the table.
 
     use super::*;
 

@@ -1,5 +1,5 @@
-//! The validators: those of PyPI at pinned versions into `target/deploy-check`, each by itself so that
-//! one that cannot be had is only itself absent; the system's own where it packages them.
+//! Installs the validators: from Debian if it has them, else pinned versions from PyPI into
+//! `target/deploy-check`. Each is installed separately, so that one failure does not affect the others.
 
 use std::ffi::OsString;
 use std::fs;

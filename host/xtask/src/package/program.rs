@@ -1,4 +1,4 @@
-//! The program that all packages carry: stripped, with what it writes of itself and what it needs of a system.
+//! The program in all packages: the stripped binary, its man pages and completions, and its system requirements.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -195,7 +195,7 @@ fn mach_o(bytes: &[u8]) -> Option<(Processor, System)> {
 
 #[cfg(test)]
 mod tests {
-    //! What a binary needs is told by itself, and what not every system has is refused.
+    //! Tests that a binary's requirements are read from it, and that unusual libraries are refused.
 
     use super::{Processor, System, elf, mach_o, needs};
 

@@ -1,4 +1,4 @@
-//! What tests start is built with the features that tests give everything.
+//! Checks that dependencies have the same features in the node and in tests.
 //!
 //! `cargo xtask test` builds the node and then the tests. A feature of a dependency that only a
 //! `dev-dependencies` asks for has the second build make that dependency anew, and all that stands on
@@ -51,7 +51,7 @@ fn breaches(node: &BTreeSet<String>, tests: &BTreeSet<String>) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    //! A feature that only tests ask for is named; a package that only they have is none.
+    //! A feature that only tests ask for is named; a package that only tests use is not.
 
     use super::{BTreeSet, breaches};
 

@@ -1,4 +1,4 @@
-//! Versions that must not be gone below. Advisory databases know little of halo2 and openraft, so
+//! Minimum versions of dependencies. Advisory databases know little of halo2 and openraft, so
 //! the reasons stand here.
 
 use std::path::Path;

@@ -1,10 +1,10 @@
-//! One heavy dependency has one owner: the rooms that may import it, and no other.
+//! One heavy dependency has one owner: only the listed crates may import it.
 
 use std::path::Path;
 
 use anyhow::Context as _;
 
-/// Dependency, and the rooms that may have it outside tests.
+/// Dependency, and the crates that may import it outside tests.
 const OWNERS: [(&str, &[&str]); 25] = [
     ("wasmtime", &["host/runtime"]),
     ("wasmparser", &["host/build", "host/runtime"]),
@@ -29,7 +29,7 @@ const OWNERS: [(&str, &[&str]); 25] = [
     ("opentelemetry-otlp", &["host/telemetry"]),
     ("tracing-opentelemetry", &["host/telemetry"]),
     ("tracing-subscriber", &["host/telemetry"]),
-    // Whoever trusts the world's authorities speaks to strangers: that is one room's business.
+    // Only one crate may connect to addresses that tenants name, so only it needs the public roots.
     ("webpki-roots", &["host/webhooks"]),
     ("turmoil", &["tests/simnet"]),
 ];
@@ -61,7 +61,7 @@ fn in_manifest(room: &str, manifest: &str) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    //! A second room that takes an owned dependency is named.
+    //! A second crate that imports an owned dependency is named.
 
     use super::in_manifest;
 
