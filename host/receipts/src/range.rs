@@ -53,7 +53,7 @@ impl Range {
 
 /// The ranges of the inclusion proof of a leaf, the one beside the leaf first.
 ///
-/// `index` must be below `size`; for others there are none.
+/// The list is empty if `index` is not below `size`.
 pub(crate) fn inclusion(index: u64, size: u64) -> Vec<Range> {
     let mut ranges = Vec::new();
     let mut within = Range::whole(size);
@@ -74,7 +74,7 @@ pub(crate) fn inclusion(index: u64, size: u64) -> Vec<Range> {
 
 /// The ranges of the consistency proof from an earlier size, the innermost first.
 ///
-/// There are none if the old tree is empty or the sizes are equal. Then the roots are enough.
+/// The list is empty if the old tree is empty or the sizes are equal. Then the roots are enough.
 pub(crate) fn consistency(old: u64, new: u64) -> Vec<Range> {
     let mut ranges = Vec::new();
     if old == 0 || old >= new {

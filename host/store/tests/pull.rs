@@ -138,11 +138,11 @@ async fn wrong_bytes_are_never_given() {
 #[tokio::test]
 async fn not_found_is_said_only_when_everybody_says_so() {
     let digest = Digest::of(b"x");
-    let (_, nobody) = holders(
+    let (_, lacking) = holders(
         &Bytes::new(),
         &[HolderBehaviour::Lacks, HolderBehaviour::Lacks],
     );
-    let error = pull(&digest, 10, &nobody).await.unwrap_err();
+    let error = pull(&digest, 10, &lacking).await.unwrap_err();
     assert!(matches!(error, DepotError::NotFound { .. }), "{error}");
     let (_, unsure) = holders(
         &Bytes::new(),

@@ -3,7 +3,7 @@
 use std::error::Error;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_coordinator::receipts::{CheckpointSigner, SignerError};
+use aureole_coordinator::receipts::SignerError;
 use aureole_ledger::Digest;
 use aureole_receipts::{Checkpoint, Head, Log, LogError, Opening, Receipt, Tile, TileReader as _};
 use aureole_store::TileLogError;
@@ -163,8 +163,7 @@ impl Desk {
 
     /// Returns a checkpoint that covers at least `leaves` leaves.
     async fn covering(&self, leaves: u64) -> Result<String, Problem> {
-        let checkpoint_signer: &CheckpointSigner = &self.checkpoint_signer;
-        checkpoint_signer
+        self.checkpoint_signer
             .covering(leaves)
             .await
             .map_err(|error| match error {
