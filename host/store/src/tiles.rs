@@ -340,7 +340,9 @@ impl TileReader for TileLog {
     type Error = TileLogError;
 
     fn read(&self, tile: &Tile) -> Result<Option<Vec<u8>>, TileLogError> {
-        if !tile.is_within(self.size()) {
+        // Held during the read, because a commit replaces the file of a partial tile with a wider one.
+        let edge = self.edge();
+        if !tile.is_within(edge.tree().size()) {
             return Ok(None);
         }
         self.folder.read(tile)

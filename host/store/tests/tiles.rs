@@ -104,6 +104,26 @@ fn every_tile_of_every_size_that_the_log_had_can_be_read() {
 }
 
 #[test]
+fn a_leaf_can_be_read_while_the_log_grows() {
+    let dir = tempfile::tempdir().unwrap();
+    let log = grown(dir.path(), 1);
+    // Each step replaces the partial bundle that has the first leaf, and the last one fills it.
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| grow(&log, 256, 1));
+        let (log, writer) = (&log, &writer);
+        std::thread::scope(|readers| {
+            for _ in 0..8 {
+                readers.spawn(move || {
+                    while !writer.is_finished() {
+                        assert_eq!(log.leaf(0).unwrap(), leaf(0));
+                    }
+                });
+            }
+        });
+    });
+}
+
+#[test]
 fn leaves_that_are_applied_again_change_nothing_and_a_gap_waits() {
     let dir = tempfile::tempdir().unwrap();
     let log = grown(dir.path(), 10);
