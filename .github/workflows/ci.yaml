@@ -42,6 +42,20 @@ jobs:
           path: target/console
           if-no-files-found: ignore
 
+  lints:
+    name: Format and lints
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Format
+        run: cargo fmt --all --check
+      # This also checks the examples and benches, which the tests do not compile.
+      - name: Lints
+        run: cargo clippy --workspace --all-targets -- --deny warnings
+
   deployments:
     name: Validate deployments
     runs-on: ubuntu-24.04

@@ -1,6 +1,8 @@
 //! `cargo xtask test`: prepares what the tests start (servers, plugins, the node), then runs all
 //! tests.
 
+mod all;
+
 use std::path::Path;
 use std::process::Command;
 
@@ -37,29 +39,31 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         eprintln!("{error:#}; skipping the test of the OpenAPI document");
         "none".into()
     });
-    shell::step("running the tests");
-    let mut test = shell::cargo(workspace);
-    test.arg("test").env(schemathesis::VARIABLE, schemathesis);
-    if std::env::var_os(THREADS).is_none() {
-        test.env(THREADS, threads());
-    }
-    match browser {
-        Ok(browser) => test
-            .env(browser::BROWSER, browser.program)
-            .env(browser::TOOLS, browser.tools),
-        Err(error) => {
-            eprintln!("{error:#}; skipping the test of the console");
-            test.env(browser::BROWSER, browser::NONE)
+    let browser = browser
+        .inspect_err(|error| eprintln!("{error:#}; skipping the test of the console"))
+        .ok();
+    let cargo_test = || {
+        let mut test = shell::cargo(workspace);
+        test.arg("test").env(schemathesis::VARIABLE, &schemathesis);
+        if std::env::var_os(THREADS).is_none() {
+            test.env(THREADS, threads());
         }
+        match &browser {
+            Some(browser) => test
+                .env(browser::BROWSER, &browser.program)
+                .env(browser::TOOLS, &browser.tools),
+            None => test.env(browser::BROWSER, browser::NONE),
+        };
+        if !options.names_a_package() {
+            test.args(["--workspace", "--no-fail-fast"]);
+        }
+        test
     };
-    if !options
-        .arguments
-        .iter()
-        .any(|argument| argument == "-p" || argument == "--package")
-    {
-        test.args(["--workspace", "--no-fail-fast"]);
+    if options.arguments.is_empty() {
+        return all::run(workspace, cargo_test);
     }
-    shell::run(test.args(&options.arguments))
+    shell::step("running the tests");
+    shell::run(cargo_test().args(&options.arguments))
 }
 
 /// Four tests for each processor: most of them wait for elections, leases and disks.
@@ -85,4 +89,13 @@ pub(crate) fn build_plugins(workspace: &Path, which: &[&str]) -> anyhow::Result<
     let mut build = shell::cargo(workspace);
     build.args(["run", "--package", "aureole-build", "--"]);
     shell::run(build.args(which))
+}
+
+// === impl Options ===
+
+impl Options {
+    fn names_a_package(&self) -> bool {
+        let mut arguments = self.arguments.iter();
+        arguments.any(|argument| argument == "-p" || argument == "--package")
+    }
 }
