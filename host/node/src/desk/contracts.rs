@@ -6,6 +6,7 @@ use aureole_ledger::CircuitId;
 use aureole_ledger::commands;
 use aureole_verbs::{Caller, Gateway, GetContract, KeepParams};
 
+use super::view::part;
 use super::{Desk, Handle, storage};
 
 // === impl Desk ===
@@ -72,19 +73,15 @@ impl Desk {
     ) -> Result<Option<String>, Problem> {
         let circuit = task.circuit.as_ref();
         let circuit: Option<CircuitId> = circuit.and_then(|circuit| circuit.parse().ok());
-        let record = circuit.and_then(|circuit| {
-            self.coordinator
-                .read(|state| state.circuit(&circuit).cloned())
-        });
-        let (Some(record), Some(named)) = (record, &task.public_inputs) else {
+        let (Some(report), Some(named)) = (self.report(circuit).await?, &task.public_inputs) else {
             return Ok(None);
         };
-        let circuit = self.circuit_view(&record).await?;
-        if circuit.contract.is_none() {
+        if part::<rest::ContractCost>(&report, "contract")?.is_none() {
             return Ok(None);
         }
+        let inputs: Vec<rest::PublicInput> = part(&report, "public_inputs")?.unwrap_or_default();
         let mut calldata = String::from("0x");
-        for input in &circuit.public_inputs {
+        for input in &inputs {
             // Elements are already in the chain's format: 32 bytes, big-endian.
             let elements = named.get(&input.name).map(rest::Elements::texts);
             let digits = elements.into_iter().flatten();

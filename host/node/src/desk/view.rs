@@ -1,6 +1,7 @@
 //! Converts the ledger's records into the API's documents.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{
@@ -89,15 +90,25 @@ impl Desk {
 
     /// Returns a circuit's lints, or none if it is not ready.
     async fn lints(&self, circuit: Option<CircuitId>) -> Result<Vec<rest::Lint>, Problem> {
+        let Some(report) = self.report(circuit).await? else {
+            return Ok(Vec::new());
+        };
+        Ok(part(&report, "lints")?.unwrap_or_default())
+    }
+
+    /// Returns the report of a circuit's preparation, if the circuit is ready.
+    pub(super) async fn report(
+        &self,
+        circuit: Option<CircuitId>,
+    ) -> Result<Option<Arc<Value>>, Problem> {
         let state = circuit.and_then(|circuit| {
             self.coordinator
                 .read(|state| state.circuit(&circuit).map(|record| record.state.clone()))
         });
         let Some(CircuitState::Ready(facts)) = state else {
-            return Ok(Vec::new());
+            return Ok(None);
         };
-        let report = self.documents.get(&facts.report).await?;
-        Ok(part(&report, "lints")?.unwrap_or_default())
+        self.documents.get(&facts.report).await.map(Some)
     }
 
     /// Builds a circuit's document, with the results of its preparation.
@@ -272,7 +283,11 @@ impl Desk {
     }
 }
 
-fn part<T: serde::de::DeserializeOwned>(report: &Value, key: &str) -> Result<Option<T>, Problem> {
+/// Reads one field of a circuit's report.
+pub(super) fn part<T: serde::de::DeserializeOwned>(
+    report: &Value,
+    key: &str,
+) -> Result<Option<T>, Problem> {
     report
         .get(key)
         .filter(|value| !value.is_null())
