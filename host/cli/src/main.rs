@@ -67,3 +67,17 @@ fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     runtime.shutdown_background();
     code
 }
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+    #[test]
+    fn the_allocator_asks_for_no_huge_pages_which_the_memory_estimate_does_not_count() {
+        let _large = std::hint::black_box(vec![1_u8; 64 << 20]);
+        let mappings = std::fs::read_to_string("/proc/self/smaps").unwrap();
+        let flags = mappings.lines().filter(|line| line.starts_with("VmFlags:"));
+        let mut flags = flags.flat_map(str::split_whitespace);
+        assert!(!flags.any(|flag| flag == "hg"));
+    }
+}
