@@ -290,6 +290,7 @@ impl Bench {
         matches!(
             self,
             Self::Memory { .. }
+                | Self::Replay { .. }
                 | Self::ControlPlane { .. }
                 | Self::Queue { .. }
                 | Self::Scale { .. }

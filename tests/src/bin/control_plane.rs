@@ -88,12 +88,13 @@ trait Queue: Clone + Send + 'static {
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn main() -> anyhow::Result<()> {
+    let quick = std::env::args().any(|argument| argument == "quick");
     let mut arguments = std::env::args().skip(1).peekable();
     if arguments.next_if(|argument| argument == "replay").is_some() {
         let proofs = arguments
             .next()
             .context("give the number of proofs, such as 160")?;
-        return replay::run(proofs.parse()?).await;
+        return replay::run(proofs.parse()?, quick).await;
     }
     let of_queue = arguments.next_if(|argument| argument == "queue").is_some();
     let clients: u32 = match arguments.next() {
@@ -106,7 +107,6 @@ async fn main() -> anyhow::Result<()> {
         (1..=CLIENTS).contains(&clients),
         "give 1 to {CLIENTS} clients"
     );
-    let quick = arguments.next().is_some_and(|argument| argument == "quick");
     if of_queue {
         return queue::run(clients, quick).await;
     }

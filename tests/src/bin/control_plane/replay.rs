@@ -38,8 +38,11 @@ const DEPTHS: [u32; 2] = [8, 32];
 /// Cores of the coordinator that the figure is about.
 const CORES: f64 = 16.0;
 
-/// How long is measured.
-const TIME: Duration = Duration::from_secs(5);
+/// How long each size is measured. With 5 s, two runs on one machine differed by a sixth.
+const TIME: Duration = Duration::from_secs(30);
+
+/// The same for a quick run.
+const TIME_QUICK: Duration = Duration::from_secs(3);
 
 /// Workers that share the recorded proofs.
 const WORKERS: u32 = 4;
@@ -72,11 +75,12 @@ struct Scene {
     done: AtomicU64,
 }
 
-pub(crate) async fn run(proofs: u32) -> anyhow::Result<()> {
+pub(crate) async fn run(proofs: u32, quick: bool) -> anyhow::Result<()> {
     ensure!(proofs >= WORKERS, "record at least {WORKERS} proofs");
+    let time = if quick { TIME_QUICK } else { TIME };
     let mut sizes = Vec::new();
     for depth in DEPTHS {
-        sizes.push(size(depth, proofs).await?);
+        sizes.push(size(depth, proofs, time).await?);
     }
     let [small, large] = sizes.as_slice() else {
         bail!("two sizes are measured");
@@ -95,7 +99,7 @@ pub(crate) async fn run(proofs: u32) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn size(depth: u32, proofs: u32) -> anyhow::Result<Value> {
+async fn size(depth: u32, proofs: u32, time: Duration) -> anyhow::Result<Value> {
     let recording = tokio::task::spawn_blocking(move || Recording::make(depth, proofs)).await??;
     let recording = Arc::new(recording);
     let verifying = Arc::new(Verifying(Arc::clone(&recording)));
@@ -125,7 +129,7 @@ async fn size(depth: u32, proofs: u32) -> anyhow::Result<Value> {
     let (begun, done) = (Instant::now(), scene.done.load(Ordering::Relaxed));
     let before = processor_time(process::id())?;
     tokio::select! {
-        () = tokio::time::sleep(TIME) => {}
+        () = tokio::time::sleep(time) => {}
         Some(ended) = working.join_next() => bail!("a worker ended: {:?}", ended?),
     }
     let spent = processor_time(process::id())?.saturating_sub(before);
