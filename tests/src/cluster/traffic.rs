@@ -50,6 +50,8 @@ pub struct TrafficProfile {
     pub pause: Duration,
     /// One in so many acknowledged tasks is cancelled; none when 0.
     pub cancel_one_in: u64,
+    /// The longest pause before a cancellation. Each pause is this, halved up to eleven times.
+    pub cancel_within: Duration,
     /// One in so many is looked at several times after its submission, and submitted again; none
     /// when 0.
     pub look_one_in: u64,
@@ -125,6 +127,8 @@ impl Default for TrafficProfile {
             submissions: u64::MAX,
             pause: Duration::ZERO,
             cancel_one_in: 8,
+            // A proof takes 50 ms on one machine and two seconds on a busy one.
+            cancel_within: Duration::from_secs(2),
             look_one_in: 4,
             // Rare beside looks: both are there to be recorded, not to be a load.
             download_one_in: 8,
@@ -282,8 +286,7 @@ impl Client {
                 self.download_one_up_to(number)?;
             }
             if self.one_in(habits.cancel_one_in) {
-                // A proof takes 50 ms on one machine and two seconds on a busy one.
-                thread::sleep(Duration::from_millis(1 << self.random.below(12)));
+                thread::sleep(habits.cancel_within / (1 << self.random.below(12)));
                 self.cancel(number, &id)?;
                 self.look(number, &id)?;
             }

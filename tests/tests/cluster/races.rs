@@ -7,11 +7,13 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use aureole_tests::cluster::{Layout, TrafficProfile};
+use aureole_client::rest::TaskRequest;
+use aureole_tests::cluster::{Cluster, Layout, TrafficProfile};
 use aureole_tests::{PATIENCE, eventually, http, preimage_input};
 use serde_json::json;
 
 use crate::story::{clients, ends_well, number_of_rounds, rounds};
+use crate::workers::done;
 
 /// Connections that submit under one key.
 const CONNECTIONS: usize = 32;
@@ -31,11 +33,15 @@ const LEADER_CHANGES: u64 = 3;
 #[tokio::test]
 async fn a_cancelled_task_never_shows_a_proof_whoever_wins_the_race() -> anyhow::Result<()> {
     rounds(Layout::default(), async |cluster, random| {
+        // Workers must win some races on a very busy machine too.
+        let usual = TrafficProfile::default();
+        let proof = time_of_a_proof(cluster).await?;
         let habits = TrafficProfile {
             submissions: RACES,
             cancel_one_in: 1,
+            cancel_within: usual.cancel_within.max(4 * proof),
             look_one_in: 4,
-            ..TrafficProfile::default()
+            ..usual
         };
         let recorded = clients(cluster, habits, random).finish()?;
         let cancelled = recorded
@@ -49,6 +55,19 @@ async fn a_cancelled_task_never_shows_a_proof_whoever_wins_the_race() -> anyhow:
         ends_well(cluster, &recorded).await
     })
     .await
+}
+
+/// How long a task takes from submission to proof on this machine, as busy as it is now.
+async fn time_of_a_proof(cluster: &Cluster) -> anyhow::Result<Duration> {
+    let request = TaskRequest {
+        plugin: Some("preimage".parse()?),
+        input: preimage_input(RACES),
+        ..TaskRequest::default()
+    };
+    let begun = Instant::now();
+    let task = cluster.client("c1")?.submit(&request).await?;
+    done(cluster, &task).await?;
+    Ok(begun.elapsed())
 }
 
 /// Submits under one key until it is acknowledged, and returns the task.
