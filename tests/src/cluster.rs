@@ -365,7 +365,8 @@ impl Cluster {
         Ok(true)
     }
 
-    /// Who leads, as the majority of those who answer say.
+    /// Who leads, as a majority says. A killed leader does not count, although its followers name it
+    /// until they miss its heartbeats.
     ///
     /// # Errors
     /// When no leader is elected in time.
@@ -381,7 +382,8 @@ impl Cluster {
             }
             let majority = usize::from(self.layout.coordinators / 2 + 1);
             let leader = votes.into_iter().find(|(_, votes)| *votes >= majority);
-            Ok(leader.map(|(id, _)| format!("c{id}")))
+            let leader = leader.map(|(id, _)| format!("c{id}"));
+            Ok(leader.filter(|name| self.server(name).is_ok_and(Server::runs)))
         })
         .await
     }
