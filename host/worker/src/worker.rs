@@ -26,9 +26,10 @@ use std::hash::{BuildHasher, Hasher, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_api::internal::v1::{self, lease};
+use aureole_api::internal::v1::lease;
 use aureole_store::SharedBlobs;
 use aureole_telemetry::{Ended as Counted, WorkerMeters};
+use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -36,7 +37,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::connect::Connect;
 use crate::error::Error;
-use crate::limits::{CALL_TIMEOUT, EXIT_TIMEOUT, HAND_BACK_TIMEOUT};
+use crate::limits::{EXIT_TIMEOUT, HAND_BACK_TIMEOUT};
 use crate::provers::Provers;
 use crate::sandboxes::Sandboxes;
 use caller::Caller;
@@ -90,6 +91,8 @@ struct Context {
     reporter: Reporter,
     route: Arc<Route>,
     caller: Arc<Caller>,
+    /// Locked from the start of a Join until its answer is stored in `route`.
+    joining: Mutex<()>,
 }
 
 /// A read-only view of a worker's current state. Cheap to clone.
@@ -169,6 +172,7 @@ impl Worker {
             reporter,
             route,
             caller,
+            joining: Mutex::default(),
         });
         let attempts = TaskTracker::new();
         let joined = tokio::spawn(join::join_loop(
@@ -199,10 +203,10 @@ impl Worker {
         let context = Arc::clone(&self.context);
         context.running.refuse_new();
         self.attempts.close();
-        // Told beside the waiting: a group without a leader must not make the stop longer.
+        // Both at once, so that a silent leader does not make the stop longer than its bound.
         let (finished, ()) = tokio::join!(
             timeout(context.config.drain, self.attempts.wait()),
-            tell_draining(&context),
+            join::tell_draining(&context),
         );
         if finished.is_err() {
             tracing::info!(
@@ -273,30 +277,6 @@ impl Drop for Worker {
         self.reporting.abort();
         // Attempts hold the context; ending them kills their children.
         self.context.running.end_all(Ended::Dropped);
-    }
-}
-
-/// Tells the leader that this worker takes no more leases. A leader elected meanwhile learns it from
-/// the Join, or behind it; without either, leases that still come are handed back.
-async fn tell_draining(context: &Context) {
-    let Some(leader) = context.route.leader() else {
-        return;
-    };
-    let Ok(mut client) = context.caller.client(&leader.address) else {
-        return;
-    };
-    let request = v1::DrainRequest {
-        worker_id: context.config.id.clone(),
-    };
-    let limit = CALL_TIMEOUT.min(context.config.drain);
-    match timeout(limit, client.drain(request)).await {
-        Ok(Ok(_)) => {}
-        Ok(Err(status)) => {
-            tracing::warn!(%status, "the leader refused the message that this worker is draining")
-        }
-        Err(_) => {
-            tracing::warn!("the leader did not answer the message that this worker is draining")
-        }
     }
 }
 

@@ -18,7 +18,7 @@ use tracing::Instrument as _;
 
 use super::running::{AttemptKey, Ended, Guard};
 use super::waits::Waits;
-use super::{Context, name, run_attempt, tell_draining};
+use super::{Context, name, run_attempt};
 use crate::limits::{CALL_TIMEOUT, JOIN_TIMEOUT, STEADY, WARM_ANNOUNCED_MAX};
 use crate::provers::Provers;
 use crate::spans;
@@ -115,14 +115,14 @@ async fn visit(
         .caller
         .client(address)
         .map_err(|error| Status::unavailable(error.to_string()))?;
-    let request = join_request(context);
-    let told = request.draining;
-    let joined = timeout(JOIN_TIMEOUT, client.join(request)).await;
+    let joining = context.joining.lock().await;
+    let joined = timeout(JOIN_TIMEOUT, client.join(join_request(context))).await;
     let stream = joined
         .map_err(|_| Status::deadline_exceeded(format!("{address} did not answer")))??
         .into_inner();
     let since = Instant::now();
     let leader = context.route.follow(address);
+    drop(joining);
     tracing::info!(
         worker = context.config.id,
         leader = address,
@@ -131,7 +131,6 @@ async fn visit(
     let end = tokio::select! {
         end = take_assignments(context, attempts, stream) => end,
         () = context.route.left(&leader) => Ok(()),
-        end = tell_late(context, told) => end,
     };
     let redirect = end.as_ref().err().and_then(Redirect::of);
     context.route.doubt(&leader, redirect);
@@ -148,13 +147,26 @@ async fn visit(
     Ok(since.elapsed())
 }
 
-/// Tells the new leader that this worker is draining, if draining began during the Join: there was
-/// no leader to tell then, and the Join did not say it. Runs until it is dropped.
-async fn tell_late<T>(context: &Context, told: bool) -> T {
-    if !told && context.running.is_refusing() {
-        tell_draining(context).await;
+/// Tells the leader that this worker takes no more leases. Later Joins say so themselves.
+pub(super) async fn tell_draining(context: &Context) {
+    let tell = async {
+        // A Join that is under way may have been accepted, and a lease granted, before its answer
+        // arrives. Without the answer there is no leader to tell, and that lease would expire.
+        drop(context.joining.lock().await);
+        let leader = context.route.leader()?;
+        let mut client = context.caller.client(&leader.address).ok()?;
+        let worker_id = context.config.id.clone();
+        client.drain(v1::DrainRequest { worker_id }).await.err()
+    };
+    match timeout(CALL_TIMEOUT.min(context.config.drain), tell).await {
+        Ok(None) => {}
+        Ok(Some(status)) => {
+            tracing::warn!(%status, "the leader refused the message that this worker is draining")
+        }
+        Err(_) => {
+            tracing::warn!("the leader did not answer the message that this worker is draining")
+        }
     }
-    std::future::pending().await
 }
 
 /// Joins once more to report that no attempts run here. The leader may have sent a lease just

@@ -137,6 +137,20 @@ async fn a_drain_that_begins_during_a_join_is_told_behind_it() {
 }
 
 #[tokio::test]
+async fn a_worker_that_is_stopped_during_its_first_join_still_tells_the_leader() {
+    let (leader, mut heard, at) = Coordinators::start().await;
+    leader.hold();
+    let fixture = Fixture::new("first-join");
+    let worker = start_worker(&fixture, 1, &[at], Duration::from_secs(20)).await;
+    assert!(!heard.join().await.draining);
+    // In this order: draining has begun when the Join is answered.
+    tokio::join!(biased; worker.drain(), async { leader.release() });
+    // With this Join, the leader takes back what it granted after the first one.
+    let last = heard.join().await;
+    assert!(last.draining && last.running.is_empty(), "{last:?}");
+}
+
+#[tokio::test]
 async fn warm_circuits_are_announced_and_results_say_what_they_took() {
     let mut scene = Scene::new("warm", 1).await;
     let inspected = scene.inspect().await;
