@@ -232,11 +232,34 @@ impl Server {
     /// # Errors
     /// When it takes longer than that, or ends otherwise.
     pub fn stop(&mut self, within: Duration) -> anyhow::Result<Duration> {
+        self.wait_for_signal_handler()?;
         let start = Instant::now();
         send(self.running()?, Signal::TERM)?;
         let status = self.ended(within)?;
         ensure!(status.success(), "{} ended with {status}", self.name);
         Ok(start.elapsed())
+    }
+
+    /// Waits until the process handles SIGTERM. One that was started a moment ago would die of the
+    /// signal, before it has any work. Returns at once on systems without `/proc`.
+    fn wait_for_signal_handler(&self) -> anyhow::Result<()> {
+        let status = format!("/proc/{}/status", self.id().context("it does not run")?);
+        let start = Instant::now();
+        while let Ok(status) = fs::read_to_string(&status) {
+            let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:"));
+            let caught = u64::from_str_radix(caught.unwrap_or_default().trim(), 16)?;
+            let handles = caught & (1 << (Signal::TERM.as_raw() - 1)) != 0;
+            if handles || status.contains("(zombie)") {
+                break;
+            }
+            ensure!(
+                start.elapsed() < PATIENCE,
+                "{} does not handle SIGTERM",
+                self.name
+            );
+            thread::park_timeout(Duration::from_millis(1));
+        }
+        Ok(())
     }
 
     /// Waits until it has ended by itself.

@@ -40,21 +40,6 @@ async fn holds_nothing(cluster: &Cluster, worker: &str) -> anyhow::Result<()> {
     .await
 }
 
-/// Starts a worker and waits until it has joined. A worker that is stopped during its first Join
-/// knows no leader to tell yet, so a lease that it gets in that moment is left to expire.
-async fn start_and_join(cluster: &mut Cluster, worker: &str) -> anyhow::Result<()> {
-    let joins = |cluster: &Cluster| -> anyhow::Result<usize> {
-        let log = cluster.server(worker)?.log()?;
-        Ok(log.matches("joined the coordinators").count())
-    };
-    let before = joins(cluster)?;
-    cluster.start_server(worker)?;
-    eventually("the worker to join", || async {
-        Ok((joins(cluster)? > before).then_some(()))
-    })
-    .await
-}
-
 #[tokio::test]
 async fn twenty_drains_end_well_and_no_lease_runs_out() -> anyhow::Result<()> {
     let layout = Layout {
@@ -70,7 +55,7 @@ async fn twenty_drains_end_well_and_no_lease_runs_out() -> anyhow::Result<()> {
             tokio::time::sleep(Duration::from_millis(random.below(200))).await;
             longest = longest.max(cluster.server_mut(&name)?.stop(END)?);
             holds_nothing(cluster, &name).await?;
-            start_and_join(cluster, &name).await?;
+            cluster.start_server(&name)?;
         }
         eprintln!("{DRAINS} drains ended well, the longest in {longest:?}");
         let recorded = traffic.stop()?;
