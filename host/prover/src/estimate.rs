@@ -8,9 +8,9 @@ use aureole_ir::Shape;
 use serde::{Deserialize, Serialize};
 
 /// What a prover process has resident besides what its circuit's shape decides: pages of the program's
-/// code, stacks, the allocator's own. The peak that a worker tells is that of the whole process. Measured
-/// for nine circuits (`cargo xtask bench memory`): 12 to 17 MiB where a shape's part is small.
-const PROCESS_BYTES: u64 = 13 << 20;
+/// code, stacks, the allocator's own. The peak that a worker tells is that of the whole process. Fitted to
+/// the peaks of nine circuits (`cargo xtask bench memory`).
+const PROCESS_BYTES: u64 = 18 << 20;
 
 /// Bytes of a field element.
 const ELEMENT: u64 = 32;
