@@ -66,12 +66,15 @@ pub(crate) const STAGES_REMEMBERED_MAX: usize = 16 * 1024;
 /// times the declared instance rows of a circuit within the default limits.
 pub(crate) const PUBLIC_INPUT_BYTES_MAX: u64 = 1024 * 1024;
 
-/// Proofs in one batch verification. At this size the shared part of the work is already small, and
-/// the verifier accepts no more in one call.
-pub(crate) const VERIFY_BATCH_MAX: usize = 64;
+/// Proofs in one batch verification. Larger batches are no cheaper for each proof, and the verifier
+/// accepts no more in one call.
+pub(crate) const VERIFY_BATCH_MAX: usize = 256;
+
+/// Bytes of proofs and public inputs in one batch, which must fit into one message to the verifier.
+pub(crate) const VERIFY_BATCH_BYTES_MAX: usize = 64 << 20;
 
 /// The timeout of a batch verification, after which each proof is verified alone. It is half of a
-/// worker's timeout for reporting a result. The largest batches take a second.
+/// worker's timeout for reporting a result. The largest batches take a few seconds.
 pub(crate) const VERIFY_BATCH_PATIENCE: Duration = Duration::from_secs(30);
 
 /// Log entries between snapshots. The ledger defines the number.

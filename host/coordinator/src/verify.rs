@@ -64,8 +64,8 @@ pub trait Verifier: Send + Sync + fmt::Debug + 'static {
     /// cache. A worker's key is accepted only if it equals this one.
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError>;
 
-    /// Verifies up to 64 proofs of the circuit whose canonical bytes have this digest, together where that is
-    /// cheaper. Returns a verdict for each, in order: a bad proof changes no other's.
+    /// Verifies up to 256 proofs of the circuit whose canonical bytes have this digest, together
+    /// where that is cheaper. Returns a verdict for each, in order: a bad proof changes no other's.
     async fn verify(&self, circuit: Digest, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError>;
 }
 

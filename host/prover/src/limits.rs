@@ -34,9 +34,10 @@ pub(crate) const PROBE_PARTNERS_MAX: usize = 12;
 
 /// Most proofs that share one multiexponentiation.
 ///
-/// Each pending proof holds 2^k scalars, 512 KiB at k = 14: 64 of them stay at 32 MiB, and by
-/// then the shared part is under a fiftieth of the work. Larger batches go in several runs.
-pub const BATCH_MAX: usize = 64;
+/// At k = 11 a proof costs a quarter less in a batch of 256 than in one of 64. In a batch of 512 it
+/// costs more again, because halo2 scales all terms so far for each further proof. Larger batches
+/// go in several runs.
+pub const BATCH_MAX: usize = 256;
 
 /// Rows that one parallel job of the check evaluates: some 50 µs of work on a small gate, so
 /// that scheduling does not show.

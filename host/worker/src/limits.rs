@@ -6,16 +6,15 @@ use std::time::Duration;
 /// 64 KiB each, which JSON escaping can at worst sextuple.
 pub(crate) const HEADER_BYTES_MAX: u32 = 1 << 20;
 
-/// Byte strings behind a header: a batch of 64 proofs with their public inputs.
+/// Byte strings behind a header: a full batch of proofs with their public inputs.
 pub(crate) const BLOBS_MAX: u32 = 2 * VERIFY_BATCH_MAX;
 
 /// Bytes of a whole message. The largest is a witness: the runtime stops a plugin at 64 MiB, and
 /// its denominators may take as much again.
 pub(crate) const MESSAGE_BYTES_MAX: u64 = 192 << 20;
 
-/// Most proofs in one batch: past 64 the shared multiexponentiation is a small part of the work,
-/// and one bad proof costs the check of each.
-pub const VERIFY_BATCH_MAX: u32 = 64;
+/// Most proofs in one batch. Larger batches are no cheaper for each proof.
+pub const VERIFY_BATCH_MAX: u32 = 256;
 
 /// What is kept of a child's standard error: enough for the line that says why it died.
 pub(crate) const STDERR_TAIL_BYTES: usize = 4 << 10;

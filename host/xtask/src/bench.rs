@@ -99,7 +99,7 @@ enum Bench {
     /// proofs
     Replay {
         /// Proofs to record; also the number of tasks that run at the same time
-        #[arg(long, default_value_t = 160)]
+        #[arg(long, default_value_t = 512)]
         proofs: u32,
     },
     /// Empty tasks per second through three coordinators, compared with a PostgreSQL queue
@@ -207,7 +207,7 @@ fn all(quick: bool) -> Vec<Bench> {
         Bench::Kzg { proofs: of(15, 3) },
         Bench::Memory { proofs: of(3, 1) },
         Bench::Replay {
-            proofs: of(160, 32),
+            proofs: of(512, 32),
         },
         Bench::ControlPlane { clients: 90 },
         Bench::Queue { clients: 64 },

@@ -10,7 +10,7 @@ use crate::Problem;
 /// Submissions in a batch. A hundred take about as long as one proof; more go into another batch.
 pub const BATCH_TASKS_MAX: u32 = 100;
 
-/// Proofs in a batch. The work that they share is nearly all shared at 64.
+/// Proofs in a batch. With 64, each costs about a tenth of a verification alone.
 pub const BATCH_PROOFS_MAX: u32 = 64;
 
 /// A request for several proofs.

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use tracing::{Instrument as _, Span};
 
 use super::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
-use crate::limits::{VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE};
+use crate::limits::{VERIFY_BATCH_BYTES_MAX, VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE};
 
 type Answer = Result<Verdict, VerifyError>;
 
@@ -110,7 +110,12 @@ impl SharedVerifier {
             circuits.remove(circuit);
             return None;
         }
-        let count = waiting.len().min(VERIFY_BATCH_MAX);
+        let mut bytes = 0;
+        let fitting = waiting.iter().take(VERIFY_BATCH_MAX).take_while(|next| {
+            bytes += next.claim.public_inputs.len() + next.claim.proof.len();
+            bytes <= VERIFY_BATCH_BYTES_MAX
+        });
+        let count = fitting.count().max(1);
         Some(waiting.drain(..count).collect())
     }
 
@@ -262,13 +267,21 @@ mod tests {
 
     #[tokio::test]
     async fn proofs_that_arrive_during_a_verification_share_the_next_ones() {
-        let (answers, sizes) = behind_a_first(&[GOOD; 100]).await;
+        let (answers, sizes) = behind_a_first(&[GOOD; 300]).await;
         assert!(
             answers
                 .iter()
                 .all(|answer| matches!(answer, Ok(Verdict::Valid)))
         );
-        assert_eq!(sizes, [1, 64, 36]);
+        assert_eq!(sizes, [1, 256, 44]);
+    }
+
+    #[tokio::test]
+    async fn large_proofs_share_a_verification_only_as_far_as_their_bytes_fit() {
+        let half = vec![0; VERIFY_BATCH_BYTES_MAX / 2];
+        let too_large = vec![0; VERIFY_BATCH_BYTES_MAX + 1];
+        let (_, sizes) = behind_a_first(&[&half, &half, GOOD, &too_large]).await;
+        assert_eq!(sizes, [1, 2, 1, 1]);
     }
 
     #[tokio::test]
