@@ -43,7 +43,7 @@ pub(crate) const MISSED_MAX: usize = WORKERS_MAX;
 /// Warm circuits remembered of a worker: as many as a worker announces.
 pub(crate) const WARM_CIRCUITS_MAX: usize = 64;
 
-/// Backends a worker may name, and bytes of a name. There is one today.
+/// Backends a worker may name, and bytes of a name. There are two today.
 pub(crate) const BACKENDS_MAX: usize = 8;
 /// See [`BACKENDS_MAX`].
 pub(crate) const BACKEND_BYTES_MAX: usize = 64;

@@ -7,25 +7,26 @@ use serde::de::{DeserializeOwned, Error as _};
 
 use crate::wire;
 
-/// What a verb answers.
+/// The answer to a verb.
 pub trait Answer: Sized + Send + 'static {
-    /// Whether it is bytes, which are sent in parts.
+    /// Whether the answer is bytes, which are sent in parts.
     const IS_BLOB: bool;
 
-    /// Makes it ready to be sent to another process, a document under a name if there is one.
+    /// Encodes the answer for another process. A document is nested under `name`, unless that is
+    /// empty.
     ///
     /// # Errors
     /// When the document cannot be written.
     fn pack(self, name: &str) -> serde_json::Result<Packed>;
 
-    /// Reads what another process sent.
+    /// Decodes an answer from another process.
     ///
     /// # Errors
-    /// When it is another document.
+    /// When the answer has another form than this type.
     fn unpack(packed: Packed, name: &str) -> serde_json::Result<Self>;
 }
 
-/// An answer between two processes.
+/// An answer as one process sends it to another.
 #[derive(Debug)]
 pub enum Packed {
     /// JSON.

@@ -1,4 +1,4 @@
-//! Who performs a verb: a caller, with its tenant, role and credential, or a gateway.
+//! The sender of a verb: a caller, with its tenant, role and credential, or a gateway.
 
 use std::fmt;
 
@@ -6,44 +6,44 @@ use aureole_api::{Problem, codes};
 use aureole_ledger::{KeyId, Role, TenantId, limits::ACTOR_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 
-/// The client behind a request. The gateway makes it where it checks a credential, and nowhere else. It goes with
-/// every verb to the desk that performs it.
+/// The client that sent a request. Only the gateway's check of a credential creates one. It is sent
+/// to the desk with every verb.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caller {
-    /// Whose tasks and plugins these are.
+    /// The caller's tenant.
     pub tenant: TenantId,
-    /// What the caller may do.
+    /// The caller's role, which decides the verbs that it may use.
     pub role: Role,
-    /// What the caller showed.
+    /// The credential that the caller presented.
     pub credential: Credential,
 }
 
-/// What a caller showed.
+/// The credential that a caller presented.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Credential {
-    /// A key of the ledger. The desk looks it up again: a revoked one does nothing more.
+    /// An API key in the ledger. The desk checks it again, because it may have been revoked.
     Key(KeyId),
-    /// The administrator's first key, which stands in the gateway's configuration.
+    /// The administrator's first key, from the gateway's configuration.
     Bootstrap(KeyId),
-    /// A token of an identity provider, by the subject it names.
+    /// A token of an identity provider. Holds the token's subject.
     Token(String),
 }
 
-/// A gateway that asks on its own account.
+/// A gateway that sends a verb for itself, without a caller.
 #[derive(Clone, Copy, Debug)]
 pub struct Gateway;
 
-/// On whose account a verb is performed.
+/// The sender of a verb: a [`Caller`] or a [`Gateway`].
 pub trait Asker: Send + Sync + 'static {
-    /// The caller, unless a gateway asks for itself.
+    /// Returns the caller, or `None` for a gateway's own verb.
     fn caller(&self) -> Option<&Caller>;
 }
 
 /// The roles that may use a verb.
 pub type Roles = &'static [Role];
 
-/// Callers that read what their tenant has.
+/// Callers that read their tenant's resources.
 pub(crate) const READERS: Roles = &Role::ALL;
 
 /// Callers that use plugins.
@@ -61,7 +61,7 @@ pub(crate) const AUDITORS: Roles = &[Role::Admin, Role::Auditor];
 // === impl Caller ===
 
 impl Caller {
-    /// The caller's name on the trail, cut to what fits there.
+    /// Returns the caller's name for the audit trail, cut to the length that is allowed there.
     #[must_use]
     pub fn actor(&self) -> String {
         let mut actor = self.credential.to_string();
@@ -71,25 +71,24 @@ impl Caller {
         actor
     }
 
-    /// Refuses a caller of another role.
+    /// Checks that the caller has one of the roles.
     ///
     /// # Errors
-    /// `access.forbidden`, with the roles.
+    /// `access.forbidden`, which lists the roles.
     pub fn check_role(&self, roles: &[Role]) -> Result<(), Problem> {
         if roles.contains(&self.role) {
             return Ok(());
         }
         let names: Vec<&str> = roles.iter().map(|role| role.name()).collect();
         let detail = format!(
-            "the key's role is {}; this asks for: {}",
+            "your role is {}; this operation needs one of these roles: {}",
             self.role,
             names.join(", ")
         );
         Err(Problem::new(codes::access::FORBIDDEN, detail))
     }
 
-    /// Whether the caller may know of a tenant's things: of its own tenant's, or as an administrator of every
-    /// tenant's.
+    /// Whether the caller may see a tenant's resources. An administrator sees those of all tenants.
     #[must_use]
     pub fn sees(&self, tenant: &TenantId) -> bool {
         self.role == Role::Admin || self.tenant == *tenant
@@ -119,7 +118,7 @@ impl fmt::Display for Credential {
     }
 }
 
-/// The one answer to every request that shows nothing valid, whatever is wrong with it.
+/// The answer to a request without a valid credential. It is the same for every cause.
 #[must_use]
 pub fn unauthenticated() -> Problem {
     Problem::new(

@@ -14,54 +14,54 @@ use crate::{
     wire::millis,
 };
 
-/// Registers a plugin's circuit. It answers as soon as that is durable: the circuit may still be
-/// [`Preparing`](aureole_api::rest::CircuitState::Preparing).
+/// Registers a plugin's circuit. Answers as soon as the registration is durable, so the circuit may
+/// still be [`Preparing`](aureole_api::rest::CircuitState::Preparing).
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PutCircuit {
-    /// Whose circuit.
+    /// The plugin.
     pub plugin: PluginRef,
-    /// Its parameters; the plugin's defaults when absent.
+    /// The circuit's parameters; the plugin's defaults when absent.
     pub params: Option<Value>,
 }
 
-/// One circuit; while it is being prepared, waits for the end of that.
+/// Returns a circuit. Waits while the circuit is being prepared.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetCircuit {
-    /// Which.
+    /// The circuit.
     pub circuit: CircuitId,
-    /// How long to wait at most.
+    /// The longest time to wait.
     #[serde(rename = "wait_ms", with = "millis")]
     pub wait: Duration,
 }
 
-/// A ready circuit's canonical bytes.
+/// Returns a ready circuit's canonical bytes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DownloadCircuit {
-    /// Which.
+    /// The circuit.
     pub circuit: CircuitId,
 }
 
-/// The contract that verifies a ready circuit's proofs on Ethereum.
+/// Returns the contract that verifies a ready circuit's proofs on Ethereum.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetContract {
-    /// Which circuit.
+    /// The circuit.
     pub circuit: CircuitId,
 }
 
-/// Checks an input against a ready circuit, without a task: neither the input nor what its cells hold is kept. Its
-/// `Debug` form leaves the input out.
+/// Checks an input against a ready circuit, without a task. The input and the cells' values are not
+/// stored, and the `Debug` form leaves the input out.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct CheckInput {
     /// The circuit.
     pub circuit: CircuitId,
     /// The input.
     pub input: Value,
-    /// Whether the report shows what cells hold.
+    /// Whether the report shows the values of cells.
     pub reveal: bool,
 }
 
 impl Verb for PutCircuit {
-    /// With whether the circuit is new.
+    /// The circuit, and whether it is new.
     type Answer = (Circuit, bool);
     const NAME: &'static str = "put_circuit";
     const ROLES: Roles = USERS;

@@ -1,14 +1,14 @@
 //! Conditions on changes: `If-Match` and `If-None-Match`.
 //!
-//! The leader's desk looks at the document and makes the change in one turn, so of two changes that are meant for
-//! the same state only one is made.
+//! The leader's desk checks the condition and makes the change in one step. So if two changes
+//! expect the same state, only one of them is made.
 
 use aureole_api::{Problem, codes};
 use aureole_ledger::Digest;
 use serde::{Deserialize, Serialize};
 
-/// The state of a document that a change is meant for: any state, unless one of the lists is given. A list has
-/// entity tags; `*` stands for every tag.
+/// The state that a document must have for a change to be made. Each list holds entity tags, and
+/// `*` matches every tag. Without a list, any state is accepted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
     /// The document exists and has one of these tags.
@@ -22,17 +22,17 @@ pub struct Condition {
 // === impl Condition ===
 
 impl Condition {
-    /// Whether the change is meant for any state.
+    /// Whether any state is accepted.
     #[must_use]
     pub const fn is_any(&self) -> bool {
         self.is.is_none() && self.is_not.is_none()
     }
 
-    /// Refuses a change if the document is in another state than the one it is meant for.
+    /// Checks the condition against the current document.
     ///
     /// # Errors
-    /// `request.precondition` when the document is in another state; the problem of `current` when the document is
-    /// missing and the change needs it.
+    /// `request.precondition` when the document is in another state. The problem of `current` when
+    /// the document is missing and the condition requires it.
     pub fn check<T: Serialize>(&self, current: Result<T, Problem>) -> Result<(), Problem> {
         if self.is_any() {
             return Ok(());
@@ -43,7 +43,7 @@ impl Condition {
             Err(problem) => return Err(problem),
         };
         let bytes = serde_json::to_vec(&document).map_err(|_| {
-            let detail = "the document to be changed cannot be written";
+            let detail = "the resource's ETag could not be computed";
             Problem::new(codes::node::INTERNAL, detail)
         })?;
         let tag = entity_tag(&Digest::of(&bytes));
@@ -51,12 +51,12 @@ impl Condition {
         if self.is.as_ref().is_none_or(has) && !self.is_not.as_ref().is_some_and(has) {
             return Ok(());
         }
-        let detail = format!("it is here, and it is {tag} now");
+        let detail = format!("the resource exists, and its current ETag is {tag}");
         Err(Problem::new(codes::request::PRECONDITION, detail))
     }
 }
 
-/// The entity tag of bytes with a digest.
+/// Returns the entity tag of the bytes that have this digest.
 #[must_use]
 pub fn entity_tag(digest: &Digest) -> String {
     format!("\"{digest}\"")

@@ -6,18 +6,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Caller, Gateway, KeyHash, Roles, Verb};
 
-/// The caller that holds a key, if the key is valid.
+/// Returns the caller that an API key identifies, if the key is valid.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Authenticate {
-    /// What is kept of the key.
+    /// The key's hash.
     pub key: KeyHash,
 }
 
-/// What the leader says of its own health.
+/// Returns the leader's health checks.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetChecks;
 
-/// Tells the cluster of a ceremony's parameters, which are in the depot.
+/// Records a ceremony's parameters in the cluster. They are already in the depot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct KeepParams {
     /// The parameters.

@@ -25,7 +25,7 @@ pub struct ApiKey {
     secret: Zeroizing<[u8; SECRET_BYTES]>,
 }
 
-/// What is kept of a key: enough to know it again, not enough to use it.
+/// The stored form of a key. It identifies the key, but cannot be used in its place.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct KeyHash {
     /// The key's public part.
@@ -34,7 +34,7 @@ pub struct KeyHash {
     pub secret: Digest,
 }
 
-/// The text is the hash of no key.
+/// The text is not a valid hash of a key.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 #[error("the hash of a key is aur_, 16 hex digits, a colon and 64 hex digits")]
 pub struct KeyHashError;
@@ -57,7 +57,7 @@ impl ApiKey {
         })
     }
 
-    /// Makes a key of a secret digest.
+    /// Makes a key whose secret is the first bytes of a digest. The digest must be secret too.
     #[must_use]
     pub fn of(id: KeyId, digest: &Digest) -> Self {
         let secret = digest.as_bytes().first_chunk();
@@ -89,7 +89,7 @@ impl ApiKey {
         Zeroizing::new(format!("{}_{}", self.id, digits.as_str()))
     }
 
-    /// What may be kept of it.
+    /// Returns the key's hash, which may be stored.
     #[must_use]
     pub fn hash(&self) -> KeyHash {
         KeyHash {
@@ -108,7 +108,7 @@ impl fmt::Debug for ApiKey {
 // === impl KeyHash ===
 
 impl KeyHash {
-    /// Whether both are of one key. The time it takes says nothing of where they differ.
+    /// Whether both are hashes of the same key. The secrets are compared in constant time.
     #[must_use]
     pub fn matches(&self, other: &Self) -> bool {
         self.id == other.id && bool::from(self.secret.as_bytes().ct_eq(other.secret.as_bytes()))

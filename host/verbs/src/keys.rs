@@ -9,42 +9,42 @@ use crate::{
     caller::{ADMINS, AUTHORS, READERS},
 };
 
-/// Every name of keys that the caller may see, and the revocations of keys that it can use.
+/// Lists the names of keys that the caller may see, and the revocations of keys that it can use.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListVerifyingKeys;
 
-/// The keys under a name.
+/// Returns the keys that were published under a name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetVerifyingKey {
-    /// As the caller wrote it.
+    /// The name, as the caller wrote it.
     pub name: String,
 }
 
-/// Makes a ready circuit's key the current one under a name. The keys before it go on verifying.
+/// Makes a ready circuit's key the current one under a name. Earlier keys still verify proofs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PublishVerifyingKey {
-    /// As the caller wrote it.
+    /// The name, as the caller wrote it.
     pub name: String,
-    /// Whose key.
+    /// The circuit.
     pub circuit: CircuitId,
-    /// The state that the change is meant for.
+    /// The condition for the change.
     #[serde(default, skip_serializing_if = "Condition::is_any")]
     pub only_if: Condition,
 }
 
-/// A ready circuit's key.
+/// Returns a ready circuit's key.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetCircuitKey {
-    /// Whose.
+    /// The circuit.
     pub circuit: CircuitId,
 }
 
-/// Revokes a circuit's key for good. Revoking twice is no error, and the first reason stays.
+/// Revokes a circuit's key permanently. A second revocation succeeds and keeps the first reason.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RevokeVerifyingKey {
-    /// Whose key.
+    /// The circuit.
     pub circuit: CircuitId,
-    /// Why, for people.
+    /// The reason, as free text.
     pub reason: String,
 }
 

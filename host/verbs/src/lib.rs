@@ -56,35 +56,36 @@ use futures::future::BoxFuture;
 use serde::Serialize;
 use serde::de::Error as _;
 
-/// The longest that a verb takes. A check of an input, which runs child processes, has 55 s, and the gateway's
-/// callers wait for 60.
+/// The time limit of the slowest verbs. A check of an input, which runs child processes, may take
+/// 55 s, and the gateway's callers wait for 60 s.
 pub const LONG: Duration = Duration::from_secs(90);
 
-/// An operation with its arguments. `By` is on whose account it is performed.
+/// An operation with its arguments. `By` is the type of its sender.
 pub trait Verb<By = Caller>: Clone + Serialize + Send + Sync + 'static {
-    /// What it answers.
+    /// The type of its answer.
     type Answer: Answer;
 
-    /// Its name between processes, after its group's and a dot if it has one. It never changes: while a cluster is
-    /// upgraded, two builds use it.
+    /// Its name in messages between processes: `name` or `group.name`. It must never change,
+    /// because a cluster runs two builds during an upgrade.
     const NAME: &'static str;
 
     /// The roles of callers that may use it.
     const ROLES: Roles;
 
-    /// The name that its answer stands under between processes, if it has one.
+    /// The name under which its answer is nested in messages between processes; empty for none.
     const ANSWER: &'static str = "";
 
-    /// How long it may take beyond a look at the ledger or a commit.
+    /// How long it may take in addition to reading the ledger or committing a command.
     const TAKES: Duration = Duration::ZERO;
 
-    /// How long it waits for something to happen, if it does. When it is tried again at another leader, only the
-    /// rest of the wait stands here.
+    /// Returns the verb's wait, if it has one. Before a retry at another leader, the relay reduces
+    /// it to the time that remains.
     fn wait(&mut self) -> Option<&mut Duration> {
         None
     }
 
-    /// The upload that it is. Its bytes are too many for one message, so they are sent in parts.
+    /// Returns the verb if it is an upload. An upload is too large for one message, so it is sent
+    /// in parts.
     fn upload(&self) -> Option<&PutPlugin> {
         None
     }
@@ -92,23 +93,23 @@ pub trait Verb<By = Caller>: Clone + Serialize + Send + Sync + 'static {
 
 /// Performs a verb.
 ///
-/// Obligations of an implementation:
-/// - success is durable: what it answers as done survives a crash;
-/// - it never blocks the runtime's threads;
-/// - a verb with a `wait` is answered at the latest about then, with the state of that moment;
-/// - dropping the future at any await loses nothing that was answered before;
-/// - another tenant's things, unless shared with the caller's, are answered as if they did not exist;
-/// - a [`Problem`] never holds private inputs, paths or addresses.
+/// An implementation must:
+/// - make a change durable before it reports success;
+/// - never block the runtime's threads;
+/// - answer with the current state when the verb's `wait` ends, at the latest;
+/// - lose no acknowledged change when its future is dropped;
+/// - treat another tenant's resources as missing, unless they are shared with the caller's tenant;
+/// - keep private inputs, paths and addresses out of every [`Problem`].
 #[async_trait]
 pub trait Perform<V: Verb<By>, By: Asker = Caller>: Send + Sync {
     /// Performs the verb for a caller, or for a gateway itself.
     async fn perform(&self, by: &By, verb: V) -> Result<V::Answer, Problem>;
 }
 
-/// Performs a verb, for a caller only if its role may use it.
+/// Checks the caller's role, then performs the verb.
 ///
 /// # Errors
-/// `access.forbidden`, and what the performer says.
+/// `access.forbidden`, and the performer's problems.
 pub async fn perform<V: Verb<By>, By: Asker>(
     performer: &(impl Perform<V, By> + ?Sized),
     by: &By,
@@ -120,15 +121,15 @@ pub async fn perform<V: Verb<By>, By: Asker>(
     performer.perform(by, verb).await
 }
 
-/// Makes what needs the whole list of verbs.
+/// Defines the items that need the whole list of verbs.
 macro_rules! verbs {
     (callers: [$($verb:ty),* $(,)?], uploads: [$upload:ty], gateways: [$($own:ty),* $(,)?]) => {
-        /// Performs every verb of callers.
+        /// Performs every verb that callers may send.
         pub trait PerformAll: $(Perform<$verb> +)* Perform<$upload> + 'static {}
 
         impl<T: $(Perform<$verb> +)* Perform<$upload> + 'static> PerformAll for T {}
 
-        /// The name of a verb that another process sent, if this build has it.
+        /// Returns the name of a verb that another process sent, if this build knows the verb.
         #[must_use]
         pub fn name_of(sent: &[u8]) -> Option<&'static str> {
             let names = [$(<$verb as Verb>::NAME,)* $(<$own as Verb<Gateway>>::NAME),*];
@@ -138,8 +139,8 @@ macro_rules! verbs {
         /// Performs a verb that another process sent.
         ///
         /// # Errors
-        /// When this build does not have the verb, or it has other arguments here. The error may quote them, and
-        /// they may be private.
+        /// When this build does not know the verb, or expects other arguments. The error may quote
+        /// the arguments, which may be private.
         pub fn perform_sent<'a>(
             performer: &'a (impl PerformAll $(+ Perform<$own, Gateway>)*),
             caller: Option<&'a Caller>,

@@ -13,63 +13,64 @@ use crate::{
     wire::millis,
 };
 
-/// Stores a component and has it inspected. It answers as soon as that is durable: the plugin may still be
-/// [`Inspecting`](aureole_api::rest::PluginState::Inspecting).
+/// Stores a component and queues its inspection. Answers as soon as both are durable, so the plugin
+/// may still be [`Inspecting`](aureole_api::rest::PluginState::Inspecting).
 #[derive(Clone, Serialize)]
 pub struct PutPlugin {
-    /// The component. It travels beside the arguments.
+    /// The component. It is sent outside the JSON.
     #[serde(skip)]
     pub component: Bytes,
-    /// The publisher's signature, which is not verified yet. It travels as text.
+    /// The publisher's signature, which is not verified yet. It is sent as text, outside the JSON.
     #[serde(skip)]
     pub signature: Option<ComponentSignature>,
 }
 
-/// Every plugin, without its schemas.
+/// Lists the plugins, without their schemas.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListPlugins;
 
-/// Every version of one plugin, newest first, without its schemas.
+/// Lists the versions of one plugin, newest first, without their schemas.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListVersions {
-    /// Any version of it.
+    /// Any version of the plugin.
     pub plugin: PluginRef,
 }
 
-/// One plugin in full; while it is being inspected, waits for the end of that.
+/// Returns a plugin with its schemas. Waits while the plugin is being inspected.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetPlugin {
-    /// Which.
+    /// The plugin.
     pub plugin: PluginRef,
-    /// How long to wait at most.
+    /// The longest time to wait.
     #[serde(rename = "wait_ms", with = "millis")]
     pub wait: Duration,
 }
 
-/// Retires a plugin. Retiring twice is no error.
+/// Retires a plugin. Retiring it again succeeds.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RetirePlugin {
-    /// Which, exactly.
+    /// The exact version of the plugin.
     pub plugin: PluginRef,
-    /// The state that the change is meant for.
+    /// The condition for the change.
     #[serde(default, skip_serializing_if = "Condition::is_any")]
     pub only_if: Condition,
 }
 
-/// Says who may use the caller's plugin beside itself. Only an administrator publishes.
+/// Sets which other tenants may use the caller's plugin. Only an administrator may share it with
+/// all.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SharePlugin {
-    /// Which.
+    /// The plugin.
     pub plugin: PluginRef,
-    /// With whom.
+    /// The tenants that may use it.
     pub sharing: Sharing,
-    /// The state that the change is meant for.
+    /// The condition for the change.
     #[serde(default, skip_serializing_if = "Condition::is_any")]
     pub only_if: Condition,
 }
 
 impl GetPlugin {
-    /// The plugin as it is now, without a wait.
+    /// Asks for the plugin's current state, without a wait.
     #[must_use]
     pub const fn now(plugin: PluginRef) -> Self {
         let wait = Duration::ZERO;
@@ -87,7 +88,7 @@ impl fmt::Debug for PutPlugin {
 }
 
 impl Verb for PutPlugin {
-    /// With whether the component is new here.
+    /// The plugin, and whether its component is new.
     type Answer = (Plugin, bool);
     const NAME: &'static str = "upload";
     const ROLES: Roles = AUTHORS;

@@ -20,7 +20,7 @@ pub struct VerifyProof {
     pub claim: Claim,
 }
 
-/// Verifies many proofs of one circuit, which share the work; the verdicts come in the order given.
+/// Verifies many proofs of one circuit together. The verdicts have the order of the proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerifyProofs {
     /// The circuit.
@@ -29,11 +29,11 @@ pub struct VerifyProofs {
     pub claims: Vec<Claim>,
 }
 
-/// A proof and the public inputs that it is said to be for.
+/// A proof and its claimed public inputs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
-    /// Field elements by the name of the public input, big-endian; neither names nor counts nor
-    /// the modulus are checked yet.
+    /// Big-endian field elements, by the name of the public input. Names, counts and the range of
+    /// the values are not checked yet.
     #[serde(with = "elements")]
     pub public_inputs: BTreeMap<String, Vec<[u8; 32]>>,
     /// The proof; its length is not checked yet.
@@ -41,14 +41,15 @@ pub struct Claim {
     pub proof: Vec<u8>,
 }
 
-/// The receipt of a task's accepted proof: a document of `host/receipts`, with what only the task's owner is told.
+/// Returns the receipt of a task's accepted proof. It is a document of `host/receipts`, and
+/// includes data that only the task's owner may see.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetReceipt {
-    /// Whose.
+    /// The task.
     pub task: TaskId,
 }
 
-/// Reads the log of accepted proofs. Nothing is shown that no checkpoint covers.
+/// Reads the log of accepted proofs. It shows only leaves that a checkpoint covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadLog {
@@ -56,21 +57,20 @@ pub enum ReadLog {
     Checkpoint,
     /// The text of the key that verifies checkpoints.
     Key,
-    /// A tile or entry bundle, by its path; whether it is one is not checked yet.
+    /// A tile or entry bundle, by its path. The path is not checked yet.
     Tile(String),
-    /// The proof that a leaf is in the log of a size; of the newest checkpoint's when absent. JSON.
+    /// The proof that a leaf is in the log, as JSON.
     Inclusion {
-        /// The leaf, from 0.
+        /// The leaf's index, from 0.
         index: u64,
-        /// How many leaves the log has.
+        /// The size of the log; the newest checkpoint's when absent.
         size: Option<u64>,
     },
-    /// The proof that the log only grew from a size to another; to the newest checkpoint's when absent.
-    /// JSON.
+    /// The proof that the log only grew between two sizes, as JSON.
     Consistency {
         /// The earlier size.
         from: u64,
-        /// The later size.
+        /// The later size; the newest checkpoint's when absent.
         to: Option<u64>,
     },
 }

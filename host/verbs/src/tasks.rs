@@ -15,143 +15,145 @@ use crate::{
     wire::millis,
 };
 
-/// Accepts a task: answers as soon as it is durable, whatever the plugin will say of the input. A submission that
-/// can be refused without running the plugin (schema, size, unknown plugin) is a problem and leaves no task.
+/// Accepts a task. Answers as soon as the task is durable, without waiting for the plugin. A fault
+/// that is found without running the plugin (schema, size, unknown plugin) is refused, and no task
+/// is created.
 ///
 /// Its `Debug` form leaves the input out: inputs are private.
 #[derive(Clone, PartialEq, Deserialize)]
 #[serde(try_from = "Sent")]
 pub struct SubmitTask {
-    /// The id that the task will have, unless its key has one already. The gateway draws it, so that every try
-    /// submits the same task.
+    /// The new task's id, unless the idempotency key already has a task. The gateway chooses it, so
+    /// that every retry submits the same task.
     pub task: TaskId,
-    /// What is to be proved.
+    /// The circuit to prove.
     pub target: Target,
-    /// The input, as large as the gateway takes a body.
+    /// The input, up to the gateway's limit for a body.
     pub input: Value,
-    /// How urgent.
+    /// The task's priority.
     pub priority: Priority,
-    /// When it fails if it is not done, in milliseconds since the epoch. One that has passed is
-    /// `task.deadline_past`.
+    /// The time at which the task fails if it is not done, in milliseconds since the epoch. A time
+    /// in the past is refused with `task.deadline_past`.
     pub deadline: Option<Millis>,
-    /// The caller's key: the same key with the same request gives the same task, with another
-    /// request `request.idempotency_conflict`. 1 to 128 visible ASCII characters.
+    /// The caller's idempotency key: 1 to 128 visible ASCII characters. The same key with the same
+    /// request gives the same task. With another request it gives `request.idempotency_conflict`.
     pub idempotency_key: Option<String>,
 }
 
-/// What a task proves.
+/// The circuit that a task proves.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Target {
     /// A registered circuit.
     Circuit(CircuitId),
-    /// A plugin's circuit, registered on the way where it is new.
+    /// A plugin's circuit. The submission registers it if it is new.
     Plugin {
         /// The plugin.
         plugin: PluginRef,
-        /// Its parameters; the plugin's defaults when absent.
+        /// The circuit's parameters; the plugin's defaults when absent.
         params: Option<Value>,
     },
 }
 
-/// One task; while it is not final, waits for its end.
+/// Returns a task. Waits until the task has ended.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetTask {
-    /// Which.
+    /// The task.
     pub task: TaskId,
-    /// How long to wait at most.
+    /// The longest time to wait.
     #[serde(rename = "wait_ms", with = "millis")]
     pub wait: Duration,
 }
 
-/// One task; while it is not final and stands where it was seen, waits for that to change.
+/// Returns a task. Waits until the task has ended, or its progress differs from `seen`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct WatchTask {
-    /// Which.
+    /// The task.
     pub task: TaskId,
-    /// Where it was seen.
+    /// The progress that the caller saw last.
     pub seen: Seen,
-    /// How long to wait at most.
+    /// The longest time to wait.
     #[serde(rename = "wait_ms", with = "millis")]
     pub wait: Duration,
 }
 
-/// Where a task was seen to stand.
+/// A task's progress at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seen {
     /// Its state.
     pub state: TaskState,
-    /// What is done to it, while it runs.
+    /// Its stage, while it runs.
     pub stage: Option<Stage>,
     /// Its newest attempt; 0 before the first.
     pub attempt: u32,
 }
 
-/// A page of tasks.
+/// Returns a page of tasks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListTasks {
-    /// In this state only.
+    /// Only tasks in this state.
     pub state: Option<TaskState>,
-    /// Of this plugin only.
+    /// Only tasks of this plugin.
     pub plugin: Option<PluginRef>,
-    /// Of this circuit only.
+    /// Only tasks of this circuit.
     pub circuit: Option<CircuitId>,
-    /// Those that failed with this code only.
+    /// Only tasks that failed with this code.
     pub code: Option<String>,
-    /// Of this tenant only. Of another tenant's tasks only an administrator is shown any.
+    /// Only tasks of this tenant. Only an administrator sees the tasks of other tenants.
     pub tenant: Option<TenantId>,
-    /// Submitted at this instant or later, in milliseconds since the epoch.
+    /// Only tasks submitted at this time or later, in milliseconds since the epoch.
     pub since: Option<Millis>,
-    /// Submitted before this instant.
+    /// Only tasks submitted before this time.
     pub until: Option<Millis>,
-    /// Which come first.
+    /// The order of the list.
     #[serde(default)]
     pub sort: Sort,
-    /// The cursor of an earlier page: at most 128 of `A-Z a-z 0-9 . _ -`. The desk answers `request.cursor` to one
-    /// that it did not make.
+    /// The cursor from an earlier page: at most 128 characters of `A-Z a-z 0-9 . _ -`. The desk
+    /// refuses an invalid one with `request.cursor`.
     pub before: Option<String>,
-    /// How many at most, 1 to 200.
+    /// The most tasks to return, 1 to 200.
     pub limit: u32,
 }
 
-/// Which tasks a list begins with.
+/// The order of a list of tasks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Sort {
-    /// Those that were submitted last.
+    /// The newest submission first.
     #[default]
     Newest,
-    /// Those that were submitted first.
+    /// The oldest submission first.
     Oldest,
-    /// Those that ended last; unfinished tasks are not listed. Goes with no condition but the tenant.
+    /// The task that ended last comes first, and unfinished tasks are left out. The tenant is the
+    /// only filter that this order allows.
     Ended,
 }
 
-/// Cancels a task. A task that was cancelled before answers the same again; one that ended
-/// otherwise is a problem (`task.finished`).
+/// Cancels a task. Cancelling it again succeeds. A task that is done or has failed gives
+/// `task.finished`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CancelTask {
-    /// Which.
+    /// The task.
     pub task: TaskId,
-    /// The state that the change is meant for.
+    /// The condition for the change.
     #[serde(default, skip_serializing_if = "Condition::is_any")]
     pub only_if: Condition,
 }
 
-/// Why a task waits, and for how long it should.
+/// Explains why a task waits, and estimates for how long.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ExplainTask {
-    /// Which.
+    /// The task.
     pub task: TaskId,
 }
 
-/// A done task's proof.
+/// Returns the proof of a task that is done.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetProof {
-    /// Whose.
+    /// The task.
     pub task: TaskId,
 }
 
-/// A submission as it travels.
+/// A submission as one process sends it to another.
 #[derive(Serialize, Deserialize)]
 struct Sent<'a> {
     task: TaskId,
@@ -162,7 +164,8 @@ struct Sent<'a> {
     priority: Priority,
     deadline: Option<Millis>,
     idempotency_key: Option<Cow<'a, str>>,
-    /// Always 0. A leader of an earlier build waits so long for the verdict on the input.
+    /// Always 0. A leader of an earlier build waits this long for the plugin's verdict on the
+    /// input.
     verdict_ms: u64,
 }
 
@@ -232,7 +235,7 @@ impl fmt::Debug for SubmitTask {
 // === impl Seen ===
 
 impl Seen {
-    /// Where a task stands.
+    /// Returns a task's progress.
     #[must_use]
     pub fn of(task: &Task) -> Self {
         Self {
@@ -246,7 +249,7 @@ impl Seen {
 // === impl GetTask ===
 
 impl GetTask {
-    /// The task as it is now, without a wait.
+    /// Asks for the task's current state, without a wait.
     #[must_use]
     pub const fn now(task: TaskId) -> Self {
         let wait = Duration::ZERO;

@@ -1,4 +1,4 @@
-//! Tenants, their API keys, and the trail of administrative acts.
+//! Tenants, their API keys, and the audit trail.
 
 use aureole_api::rest::{
     AuditTrail, Key, KeyList, Me, NewKey, Overview, Role, Tenant, TenantList, TenantRequest, Usage,
@@ -11,69 +11,70 @@ use crate::{
     caller::{ADMINS, AUDITORS, READERS},
 };
 
-/// Who the caller is, and what its tenant has.
+/// Describes the caller and its tenant.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetMe;
 
-/// Every tenant.
+/// Lists the tenants.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListTenants;
 
-/// One tenant.
+/// Returns a tenant.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct GetTenant {
-    /// Which.
+    /// The tenant.
     pub tenant: TenantId,
 }
 
-/// Makes or changes a tenant.
+/// Creates or changes a tenant.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PutTenant {
-    /// Which.
+    /// The tenant.
     pub tenant: TenantId,
-    /// How.
+    /// The settings to change.
     pub change: TenantRequest,
-    /// The state that the change is meant for.
+    /// The condition for the change.
     #[serde(default, skip_serializing_if = "Condition::is_any")]
     pub only_if: Condition,
 }
 
-/// What a tenant has used and has.
+/// Returns a tenant's usage.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct GetUsage {
-    /// Which.
+    /// The tenant.
     pub tenant: TenantId,
 }
 
-/// API keys, without their secrets.
+/// Lists API keys, without their secrets.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListApiKeys {
-    /// Of one tenant, or all.
+    /// Only keys of this tenant; all keys when absent.
     pub tenant: Option<TenantId>,
 }
 
-/// Makes an API key. The same key made again answers as before.
+/// Creates an API key. Creating the same key again gives the same answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CreateApiKey {
-    /// What is kept of it.
+    /// The key's hash.
     pub key: KeyHash,
-    /// Whose it is.
+    /// The key's tenant.
     pub tenant: TenantId,
-    /// What it lets its holder do.
+    /// The key's role.
     pub role: Role,
-    /// What it is for.
+    /// The key's purpose, as free text.
     pub label: String,
-    /// From when on it opens nothing.
+    /// The time at which the key expires.
     pub expires_at: Option<Millis>,
-    /// The caller's key. With it the desk makes the API key in place of the one above, and answers the same request
-    /// with the same [`CreatedKey::NewKey`] for a day, another one with `request.idempotency_conflict`.
+    /// The caller's idempotency key. If it is given, the desk makes the API key itself and ignores
+    /// `key`. For a day, the same request then gives the same [`CreatedKey::NewKey`], and another
+    /// request gives `request.idempotency_conflict`.
     #[serde(default)]
     pub idempotency_key: Option<String>,
 }
 
-/// What came of a new API key.
+/// The answer to [`CreateApiKey`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum CreatedKey {
@@ -83,7 +84,7 @@ pub enum CreatedKey {
     NewKey(NewKey),
 }
 
-/// Shows an API key, without its secret.
+/// Returns an API key, without its secret.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetApiKey {
     /// The key's public part.
@@ -94,20 +95,21 @@ pub struct GetApiKey {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct RevokeApiKey {
-    /// Which.
+    /// The key's public part.
     pub key: KeyId,
 }
 
-/// Acts, newest first: of every tenant to an administrator, else of the caller's.
+/// Lists entries of the audit trail, newest first. An administrator sees those of all tenants,
+/// other callers those of their own.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListActs {
-    /// Only those before this number.
+    /// Only entries before this number.
     pub before: Option<u64>,
-    /// How many at most.
+    /// The most entries to return.
     pub limit: u32,
 }
 
-/// What waits, who works and who leads.
+/// Returns an overview of the queue, the workers and the coordinators.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetOverview;
 

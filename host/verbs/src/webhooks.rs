@@ -11,78 +11,78 @@ use crate::{
     caller::{READERS, USERS},
 };
 
-/// How long a receiver may take: one attempt, and the end of its answer.
+/// How long a receiver may take for one delivery, including its whole answer.
 const RECEIVER: Duration = Duration::from_secs(21);
 
-/// Makes a webhook; its secret is in this answer only. The same key with the same request gives the same webhook.
-/// A URL that must not be called is `webhook.url_denied`.
+/// Creates a webhook. Only this answer contains its secret. The same idempotency key with the same
+/// request gives the same webhook. A forbidden URL is refused with `webhook.url_denied`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CreateWebhook {
-    /// The id that it will have, unless its key has one already. The gateway draws it, so that every try makes the
-    /// same webhook.
+    /// The new webhook's id, unless the idempotency key already has a webhook. The gateway chooses
+    /// it, so that every retry creates the same webhook.
     pub fresh: WebhookId,
     /// The webhook.
     pub request: NewWebhook,
 }
 
-/// A webhook to be made.
+/// The settings of a new webhook.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewWebhook {
-    /// Where events are sent to; not checked yet.
+    /// The URL that receives the events. It is not checked yet.
     pub url: String,
-    /// Which; at least one.
+    /// The kinds of events to send; at least one.
     pub events: Vec<EventKind>,
     /// Whether an event holds the public inputs.
     pub public_inputs: bool,
-    /// The caller's key, as in [`SubmitTask`](crate::SubmitTask).
+    /// The caller's idempotency key, as in [`SubmitTask`](crate::SubmitTask).
     pub idempotency_key: Option<String>,
 }
 
-/// The tenant's webhooks.
+/// Lists the tenant's webhooks.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListWebhooks;
 
-/// One webhook.
+/// Returns a webhook.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetWebhook {
-    /// Which.
+    /// The webhook.
     pub webhook: WebhookId,
 }
 
-/// Ends a webhook, and its pending deliveries.
+/// Deletes a webhook and its pending deliveries.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DeleteWebhook {
-    /// Which.
+    /// The webhook.
     pub webhook: WebhookId,
 }
 
-/// Sends a test event now, once. That it did not arrive is an answer, not a problem. A receiver that takes it has a
-/// disabled webhook enabled again.
+/// Sends a test event now, once. A failed delivery is reported in the answer, not as a problem. A
+/// successful one enables a disabled webhook again.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TestWebhook {
-    /// Which.
+    /// The webhook.
     pub webhook: WebhookId,
 }
 
-/// Makes a new secret, which is in this answer only. Events are signed with the one before as well for a day, so a
-/// caller that lost the answer may ask again.
+/// Creates a new secret, which only this answer contains. For a day, events are also signed with
+/// the previous secret, so a caller that lost the answer may ask again.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RotateWebhookSecret {
-    /// Whose.
+    /// The webhook.
     pub webhook: WebhookId,
 }
 
-/// A webhook's pending deliveries, and how the others ended.
+/// Lists a webhook's pending deliveries, and the results of earlier ones.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListDeliveries {
-    /// Whose.
+    /// The webhook.
     pub webhook: WebhookId,
 }
 
-/// Delivers the end of a task again. A pending delivery is tried at once.
+/// Sends the event for a task's end again. A pending delivery is tried at once.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ReplayDelivery {
-    /// To which webhook.
+    /// The webhook.
     pub webhook: WebhookId,
     /// The task that ended.
     pub task: TaskId,

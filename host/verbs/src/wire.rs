@@ -1,5 +1,5 @@
-//! The form of a verb between a gateway and the leader: JSON without spaces, `{"name":arguments}`, or `"name"` where
-//! there are no arguments. A verb of a group is nested in the group: its name `group.name` is
+//! How a gateway sends a verb to the leader: as JSON without spaces, `{"name":arguments}`, or
+//! `"name"` if there are no arguments. A verb named `group.name` is nested:
 //! `{"group":{"name":...}}`.
 
 use aureole_api::{Problem, codes};
@@ -40,7 +40,7 @@ pub(crate) fn perform<'a, V: Verb<By> + DeserializeOwned, By: Asker>(
     })
 }
 
-/// Writes a value, under a name if there is one.
+/// Writes a value, nested under `name` unless that is empty.
 pub(crate) fn wrap(name: &str, value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut text = Vec::new();
     let mut open = 0;
@@ -51,7 +51,7 @@ pub(crate) fn wrap(name: &str, value: &impl Serialize) -> serde_json::Result<Vec
         open += 1;
     }
     let start = text.len();
-    // Into the same bytes: an input may have eight MiB.
+    // Write into the same buffer to avoid a copy: an input may have 8 MiB.
     serde_json::to_writer(&mut text, value)?;
     if open > 0 && text.get(start..).is_some_and(|value| value == b"null") {
         // From `{"name":null` to `"name"`.
@@ -63,7 +63,7 @@ pub(crate) fn wrap(name: &str, value: &impl Serialize) -> serde_json::Result<Vec
     Ok(text)
 }
 
-/// What stands under a name, if the text has it.
+/// Returns the JSON that is nested under `name`, if the text has that name.
 pub(crate) fn inner<'a>(name: &str, text: &'a [u8]) -> Option<&'a [u8]> {
     let mut text = text;
     for part in parts(name) {

@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Roles, Verb, caller::ADMINS};
 
-/// The workers that are joined or in quarantine.
+/// Lists the workers that are joined or in quarantine.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ListWorkers;
 
 /// Ends a worker's quarantine.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TrustWorker {
-    /// Whose.
+    /// The worker.
     pub worker: WorkerId,
 }
 

@@ -1,4 +1,4 @@
-//! What one process writes, another reads as the same, whichever build it runs.
+//! A verb that one process writes is read unchanged by another, whichever build that runs.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
 use std::collections::BTreeMap;
