@@ -113,7 +113,7 @@ impl Default for SystemClock {
 
 impl Clock for SystemClock {
     fn read(&self) -> Reading {
-        // A clock before 1970 is unset. The ledger's later time is used then.
+        // A clock before 1970 counts as unset. The ledger's later time is used then.
         let wall = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .map_or(0, |time| {

@@ -343,7 +343,7 @@ async fn what_was_received_stays_until_raft_has_decided_about_all_it_was_given()
         SnapshotFile::open(here.path()).unwrap(),
         Stored { meta, state },
     );
-    // The leader sends it again while Raft installs it: the second answer comes first.
+    // The leader resends the snapshot while Raft installs it: the second answer comes first.
     file.receive(&stored).unwrap();
     file.receive(&stored).unwrap();
     let received = here.path().join("snapshot.received");

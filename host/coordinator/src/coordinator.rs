@@ -198,8 +198,8 @@ impl Coordinator {
         Some(TaskView { task, stage })
     }
 
-    /// Waits until `until` accepts the task, at most for `patience`. Returns the task's latest
-    /// state in either case, or `None` if the task is unknown.
+    /// Waits until `until` accepts the task, or the timeout `patience` has passed. Returns the
+    /// task's latest state in either case, or `None` if the task is unknown.
     pub async fn wait_task(
         &self,
         id: TaskId,

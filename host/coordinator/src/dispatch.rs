@@ -31,7 +31,7 @@ impl Inner {
     /// back on its behalf.
     pub(crate) async fn deliver(&self, attempt: AttemptRef, worker: WorkerId) {
         self.hand_out(attempt, worker).await;
-        // Only now that an undelivered lease has ended, because its worker may be rejoining.
+        // Only after an undelivered lease has been ended, because its worker may be rejoining.
         self.hub.forget(&attempt);
     }
 

@@ -89,7 +89,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::Unused19(_)
         | Command::Unused20(_)
         | Command::Unused21(_) => Vec::new(),
-        // Any number of tasks may have failed by it.
+        // The revocation may have failed any number of tasks.
         Command::RevokeVerifyingKey { .. } => vec![Event::Replaced],
     }
 }

@@ -17,7 +17,7 @@ use crate::limits::{
     WORKERS_MAX,
 };
 
-/// What goes into a worker's stream.
+/// An item of a worker's stream: an assignment or an error.
 pub(crate) type Assigned = Result<v1::Assignment, Status>;
 
 /// A joined worker, for health pages.

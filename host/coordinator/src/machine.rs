@@ -228,7 +228,7 @@ impl RaftStateMachine<Types> for Machine {
         let last = entries.last().map(|entry| entry.log_id);
         let applied = match self.facts.try_apply(entries) {
             Ok(applied) => applied,
-            // A reader takes long, and this thread must send heartbeats meanwhile.
+            // A slow reader holds the lock, and this thread must keep sending heartbeats.
             Err(entries) => {
                 let facts = Arc::clone(&self.facts);
                 let applied = apart(move || facts.writing().apply_all(entries, &facts.log)).await;

@@ -51,21 +51,21 @@ pub enum MemberError {
     /// There is no such member.
     #[error("member {id} does not belong to the group")]
     Unknown {
-        /// Its id.
+        /// The member's id.
         id: u64,
     },
     /// The last voter cannot leave.
     #[error("member {id} is the only voter; add another before it is removed")]
     LastVoter {
-        /// Its id.
+        /// The member's id.
         id: u64,
     },
     /// The group is as large as it may be.
     #[error("the group has {members} members, the limit is {max}")]
     Full {
-        /// How many there are.
+        /// The current number of members.
         members: usize,
-        /// The most allowed.
+        /// The maximum number of members.
         max: usize,
     },
     /// This member has no address at which others could reach it.
@@ -80,17 +80,17 @@ pub enum MemberError {
     /// No member answers at the given address.
     #[error("member {id} does not answer at {address}: {reason}")]
     Unreachable {
-        /// Its id.
+        /// The member's id.
         id: u64,
         /// The address.
         address: String,
-        /// Why.
+        /// The cause.
         reason: String,
     },
-    /// Another member answers.
+    /// Another member answers at the given address.
     #[error("member {found} answers at {address}, where member {id} should be")]
     Another {
-        /// Its id.
+        /// The expected member's id.
         id: u64,
         /// The address.
         address: String,
@@ -102,7 +102,7 @@ pub enum MemberError {
         "member {id} at {address} already has data of a group: empty its folder before you add it"
     )]
     NotEmpty {
-        /// Its id.
+        /// The member's id.
         id: u64,
         /// The address.
         address: String,
@@ -113,13 +113,13 @@ pub enum MemberError {
          {cluster}: start it with the build of the other members"
     )]
     Earlier {
-        /// Its id.
+        /// The member's id.
         id: u64,
         /// The address.
         address: String,
-        /// Its build's level.
+        /// The level of the member's build.
         level: u32,
-        /// The cluster's.
+        /// The cluster's level.
         cluster: u32,
     },
     /// The id is that of a member with another disk.
@@ -134,7 +134,7 @@ pub enum MemberError {
     /// A learner cannot lead.
     #[error("member {id} has no vote; only a voter can lead")]
     Learner {
-        /// Its id.
+        /// The learner's id.
         id: u64,
     },
     /// A member does not catch up.
@@ -143,7 +143,7 @@ pub enum MemberError {
         waited.as_secs()
     )]
     Behind {
-        /// Its id.
+        /// The member's id.
         id: u64,
         /// How many entries it lacks.
         lag: u64,
@@ -186,7 +186,7 @@ pub enum MemberError {
     /// This member stopped.
     #[error("the coordinator has stopped: {reason}")]
     Stopped {
-        /// Why.
+        /// The reason why the member stopped.
         reason: String,
     },
 }

@@ -54,10 +54,10 @@ use crate::snapshot::{SnapshotError, SnapshotFile};
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
 pub(crate) enum PeerError {
-    /// Its address is invalid.
+    /// The member's address is invalid.
     #[error(transparent)]
     Dial(#[from] DialError),
-    /// It cannot be reached, or is not the one meant.
+    /// The member cannot be reached, or another member answered.
     #[error("member {target} at {address}: {message}")]
     Refused {
         target: u64,
@@ -65,14 +65,14 @@ pub(crate) enum PeerError {
         code: Code,
         message: String,
     },
-    /// It did not answer in time.
+    /// The member did not answer in time.
     #[error("member {target} at {address} did not answer within {} ms", waited.as_millis())]
     Silent {
         target: u64,
         address: String,
         waited: Duration,
     },
-    /// The snapshot for it cannot be read here.
+    /// The snapshot for the member cannot be read here.
     #[error("the snapshot for member {target} cannot be read")]
     Snapshot {
         target: u64,
@@ -116,7 +116,7 @@ pub(crate) struct Peer {
     target: u64,
     member: Member,
     network: Network,
-    /// Whether it has answered an append of this connection.
+    /// Whether the member has answered an append on this connection.
     has_answered: bool,
     /// The current estimate of how many bytes of entries reach the member before the timeout.
     append_bytes: usize,

@@ -40,7 +40,7 @@ pub enum ProposeError {
     Level {
         /// The command's level.
         needed: u32,
-        /// The cluster's.
+        /// The cluster's level.
         level: u32,
         /// Which member keeps the cluster at that level.
         why: String,
@@ -54,7 +54,7 @@ pub enum ProposeError {
     /// The member stopped. The command may or may not have been committed.
     #[error("the coordinator has stopped: {reason}")]
     Stopped {
-        /// Why.
+        /// The reason why the member stopped.
         reason: String,
     },
 }

@@ -22,7 +22,7 @@ use tokio::task::JoinError;
 use crate::limits::RAFT_NICE;
 use crate::limits::RAFT_THREADS;
 
-/// The runtime. Dropping it ends what runs on it, in the background.
+/// Raft's runtime. Dropping it ends its tasks, in the background.
 #[derive(Debug)]
 pub(crate) struct RaftRuntime {
     runtime: Option<Runtime>,
@@ -61,7 +61,7 @@ impl RaftRuntime {
 impl Drop for RaftRuntime {
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            // Never waits: it may be dropped on a thread that must not block.
+            // Never waits, because the runtime may be dropped on a thread that must not block.
             runtime.shutdown_background();
         }
     }

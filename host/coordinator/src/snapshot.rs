@@ -86,9 +86,9 @@ const fn advice(error: &StateError) -> &'static str {
 /// A snapshot's data, as openraft passes it around.
 #[derive(Debug)]
 pub(crate) enum SnapshotState {
-    /// It was just made, or came from the leader.
+    /// The data is in memory: the snapshot was just made, or came from the leader.
     Read(Vec<u8>),
-    /// It is read when it is needed.
+    /// The data is read from the file when it is needed.
     InFile(SnapshotFile),
 }
 
@@ -328,7 +328,7 @@ impl SnapshotFile {
     pub(crate) fn receive(&self, stored: &Stored) -> Result<(), SnapshotError> {
         let mut written = self.lock();
         let last = stored.meta.last_log_id;
-        // The log may be purged up to the newest that openraft was given.
+        // The log may be purged up to the newest snapshot that openraft was given.
         if last > written.received.max(written.snapshot) {
             self.write(RECEIVED, stored)?;
             written.received = last;

@@ -12,15 +12,15 @@ use aureole_telemetry::LeaderMeters;
 /// The subject of a command, for the metrics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Note {
-    /// It queues a task of this kind.
+    /// The command queues a task of this kind.
     Submits(&'static str),
-    /// It gives a lease.
+    /// The command grants a lease.
     Leases,
-    /// It completes a task successfully.
+    /// The command completes a task successfully.
     Completes(TaskId),
-    /// It ends an attempt without a result, for this reason.
+    /// The command ends an attempt without a result, for this reason.
     Loses(String),
-    /// It ends one or more tasks, by a request or a deadline.
+    /// The command ends one or more tasks, by a request or a deadline.
     Ends,
     /// Not counted.
     Nothing,

@@ -76,7 +76,7 @@ pub(crate) fn attempts(ids: &[v1::AttemptId]) -> Result<Vec<AttemptRef>, WireErr
     ids.iter().map(|id| attempt(Some(id))).collect()
 }
 
-/// The circuits that a worker says it has warm.
+/// Validates a worker's list of warm circuits.
 pub(crate) fn warm(warm: &v1::WarmCircuits) -> Result<BTreeSet<Digest>, WireError> {
     let count = warm.circuits.len();
     if count > WARM_CIRCUITS_MAX {

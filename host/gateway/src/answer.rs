@@ -57,7 +57,7 @@ pub(crate) fn render(mut response: Response, request_id: &str) -> (Response, Opt
         let scheme = HeaderValue::from_static("Bearer");
         headers.insert(header::WWW_AUTHENTICATE, scheme);
     }
-    // The rest of such a body is not worth reading.
+    // Close the connection instead of reading the rest of the refused body.
     if leaves_a_body_unread(&problem) {
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }

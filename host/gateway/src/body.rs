@@ -92,7 +92,7 @@ where
             format!("the call is larger than the limit of {max} bytes"),
         )
     };
-    // A message holds JSON as text.
+    // Weigh a gRPC message as JSON, because it holds JSON as text.
     let bounded = budgeted(
         reservation,
         chunks(shared, body, max, over),

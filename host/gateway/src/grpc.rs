@@ -86,7 +86,7 @@ pub(crate) fn reflection() -> MethodRouter<Shared> {
     }
 }
 
-/// The same by the protocol's earlier name, which many tools still ask for.
+/// Reflection under the protocol's earlier name, which many tools still use.
 pub(crate) fn reflection_v1alpha() -> MethodRouter<Shared> {
     match described().build_v1alpha() {
         Ok(server) => routing::post(
@@ -150,7 +150,7 @@ fn admit(headers: &HeaderMap) -> Result<Option<Duration>, Problem> {
         .ok_or_else(|| Problem::new(request::WAIT, detail))
 }
 
-/// The standard's form: at most eight digits and a unit.
+/// Parses `grpc-timeout` in the standard's form: at most eight digits and a unit.
 fn grpc_timeout(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if !(1..=8).contains(&digits.len()) || !digits.bytes().all(|b| b.is_ascii_digit()) {

@@ -471,7 +471,7 @@ impl Row {
         Self { rpc, ..self }
     }
 
-    /// The row of that method.
+    /// The row for this route's gRPC method, if it has one.
     fn over_grpc(&self) -> Option<Self> {
         let path = self.rpc?;
         let (http, handler) = (self.method.clone(), self.handler.clone());

@@ -28,7 +28,7 @@ use crate::{Config, Limiter, Platform, routes, shared::Shared};
 /// The first pause after `accept` failed; it doubles up to [`PAUSE_MAX`].
 const PAUSE_FIRST: Duration = Duration::from_millis(10);
 
-/// Descriptors come back when idle connections end, which takes seconds at most.
+/// The longest pause. File descriptors are freed when idle connections end, within seconds.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// Serves the API on a listener until `shutdown` resolves; returns when every connection has

@@ -62,7 +62,7 @@ pub enum InitError {
         "a cluster cannot have {count} coordinators: give 1, 3, 5 or 7; an even number tolerates no more failures than one fewer"
     )]
     Count {
-        /// How many.
+        /// The number of coordinators in the plan.
         count: usize,
     },
     /// The key of the log cannot be made.

@@ -23,7 +23,7 @@ pub enum LogKeyError {
     Key {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         #[source]
         source: KeyError,
     },
@@ -32,7 +32,7 @@ pub enum LogKeyError {
     Name {
         /// The origin.
         origin: String,
-        /// Why.
+        /// The cause.
         #[source]
         source: KeyError,
     },

@@ -108,18 +108,18 @@ pub struct ArchiveReport {
     /// If `trouble` is set: how many blobs of archived tasks the coordinator removes once this
     /// archive is accepted.
     pub lost_blobs: u64,
-    /// Their bytes.
+    /// The total size of those blobs, in bytes.
     pub lost_bytes: u64,
 }
 
-/// What one member removed, or would.
+/// The blobs that one member removed, or would remove.
 #[derive(Clone, Debug, Serialize)]
 pub struct MemberCollection {
     /// The member.
     pub member: u64,
-    /// How many blobs.
+    /// The number of blobs.
     pub count: u64,
-    /// Their bytes.
+    /// Their total size, in bytes.
     pub bytes: u64,
     /// Blobs that stay because something refers to them.
     pub referenced: u64,
@@ -147,10 +147,10 @@ pub enum OperatorError {
     /// None of the given coordinators answers.
     #[error("no coordinator answers:\n  {}", .reasons.join("\n  "))]
     Silent {
-        /// Each address, and why.
+        /// Each address, with the reason why it failed.
         reasons: Vec<String>,
     },
-    /// It did not answer, or refused.
+    /// The coordinator did not answer, or refused the request.
     #[error("the coordinator at {address}: {reason}")]
     Refused {
         /// The coordinator's address.

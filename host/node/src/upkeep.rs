@@ -249,7 +249,7 @@ mod tests {
         };
         let told = ask().await.unwrap();
         assert_eq!((told.trouble, told.accepted), (None, false));
-        // From now on it cannot confirm that it is up to date.
+        // From now on the member cannot confirm that it is up to date.
         alone.coordinator.shutdown().await;
         let (code, why) = ask().await.unwrap_err();
         assert_eq!(code, Code::Unavailable, "{why}");

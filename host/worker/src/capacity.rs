@@ -1,20 +1,20 @@
-//! What this process may use of its machine: cores and memory, as its control groups limit them.
+//! The cores and memory that this process may use, within the limits of its control groups.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Assumed where the system does not say: enough for one proof of k = 12.
+/// Assumed if the system reports no memory size: enough for one proof of k = 12.
 const MEMORY_UNKNOWN: u64 = 2 << 30;
 
-/// Cores that this process may use: its affinity and its group's quota count.
+/// Cores that this process may use, given its CPU affinity and its control group's quota.
 #[must_use]
 pub fn cores() -> u32 {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     u32::try_from(cores).unwrap_or(u32::MAX)
 }
 
-/// Bytes of memory that this process and its children may use: what the machine has, or what the
-/// strictest of its control groups allows. 2 GiB where the system does not tell.
+/// Bytes of memory that this process and its children may use: the machine's total, or the
+/// strictest limit of its control groups. 2 GiB if the system reports neither.
 #[must_use]
 pub fn memory_bytes() -> u64 {
     physical().map_or(MEMORY_UNKNOWN, |physical| {
@@ -46,8 +46,8 @@ fn total(meminfo: &str) -> Option<u64> {
     kib.checked_mul(1024)
 }
 
-/// The strictest limit of the control groups that the process is in and of those above them, version
-/// 1 or 2. In a container the group's path is often not visible: its root then carries the limit.
+/// The strictest memory limit of the process's control groups and their ancestors, version 1 or 2.
+/// In a container the group's path is often not visible; the root group then has the limit.
 fn limit_under(root: &Path) -> Option<u64> {
     let groups = fs::read_to_string(root.join("proc/self/cgroup")).ok()?;
     let mut strictest: Option<u64> = None;
@@ -69,7 +69,7 @@ fn limit_under(root: &Path) -> Option<u64> {
             .ancestors()
             .take_while(|folder| folder.starts_with(&mount))
         {
-            // "max", and version 1's nearly 2^63, are no limit.
+            // "max", and version 1's value of nearly 2^63, mean no limit.
             let limit = fs::read_to_string(folder.join(file)).ok();
             let limit = limit.and_then(|text| text.trim().parse::<u64>().ok());
             strictest = strictest.into_iter().chain(limit).min();
@@ -83,7 +83,7 @@ fn limit_under(root: &Path) -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// A root with a process's groups and some files.
+    /// A fake file system root with a process's control groups and some files.
     fn root(groups: &str, files: &[(&str, &str)]) -> tempfile::TempDir {
         let root = tempfile::tempdir().unwrap();
         let mut all = vec![("proc/self/cgroup", groups)];

@@ -1,6 +1,7 @@
 //! The files of a ceremony's parameters, which proofs for Ethereum are made with.
 //!
-//! A file is named after its digest. The prover process checks the points that it reads, so none is trusted.
+//! A file is named after its digest. The prover process checks the points that it reads, so no file
+//! needs to be trusted.
 
 use std::fs::{self, File};
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
@@ -31,7 +32,7 @@ pub async fn fetch_ceremony(
         .map_err(Error::Ceremony)
 }
 
-/// The parameters for the most rows that the folder has: they are for circuits of 2^k rows.
+/// The k and digest of the largest parameters in the folder. They are for circuits of 2^k rows.
 ///
 /// # Errors
 /// If the folder cannot be read.
@@ -42,7 +43,7 @@ pub fn largest_ceremony(folder: &Path) -> io::Result<Option<(u32, Digest)>> {
     Ok(largest.map(|kept| (kept.k, Digest::from_bytes(kept.digest.0))))
 }
 
-/// Nothing: this build proves nothing for Ethereum.
+/// Always `None`: this build makes no proofs for Ethereum.
 ///
 /// # Errors
 /// Never.
@@ -65,7 +66,7 @@ fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
         fs::rename(&unfinished, path)
     });
     if written.is_err() {
-        // If it cannot be removed either, it stays: its name is never read.
+        // If removal fails too, the temporary file stays. It is never read.
         let _ = fs::remove_file(&unfinished);
     }
     written

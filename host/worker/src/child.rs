@@ -31,7 +31,7 @@ use crate::frame::Blobs;
 use crate::message::{Reply, Request, Role};
 use process::Connection;
 
-/// Which child.
+/// The kind of a child process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
@@ -39,18 +39,18 @@ pub enum Kind {
     Compile,
     /// Runs plugins.
     Sandbox,
-    /// Makes keys, proofs and verdicts.
+    /// Makes keys and proofs, and verifies proofs.
     Prover,
 }
 
-/// What one kind of child does with a request.
+/// The request handler of one kind of child process.
 trait Service {
-    /// Does the work and gives the last reply, with its blobs.
+    /// Does the work and returns the final reply, with its blobs.
     fn handle(&mut self, request: Request, blobs: Blobs, parent: &mut Connection)
     -> (Reply, Blobs);
 }
 
-/// Runs a child until its standard input ends; what the hidden subcommand calls first of all.
+/// Runs a child process until its standard input ends. The hidden subcommand calls this first.
 ///
 /// Takes over standard input and output, the panic hook, the process's limits and, in a prover,
 /// the global thread pool. The process exits from within when standard input ends.
@@ -144,7 +144,7 @@ fn micros(duration: std::time::Duration) -> u64 {
 // === impl Kind ===
 
 impl Kind {
-    /// The word of the hidden subcommand.
+    /// The kind's name as an argument of the hidden subcommand.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

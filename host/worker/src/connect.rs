@@ -10,16 +10,17 @@ use tonic::transport::Channel;
 pub struct ConnectError {
     /// The address, `host:port`.
     pub address: String,
-    /// Why not.
+    /// The cause.
     pub reason: String,
 }
 
 /// Makes channels to coordinators.
 ///
-/// A channel is lazy: it connects at its first call, and again after a loss. It must give up a
-/// connection that does not come about, or that no longer answers, within a few seconds (connect
-/// timeout, HTTP/2 pings), or a leader that lost its network is noticed late. Called on two runtimes,
-/// because the heartbeats have one of their own; a channel belongs to the runtime it was made in.
+/// A channel is lazy: it connects at its first call, and again after the connection is lost. It
+/// must give up within a few seconds if connecting fails or the peer stops answering (connect
+/// timeout, HTTP/2 pings). Otherwise a leader that lost its network is noticed late. Called on two
+/// runtimes, because the heartbeats have their own; a channel belongs to the runtime that created
+/// it.
 pub trait Connect: Send + Sync + 'static {
     /// Makes a channel to an address.
     ///

@@ -18,21 +18,21 @@ pub enum Error {
     /// The child process could not be started.
     #[error("the {kind} process could not be started from {program}")]
     Spawn {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
         /// The program.
         program: String,
-        /// What the system said.
+        /// The system's error.
         source: io::Error,
     },
     /// The child process ended during the work.
     #[error("the {kind} process ended during {during}: {seen}")]
     Crashed {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
-        /// What it was doing.
+        /// The operation that was running.
         during: &'static str,
-        /// How it ended.
+        /// The process's exit status and last error line.
         seen: Seen,
     },
     /// The child process ran out of the memory it may use.
@@ -41,59 +41,59 @@ pub enum Error {
          may use"
     )]
     OutOfMemory {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
-        /// What it was doing.
+        /// The operation that was running.
         during: &'static str,
-        /// Its limit.
+        /// The memory limit, in bytes.
         limit: u64,
     },
     /// The child process used up its processor time.
     #[error("the {kind} process used more than {limit:?} of processor time during {during}")]
     CpuTime {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
-        /// What it was doing.
+        /// The operation that was running.
         during: &'static str,
-        /// Its limit.
+        /// The limit on processor time.
         limit: Duration,
     },
     /// The work took too long; the child was killed.
     #[error("{during} took longer than {limit:?} and was stopped")]
     Timeout {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
-        /// What it was doing.
+        /// The operation that was running.
         during: &'static str,
-        /// The limit.
+        /// The timeout.
         limit: Duration,
     },
     /// The child process sent a message that the protocol does not allow.
     #[error("the {kind} process sent an invalid message during {during}: {detail}")]
     Protocol {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
-        /// What it was doing.
+        /// The operation that was running.
         during: &'static str,
-        /// What was wrong.
+        /// A description of the protocol violation.
         detail: String,
     },
     /// The child process reported a failure of the node: files, parameters or a library.
     #[error("{during} failed in the {kind} process: {detail}")]
     Failed {
-        /// Which child.
+        /// The kind of child process.
         kind: Kind,
-        /// What it was doing.
+        /// The operation that was running.
         during: &'static str,
-        /// What it said.
+        /// The child's error message.
         detail: String,
     },
     /// A request is larger than the limit.
     #[error("{item} has {value}, {limit} are allowed")]
     TooLarge {
-        /// What.
+        /// The part of the request that is too large.
         item: &'static str,
-        /// How large it is.
+        /// The actual size.
         value: u64,
         /// The limit.
         limit: u64,
@@ -101,7 +101,7 @@ pub enum Error {
     /// The process has too little memory for the circuit; another worker may have enough.
     #[error("{detail}")]
     TooSmall {
-        /// What needs how much, and how much there is.
+        /// A description of the needed and the available memory.
         detail: String,
         /// The bytes that are needed.
         needed: u64,
@@ -116,7 +116,7 @@ pub enum Error {
     /// A lease has an invalid field.
     #[error("the coordinator sent a malformed lease: {detail}")]
     Lease {
-        /// What is wrong.
+        /// A description of the invalid field.
         detail: String,
     },
     /// The heartbeats' thread or its runtime could not be started.
@@ -147,15 +147,14 @@ pub struct Seen {
 // === impl Error ===
 
 impl Error {
-    /// What is told to the coordinators: the code and text, and whether another attempt could end
-    /// differently.
+    /// The problem to report to the coordinators, and whether another attempt may succeed.
     #[must_use]
     pub fn to_problem(&self) -> (Problem, bool) {
         match self {
             Self::Refused(problem) => (problem.clone(), false),
             Self::CpuTime { .. } => (clean_problem("plugin.compile_timeout", self), false),
-            // Compilers and plugins that use up their processor time end otherwise: the machine had too
-            // little for the work.
+            // A compiler or plugin that uses up its processor time gets another error. So a timeout
+            // means that the machine gave the work too little processor time.
             Self::Timeout { .. } => (clean_problem("task.timeout", self), true),
             Self::OutOfMemory {
                 kind: Kind::Compile,
@@ -170,7 +169,7 @@ impl Error {
             }
             Self::TooLarge { .. } => (clean_problem("limits.cost", self), false),
             Self::TooSmall { .. } => (clean_problem("task.worker_too_small", self), true),
-            // The rest is this node's own trouble: what exactly stands in its log.
+            // The remaining errors are this node's own. Its log has the details.
             Self::Spawn { .. }
             | Self::Protocol { .. }
             | Self::Failed { .. }
@@ -227,7 +226,7 @@ impl Seen {
             .lines()
             .rev()
             .map(|line| clean(line, SEEN_LINE_CHARS))
-            // Said by the standard library after every panic, and of no use to anyone here.
+            // Skip the note that the standard library prints after every panic.
             .find(|line| !line.is_empty() && !line.starts_with("note: "));
         Self {
             code: status.and_then(|status| status.code()),

@@ -1,11 +1,11 @@
-//! Messages on a pipe: a small JSON header and byte strings behind it.
+//! Messages on a pipe: a small JSON header followed by byte strings.
 //!
 //! ```text
 //! u32 header length | u32 number of blobs | u64 length of each | header | blobs
 //! ```
 //!
 //! Integers are little-endian. Every length is checked against a limit before anything is
-//! allocated. Byte strings are written from where they stand and read into one buffer each: a
+//! allocated. Byte strings are written directly from their buffers and read into one buffer each: a
 //! witness is never copied on its way.
 
 use std::io::{self, Read, Write};

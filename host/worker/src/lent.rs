@@ -42,8 +42,8 @@ use zeroize::Zeroize;
 use crate::frame::Blobs;
 use crate::limits::MESSAGE_BYTES_MAX;
 
-/// Values of at least so many bytes are written to lent memory. To open the file takes as long as some
-/// 50 KiB take through two pipes, and it is opened three times.
+/// Values of at least this many bytes are written to shared memory. Opening the file takes as long
+/// as sending about 50 KiB through two pipes, and it is opened three times.
 pub(crate) const LENT_BYTES_MIN: usize = 256 << 10;
 
 /// Bytes whose pages are allocated at a time: a huge page, in less than a millisecond. This is also
@@ -54,23 +54,23 @@ const RESERVED_AT_ONCE: u64 = 2 << 20;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SharedFile {
     path: PathBuf,
-    /// The file's own numbers. A child that is late finds something else under the path: its task was
-    /// cancelled, and the node has opened another file since.
+    /// The file's device and inode numbers. A late child may find another file at the path: its
+    /// task was cancelled, and the node has opened another file since.
     device: u64,
     inode: u64,
 }
 
-/// Pieces that stand in lent memory one after the other, by their lengths in bytes.
+/// Consecutive pieces in shared memory, given by their lengths in bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Loan {
     pub(crate) place: SharedFile,
     pub(crate) pieces: Vec<u64>,
 }
 
-/// Lent memory, as its owner has it.
+/// The owner's handle to shared memory.
 #[derive(Debug)]
 pub(crate) struct Memory {
-    /// Nothing once it was cleared.
+    /// `None` after the memory was cleared.
     file: Mutex<Option<File>>,
     place: SharedFile,
 }
@@ -83,11 +83,11 @@ pub(crate) struct Reserving {
     thread: Option<JoinHandle<()>>,
 }
 
-/// Private bytes that came from another process, as their reader has them.
+/// Private bytes received from another process.
 pub(crate) enum Received {
-    /// This process's own, overwritten when they are dropped.
+    /// A copy in this process, overwritten on drop.
     Own(Vec<u8>),
-    /// The written pieces, which can no longer change.
+    /// A mapping of the shared memory, which can no longer change.
     #[cfg(target_os = "linux")]
     Mapped(mapped::Mapped),
 }
@@ -95,7 +95,7 @@ pub(crate) enum Received {
 // === impl Memory ===
 
 impl Memory {
-    /// Memory for one message. None of it is taken before it is written.
+    /// Creates shared memory for one message. Pages are allocated only when they are written.
     #[cfg(target_os = "linux")]
     pub(crate) fn new() -> io::Result<Self> {
         use std::os::fd::AsRawFd as _;
@@ -125,7 +125,7 @@ impl Memory {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    /// For a child that is to open it. The owner must live until it has.
+    /// The file's location, for a child process. `self` must live until the child has opened it.
     pub(crate) fn place(&self) -> SharedFile {
         self.place.clone()
     }
@@ -140,7 +140,7 @@ impl Memory {
         #[cfg(target_os = "linux")]
         {
             let hole = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
-            // Refused for a sealed file, of which it would change the contents.
+            // This fails for a sealed file, because it would change the contents.
             let _ = fallocate(&file, hole, 0, MESSAGE_BYTES_MAX);
         }
         drop(file);
@@ -150,7 +150,7 @@ impl Memory {
 // === impl SharedFile ===
 
 impl SharedFile {
-    /// Writes pieces one after the other, from a place in the file on.
+    /// Writes pieces one after the other, starting at the offset `from`.
     pub(crate) fn write(&self, mut from: u64, pieces: &[&[u8]]) -> io::Result<()> {
         let file = self.open(File::options().write(true))?;
         for piece in pieces {
@@ -160,7 +160,7 @@ impl SharedFile {
         Ok(())
     }
 
-    /// Allocates pages for the first bytes, until it is told to stop.
+    /// Allocates pages for the first `bytes` bytes, until `is_over` is set.
     fn reserve(&self, bytes: u64, is_over: &AtomicBool) -> io::Result<()> {
         let file = self.open(File::options().write(true))?;
         let mut from = 0;
@@ -187,14 +187,14 @@ impl SharedFile {
 // === impl Reserving ===
 
 impl Reserving {
-    /// Begins to take pages for the first bytes of a place.
+    /// Starts to allocate pages for the first `bytes` bytes of the file.
     pub(crate) fn new(place: SharedFile, bytes: u64) -> Self {
         let is_over = Arc::<AtomicBool>::default();
         let told = Arc::clone(&is_over);
         let thread = thread::Builder::new()
             .name("pages".to_owned())
             .spawn(move || {
-                // Only time is lost if that fails.
+                // A failure only costs time.
                 let _ = place.reserve(bytes, &told);
             });
         Self {
@@ -208,7 +208,7 @@ impl Drop for Reserving {
     fn drop(&mut self) {
         self.is_over.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // It has nothing to say.
+            // The thread returns no result.
             let _ = thread.join();
         }
     }
@@ -217,13 +217,14 @@ impl Drop for Reserving {
 // === impl Loan ===
 
 impl Loan {
-    /// Bytes of all pieces. A sandbox says them, and may say more than can be counted.
+    /// Total bytes of all pieces. The sum saturates, because the lengths come from a sandbox.
     pub(crate) fn bytes(&self) -> u64 {
         let pieces = self.pieces.iter().copied();
         pieces.fold(0, u64::saturating_add)
     }
 
-    /// The first piece, where it stands if it can be sealed, and copies of the others.
+    /// Returns the first piece, mapped in place if the file can be sealed, and copies of the
+    /// others.
     pub(crate) fn read(&self) -> io::Result<(Received, Blobs)> {
         if self.bytes() > MESSAGE_BYTES_MAX {
             return Err(io::ErrorKind::InvalidInput.into());
@@ -231,7 +232,7 @@ impl Loan {
         let Some((first, others)) = self.pieces.split_first() else {
             return Err(io::ErrorKind::InvalidInput.into());
         };
-        // To write, for that is what sealing takes; nothing is written.
+        // Sealing requires write access; nothing is written.
         let file = self.place.open(File::options().read(true).write(true))?;
         let values = Received::new(&file, *first)?;
         let (mut from, mut copies) = (*first, Blobs::new());
@@ -301,12 +302,12 @@ impl From<Vec<u8>> for Received {
 impl Drop for Received {
     fn drop(&mut self) {
         match self {
-            // As slices: a `Vec` is overwritten byte by byte, which takes four times as long.
+            // Wipe as slices: a `Vec` is overwritten byte by byte, which takes four times as long.
             Self::Own(bytes) => {
                 bytes.as_mut_slice().zeroize();
                 bytes.spare_capacity_mut().zeroize();
             }
-            // Not this process's own: see the module.
+            // Shared memory is not overwritten: see the module's documentation.
             #[cfg(target_os = "linux")]
             Self::Mapped(_) => {}
         }
@@ -320,7 +321,7 @@ mod tests {
 
     use super::*;
 
-    /// What a sandbox leaves behind for a prover.
+    /// Writes pieces to shared memory, as a sandbox does for a prover.
     fn lent(memory: &Memory, pieces: &[&[u8]]) -> Loan {
         memory.place().write(0, pieces).unwrap();
         loan(memory, pieces.iter().map(|piece| piece.len() as u64))
@@ -337,7 +338,7 @@ mod tests {
     fn what_one_writes_another_reads_in_the_same_pieces() {
         let memory = Memory::new().unwrap();
         let loan = lent(&memory, &[b"values", b"", b"rest"]);
-        // Again and again: a witness that fails is asked why.
+        // Read twice: a witness that fails its check is read again for the diagnosis.
         for _ in 0..2 {
             let (values, others) = loan.read().unwrap();
             assert!(matches!(values, Received::Mapped(_)));
@@ -403,7 +404,7 @@ mod tests {
     #[test]
     fn what_was_never_written_is_copied_as_zeros() {
         let memory = Memory::new().unwrap();
-        // A huge page: on some systems this much is there once a byte of it is written.
+        // Skip a huge page: some systems allocate that much when one byte is written.
         memory.place().write(2 << 20, &[b"behind"]).unwrap();
         let (values, _) = loan(&memory, [(2 << 20) + 6]).read().unwrap();
         assert!(matches!(values, Received::Own(_)));

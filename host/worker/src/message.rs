@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::lent::{Loan, SharedFile};
 use crate::problem::Problem;
 
-/// What a child is asked.
+/// A request to a child process.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Request {
@@ -20,7 +20,7 @@ pub(crate) enum Request {
     Start(Start),
     /// Compile child: scan and compile. Blobs: component. Reply: [`Reply::Compiled`].
     Compile,
-    /// Sandbox child: what the plugin says of itself. Reply: [`Reply::Described`].
+    /// Sandbox child: the plugin's description. Reply: [`Reply::Described`].
     Describe { component: Key },
     /// Sandbox child: the circuit. Blobs: parameters. Reply: [`Reply::Made`].
     Circuit { component: Key },
@@ -30,7 +30,7 @@ pub(crate) enum Request {
     /// [`Reply::Made`].
     Regions { component: Key },
     /// Sandbox child: a witness. Blobs: parameters, input. Reply: [`Reply::Made`], or
-    /// [`Reply::Lent`] if there is a place for a large one.
+    /// [`Reply::Lent`] for a large witness if shared memory was provided.
     Witness {
         component: Key,
         place: Option<SharedFile>,
@@ -38,15 +38,15 @@ pub(crate) enum Request {
     /// Sandbox child: the second phase of a witness. Blobs: parameters, input, challenges. Reply:
     /// [`Reply::Made`].
     SecondPhase { component: Key },
-    /// Prover child, after [`Reply::NeedSecondPhase`]: go on. Blobs: the second phase, or nothing to give up.
-    /// Replies: those of the request that waits.
+    /// Prover child, after [`Reply::NeedSecondPhase`]: continue. Blobs: the second phase, or
+    /// nothing to give up. Replies: those of the request that waits.
     Resume,
-    /// Prover child: keys of a circuit, and what is known of it. Blobs: none, or the circuit's
+    /// Prover child: keys of a circuit, and the facts about it. Blobs: none, or the circuit's
     /// canonical bytes. Replies: [`Reply::Usage`], [`Reply::Prepared`].
     Prepare {
         circuit: Key,
         proving: bool,
-        /// No more than the child's; 0 is all of them.
+        /// Threads to use, at most the child's number; 0 means all.
         threads: u32,
     },
     /// Prover child: check the witness, then prove. Blobs: witness, unless it was lent. Replies:
@@ -59,8 +59,8 @@ pub(crate) enum Request {
     },
     /// Prover child: only check. Blobs: witness, unless it was lent. Reply: [`Reply::Checked`].
     Check { circuit: Key, lent: Option<Loan> },
-    /// Prover child: check, and say by name what fails, with what cells hold only where that was
-    /// asked for. Blobs: annotations, and the witness unless it was lent. Reply: [`Reply::Checked`] or
+    /// Prover child: check, and report the failures by name, with cell values only if requested.
+    /// Blobs: annotations, and the witness unless it was lent. Reply: [`Reply::Checked`] or
     /// [`Reply::Unsatisfied`].
     Diagnose {
         circuit: Key,
@@ -72,12 +72,12 @@ pub(crate) enum Request {
     /// Prover child: the contract that verifies a circuit's proofs, as JSON. Blobs: none. Reply:
     /// [`Reply::Made`].
     Contract { circuit: Key },
-    /// Prover child: generate the parameters that are missing on disk. Replies:
-    /// [`Reply::Params`] for each k that was generated, then [`Reply::Done`].
+    /// Prover child: generate the parameters that are missing on disk. Replies: [`Reply::Params`]
+    /// for each k before it is generated, then [`Reply::Done`].
     GenerateParams { k_min: u32, k_max: u32 },
 }
 
-/// What a child answers.
+/// A reply from a child process.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Reply {
@@ -85,11 +85,11 @@ pub(crate) enum Reply {
     Ready,
     /// The work has reached a stage; more follows.
     Stage(Stage),
-    /// Parameters of this k were generated; more follows.
+    /// Generation of the parameters for this k begins; more follows.
     Params { k: u32 },
-    /// What the work took and left behind; more follows.
+    /// The work's peak memory and the warm keys; more follows.
     Usage(Usage),
-    /// Done, and nothing to tell.
+    /// The work is done and has no result.
     Done,
     /// The component's compiled code is not in the cache.
     NeedCode,
@@ -106,7 +106,7 @@ pub(crate) enum Reply {
     Failed { detail: String },
     /// Blobs: compiled code.
     Compiled { micros: u64 },
-    /// What the plugin says of itself.
+    /// The plugin's description.
     Described {
         description: Box<Description>,
         log: Vec<String>,
@@ -114,7 +114,8 @@ pub(crate) enum Reply {
     },
     /// Blobs: canonical bytes of a circuit, annotations or a witness; regions or a contract as JSON.
     Made { log: Vec<String>, micros: u64 },
-    /// A witness, written where it was asked to be: its values, what stands before them, and behind.
+    /// A witness in the provided shared memory, in three pieces: its values, and the parts of its
+    /// encoding before and after them.
     Lent { loan: Loan, micros: u64 },
     /// Keys are warm.
     Prepared(Box<Prepared>),
@@ -132,11 +133,10 @@ pub(crate) enum Reply {
     Verdicts { verdicts: Vec<Verdict>, micros: u64 },
 }
 
-/// What a prover took for a piece of work, and what it keeps.
+/// A prover's peak memory during a request, and the keys that it keeps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Usage {
-    /// The most bytes that were resident at a time since the work began; 0 where the system does
-    /// not tell.
+    /// Peak resident memory since the work began, in bytes; 0 if the system does not report it.
     pub(crate) peak_bytes: u64,
     /// Circuits whose proving keys are in memory.
     pub(crate) warm: Vec<Key>,
@@ -166,20 +166,20 @@ pub enum Stage {
     Prove,
 }
 
-/// How a child sets itself up.
+/// The settings that a child process starts with.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Start {
-    /// Address space it may use.
+    /// The child's limit on address space.
     pub(crate) memory_bytes: u64,
-    /// Processor time it may use; one-shot children only.
+    /// The child's limit on processor time; one-shot children only.
     pub(crate) cpu_seconds: Option<u64>,
     /// Added to its parent's niceness, by the parent.
     pub(crate) nice: i32,
-    /// What it is.
+    /// The kind of child, with its settings.
     pub(crate) role: Role,
 }
 
-/// What a child is, with what only that child needs.
+/// The kind of a child process, with the settings that only this kind needs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Role {
@@ -191,7 +191,7 @@ pub(crate) enum Role {
         code_dir: PathBuf,
         show_panics: bool,
     },
-    /// Makes keys, proofs and verdicts.
+    /// Makes keys and proofs, and verifies proofs.
     Prover {
         params_dir: PathBuf,
         ceremony_dir: PathBuf,
@@ -206,7 +206,7 @@ pub(crate) enum Role {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Setup {
-    /// Those of a known ceremony, which must be there.
+    /// The parameters of a known ceremony, which must be available.
     #[default]
     Ceremony,
     /// Parameters with a publicly known secret, so proofs can be forged. For testing.
@@ -222,12 +222,12 @@ pub struct CircuitLimits {
     pub key_bytes_max: u64,
     /// Most bytes that one proof may take on top, as estimated.
     pub prove_bytes_max: u64,
-    /// Bytes that there are for a circuit: parameters, keys and a proof where it is proved, parameters
-    /// and a verifying key where it is verified. What needs more is for a larger worker.
+    /// Memory available for a circuit: for parameters, keys and a proof in a prover; for parameters
+    /// and a verifying key in a verifier. A circuit that needs more is left to a larger worker.
     pub memory_bytes: u64,
 }
 
-/// What is known of a circuit once its keys were made.
+/// The facts about a circuit whose keys were made.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Prepared {
     /// SHA-256 of the circuit's canonical bytes, in hex.
@@ -242,11 +242,11 @@ pub struct Prepared {
     pub two_phases: bool,
     /// Exact length of every proof.
     pub proof_bytes: u32,
-    /// The report that is shown of the circuit: digests, shape, gates, public inputs, estimate.
+    /// The circuit's report for users: digests, shape, gates, public inputs, estimate.
     pub report: serde_json::Value,
     /// Microseconds that making the keys took; near zero when they were warm.
     pub keygen_micros: u64,
-    /// The most bytes that the process had resident meanwhile; 0 where the system does not tell.
+    /// The process's peak resident memory meanwhile, in bytes; 0 if the system does not report it.
     pub peak_bytes: u64,
     /// Memory that one proof takes with its parameters and keys, predicted from the shape.
     pub memory_bytes: u64,

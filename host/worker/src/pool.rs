@@ -36,23 +36,23 @@ struct Inner {
     kept: Arc<Kept>,
 }
 
-/// What the processes last said they keep, by process.
+/// The warm keys that each process last reported.
 #[derive(Debug, Default)]
 struct Kept(Mutex<BTreeMap<u64, Load>>);
 
-/// What one process keeps.
+/// The warm keys of one process, and their size.
 #[derive(Debug, Default)]
 struct Load {
     keys: Vec<Key>,
     bytes: u64,
 }
 
-/// A process and what it is known to have warm.
+/// A process and the keys that it is known to have warm.
 #[derive(Debug)]
 struct Warm {
     process: Process,
     keys: BTreeSet<Key>,
-    /// The process's place in the list, given up with the process.
+    /// The process's entry in `kept`, removed when the process is dropped.
     number: u64,
     kept: Arc<Kept>,
 }
@@ -64,11 +64,11 @@ pub(crate) struct Lease {
     permit: Option<OwnedSemaphorePermit>,
     /// Empty only while a process could not be started.
     warm: Option<Warm>,
-    /// A call has begun and not ended well.
+    /// A call is running, or has left the process unusable.
     dirty: bool,
     /// The process is in the middle of a request, and waits for [`Request::Resume`].
     waiting: bool,
-    /// The most memory that the calls of this lease had resident.
+    /// The peak resident memory during this lease's calls.
     peak_bytes: u64,
 }
 
@@ -91,18 +91,18 @@ impl Pool {
         }
     }
 
-    /// What the processes said they keep, each once.
+    /// The warm keys that the processes reported, without duplicates.
     pub(crate) fn kept(&self) -> BTreeSet<Key> {
         self.inner.kept.all()
     }
 
-    /// Bytes of what all processes said they keep; a key that two keep counts twice.
+    /// Total bytes of the reported warm keys. A key that two processes keep counts twice.
     pub(crate) fn kept_bytes(&self) -> u64 {
         self.inner.kept.bytes()
     }
 
-    /// Starts so many processes, or as many as the pool may have, so that so many calls at a time need
-    /// not wait for it.
+    /// Starts `processes` processes, at most the pool's size, so that as many concurrent calls need
+    /// not wait for a start.
     pub(crate) async fn fill(&self, processes: u32) -> Result<(), Error> {
         let mut leases = Vec::new();
         for _ in 0..processes {
@@ -150,7 +150,7 @@ impl Inner {
         })
     }
 
-    /// An idle process that lives: one with the key, else the one with the least to lose.
+    /// Takes a live idle process: one that has the key, else the one with the fewest warm keys.
     fn pick(&self, key: Option<Key>) -> Option<Warm> {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
         idle.retain_mut(|warm| warm.process.is_alive());
@@ -185,7 +185,7 @@ impl Inner {
 // === impl Kept ===
 
 impl Kept {
-    /// A new place in the list.
+    /// Creates the entry for a new process, and returns its number.
     fn begin(&self) -> u64 {
         let mut list = self.lock();
         let number = list.last_key_value().map_or(0, |(last, _)| last + 1);
@@ -226,8 +226,8 @@ impl Drop for Warm {
 // === impl Lease ===
 
 impl Lease {
-    /// Makes one call. After an error that is not an answer the process is replaced by the next
-    /// lease, and further calls on this one fail.
+    /// Makes one call. After an error that leaves the process unusable, further calls on this lease
+    /// fail, and the process is replaced when the lease is dropped.
     pub(crate) async fn call(
         &mut self,
         request: &Request,
@@ -269,20 +269,19 @@ impl Lease {
         result
     }
 
-    /// The most memory that the process had resident during the calls of this lease; 0 if it does
-    /// not say.
+    /// The process's peak resident memory during this lease's calls; 0 if it reports none.
     pub(crate) const fn peak_bytes(&self) -> u64 {
         self.peak_bytes
     }
 
-    /// Notes that the process has something warm.
+    /// Notes that the process has this key warm.
     pub(crate) fn has(&mut self, key: Key) {
         if let Some(warm) = &mut self.warm {
             warm.keys.insert(key);
         }
     }
 
-    /// Notes that the process has something no longer, or never had it.
+    /// Notes that the process does not have this key.
     pub(crate) fn lacks(&mut self, key: Key) {
         if let Some(warm) = &mut self.warm {
             warm.keys.remove(&key);
@@ -311,7 +310,7 @@ impl Drop for Lease {
         }
         tracing::debug!(kind = %self.inner.kind, pid = warm.process.id(), "killing a child process");
         drop(warm);
-        // Without a runtime the next caller starts its own.
+        // Without a runtime, the next caller starts a new process.
         let Ok(runtime) = Handle::try_current() else {
             return;
         };
@@ -319,7 +318,7 @@ impl Drop for Lease {
         runtime.spawn(async move {
             match inner.spawn().await {
                 Ok(warm) => inner.give_back(warm),
-                // The next caller tries again, and is told if it fails again.
+                // The next caller retries, and gets the error if that fails too.
                 Err(error) => tracing::warn!(%error, "a child process could not be replaced"),
             }
             drop(permit);

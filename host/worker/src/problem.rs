@@ -6,13 +6,13 @@ pub use aureole_ledger::Problem;
 
 use crate::limits::DETAIL_BYTES_MAX;
 
-/// Makes a problem whose detail is fit for a log line and a terminal.
+/// Makes a problem whose detail is safe for a log line and a terminal.
 #[must_use]
 pub fn clean_problem(code: impl Into<String>, detail: impl fmt::Display) -> Problem {
     Problem::new(code, clean(&detail.to_string(), DETAIL_BYTES_MAX))
 }
 
-/// Makes the same with the place in the input or the parameters, if it is known.
+/// Like [`clean_problem`], with the path in the input or the parameters, if it is known.
 #[must_use]
 pub fn clean_problem_at(
     code: impl Into<String>,
@@ -25,7 +25,7 @@ pub fn clean_problem_at(
     }
 }
 
-/// Replaces control characters, and cuts text at a character.
+/// Replaces control characters, and truncates the text at a character boundary.
 pub(crate) fn clean(text: &str, bytes_max: usize) -> String {
     let mut kept = String::new();
     for character in text.trim().chars() {

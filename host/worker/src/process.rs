@@ -42,17 +42,17 @@ pub(crate) struct Process {
     stderr_reader: JoinHandle<()>,
 }
 
-/// Told of each stage that a call reaches.
+/// A callback for each progress message of a call.
 pub(crate) type OnReply<'a> = &'a mut (dyn FnMut(Progress) + Send);
 
-/// What a child says before its answer.
+/// A message that a child sends before its final reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Progress {
     /// A stage was reached.
     Stage(Stage),
     /// Parameters of this k are being generated.
     Params(u32),
-    /// What the work took.
+    /// The work's peak memory and the warm keys.
     Usage(Usage),
 }
 
@@ -63,10 +63,10 @@ const DEGREE_MAX: [(&str, &str); 1] = [("MAX_DEGREE", "129")];
 // === impl ChildCommand ===
 
 impl ChildCommand {
-    /// This very program, with the hidden subcommand `child`.
+    /// The current executable, with the hidden subcommand `child`.
     ///
     /// # Errors
-    /// If the system does not tell where the program is.
+    /// If the executable's path cannot be determined.
     pub fn current() -> std::io::Result<Self> {
         Ok(Self {
             program: std::env::current_exe()?,
@@ -92,10 +92,11 @@ impl Process {
         let mut child = Command::new(&command.program)
             .args(&command.args)
             .arg(kind.name())
-            // Nothing of the node's environment is the child's business, credentials least.
+            // The child must not see the node's environment, above all its credentials.
             .env_clear()
             .envs(DEGREE_MAX)
-            // Ctrl-C at a terminal goes to the whole process group; draining is the node's call.
+            // Ctrl-C at a terminal goes to the whole process group, but only the node decides when
+            // to drain.
             .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -103,7 +104,7 @@ impl Process {
             .kill_on_drop(true)
             .spawn()
             .map_err(failed)?;
-        // Here and not by the child itself: a storm of children costs most while they start.
+        // The parent does this, not the child: many children at once cost most while they start.
         yield_to_others(&child, start.nice);
         let no_pipe = || failed(std::io::Error::other("a pipe is missing"));
         let stdin = child.stdin.take().ok_or_else(no_pipe)?;
@@ -180,7 +181,7 @@ impl Process {
         }
     }
 
-    /// Whether the child still runs, as far as the system says.
+    /// Whether the child is still running, according to the system.
     pub(crate) fn is_alive(&mut self) -> bool {
         matches!(self.child.try_wait(), Ok(None))
     }
@@ -210,7 +211,7 @@ impl Process {
         }
     }
 
-    /// Finds out what a failed pipe means.
+    /// Determines the cause of a pipe error.
     async fn failed(&mut self, error: FrameError, during: &'static str) -> Error {
         let kind = self.kind;
         match error {
@@ -242,12 +243,12 @@ impl Process {
         }
     }
 
-    /// Waits for the end and gathers what there is to see.
+    /// Waits for the child to exit, and collects its exit status and last error line.
     async fn post_mortem(&mut self) -> Seen {
         let status = match timeout(EXIT_TIMEOUT, self.child.wait()).await {
             Ok(status) => status.ok(),
             Err(_) => {
-                // It closed its pipe and runs on: dropping the process kills it.
+                // The child closed its pipe but still runs. Dropping the process kills it.
                 None
             }
         };
@@ -264,9 +265,9 @@ impl Drop for Process {
     }
 }
 
-/// Makes a child nicer than this process: interactive work and the node itself go first.
+/// Lowers a child's priority below this process's: interactive work and the node itself go first.
 fn yield_to_others(child: &Child, nice: i32) {
-    // Without an id it has ended; none would mean this process.
+    // A child without an id has ended. Passing `None` would change this process's priority.
     let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) else {
         return;
     };

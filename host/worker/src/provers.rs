@@ -51,8 +51,8 @@ pub struct Proved {
     pub keygen: Duration,
     /// Time for the proof.
     pub prove: Duration,
-    /// The most memory that the process had resident meanwhile, keys included; 0 where the system
-    /// does not tell.
+    /// The process's peak resident memory meanwhile, keys included; 0 if the system does not report
+    /// it.
     pub peak_bytes: u64,
 }
 
@@ -99,28 +99,29 @@ impl Provers {
         self.pool.fill(self.inner.config.size.max(1)).await
     }
 
-    /// Threads that a piece of work uses when it is asked to use so many; 0 asks for all.
+    /// The number of threads that a request for `wanted` threads gets; 0 requests all.
     #[must_use]
     pub fn threads(&self, wanted: u32) -> u32 {
         let all = self.inner.config.threads.max(1);
         if wanted == 0 { all } else { wanted.min(all) }
     }
 
-    /// Circuits whose proving keys are in memory, as the processes said after their last work.
+    /// Circuits whose proving keys are in memory, as the processes last reported.
     #[must_use]
     pub fn warm(&self) -> Vec<Digest> {
         let kept = self.pool.kept().into_iter();
         kept.map(|key| Digest::from_bytes(key.0)).collect()
     }
 
-    /// Bytes of the proving keys in memory, over all processes, as they said after their last work.
+    /// Bytes of the proving keys in memory, over all processes, as they last reported.
     #[must_use]
     pub fn warm_bytes(&self) -> u64 {
         self.pool.kept_bytes()
     }
 
-    /// Generates the public parameters that are missing or damaged on disk, telling each k before
-    /// it starts. Takes seconds to minutes; a node has it done once, from its first start on.
+    /// Generates the public parameters that are missing or damaged on disk, and reports each k
+    /// before starting on it. Takes seconds to minutes; a node does it once, beginning at its first
+    /// start.
     ///
     /// # Errors
     /// [`Error::Failed`], [`Error::Timeout`] and the other errors of a child process.
@@ -157,7 +158,7 @@ impl Provers {
         fetch_ceremony(&config.ceremony_dir, depot, digest).await
     }
 
-    /// Checks a circuit, makes its keys and tells what is known of it.
+    /// Checks a circuit, makes its keys and returns the facts about it.
     ///
     /// # Errors
     /// [`Error::Refused`] with an `ir.*`, `limits.*` or `circuit.*` code, [`Error::TooSmall`], and the
@@ -175,7 +176,7 @@ impl Provers {
         session.prepare(&[circuit], true).await
     }
 
-    /// Makes a circuit's verifying key, unless it is warm, and tells what is known of it.
+    /// Makes a circuit's verifying key, unless it is warm, and returns the facts about the circuit.
     ///
     /// # Errors
     /// As [`Provers::prepare`], and [`Error::Depot`] if the circuit's bytes are not there.

@@ -36,7 +36,7 @@ use home::Home;
 /// The worker's cache of blobs, and the coordinators that it reads them from.
 #[derive(Clone, Debug)]
 pub struct RemoteConfig {
-    /// The cache's folder, this process's alone.
+    /// The cache's folder. No other process may use it.
     pub dir: PathBuf,
     /// The most the cache holds. Default 2 GiB.
     pub cache_bytes: u64,
@@ -44,7 +44,7 @@ pub struct RemoteConfig {
     pub coordinators: Vec<String>,
     /// How long a call may take in all. Default 30 s.
     pub patience: Duration,
-    /// Where looks into the cache are counted. Default silent.
+    /// The metrics of cache lookups. The default records nothing.
     pub meters: WorkerMeters,
 }
 
@@ -88,7 +88,7 @@ impl RemoteConfig {
 // === impl RemoteBlobs ===
 
 impl RemoteBlobs {
-    /// Opens the cache; what it held before is used again.
+    /// Opens the cache, and reuses the blobs that it already holds.
     ///
     /// # Errors
     /// [`DepotError::InUse`], [`DepotError::Io`].
@@ -122,7 +122,7 @@ impl RemoteBlobs {
         for home in self.inner.in_order() {
             match home.put(digest, bytes).await {
                 Ok(()) => return Ok(()),
-                // Another's disk may have room, another may reach a majority.
+                // Another coordinator may have disk space, or may reach a majority.
                 Err(error) => seen = error,
             }
         }
@@ -223,7 +223,7 @@ impl Blobs for RemoteBlobs {
             }
         };
         let (inner, digest, kept) = (Arc::clone(&self.inner), *digest, bytes.clone());
-        // The caller does not wait for the disk. The next reader does.
+        // The caller does not wait for the write to disk. The next reader of this blob does.
         tokio::spawn(async move {
             inner.cache.keep(&digest, kept).await;
             drop(turn);
@@ -271,7 +271,7 @@ impl Inner {
         }
     }
 
-    /// The coordinators, the likeliest first.
+    /// The coordinators in preferred order.
     fn in_order(&self) -> Vec<Home> {
         let mut homes = self.homes();
         let CoordinatorClients { preferred, made } = &mut *homes;
@@ -310,7 +310,7 @@ impl Inner {
     }
 }
 
-/// For how long a call is tried, and how long between tries.
+/// The deadline of a call, and the pauses between its tries.
 struct Patience {
     deadline: Instant,
     waits: ExponentialBackoff,
@@ -319,7 +319,7 @@ struct Patience {
 // === impl Patience ===
 
 impl Patience {
-    /// Lets a try take no longer than patience lasts.
+    /// Runs one try, and times it out at the deadline.
     async fn bound<T>(
         &self,
         digest: &Digest,
@@ -334,7 +334,7 @@ impl Patience {
 
     /// Waits before the next try. Returns the error if there is no time for one.
     async fn wait(&mut self, error: DepotError) -> Result<(), DepotError> {
-        // Endless: the deadline is what ends it.
+        // The backoff never ends; only the deadline stops the retries.
         let until = Instant::now() + self.waits.next().unwrap_or(BLOB_RETRY.1);
         if !may_pass(&error) || until >= self.deadline {
             return Err(error);
@@ -360,7 +360,7 @@ fn backoff() -> ExponentialBuilder {
         .without_max_times()
 }
 
-/// Whether another try, perhaps elsewhere, may end differently.
+/// Whether a retry, perhaps at another coordinator, may succeed.
 pub(crate) fn may_pass(error: &DepotError) -> bool {
     matches!(
         error,

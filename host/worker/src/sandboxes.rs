@@ -44,22 +44,22 @@ use share::Shares;
 pub struct SandboxesConfig {
     /// How children are started.
     pub command: ChildCommand,
-    /// Calls at the same time, each in a process of its own. One component has at most one fewer,
-    /// so with one more than there are attempts at a time, no plugin waits for another.
+    /// Concurrent calls, each in its own process. One component may use all processes but one. So
+    /// if this exceeds the number of concurrent attempts, no plugin waits for another.
     pub size: u32,
-    /// What a plugin may use.
+    /// The resource limits of a plugin.
     pub limits: Limits,
     /// Folder of the compiled code.
     pub code_dir: PathBuf,
-    /// Longest time for one compilation by the clock; its processor time has a limit of its own.
+    /// Wall-clock timeout of one compilation; its processor time has a separate limit.
     pub compile_timeout: Duration,
-    /// The same for one call of a plugin: see [`SandboxesConfig::with_call_time`].
+    /// Wall-clock timeout of one plugin call: see [`SandboxesConfig::with_call_time`].
     pub call_timeout: Duration,
     /// Address space of a sandbox child.
     pub memory_bytes: u64,
-    /// Where looks into the code cache are counted. Default silent.
+    /// The metrics of code cache lookups. The default records nothing.
     pub meters: WorkerMeters,
-    /// Added to the children's niceness; compilations have the most there is.
+    /// Added to the children's niceness; compilations always get the maximum.
     pub nice: i32,
     /// Whether panic messages of plugins are shown. They may contain parts of the input, so this is
     /// only for the user who provided it, on their own machine. Default: false.
@@ -79,8 +79,8 @@ struct Inner {
     code: Code,
     depot: SharedBlobs,
     shares: Shares,
-    /// One compilation at a time: it takes a core and up to 2 GiB, and two of the same component
-    /// would be one too many.
+    /// One compilation at a time: each takes a core and up to 2 GiB, and a component must not be
+    /// compiled twice at once.
     compiling: Mutex<()>,
 }
 
@@ -120,8 +120,8 @@ impl SandboxesConfig {
             code_dir,
             compile_timeout: COMPILE_TIMEOUT,
             call_timeout: Duration::ZERO,
-            // 0.6 GiB are reserved for one linear memory with its guards, its real pages are
-            // within; the result, its encoding and mapped code of 32 plugins come on top.
+            // One linear memory with its guards reserves 0.6 GiB, which includes its used pages.
+            // The result, its encoding and the mapped code of 32 plugins come on top.
             memory_bytes: 3 << 30,
             meters: WorkerMeters::default(),
             nice: 10,
@@ -130,8 +130,8 @@ impl SandboxesConfig {
         config.with_call_time(call_time)
     }
 
-    /// Sets the processor time of one call of a plugin, and its time by the clock, which is far longer: only
-    /// a child that is stuck, or gets no processor time, meets that.
+    /// Sets the processor time of one plugin call, and a far longer wall-clock timeout. Only a
+    /// child that is stuck, or gets no processor time, reaches the timeout.
     #[must_use]
     pub fn with_call_time(mut self, time: Duration) -> Self {
         self.limits.call_time = time;
@@ -174,8 +174,8 @@ impl Sandboxes {
         })
     }
 
-    /// Starts as many processes as one component may have, so that the first calls need not wait for
-    /// them. The one more that is there for its neighbours is started when all others are at work, which
+    /// Starts as many processes as one component may use, so that the first calls need not wait for
+    /// them. The spare process for other components starts only when all others are busy. That
     /// takes some milliseconds, and most workers never need it.
     ///
     /// # Errors
@@ -190,7 +190,7 @@ impl Sandboxes {
     /// # Errors
     /// [`Error::Refused`] with a `plugin.*` code, and the errors of a child process.
     pub async fn compile(&self, component: &Digest) -> Result<Duration, Error> {
-        // Looked for before the wait too: what is compiled must not wait for a compilation.
+        // Check before the wait too: a compiled component must not wait for another compilation.
         if self.is_compiled(component).await? {
             return Ok(Duration::ZERO);
         }
@@ -234,7 +234,7 @@ impl Sandboxes {
         Ok(Duration::from_micros(micros))
     }
 
-    /// What a plugin says of itself, checked.
+    /// Returns a plugin's description, after checking it.
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
@@ -259,8 +259,8 @@ impl Sandboxes {
         }
     }
 
-    /// [`Sandboxes::circuit`], twice: what a plugin says of its circuit must not change from call
-    /// to call, or two workers would make different keys.
+    /// Calls [`Sandboxes::circuit`] twice and compares. A plugin's circuit must not change from
+    /// call to call, or two workers would make different keys.
     ///
     /// # Errors
     /// [`Error::Refused`] with `plugin.nondeterministic` too.
@@ -360,7 +360,7 @@ impl Sandboxes {
         params: &[u8],
         input: &Secret,
     ) -> Result<Timed<Transit>, Error> {
-        // Without memory to lend it comes through the pipe.
+        // Without shared memory, the witness comes through the pipe.
         let memory = Memory::new().ok();
         let request = Request::Witness {
             component: Key(*component.as_bytes()),
@@ -372,7 +372,7 @@ impl Sandboxes {
             (Reply::Made { micros, .. }, Ok([witness]), _) => {
                 (Held::Here(Secret::new(witness)), micros)
             }
-            // The child says how long the pieces are; where they are is not its to say.
+            // Take only the pieces' lengths from the child, never their location.
             (Reply::Lent { loan, micros }, _, Some(memory))
                 if loan.bytes() <= MESSAGE_BYTES_MAX =>
             {
@@ -403,7 +403,7 @@ impl Sandboxes {
     async fn is_compiled(&self, component: &Digest) -> Result<bool, Error> {
         let key = *component.as_bytes();
         let code = self.inner.code.0.clone();
-        // Not read into this process, which never runs it.
+        // The code is not read into this process, which never runs it.
         blocking(move || code.has(&key)).await
     }
 
@@ -459,7 +459,7 @@ impl Sandboxes {
     }
 }
 
-/// One recording of two that are equal, with the time of both.
+/// Checks that two recordings are equal, and returns one with the time of both.
 fn agreed(first: Timed<Vec<u8>>, second: &Timed<Vec<u8>>) -> Result<Timed<Vec<u8>>, Error> {
     if first.value == second.value {
         let took = first.took + second.took;
@@ -477,7 +477,7 @@ fn agreed(first: Timed<Vec<u8>>, second: &Timed<Vec<u8>>) -> Result<Timed<Vec<u8
     )))
 }
 
-/// Passes a plugin's log on; never called for a call that had an input.
+/// Forwards a plugin's log; never called for a call that had an input.
 fn show(component: &Digest, log: &[String]) {
     for line in log {
         tracing::info!(%component, line, "plugin log");

@@ -12,7 +12,7 @@ use tracing::field::Empty;
 use crate::child::Kind;
 use crate::message::Stage;
 
-/// An attempt, as a part of the trace that its lease names; an empty traceparent names none.
+/// The span of an attempt, in the trace that its lease names. An empty traceparent names no trace.
 pub(crate) fn attempt(task: TaskId, attempt: u32, work: &'static str, traceparent: &str) -> Span {
     if !is_on() {
         return Span::none();
@@ -22,7 +22,7 @@ pub(crate) fn attempt(task: TaskId, attempt: u32, work: &'static str, traceparen
     span
 }
 
-/// A stage, within a span.
+/// The span of a stage, as a child of `within`.
 pub(crate) fn stage(within: &Span, stage: Stage) -> Span {
     if !is_on() {
         return Span::none();

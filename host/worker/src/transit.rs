@@ -4,8 +4,8 @@ use aureole_store::Secret;
 
 use crate::lent::{Loan, Memory};
 
-/// A witness that a sandbox made for a prover: in this process if it is small, else in memory that the
-/// two share and this process never reads.
+/// A witness that a sandbox made for a prover. A small one is in this process. A large one is in
+/// memory that the two children share and this process never reads.
 #[derive(Debug)]
 pub struct Transit(pub(crate) Held);
 
@@ -15,12 +15,12 @@ pub(crate) enum Held {
     Lent(Memory, Loan),
 }
 
-/// A witness as a prover takes it: its encoding, or what a sandbox made for it.
+/// A witness as a prover takes it: encoded bytes, or a sandbox's output.
 #[derive(Clone, Copy, Debug)]
 pub enum Witnessed<'a> {
     /// The canonical bytes.
     Here(&'a Secret),
-    /// What a sandbox left for the prover.
+    /// A sandbox's output for the prover.
     Transit(&'a Transit),
 }
 
@@ -42,8 +42,9 @@ impl Transit {
         self.len() == 0
     }
 
-    /// Gives the shared memory back before this is dropped. A prover that reads the witness there goes on,
-    /// and the pages are gone when it has it in a form of its own; no other can be given it any more.
+    /// Releases the shared memory before this is dropped. A prover that is reading the witness
+    /// there continues, and the pages are freed when it has converted the witness. The witness
+    /// cannot be given to another prover afterwards.
     pub fn forget(&self) {
         if let Held::Lent(memory, _) = &self.0 {
             memory.clear();
@@ -54,7 +55,7 @@ impl Transit {
 // === impl Witnessed ===
 
 impl<'a> Witnessed<'a> {
-    /// For the request's header.
+    /// The witness's location in shared memory, if it is there, for the request's header.
     pub(crate) fn loan(self) -> Option<Loan> {
         match self {
             Self::Transit(Transit(Held::Lent(_, loan))) => Some(loan.clone()),
@@ -62,7 +63,7 @@ impl<'a> Witnessed<'a> {
         }
     }
 
-    /// For what follows the header.
+    /// The witness's bytes, if they are in this process, to send after the header.
     pub(crate) fn blob(self) -> Option<&'a [u8]> {
         match self {
             Self::Here(witness) | Self::Transit(Transit(Held::Here(witness))) => {

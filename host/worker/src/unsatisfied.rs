@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::limits::{FAILURES_SHOWN, REPORT_BYTES_MAX};
 use crate::problem::{Problem, clean_problem};
 
-/// What a check of a witness came to: which gates, lookups and copies do not hold, and where.
+/// The result of a failed witness check: which gates, lookups and copies do not hold, and where.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unsatisfied(pub aureole_prover::Unsatisfied);
 
@@ -24,7 +24,7 @@ impl Unsatisfied {
         }
     }
 
-    /// What is told to the task's owner in a sentence. Never a value.
+    /// A one-sentence problem for the task's owner. It never contains a cell's value.
     #[must_use]
     pub fn to_problem(&self) -> Problem {
         let failures = &self.0.failures;
@@ -49,7 +49,7 @@ impl Unsatisfied {
     /// at most [`REPORT_BYTES_MAX`] bytes; failures that do not fit are counted.
     ///
     /// # Errors
-    /// If it cannot be written as JSON, which no report made here can.
+    /// If it cannot be serialised as JSON, which never happens for a report made here.
     pub fn report(&self) -> Result<Vec<u8>, serde_json::Error> {
         let mut kept = self.0.clone();
         for failure in &mut kept.failures {

@@ -8,10 +8,11 @@
 //!    └──────── Heartbeat ◂── a thread of its own, with a runtime of its own
 //! ```
 //!
-//! A worker is stateless: whatever it was doing when it died is done again under the next lease.
-//! When the leader changes, what runs goes on under its lease, and the new leader is joined with
-//! the attempts that still run; a lost lease, or a cancel, kills the children that worked for it.
-//! Draining takes no more leases, lets what runs finish within a bound, and hands the rest back.
+//! A worker is stateless: if it dies, its work is done again under the next lease. When the leader
+//! changes, running attempts continue under their leases, and the worker lists them when it joins
+//! the new leader. A lost lease, or a cancel, kills the attempt's child processes. A draining
+//! worker takes no more leases, lets running attempts finish within a timeout, and hands the rest
+//! back.
 
 mod attempt;
 mod caller;
@@ -46,21 +47,21 @@ use report::Reporter;
 use route::Route;
 use running::{Ended, Running};
 
-/// How a worker presents itself, and how it stops.
+/// A worker's identity, capacity and drain timeout.
 #[derive(Clone, Debug)]
 pub struct WorkerConfig {
-    /// Its name, unique in the cluster: of two processes with one name the second is not let in
-    /// while the first one lives.
+    /// The worker's name, unique in the cluster. A second process with the same name is refused
+    /// while the first one is alive.
     pub id: String,
     /// Addresses of coordinators, `host:port`. One that answers is enough: it names the others.
     pub coordinators: Vec<String>,
-    /// Attempts at the same time. No more than the pools' sizes, or attempts wait for each other.
+    /// Concurrent attempts. If this exceeds the pools' sizes, attempts wait for each other.
     pub slots: u32,
-    /// Cores it may use, for the scheduler: it divides them into threads per attempt.
+    /// Cores that the worker may use. The scheduler divides them into threads per attempt.
     pub cores: u32,
-    /// Memory it may use, for the scheduler: it places attempts by what they are estimated to take.
+    /// Memory that the worker may use. The scheduler places attempts by their estimated memory.
     pub memory_bytes: u64,
-    /// Where attempts are counted. Silent unless given.
+    /// The metrics of attempts. The default records nothing.
     pub meters: WorkerMeters,
     /// How long draining waits for running attempts before it hands them back. A stop takes up to
     /// seven seconds more.
@@ -78,11 +79,11 @@ pub struct Worker {
     heartbeat: Heartbeat,
 }
 
-/// What every part of the worker knows.
+/// The state that all parts of the worker share.
 #[derive(Debug)]
 struct Context {
     config: WorkerConfig,
-    /// Drawn for this process: see `JoinRequest.instance`.
+    /// A random id of this process: see `JoinRequest.instance`.
     instance: [u8; 16],
     depot: SharedBlobs,
     sandboxes: Sandboxes,
@@ -112,13 +113,13 @@ impl WorkerMonitor {
         self.running.keys().len()
     }
 
-    /// How many may run at a time.
+    /// How many attempts may run at a time.
     #[must_use]
     pub const fn slots(&self) -> u32 {
         self.slots
     }
 
-    /// Whether a coordinator has let it in and was not doubted since.
+    /// Whether a leader has accepted this worker, and the worker still follows it.
     #[must_use]
     pub fn is_joined(&self) -> bool {
         self.route.leader().is_some()
@@ -197,13 +198,13 @@ impl Worker {
         tokio::spawn(tell_homes(route, self.stop.clone(), tell));
     }
 
-    /// Stops in order: no more leases, running attempts finish within the configured bound, what
-    /// is left is handed back, then everything ends.
+    /// Stops in order: refuses new leases, lets running attempts finish within the drain timeout,
+    /// hands the rest back, then ends everything.
     pub async fn drain(mut self) {
         let context = Arc::clone(&self.context);
         context.running.refuse_new();
         self.attempts.close();
-        // Both at once, so that a silent leader does not make the stop longer than its bound.
+        // Run both at once, so that an unresponsive leader does not extend the drain timeout.
         let (finished, ()) = tokio::join!(
             timeout(context.config.drain, self.attempts.wait()),
             join::tell_draining(&context),
@@ -215,7 +216,8 @@ impl Worker {
             );
             context.running.end_all(Ended::HandedBack);
         }
-        // Also what was leased while the leader was being told: nothing may have run until then.
+        // Also waits for leases granted while the leader was being notified. The first wait may
+        // have ended before those arrived.
         let handed_back = timeout(HAND_BACK_TIMEOUT, self.attempts.wait()).await;
         if handed_back.is_err() {
             tracing::warn!(
@@ -252,7 +254,8 @@ impl Worker {
     }
 }
 
-/// Tells the addresses of the coordinators at each new leader, the leader's first, until the worker stops.
+/// Reports the coordinators' addresses, the leader's first, at each change of leader until the
+/// worker stops.
 async fn tell_homes(
     route: Arc<Route>,
     stop: CancellationToken,
@@ -280,8 +283,8 @@ impl Drop for Worker {
     }
 }
 
-/// Sixteen bytes that no other process has: the standard library seeds its hashers from the system's
-/// randomness.
+/// Sixteen random bytes that identify this process. The standard library seeds its hashers from the
+/// system's randomness.
 fn draw_instance() -> [u8; 16] {
     let draw = || RandomState::new().build_hasher().finish().to_le_bytes();
     let mut instance = [0; 16];
@@ -355,8 +358,8 @@ const fn counted(retryable: bool) -> Counted {
     }
 }
 
-/// Whether the plugin or its input is to blame, or was stopped by a bound of the sandbox. A plugin
-/// that ran out of time or died may do better elsewhere, and was refused here all the same.
+/// Whether the plugin or its input is to blame, or the plugin hit a limit of the sandbox. A plugin
+/// that timed out or crashed may succeed elsewhere, but still counts as refused here.
 fn is_refusal(code: &str, retryable: bool) -> bool {
     !retryable || code.starts_with("plugin.") || code == "task.sandbox_crashed"
 }

@@ -22,7 +22,7 @@ use crate::dial::DialError;
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum PeerError {
-    /// Its address or the TLS settings are unusable.
+    /// The member's address or the TLS settings are unusable.
     #[error("cannot connect to member {member}")]
     Dial {
         /// The member.
@@ -30,7 +30,7 @@ pub enum PeerError {
         /// The cause.
         source: DialError,
     },
-    /// It answered with an error, or the connection broke.
+    /// The member answered with an error, or the connection broke.
     #[error(
         "member {member} at {address} refused the request or closed the connection: {}",
         source.message()
@@ -43,7 +43,7 @@ pub enum PeerError {
         /// The gRPC status.
         source: Box<Status>,
     },
-    /// It did not answer in time.
+    /// The member did not answer in time.
     #[error("member {member} at {address} did not answer within {} ms", patience.as_millis())]
     Silent {
         /// The member.
@@ -53,7 +53,7 @@ pub enum PeerError {
         /// The timeout.
         patience: Duration,
     },
-    /// Its answer is malformed.
+    /// The member's answer is malformed.
     #[error("member {member} at {address} sent an invalid answer: {what}")]
     Nonsense {
         /// The member.

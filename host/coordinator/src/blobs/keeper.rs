@@ -150,7 +150,7 @@ impl Keeper {
         }
     }
 
-    /// What upkeep has found and done.
+    /// Returns a watch on the upkeep's counters.
     pub fn upkeep(&self) -> watch::Receiver<Upkeep> {
         self.upkeep.clone()
     }

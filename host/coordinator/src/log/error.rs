@@ -42,7 +42,7 @@ pub enum LogError {
     Rotten {
         /// The file.
         path: PathBuf,
-        /// How far it was read.
+        /// How far the file was read.
         before: u64,
         /// What is wrong.
         reason: String,
@@ -53,7 +53,7 @@ pub enum LogError {
          ({reason}): start this member with the newer build"
     )]
     Record {
-        /// Its number in the file.
+        /// The record's number in the file.
         record: u64,
         /// What is wrong.
         reason: String,
@@ -90,9 +90,9 @@ pub enum LogError {
     Format {
         /// The file.
         path: PathBuf,
-        /// Its format.
+        /// The file's format.
         found: u32,
-        /// The format read here.
+        /// The format that this build reads.
         known: u32,
     },
     /// The folder belongs to another member.
@@ -103,13 +103,13 @@ pub enum LogError {
     Identity {
         /// The folder.
         path: PathBuf,
-        /// The cluster it belongs to.
+        /// The cluster that the folder belongs to.
         found_cluster: String,
-        /// The member it belongs to.
+        /// The member that the folder belongs to.
         found_member: u64,
-        /// The cluster configured.
+        /// The configured cluster.
         cluster: String,
-        /// The member configured.
+        /// The configured member.
         member: u64,
     },
     /// No random incarnation could be generated for a new member.

@@ -134,7 +134,7 @@ impl Group {
             if voters.len() == 1 {
                 return Err(MemberError::LastVoter { id });
             }
-            // Without keeping it as a learner: it is gone once the second entry is committed.
+            // The member is not kept as a learner: it is gone once the second entry is committed.
             self.change(ChangeMembers::RemoveVoters(BTreeSet::from([id])))
                 .await
         } else {

@@ -25,7 +25,7 @@ pub(crate) enum Verb {
 pub(crate) struct Origin {
     /// Whether another member forwarded it. It is forwarded only once.
     pub(crate) forwarded: bool,
-    /// The person or service that requested it. `None` if a member does it by itself.
+    /// The person or service that requested it. `None` if a member acts on its own.
     pub(crate) actor: Option<String>,
 }
 

@@ -142,7 +142,7 @@ async fn a_change_while_another_is_undecided_is_refused() {
     };
     let learners = ChangeMembers::AddNodes(BTreeMap::from([(2, nobody)]));
     group.raft.change_membership(learners, false).await.unwrap();
-    // With a voter that never answers it stays undecided.
+    // With a voter that never answers, the change stays undecided.
     let raft = group.raft.clone();
     let voters = ChangeMembers::AddVoterIds(BTreeSet::from([2]));
     let undecided = tokio::spawn(async move { raft.change_membership(voters, false).await });

@@ -23,9 +23,9 @@ pub enum SignerError {
     /// The log has fewer leaves than requested.
     #[error("the log of proofs has {have} leaves, {needed} were requested")]
     Short {
-        /// How many it has.
+        /// The number of leaves in the log.
         have: u64,
-        /// How many it should have.
+        /// The number of leaves requested.
         needed: u64,
     },
     /// The tiles on this disk cannot be read or written.
@@ -37,9 +37,9 @@ pub enum SignerError {
     /// The tiles on this disk do not match the ledger.
     #[error("the tiles of {size} leaves have the root {found}, the ledger expects {expected}")]
     Root {
-        /// How many leaves.
+        /// The number of leaves.
         size: u64,
-        /// What the tiles hash to.
+        /// The root hash of the tiles.
         found: Hash,
         /// The ledger's root.
         expected: Hash,
@@ -58,7 +58,7 @@ pub enum SignerError {
         "the newest checkpoint on this disk belongs to the log {found:?}, this log is {expected:?}"
     )]
     Origin {
-        /// Its origin.
+        /// The checkpoint's origin.
         found: String,
         /// The origin of the key.
         expected: String,

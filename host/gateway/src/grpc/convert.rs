@@ -53,7 +53,7 @@ const WRAPPED: [(&str, &str); 3] = [
 /// The field that is the whole body in REST.
 const WHOLE_BODY: &str = "aureole.v1.SharePluginRequest.sharing";
 
-/// The list that means everything if it is empty. REST wants such a list left out.
+/// The list that means everything if it is empty. In REST, such a list is left out.
 const EMPTY_MEANS_ALL: &str = "aureole.v1.CreateWebhookRequest.events";
 
 /// The only enum whose names have a dot in REST: `task.done`.

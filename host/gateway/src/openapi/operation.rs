@@ -20,9 +20,9 @@ pub(crate) struct Operation {
     pub(crate) path: &'static str,
     /// The group it is shown under.
     pub(crate) tag: &'static str,
-    /// One line.
+    /// A one-line summary.
     pub(crate) summary: &'static str,
-    /// The longer text.
+    /// The full description.
     pub(crate) description: &'static str,
     pub(crate) parameters: Vec<Parameter>,
     pub(crate) body: Option<Body>,
@@ -63,7 +63,7 @@ pub(crate) enum Shape {
     Bytes,
     /// Text.
     Text,
-    /// Nothing.
+    /// No body.
     Empty,
 }
 

@@ -57,7 +57,7 @@ struct ActiveRequest(Activity);
 
 /// How a connection ended.
 enum Ended {
-    /// hyper or the peer ended it.
+    /// hyper or the peer ended the connection.
     Itself,
     /// The gateway dropped it at a deadline.
     Dropped,

@@ -203,7 +203,7 @@ impl Handle<RevokeApiKey> for Desk {
 }
 
 impl Desk {
-    /// The caller that an API key stands for; `None` if the key is unknown, revoked or expired.
+    /// The caller that an API key identifies; `None` if the key is unknown, revoked or expired.
     pub(crate) fn holder(&self, key: &KeyHash) -> Option<Caller> {
         let now = self.coordinator.now();
         self.coordinator.read(|state| holder(state, key, now))

@@ -59,7 +59,7 @@ impl Sources {
         let started = SystemTime::now().duration_since(UNIX_EPOCH);
         Self {
             meters,
-            // A clock before 1970 is not set.
+            // A clock before 1970 counts as unset, and gives 0.
             started_at: started.map_or(0, |since| since.as_secs()),
             roles,
             certificate_ends: None,
@@ -140,7 +140,7 @@ impl MemberSource {
         MemberFacts {
             standing: self.coordinator.standing(),
             clock_off_ms: self.coordinator.now().abs_diff(wall_ms()),
-            // The health checks report a failure of these two, with the reason.
+            // If either of these two lookups fails, the health checks report it with the reason.
             disk_use: disk_use.unwrap_or_default(),
             space: self.disk.space().await.ok(),
             leaves: self.coordinator.log().size(),
@@ -220,7 +220,7 @@ impl WorkerSource {
 /// This machine's wall clock.
 fn wall_ms() -> Millis {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    // A clock before 1970 is not set.
+    // A clock before 1970 counts as unset, and gives 0.
     let since = since.map_or(0, |since| since.as_millis());
     Millis::try_from(since).unwrap_or(Millis::MAX)
 }

@@ -46,7 +46,7 @@ const PAGE_TIMEOUT: Duration = Duration::from_secs(8);
 /// killed.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// The pause after `accept` failed: descriptors come back when connections end.
+/// The pause after `accept` failed: file descriptors are freed when connections end.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Serves requests until `stop` is cancelled.

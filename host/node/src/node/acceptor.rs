@@ -21,7 +21,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, Sleep, sleep};
 use tonic::transport::server::{Connected, TcpConnectInfo};
 
-/// The pause after `accept` failed: descriptors come back when connections end.
+/// The pause after `accept` failed: file descriptors are freed when connections end.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// How long a peer may send nothing. An HTTP/2 peer answers the server's pings, which come every

@@ -30,9 +30,9 @@ pub enum AuthorityError {
     /// The certificate library returned an error.
     #[error("the authority could not {action}")]
     Certificate {
-        /// What was tried.
+        /// The operation that failed.
         action: &'static str,
-        /// Why not.
+        /// The library's error.
         #[source]
         source: rcgen::Error,
     },

@@ -15,18 +15,18 @@ pub enum FileError {
     /// Reading or writing failed.
     #[error("{} cannot be {action}", path.display())]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         action: &'static str,
-        /// Which file.
+        /// The file.
         path: PathBuf,
-        /// Why not.
+        /// The system's error.
         #[source]
         source: io::Error,
     },
     /// The file is too large for a key or certificate.
     #[error("{} has {bytes} bytes, but a key or certificate has at most {FILE_BYTES_MAX}", path.display())]
     TooLarge {
-        /// Which file.
+        /// The file.
         path: PathBuf,
         /// Its size.
         bytes: u64,

@@ -35,7 +35,7 @@ pub enum IdentityError {
     /// A certificate cannot be parsed.
     #[error("{} is not a cluster certificate such as `aureole cluster init` makes", path.display())]
     Certificate {
-        /// Which file.
+        /// The certificate's file.
         path: PathBuf,
     },
     /// The certificate and the authority in its folder belong to different clusters.
@@ -45,17 +45,17 @@ pub enum IdentityError {
         path.display()
     )]
     OtherCluster {
-        /// Which file.
+        /// The certificate's file.
         path: PathBuf,
         /// The certificate's cluster.
         found: String,
-        /// The authority's.
+        /// The authority's cluster.
         expected: String,
     },
     /// The certificate is for another role.
     #[error("{} is the certificate of a {found}, but this process is a {expected}", path.display())]
     Role {
-        /// Which file.
+        /// The certificate's file.
         path: PathBuf,
         /// The certificate's role.
         found: Role,
@@ -69,7 +69,7 @@ pub enum IdentityError {
         path.display()
     )]
     Expired {
-        /// Which file.
+        /// The certificate's file.
         path: PathBuf,
         /// Days since it expired.
         days: u64,
@@ -81,7 +81,7 @@ pub enum IdentityError {
         path.display()
     )]
     NotYet {
-        /// Which file.
+        /// The certificate's file.
         path: PathBuf,
         /// Seconds until it is valid.
         seconds: u64,

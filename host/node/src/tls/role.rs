@@ -17,11 +17,11 @@ const SCHEME: &str = "aureole://";
 pub enum Role {
     /// A member of the Raft group.
     Coordinator,
-    /// Takes leases, proves.
+    /// Takes leases and makes proofs.
     Worker,
     /// Serves the REST API and relays to the leader.
     Gateway,
-    /// A person's command line.
+    /// An operator's command-line client.
     Admin,
 }
 
@@ -39,7 +39,7 @@ pub struct Name {
 // === impl Role ===
 
 impl Role {
-    /// The word in certificates, configuration and messages.
+    /// The role's name in certificates, configuration and messages.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -42,7 +42,7 @@ pub struct Token {
     text: Zeroizing<String>,
 }
 
-/// What a token says.
+/// The content of a token.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Statement {
@@ -75,38 +75,38 @@ pub enum TokenError {
         TOKEN_TTL_MAX.as_secs()
     )]
     Ttl {
-        /// What was asked for.
+        /// The requested lifetime, in seconds.
         seconds: u64,
     },
-    /// It is for another role.
+    /// The token is for another role.
     #[error(
         "the token is for a {found}, but this process is a {expected}; make one with `aureole cluster \
          token new --role {expected}`"
     )]
     OtherRole {
-        /// The token's.
+        /// The token's role.
         found: Role,
         /// The role of this process.
         expected: Role,
     },
-    /// It belongs to another cluster.
+    /// The token belongs to another cluster.
     #[error(
         "the token belongs to cluster {found}, but this is cluster {expected}; make one with the folder of \
          this cluster's authority"
     )]
     OtherCluster {
-        /// The token's.
+        /// The token's cluster.
         found: String,
-        /// The signer's.
+        /// The expected cluster.
         expected: String,
     },
-    /// This authority did not make it, or it was modified.
+    /// This authority did not make the token, or the token was modified.
     #[error(
         "the token was not made by this cluster's authority, or was changed since; make a new one \
          with `aureole cluster token new`"
     )]
     Altered,
-    /// It has expired.
+    /// The token has expired.
     #[error(
         "the token expired {seconds} seconds ago; make a new one with `aureole cluster token new`"
     )]
@@ -114,7 +114,7 @@ pub enum TokenError {
         /// Seconds since it expired.
         seconds: u64,
     },
-    /// Its file cannot be read.
+    /// The token's file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
 }
@@ -155,7 +155,7 @@ impl Token {
         &self.statement.authority
     }
 
-    /// Checks that it is for this role, which saves a request that would fail.
+    /// Checks that the token is for this role, which saves a request that would fail.
     pub(crate) fn is_for(&self, expected: Role) -> Result<(), TokenError> {
         let found = self.role()?;
         if found != expected {
@@ -164,7 +164,7 @@ impl Token {
         Ok(())
     }
 
-    /// Checks that it belongs to this cluster.
+    /// Checks that the token belongs to this cluster.
     pub(crate) fn is_of(&self, cluster: &str) -> Result<(), TokenError> {
         if self.cluster() == cluster {
             return Ok(());

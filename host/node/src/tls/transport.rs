@@ -47,7 +47,7 @@ pub enum TransportError {
     /// The address is invalid.
     #[error("`{address}` is not a valid address: give HOST:PORT")]
     Address {
-        /// The text.
+        /// The invalid address.
         address: String,
     },
     /// A connection without TLS would leave this machine.

@@ -1,4 +1,4 @@
-//! The proof systems of a prover process. A circuit names the one that it is for.
+//! The proof systems of a prover process. Each circuit names its proof system.
 
 use std::path::PathBuf;
 
@@ -21,7 +21,7 @@ pub(super) struct Backends {
     key_cache_bytes: u64,
 }
 
-/// Proofs for Ethereum, with one or the other public parameters.
+/// The proof system for Ethereum, with a ceremony's parameters or with unsafe ones.
 #[cfg(feature = "evm")]
 enum Kzg {
     Ceremony(aureole_kzg::Halo2Kzg<aureole_kzg::ParamsDir>),
@@ -79,7 +79,7 @@ impl Backends {
         })
     }
 
-    /// The public parameters that each machine makes itself.
+    /// The public parameters that each machine generates itself.
     pub(super) fn made_params(&self) -> &ParamsDir {
         self.ipa.params()
     }
@@ -90,7 +90,7 @@ impl Backends {
             return with_backend!(self, circuit, |backend| backend.verifying_key(circuit));
         }
         let facts = with_backend!(self, circuit, |backend| backend.keygen(circuit))?;
-        // Each proof system keeps to the limit, and here all together.
+        // Each proof system enforces the limit on its own keys. This enforces it on their total.
         self.make_room(
             circuit,
             self.key_cache_bytes.saturating_sub(facts.memory_bytes),
@@ -151,7 +151,7 @@ impl Backends {
         with_backend!(self, circuit, |backend| backend.contract(circuit))
     }
 
-    /// Drops warm proving keys of other circuits until they take no more than so many bytes.
+    /// Drops warm proving keys of other circuits until they take at most `others_max` bytes.
     pub(super) fn make_room(&self, circuit: &CheckedCircuit, mut others_max: u64) {
         for kept in self.kept() {
             kept.make_room(circuit, others_max);

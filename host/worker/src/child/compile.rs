@@ -23,7 +23,7 @@ pub(super) struct Compiler {
 impl Compiler {
     pub(super) fn new(limits: Limits) -> Self {
         let threads = usize::try_from(cores().min(COMPILE_THREADS)).unwrap_or(1);
-        // With other threads than wished for it compiles the same code, only at another pace.
+        // If this fails, another number of threads compiles the same code at another speed.
         let _ = ThreadPoolBuilder::new().num_threads(threads).build_global();
         Self { limits }
     }
@@ -39,7 +39,7 @@ impl Service for Compiler {
             Err(reply) => return plain(reply),
         };
         let start = Instant::now();
-        // Scans first.
+        // `compile` scans the component first.
         match aureole_runtime::compile(&component, &self.limits) {
             Ok(code) => (
                 Reply::Compiled {

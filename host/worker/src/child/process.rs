@@ -15,11 +15,11 @@ use crate::frame::{self, Blobs, FrameError};
 use crate::lent::Received;
 use crate::message::{Reply, Request, Start};
 
-/// Room for the pipes' contents: the kernel's default of 64 KiB costs a wake-up for each.
+/// The size of each pipe's buffer. The kernel's default costs a wake-up for every 64 KiB.
 #[cfg(target_os = "linux")]
 const PIPE_BYTES: usize = 1 << 20;
 
-/// Exit codes that say what happened without a word on standard error.
+/// Exit codes that identify the cause even without a message on standard error.
 const EXIT_PARENT_GONE: i32 = 0;
 const EXIT_PROTOCOL: i32 = 65;
 
@@ -37,7 +37,7 @@ impl Connection {
         let pipe = take_stdout()
             .map_err(|error| format!("standard output could not be opened: {error}"))?;
         widen(&pipe);
-        // Room for one: the parent sends the next request after the answer to this one.
+        // Capacity one: the parent sends the next request only after the reply to this one.
         let (sender, requests) = mpsc::sync_channel(1);
         thread::Builder::new()
             .name("requests".to_owned())
@@ -49,7 +49,7 @@ impl Connection {
         })
     }
 
-    /// Waits for the next request. The process exits when there will be none.
+    /// Waits for the next request. The process exits when its standard input ends.
     pub(super) fn next(&mut self) -> Option<(Request, Blobs)> {
         self.requests.recv().ok()
     }
@@ -60,14 +60,14 @@ impl Connection {
             .map_err(|error| format!("a reply could not be sent: {error}"))
     }
 
-    /// Sends a reply that another one follows. A broken pipe shows at the last one.
+    /// Sends an intermediate reply. A broken pipe is reported when the final reply is sent.
     pub(super) fn notify(&mut self, reply: &Reply) {
         let _ = self.send(reply, &[]);
     }
 }
 
-/// Reads requests until standard input ends, then ends the process, even during a proof: its parent
-/// is gone.
+/// Reads requests until standard input ends, which means that the parent is gone. Then it ends the
+/// process, even during a proof.
 fn read_requests(sender: &SyncSender<(Request, Blobs)>) {
     let stdin = io::stdin();
     widen(&stdin);
@@ -80,7 +80,7 @@ fn read_requests(sender: &SyncSender<(Request, Blobs)>) {
                     eprintln!("a request came before the previous one was answered");
                     process::exit(EXIT_PROTOCOL);
                 }
-                // The main thread is done, and its exit code counts.
+                // The main thread has finished, and sets the exit code.
                 Err(TrySendError::Disconnected(_)) => return,
             },
             Err(FrameError::Closed) => process::exit(EXIT_PARENT_GONE),
@@ -101,7 +101,7 @@ impl Read for Unlocked {
     }
 }
 
-/// Keeps standard output for replies alone: what a library prints goes to standard error.
+/// Reserves standard output for replies. Anything that a library prints goes to standard error.
 fn take_stdout() -> io::Result<OwnedFd> {
     let pipe = rustix::io::fcntl_dupfd_cloexec(io::stdout(), 3)?;
     rustix::stdio::dup2_stdout(io::stderr())?;
@@ -119,13 +119,13 @@ fn widen(_: &impl std::os::fd::AsFd) {}
 
 /// Applies a child's limits to the process.
 pub(super) fn limit(start: &Start) -> Result<(), String> {
-    // Private inputs must not end in a file beside the binary.
+    // No core files: private inputs must not end up in a file beside the binary.
     lower(Resource::Core, 0, 0)?;
     if let Some(seconds) = start.cpu_seconds {
-        // The signal at the first limit ends the process; the second is for one that ignores it.
+        // The soft limit's signal ends the process; the hard limit ends one that ignores it.
         lower(Resource::Cpu, seconds, seconds + 1)?;
     }
-    // macOS knows the limit and does not enforce it.
+    // macOS has this limit but does not enforce it.
     lower(Resource::As, start.memory_bytes, start.memory_bytes)?;
     Ok(())
 }
@@ -141,11 +141,11 @@ fn lower(resource: Resource, soft: u64, hard: u64) -> Result<(), String> {
         .map_err(|error| format!("limit {resource:?} could not be set to {soft}: {error}"))
 }
 
-/// Begins to measure the process's peak of resident memory anew. Without the right to it the peak is
-/// the one since the process began: too high, never too low.
+/// Resets the measurement of the process's peak resident memory. Without permission to do so, the
+/// peak counts from the process's start: too high, never too low.
 #[cfg(target_os = "linux")]
 pub(super) fn forget_peak() {
-    /// What `proc_pid_clear_refs(5)` takes for the peak.
+    /// The value that resets the peak; see `proc_pid_clear_refs(5)`.
     const PEAK: &str = "5";
     if let Err(error) = std::fs::write("/proc/self/clear_refs", PEAK) {
         tracing::debug!(%error, "could not reset the peak memory measurement");
@@ -155,7 +155,7 @@ pub(super) fn forget_peak() {
 #[cfg(not(target_os = "linux"))]
 pub(super) fn forget_peak() {}
 
-/// The most bytes that were resident at a time; 0 where the system does not tell.
+/// Peak resident memory in bytes; 0 if the system does not report it.
 #[cfg(target_os = "linux")]
 pub(super) fn peak_bytes() -> u64 {
     std::fs::read_to_string("/proc/self/status").map_or(0, |status| high_water(&status))
@@ -174,8 +174,8 @@ fn high_water(status: &str) -> u64 {
     kib.map_or(0, |kib| kib.saturating_mul(1024))
 }
 
-/// Makes panics print where they happened, and their message only if it is a literal: a
-/// formatted one may show a witness's value, and standard error ends in the node's log.
+/// Makes panics print their location, and their message only if it is a literal. A formatted
+/// message may contain a witness's value, and standard error goes to the node's log.
 pub(super) fn hide_panic_values() {
     std::panic::set_hook(Box::new(|info| {
         let message = info
@@ -197,7 +197,7 @@ pub(super) fn wipe(blobs: Blobs) {
         .for_each(|blob| drop(Received::from(blob)));
 }
 
-/// As [`wipe`], what a witness has of private values. Those that were lent are let go.
+/// Like [`wipe`], for a witness's private values. Values in shared memory are only unmapped.
 pub(super) fn wipe_witness<V: Default + Into<Received>>(witness: &mut Witness<V>) {
     drop::<Received>(std::mem::take(&mut witness.advice_values).into());
     for denominator in &mut witness.denominators {

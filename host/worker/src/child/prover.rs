@@ -1,10 +1,10 @@
 //! The prover process: makes keys and proofs, checks witnesses and verifies proofs. It keeps its
 //! circuits in memory.
 //!
-//! A circuit arrives once as bytes, is decoded and checked, and is then asked for by digest. Its
-//! keys are made at its preparation and kept within the prover's byte budget. What a witness
-//! brings along is wiped after each request. A proof uses all of the child's threads, or as many
-//! as it is told: when tasks queue, several proofs with one thread each finish sooner.
+//! A circuit arrives once as bytes, is decoded and checked, and is then requested by digest. Its
+//! keys are made at its preparation and kept within the prover's byte budget. A witness's data is
+//! wiped after each request. A proof uses all of the child's threads, or the requested number: when
+//! tasks queue, several proofs with one thread each finish sooner.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -33,11 +33,11 @@ pub(super) struct Prover {
     circuits: Recent<Arc<CheckedCircuit>>,
     /// Threads of the global pool.
     threads: usize,
-    /// Fewer threads, for the work that was last asked to use fewer.
+    /// A smaller pool, for the last request that asked for fewer threads.
     fewer: Option<ThreadPool>,
 }
 
-/// What the prover was doing when something went wrong.
+/// The prover's activity when an error occurred.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum During {
     Keygen,
@@ -65,7 +65,7 @@ impl Prover {
         })
     }
 
-    /// Makes the pool for a piece of work that is to use fewer threads than there are.
+    /// Creates a smaller thread pool if a request asks for fewer threads than the process has.
     fn use_threads(&mut self, wanted: u32) -> Result<(), Reply> {
         let wanted = usize::try_from(wanted).unwrap_or(usize::MAX);
         if wanted == 0 || wanted >= self.threads {
@@ -81,7 +81,7 @@ impl Prover {
         Ok(())
     }
 
-    /// Tells what the work took, and which keys are warm now.
+    /// Reports the work's peak memory, and the keys that are warm now, to the parent.
     fn tell_usage(&self, parent: &mut Connection) {
         let (warm, warm_bytes) = self.backends.warm();
         parent.notify(&Reply::Usage(Usage {
@@ -406,8 +406,8 @@ fn malformed(error: &aureole_ir::DecodeError) -> Reply {
     Reply::Refused(clean_problem("ir.malformed", error))
 }
 
-/// Whether the circuit is to blame or the node. Text of a panic during a proof is not shown: it
-/// may be made of witness values.
+/// Converts an error to a reply that blames the circuit or the node. The message of a panic during
+/// a proof is hidden, because it may contain witness values.
 fn refusal(error: &Error, during: During) -> Reply {
     match error {
         Error::Refused(refusal) => Reply::Refused(clean_problem(refusal.code, refusal)),

@@ -2,7 +2,8 @@
 
 use crate::message::Key;
 
-/// Values by key: so many at the most, and so many bytes. The one used last is kept whatever its size.
+/// Values by key, limited in number and in bytes. The most recently used one is kept whatever its
+/// size.
 pub(super) struct Recent<V> {
     count_max: usize,
     bytes_max: u64,
@@ -27,7 +28,7 @@ impl<V> Recent<V> {
         }
     }
 
-    /// A value, which is the one used last from now on.
+    /// Returns a value and marks it as the most recently used.
     pub(super) fn get(&mut self, key: Key) -> Option<&mut V> {
         let at = self.entries.iter().position(|entry| entry.key == key)?;
         let entry = self.entries.remove(at);
@@ -35,8 +36,7 @@ impl<V> Recent<V> {
         self.entries.last_mut().map(|entry| &mut entry.value)
     }
 
-    /// Keeps a value that takes so many bytes, and drops those that were not used for longest until there
-    /// is room for it.
+    /// Stores a value of size `bytes`, and evicts the least recently used values until it fits.
     pub(super) fn put(&mut self, key: Key, value: V, bytes: u64) {
         self.entries.push(Entry { key, value, bytes });
         while self.entries.len() > 1 && !self.is_within() {

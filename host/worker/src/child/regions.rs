@@ -8,7 +8,7 @@ use aureole_ir::Annotations;
 
 use crate::limits::{REGION_NAME_CHARS, REGIONS_KEPT};
 
-/// The names whose regions take most rows, in the order of their first rows.
+/// The region names that take the most rows, ordered by their first row.
 pub(super) fn largest(annotations: &Annotations) -> Vec<RegionUse> {
     let mut kept = regions(annotations);
     kept.truncate(REGIONS_KEPT);
@@ -43,7 +43,7 @@ mod tests {
 
     #[test]
     fn the_largest_are_kept_in_the_order_of_their_rows() {
-        // Letters, for numbers make no new name.
+        // Use letters, because names that differ only in numbers count as one.
         let names = (0..200).map(|index| "x".repeat(index + 1));
         let kept = largest(&named(names));
         assert_eq!(kept.len(), REGIONS_KEPT);

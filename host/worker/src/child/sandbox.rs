@@ -1,8 +1,8 @@
 //! The sandbox process: runs plugins, one call at a time, each in a new instance.
 //!
-//! Loaded plugins stay in memory; the least used is removed first. Compiled code comes from the
-//! node's cache, which contains only code that this node compiled. If it is missing there, the node
-//! is asked for it.
+//! Loaded plugins stay in memory; the least recently used is removed first. Compiled code comes
+//! from the node's cache, which contains only code that this node compiled. If it is missing there,
+//! the node is asked for it.
 
 use std::path::Path;
 use std::str;
@@ -25,14 +25,14 @@ use crate::problem::{Problem, clean_problem_at};
 pub(super) struct Plugins {
     sandbox: Sandbox,
     code: CodeCache,
-    /// Whether a panic over an input is told in its own words.
+    /// Whether the message of a plugin's panic is shown for a call with an input.
     show_panics: bool,
     loaded: Recent<Loaded>,
 }
 
 struct Loaded {
     plugin: Plugin,
-    /// Bytes of values that were lent of its last witness: the next will have about as many.
+    /// Bytes that the plugin's last witness wrote to shared memory. The next will be similar.
     lent: usize,
 }
 
@@ -119,7 +119,7 @@ impl Plugins {
             Request::Witness { component, place } => {
                 let [params, input] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
-                // Pages for a witness are taken while the plugin computes it.
+                // Allocate the witness's pages while the plugin computes it.
                 let reserving = match (place, self.loaded.get(*component)) {
                     (Some(place), Some(loaded)) if loaded.lent > 0 => {
                         Some(Reserving::new(place.clone(), loaded.lent as u64))
@@ -200,7 +200,8 @@ fn made<T>(call: &Call<T>, bytes: Vec<u8>, privacy: Privacy) -> (Reply, Blobs) {
     )
 }
 
-/// Writes many values where their prover reads them; not if the place cannot be opened from here.
+/// Writes a large witness's values to shared memory for the prover, unless this process cannot open
+/// that memory.
 fn taker(place: Option<SharedFile>) -> Taker {
     Box::new(move |values: &[u8]| {
         values.len() >= LENT_BYTES_MIN
@@ -208,7 +209,7 @@ fn taker(place: Option<SharedFile>) -> Taker {
     })
 }
 
-/// Writes the rest of a witness behind its values.
+/// Writes the rest of a witness to shared memory, after its values.
 fn lend(call: &Call<Handed>, place: &SharedFile, values: usize) -> Result<(Reply, Blobs), Reply> {
     let [before, behind] = call.value.witness.encode_around(values);
     let written = place.write(values as u64, &[&before, &behind]);

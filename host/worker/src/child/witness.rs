@@ -12,8 +12,8 @@ use crate::lent::{Loan, Received};
 use crate::message::{Reply, Request};
 use crate::problem::clean_problem;
 
-/// Decodes a witness, which came with the request or was lent, and checks that it fits the circuit; copies
-/// of its bytes are wiped.
+/// Decodes a witness from the request or from shared memory, and checks that it fits the circuit.
+/// Copies of its bytes are wiped.
 pub(super) fn receive(
     circuit: &CheckedCircuit,
     lent: Option<&Loan>,
@@ -69,7 +69,7 @@ pub(super) fn both_phases(
     joined.map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))
 }
 
-/// Checks a witness in one way or another, and wipes it. Challenges have the values of their placeholders.
+/// Checks a witness with `check`, and wipes it. Challenges take their placeholder values.
 pub(super) fn judge(
     circuit: &CheckedCircuit,
     mut witness: Witness<Received>,

@@ -17,13 +17,13 @@ use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
 
 /// The first bytes of a file that can no longer change.
 pub(crate) struct Mapped {
-    /// As long as this lives, and no longer: never handed out as what it is.
+    /// Valid only while this struct lives, so it is never handed out as `'static`.
     bytes: &'static [u8],
 }
 
 impl Mapped {
-    /// Seals a file, which must be open for writing too, and maps its first bytes; nothing if it cannot be
-    /// sealed, or does not have so many.
+    /// Seals a file, which must be open for writing too, and maps its first `length` bytes. `None`
+    /// if the file cannot be sealed, or those bytes were not all written.
     pub(super) fn new(file: &File, length: usize) -> Option<Self> {
         let seals = SealFlags::WRITE | SealFlags::SHRINK | SealFlags::GROW;
         // Another process may have sealed it already.
@@ -35,13 +35,13 @@ impl Mapped {
         if length == 0 || !is_sealed || !is_there() {
             return None;
         }
-        // All of it will be read: its pages are entered at once, not each when it is come upon.
+        // All pages will be read, so map them at once instead of faulting on each.
         let flags = MapFlags::PRIVATE | MapFlags::POPULATE;
-        // SAFETY: where it is put is the kernel's choice, so nothing that was there is replaced.
+        // SAFETY: the kernel chooses the address, so no existing mapping is replaced.
         let start = unsafe { mmap(ptr::null_mut(), length, ProtFlags::READ, flags, file, 0) };
         let start = start.ok()?.cast::<u8>().cast_const();
-        // SAFETY: the kernel mapped so many bytes there, they exist, and by the seals they stay what they
-        // are. They are unmapped when this is dropped, and lent out for no longer.
+        // SAFETY: the kernel mapped `length` bytes there, their pages exist, and the seals keep
+        // them from changing. They are unmapped on drop, and no borrow outlives `self`.
         let bytes = unsafe { slice::from_raw_parts(start, length) };
         Some(Self { bytes })
     }
@@ -86,7 +86,7 @@ mod tests {
         };
         let (values, _) = loan.read().unwrap();
         assert!(matches!(values, Received::Own(_)));
-        // SAFETY: it is mapped, and no reference leads there.
+        // SAFETY: the memory is mapped, and no reference points to it.
         unsafe { kept.cast::<[u8; 6]>().write(*b"forged") };
         assert_eq!(values.as_ref(), b"honest");
 

@@ -1,4 +1,4 @@
-//! How many provers there are, what they may take, and where their parameters are.
+//! The settings of provers: their number, their limits, and the folders of their parameters.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::message::{CircuitLimits, Setup};
 use crate::process::ChildCommand;
 
-/// Warm keys take one part in this many of the memory, all processes together.
+/// The warm keys of all processes together may use the memory divided by this.
 const KEYS_PART: u64 = 4;
 
 /// How proofs are made.
@@ -22,13 +22,13 @@ pub struct ProversConfig {
     pub params_dir: PathBuf,
     /// Folder of a ceremony's parameters, which proofs for Ethereum are made with.
     pub ceremony_dir: PathBuf,
-    /// Whether they are made with those.
+    /// Whether proofs for Ethereum use the ceremony's parameters or unsafe ones.
     pub setup: Setup,
     /// Bytes of proving keys that each process keeps warm.
     pub key_cache_bytes: u64,
-    /// Address space of each process. It is not memory: what is not touched costs nothing.
+    /// Address space of each process. Untouched pages use no memory.
     pub address_bytes: u64,
-    /// What a circuit may take.
+    /// The limits for a circuit.
     pub limits: CircuitLimits,
     /// Longest time for making a circuit's keys.
     pub keygen_timeout: Duration,
@@ -65,9 +65,9 @@ impl ProversConfig {
         }
     }
 
-    /// Keeps to an amount of memory: all warm keys together take at most a quarter of it, so that as
-    /// many proofs as there are processes find room beside them, and a circuit that does not fit is
-    /// left to a larger worker ([`Error::TooSmall`]).
+    /// Fits the settings to an amount of memory. All warm keys together take at most a quarter of
+    /// it, which leaves room for one proof in each process. A circuit that does not fit is left to
+    /// a larger worker ([`Error::TooSmall`]).
     #[must_use]
     pub fn within(mut self, memory_bytes: u64) -> Self {
         let each = memory_bytes / KEYS_PART / u64::from(self.size.max(1));

@@ -42,7 +42,7 @@ impl Session {
         }
     }
 
-    /// Says where the second phase of the next witnesses comes from, if the circuit has one.
+    /// Sets the source of the second phase of later witnesses, for a circuit that has one.
     #[must_use]
     pub fn with_second_phase(mut self, second_phase: SecondPhase) -> Self {
         self.second_phase = Some(second_phase);
@@ -134,8 +134,8 @@ impl Session {
         self.judge(&request, &Vec::from_iter(witness.blob())).await
     }
 
-    /// Checks a witness, and says by name what it breaks: region, row, cells, and what the cells
-    /// hold where `values` says so.
+    /// Checks a witness, and reports each failure by name: region, row and cells. The cells' values
+    /// are included if `values` asks for them.
     ///
     /// # Errors
     /// As [`Session::prove`].
@@ -204,7 +204,7 @@ impl Session {
         }
     }
 
-    /// Calls the process, and gives it what it asks for: the circuit, and the second phase of a witness.
+    /// Calls the process, and supplies the circuit or a witness's second phase if it asks for them.
     async fn call(
         &mut self,
         request: &Request,
@@ -231,7 +231,7 @@ impl Session {
             return Ok(answer);
         };
         let second = plugin.witness(&challenges.concat()).await;
-        // The process also hears of a refusal, so that it lives on and keeps its keys.
+        // Resume the process after a refusal too, so that it survives and keeps its keys.
         let blobs = Vec::from_iter(second.as_ref().map(Secret::expose));
         let answer = self
             .lease
@@ -271,7 +271,7 @@ impl Session {
         {
             (Reply::Prepared(prepared), _) if prepared.circuit_digest == hex::encode(key.0) => {
                 self.lease.has(key);
-                // An input is kept no longer than it is needed.
+                // Drop the private input if no second phase needs it.
                 self.second_phase.take_if(|_| !prepared.two_phases);
                 Ok(*prepared)
             }

@@ -17,14 +17,14 @@ pub(super) struct Cache {
     depot: Depot,
     bytes_max: u64,
     index: Mutex<Index>,
-    /// Held while one is added and others make room: the bound holds at every moment.
+    /// Held while a blob is added and others are evicted, so that the size limit always holds.
     adding: tokio::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
 struct Index {
     blobs: BTreeMap<Digest, Entry>,
-    /// By last use, the longest ago first.
+    /// The blobs by last use, oldest first.
     order: BTreeMap<u64, Digest>,
     bytes: u64,
     uses: u64,
@@ -39,7 +39,7 @@ struct Entry {
 // === impl Cache ===
 
 impl Cache {
-    /// Opens the folder; what is there beyond the bound goes.
+    /// Opens the folder, and evicts blobs beyond the size limit.
     pub(super) async fn open(dir: &Path, bytes_max: u64) -> Result<Self, DepotError> {
         let dir = dir.to_owned();
         let opened = tokio::task::spawn_blocking(move || Depot::open(&dir)).await;
@@ -68,7 +68,7 @@ impl Cache {
         self.index().blobs.contains_key(digest)
     }
 
-    /// A blob, checked; `None` if it is not here or has rotted.
+    /// Returns a blob after checking its digest; `None` if it is missing or damaged.
     pub(super) async fn get(&self, digest: &Digest, max: u64) -> Result<Option<Bytes>, DepotError> {
         if !self.index().touch(digest) {
             return Ok(None);
@@ -86,7 +86,7 @@ impl Cache {
         }
     }
 
-    /// Keeps a blob if it can.
+    /// Stores a blob, if possible.
     pub(super) async fn keep(&self, digest: &Digest, bytes: Bytes) {
         let length = bytes.len() as u64;
         if length > self.bytes_max {
@@ -146,7 +146,7 @@ impl Index {
         self.bytes += bytes;
     }
 
-    /// Notes a use; says whether the blob is here.
+    /// Marks a blob as used; returns whether it is cached.
     fn touch(&mut self, digest: &Digest) -> bool {
         let Some(bytes) = self.blobs.get(digest).map(|entry| entry.bytes) else {
             return false;

@@ -64,7 +64,7 @@ impl Home {
             .map_err(|status| self.refused(digest, &status))
     }
 
-    /// Bounds a call in time, and does not make it while the breaker is open.
+    /// Runs a call with a timeout, unless the breaker is open.
     async fn call<T>(
         &self,
         patience: Duration,
@@ -88,7 +88,8 @@ impl Home {
         let address = &self.address;
         let detail = format!("coordinator {address}: {}", status.message());
         match transfer::code_of(status) {
-            // Elsewhere there may be a majority, and later; a full disk may be this one's alone.
+            // A majority may be reachable later or through another coordinator, and a full disk may
+            // affect only this one.
             Some(code) if status.code() != Code::Unavailable => {
                 DepotError::Refused { code, detail }
             }
@@ -140,8 +141,8 @@ impl fmt::Debug for Home {
     }
 }
 
-/// Whether a call failed for the coordinator's or the network's sake. What it decided is an answer,
-/// and that it has no majority is not its fault.
+/// Whether the coordinator or the network caused the error. A deliberate refusal does not count as
+/// a failure, nor does a missing majority.
 fn is_failure(status: &Status) -> bool {
     transfer::code_of(status).is_none()
         && !matches!(

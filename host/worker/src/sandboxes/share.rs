@@ -8,7 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use crate::error::Error;
 use crate::message::Key;
 
-/// The places of every component that is being called.
+/// The sandbox permits of every component that is being called.
 #[derive(Debug)]
 pub(super) struct Shares {
     each: u32,
@@ -18,7 +18,7 @@ pub(super) struct Shares {
 // === impl Shares ===
 
 impl Shares {
-    /// All sandboxes but one for each component; where there is only one, that.
+    /// Each component may use all sandboxes but one, and at least one.
     pub(super) fn new(sandboxes: u32) -> Self {
         Self {
             each: sandboxes.saturating_sub(1).max(1),
@@ -26,12 +26,12 @@ impl Shares {
         }
     }
 
-    /// How many places each component has.
+    /// The number of permits for each component.
     pub(super) const fn each(&self) -> u32 {
         self.each
     }
 
-    /// Waits for one of the component's places; callers get them in order.
+    /// Waits for one of the component's permits; callers get them in order.
     pub(super) async fn take(&self, component: Key) -> Result<OwnedSemaphorePermit, Error> {
         let places = self.places(component);
         places.acquire_owned().await.map_err(|_| Error::Stopped)
@@ -64,7 +64,7 @@ mod tests {
     const ONE: Key = Key([1; 32]);
     const OTHER: Key = Key([2; 32]);
 
-    /// A place, if there is one without waiting.
+    /// Takes a permit, if one is free now.
     async fn at_once(shares: &Shares, component: Key) -> Option<OwnedSemaphorePermit> {
         let taken = timeout(Duration::ZERO, shares.take(component)).await;
         taken.ok().map(Result::unwrap)

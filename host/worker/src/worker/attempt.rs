@@ -48,7 +48,7 @@ pub(super) async fn run(
     }
 }
 
-/// Finds out what a component is, and makes its default circuit.
+/// Inspects a component: reads its description and makes its default circuit.
 async fn inspect(
     context: &Context,
     key: &AttemptKey,
@@ -70,7 +70,7 @@ async fn inspect(
     let described = described.instrument(inspecting.clone()).await?;
     let mut inspect_time = described.took;
     let description = described.value;
-    // A plugin without default parameters has no circuit yet that its prover could refuse.
+    // Check here: a plugin without default parameters has no circuit for the prover to refuse.
     if !BACKENDS.contains(&&*description.backend) {
         let detail = format!(
             "the plugin's circuits are for {}, and this node proves with {}",
@@ -186,7 +186,7 @@ async fn make_keys(
     Ok((prepared, Duration::from_micros(keygen_micros), peak_bytes))
 }
 
-/// The circuit's regions by name. A plugin that does not name them proves all the same.
+/// The circuit's regions by name. A plugin that does not name them can still prove.
 async fn regions(context: &Context, component: &Digest, params: &[u8]) -> serde_json::Value {
     match context.sandboxes.regions(component, params).await {
         Ok(named) => serde_json::from_slice(&named.value).unwrap_or_default(),
@@ -197,7 +197,7 @@ async fn regions(context: &Context, component: &Digest, params: &[u8]) -> serde_
     }
 }
 
-/// Input to witness to proof.
+/// Computes the witness from the input, and proves it.
 async fn prove(
     context: &Context,
     key: &AttemptKey,
@@ -239,11 +239,11 @@ async fn prove(
     let (witness, mut keygen) = (witness?, keygen?);
     context.config.meters.looked("keys", keygen.is_zero());
 
-    // The prover tells when it goes from the check to the proof.
+    // The prover reports when it moves from the check to the proof.
     let mut stage_span = Span::none();
     let on_stage = |stage| {
         if stage == Stage::Prove {
-            // It satisfies the circuit, so the report is not needed.
+            // The check passed, so the witness is not needed for a failure report.
             witness.value.forget();
         }
         context.reporter.stage(key, stage);
@@ -282,8 +282,8 @@ async fn prove(
     })
 }
 
-/// Brings a part of a result to the depot. Making it may have taken half an hour: an outage of the
-/// coordinators is waited for as long as the result itself is offered afterwards.
+/// Stores a part of a result in the depot. Making it may have taken half an hour, so an outage of
+/// the coordinators is retried for as long as the report of the result itself would be.
 async fn keep(context: &Context, bytes: Bytes) -> Result<Digest, DepotError> {
     let deadline = Instant::now() + REPORT_TIMEOUT;
     let mut waits = Waits::new();
@@ -324,7 +324,7 @@ async fn open(context: &Context, key: &AttemptKey, mut work: v1::Prove) -> Resul
     input
 }
 
-/// Names what fails; nothing if that does not work either, for the check has already said which
+/// Reports a witness's failures by name. `None` if that fails too: the check has already given the
 /// gate and row.
 async fn explain(
     context: &Context,
@@ -348,8 +348,8 @@ async fn explain(
     }
 }
 
-/// The refusal of an input, with its report in the depot. The refusal stands if the report does
-/// not get there: it says the first failures itself.
+/// Builds the refusal of an input, and stores its report in the depot. If storing fails, the input
+/// is still refused: the problem's text names the first failures.
 async fn refused(context: &Context, unsatisfied: &Unsatisfied) -> Error {
     let problem = unsatisfied.to_problem();
     let stored = match unsatisfied.report() {

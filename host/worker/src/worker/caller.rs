@@ -33,7 +33,7 @@ impl Caller {
             return Ok(leader.clone());
         }
         let leader = WorkersClient::new(self.connect.channel(address)?);
-        // Members that left are not worth a connection; those that are there are dialled again.
+        // Drop the connections to former members. Current members are reconnected on demand.
         if leaders.len() >= 2 * COORDINATORS_MAX {
             leaders.clear();
         }

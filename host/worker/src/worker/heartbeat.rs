@@ -22,13 +22,13 @@ use crate::error::Error;
 use crate::limits::{HEARTBEAT_TIMEOUT, HEARTBEATS_MISSED_MAX};
 use crate::provers::Provers;
 
-/// The thread.
+/// The heartbeat thread.
 #[derive(Debug)]
 pub(super) struct Heartbeat {
     thread: Option<JoinHandle<()>>,
 }
 
-/// What a heartbeat says, and where it goes.
+/// The sources of a heartbeat's content, and the route to the leader.
 pub(super) struct Beats {
     pub(super) worker_id: String,
     pub(super) instance: [u8; 16],
@@ -56,7 +56,7 @@ impl Heartbeat {
                         () = beats.beat() => {}
                     }
                 });
-                // Dropped, it would wait for the resolver, which may take as long as it likes.
+                // Dropping the runtime would wait for a DNS lookup, which has no time limit.
                 runtime.shutdown_background();
             })
             .map_err(Error::Thread)?;
@@ -65,7 +65,7 @@ impl Heartbeat {
         })
     }
 
-    /// Waits for the thread's end, which follows its stop at once.
+    /// Waits for the thread to end, which it does at once when it is stopped.
     pub(super) fn join(&mut self) {
         if let Some(thread) = self.thread.take()
             && thread.join().is_err()
@@ -79,7 +79,7 @@ impl Heartbeat {
 
 impl Beats {
     async fn beat(self) {
-        // Its channels are made within this runtime, so that the connections' own work runs here too.
+        // Create the channels in this runtime, so that their connections are driven here too.
         let caller = Caller::new(Arc::clone(&self.connect));
         loop {
             let leader = self.route.wait().await;
@@ -91,10 +91,10 @@ impl Beats {
         }
     }
 
-    /// Beats until there is reason to doubt that this one leads.
+    /// Sends heartbeats until this leader refuses one or stops answering.
     async fn beat_at(&self, leader: &Leader, caller: &Caller) {
         let mut missed = 0;
-        // It was told with the Join, which may have been before the last proof.
+        // Send the warm circuits again: the Join's list may predate the last proof.
         let mut told = None;
         loop {
             let warm = Some(warm(&self.provers));
@@ -108,7 +108,8 @@ impl Beats {
                 Err(status) => {
                     tracing::warn!(leader = &*leader.address, %status, "heartbeat failed");
                     let redirect = Redirect::of(&status);
-                    // Refused for good: it does not lead, or knows another process of this name.
+                    // A final refusal: the coordinator is not the leader, or knows another process
+                    // with this name.
                     if redirect.is_some() || status.code() == Code::FailedPrecondition {
                         return self.route.doubt(leader, redirect);
                     }
@@ -174,7 +175,7 @@ mod tests {
         let (begun, resolving) = mpsc::channel();
         let (resolved, answer) = mpsc::channel::<()>();
         let answer = Arc::new(Mutex::new(answer));
-        // As a channel does it: on a thread for what blocks.
+        // Block on a blocking thread, as a channel's DNS lookup does.
         let connect = move |address: &str| -> Result<Channel, ConnectError> {
             let (begun, answer) = (begun.clone(), Arc::clone(&answer));
             spawn_blocking(move || {

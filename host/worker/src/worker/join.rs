@@ -23,7 +23,7 @@ use crate::limits::{CALL_TIMEOUT, JOIN_TIMEOUT, STEADY, WARM_ANNOUNCED_MAX};
 use crate::provers::Provers;
 use crate::spans;
 
-/// What this build proves with, by name.
+/// The names of this build's proving backends.
 pub(super) const BACKENDS: &[&str] = &[
     "halo2-ipa",
     #[cfg(feature = "evm")]
@@ -45,7 +45,7 @@ pub(super) async fn join_loop(
             last = round(&context, &attempts, &mut waits, &mut rounds) => last,
         };
         rounds = rounds.saturating_add(1);
-        // The first failure and then every power of two: an outage must not fill the log.
+        // Log the first failure and then every power of two: an outage must not fill the log.
         if rounds.is_power_of_two() {
             tracing::warn!(
                 rounds,
@@ -77,7 +77,7 @@ async fn round(
             return last;
         }
         let end = visit(context, attempts, &address).await;
-        // The next visit begins with a new connection: this one may be to a host that is gone.
+        // The next try uses a new connection: this one may lead to a host that is gone.
         context.caller.hang_up(&address);
         match end {
             Ok(lasted) if lasted >= STEADY => {
@@ -147,7 +147,7 @@ async fn visit(
     Ok(since.elapsed())
 }
 
-/// Tells the leader that this worker takes no more leases. Later Joins say so themselves.
+/// Tells the leader that this worker takes no more leases. Later Joins include that flag.
 pub(super) async fn tell_draining(context: &Context) {
     let tell = async {
         // A Join that is under way may have been accepted, and a lease granted, before its answer
@@ -206,7 +206,7 @@ fn join_request(context: &Context) -> v1::JoinRequest {
     }
 }
 
-/// The circuits whose keys are in memory, as many as are announced.
+/// The circuits whose keys are in memory, up to the limit for one message.
 pub(super) fn warm(provers: &Provers) -> v1::WarmCircuits {
     let circuits = provers.warm().into_iter().take(WARM_ANNOUNCED_MAX);
     v1::WarmCircuits {
@@ -256,7 +256,7 @@ fn accept(context: &Arc<Context>, attempts: &TaskTracker, lease: v1::Lease) {
             };
             attempts.spawn(running.instrument(span));
         }
-        // It runs already: the coordinators repeated themselves after a lost stream.
+        // The attempt is already running: the leader sent its lease again after a lost stream.
         None if context.running.contains(&key) => {}
         None => {
             attempts.spawn(async move { context.reporter.hand_back(&key).await });

@@ -26,7 +26,7 @@ use crate::limits::{CALL_TIMEOUT, COMPLETE_TIMEOUT, REPORT_TIMEOUT};
 use crate::message::Stage;
 use crate::problem::Problem;
 
-/// Stages that wait to be told. An attempt has six, and they are told within a millisecond.
+/// Most stages queued for reporting. An attempt has six, and each is sent within a millisecond.
 const STAGES_MAX: usize = 256;
 
 /// A finished attempt.
@@ -34,13 +34,13 @@ const STAGES_MAX: usize = 256;
 pub(super) struct Done {
     pub(super) result: complete_request::Result,
     pub(super) timings: Vec<(Stage, Duration)>,
-    /// The most memory that its prover had resident; 0 is unknown.
+    /// Its prover's peak resident memory; 0 if unknown.
     pub(super) peak_bytes: u64,
     /// Threads that it used.
     pub(super) threads: u32,
 }
 
-/// Speaks to the coordinators for all attempts.
+/// Reports to the coordinators for all attempts.
 #[derive(Debug)]
 pub(super) struct Reporter {
     worker_id: String,
@@ -52,7 +52,7 @@ pub(super) struct Reporter {
 // === impl Reporter ===
 
 impl Reporter {
-    /// A reporter, and the future that tells stages until the reporter is dropped.
+    /// Returns a reporter, and the future that sends stages until the reporter is dropped.
     pub(super) fn new(
         worker_id: String,
         route: Arc<Route>,
@@ -71,7 +71,7 @@ impl Reporter {
         )
     }
 
-    /// Tells that an attempt has reached a stage.
+    /// Reports that an attempt has reached a stage.
     pub(super) fn stage(&self, key: &AttemptKey, stage: Stage) {
         let request = v1::ProgressRequest {
             worker_id: self.worker_id.clone(),
@@ -83,7 +83,7 @@ impl Reporter {
         }
     }
 
-    /// Brings a result.
+    /// Reports an attempt's result.
     pub(super) async fn complete(&self, guard: &Guard, done: Done) {
         let key = guard.key();
         let parent = traceparent(&Span::current());
@@ -121,7 +121,7 @@ impl Reporter {
         }
     }
 
-    /// Says that an attempt has failed.
+    /// Reports that an attempt has failed.
     pub(super) async fn fail(&self, guard: &Guard, error: &Error) {
         let (problem, retryable) = error.to_problem();
         let request = self.failure(&guard.key(), problem, retryable);
@@ -190,14 +190,14 @@ impl Reporter {
         let deadline = Instant::now() + REPORT_TIMEOUT;
         let mut waits = Waits::new();
         loop {
-            // A call under way is never given up for a lost lease: it may have been accepted,
-            // which is exactly why the lease is gone. Between calls it is.
+            // A lost lease stops the retries only between calls. A running call is not cancelled:
+            // the lease may be gone because that call was accepted.
             let leader = tokio::select! {
                 leader = timeout_at(deadline, self.route.wait()) => leader.ok()?,
                 () = ended(guard) => return None,
             };
             let client = self.caller.client(&leader.address).ok()?;
-            // Asked again elsewhere, the answer is the same: a completion is accepted once.
+            // A retry at another leader gets the same answer: a completion is accepted once.
             let answer = tokio::select! {
                 answer = timeout(limit, call(client)) => answer,
                 () = self.route.left(&leader) => continue,
@@ -241,7 +241,8 @@ fn is_final(code: Code) -> bool {
     )
 }
 
-/// Waits until the attempt is no longer ours. A hand-back is no reason: the result is ready.
+/// Waits until this worker no longer holds the attempt. A hand-back does not count, because the
+/// result is ready.
 async fn ended(guard: Option<&Guard>) {
     match guard {
         Some(guard) if guard.ended().await != Ended::HandedBack => {}
@@ -249,7 +250,7 @@ async fn ended(guard: Option<&Guard>) {
     }
 }
 
-/// A request that names the trace it belongs to, if to any.
+/// Builds a request with its trace context, if there is one.
 fn traced<T>(message: T, parent: Option<&str>) -> Request<T> {
     let mut request = Request::new(message);
     if let Some(parent) = parent.and_then(|parent| parent.parse().ok()) {

@@ -19,7 +19,7 @@ use tokio::sync::watch;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Leader {
     pub(super) address: Arc<str>,
-    /// Counts the Joins: the same address, joined again, is another leader.
+    /// Counts the Joins, so that rejoining the same address counts as another leader.
     pub(super) reign: u64,
 }
 
@@ -61,8 +61,8 @@ impl Route {
         leader
     }
 
-    /// Notes that a leader does not lead, or does not answer. Nothing changes if this worker has left it
-    /// already.
+    /// Notes that a coordinator is no longer the leader, or does not answer. Nothing changes if
+    /// this worker has already left it.
     pub(super) fn doubt(&self, leader: &Leader, redirect: Option<Redirect>) {
         self.leader.send_if_modified(|followed| {
             let is_followed = followed.as_ref() == Some(leader);

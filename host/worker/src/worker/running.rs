@@ -11,7 +11,7 @@ use tokio::sync::watch;
 
 use crate::limits::{HEARTBEAT, HEARTBEAT_MIN};
 
-/// A task and the number of the attempt at it.
+/// A task and its attempt number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct AttemptKey {
     pub(super) task: TaskId,
@@ -23,9 +23,9 @@ pub(super) struct AttemptKey {
 pub(super) enum Ended {
     /// Its owner stopped the task.
     Cancelled,
-    /// The lease is no longer ours.
+    /// This worker no longer holds the lease.
     Lost,
-    /// The worker stops before the attempt is through.
+    /// The worker stops before the attempt has finished.
     HandedBack,
     /// The worker was dropped.
     Dropped,
@@ -45,11 +45,11 @@ struct Table {
 struct Entry {
     end: watch::Sender<Option<Ended>>,
     lease: Duration,
-    /// Its work is still being done, for which it has a slot.
+    /// Whether the attempt is still working, and so holds a slot.
     works: bool,
 }
 
-/// An attempt's place in the table, given up on drop, a panic included.
+/// An attempt's entry in the table, removed on drop, even after a panic.
 pub(super) struct Guard {
     running: Arc<Running>,
     key: AttemptKey,
@@ -83,7 +83,8 @@ impl Running {
         }
     }
 
-    /// Enters an attempt; `None` if it runs already, the slots are taken or the worker drains.
+    /// Registers an attempt; `None` if it is already running, all slots are taken or the worker is
+    /// draining.
     pub(super) fn begin(
         self: &Arc<Self>,
         key: AttemptKey,
@@ -110,8 +111,8 @@ impl Running {
         })
     }
 
-    /// Ends an attempt from outside, if it runs. Its slot is free at once: the next lease may be right
-    /// behind a cancel.
+    /// Ends an attempt from outside, if it runs. Its slot is free at once: the next lease may
+    /// arrive right after a cancel.
     pub(super) fn end(&self, key: &AttemptKey, ended: Ended) {
         if let Some(entry) = self.lock().attempts.get_mut(key) {
             entry.end(ended);
@@ -125,12 +126,12 @@ impl Running {
         }
     }
 
-    /// From now on no attempt begins.
+    /// Refuses all new attempts from now on.
     pub(super) fn refuse_new(&self) {
         self.lock().refusing = true;
     }
 
-    /// Whether no attempt begins any more.
+    /// Whether new attempts are refused.
     pub(super) fn is_refusing(&self) -> bool {
         self.lock().refusing
     }
@@ -178,8 +179,8 @@ impl Guard {
         self.key
     }
 
-    /// Gives up the slot, before the result is brought: the coordinators may answer it by the next lease,
-    /// which then comes before their answer.
+    /// Frees the slot before the result is reported. The leader may react with the next lease,
+    /// which can arrive before its reply to the report.
     pub(super) fn end_work(&self) {
         if let Some(entry) = self.running.lock().attempts.get_mut(&self.key) {
             entry.works = false;

@@ -7,7 +7,7 @@ use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 
 use crate::limits::{RETRY_MAX, RETRY_MIN};
 
-/// An endless row of waits.
+/// An endless sequence of pauses.
 #[derive(Debug)]
 pub(super) struct Waits(ExponentialBackoff);
 
@@ -28,7 +28,7 @@ impl Waits {
         self.0.next().unwrap_or(RETRY_MAX)
     }
 
-    /// Begins with short waits again.
+    /// Restarts with short pauses.
     pub(super) fn reset(&mut self) {
         *self = Self::new();
     }
