@@ -7,24 +7,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::IdError;
 
-/// What a key lets its holder do. Which verb asks for which stands in the gateway's table of routes.
+/// The permissions of an API key. `host/verbs` says which roles may call each verb.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// Runs the cluster: everything, and tenants and keys beside it.
+    /// Runs the cluster: may do everything, including managing tenants and keys.
     Admin,
     /// Publishes plugins, and uses them.
     Author,
     /// Uses plugins: submits tasks, checks inputs, takes proofs.
     Submitter,
-    /// Reads what its tenant has and did, and changes nothing.
+    /// Has read-only access to its tenant's resources and history.
     Auditor,
 }
 
 // === impl Role ===
 
 impl Role {
-    /// Every role, the one that may most first.
+    /// Every role, the most privileged first.
     pub const ALL: [Self; 4] = [Self::Admin, Self::Author, Self::Submitter, Self::Auditor];
 
     /// Returns the role's name.

@@ -8,19 +8,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ArchiveId, State};
 
-/// An archive, and how far it has come.
+/// An archive and the value of its counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchiveMark {
-    /// Which archive.
+    /// The archive's id.
     pub archive: ArchiveId,
-    /// How often something was moved into it.
+    /// The counter: how many times records were moved into the archive.
     pub through: u64,
 }
 
 // === impl State ===
 
 impl State {
-    /// Returns the archive that history is in; `None` before the first that was seen.
+    /// Returns the archive that holds the history; `None` until an archive is marked.
     pub const fn archive(&self) -> Option<ArchiveMark> {
         self.facts().archive
     }

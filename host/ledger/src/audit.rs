@@ -11,113 +11,113 @@ use crate::{ArchiveMark, Digest, KeyId, Millis, Quotas, Role, TenantId, Visibili
 /// One act.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditEntry {
-    /// Its place in the trail, from 1, without gaps.
+    /// The act's position in the trail, from 1, without gaps.
     pub number: u64,
-    /// When.
+    /// When the act was done.
     pub at: Millis,
-    /// Who: the public part of a key, the subject of a token, or the name in a certificate.
+    /// The caller: the public part of a key, the subject of a token, or the name in a certificate.
     pub actor: String,
     /// The affected tenant.
     pub tenant: TenantId,
-    /// What was done.
+    /// The act and its details.
     pub act: Act,
 }
 
-/// What was done. Variants are only ever appended: a state is read back by position.
+/// An administrative act. Variants are only ever appended, because the encoding is positional.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Act {
     /// A tenant was made or changed.
     TenantPut {
-        /// Its weight from then on.
+        /// The tenant's new weight.
         weight: u32,
-        /// Its quotas from then on.
+        /// The tenant's new quotas.
         quotas: Quotas,
-        /// Whether it may do nothing.
+        /// Whether the tenant is suspended.
         suspended: bool,
     },
-    /// A key was made.
+    /// An API key was created.
     KeyCreated {
-        /// Which.
+        /// The key's public part.
         key: KeyId,
-        /// What it lets its holder do.
+        /// The key's role.
         role: Role,
-        /// Until when.
+        /// When the key expires, if ever.
         expires_at: Option<Millis>,
     },
-    /// A key was revoked.
+    /// An API key was revoked.
     KeyRevoked {
-        /// Which.
+        /// The key's public part.
         key: KeyId,
     },
-    /// A plugin was shared, published, or taken back.
+    /// A plugin was shared, made public, or made private again.
     PluginShared {
-        /// Which.
+        /// The plugin.
         component: Digest,
         /// The new sharing.
         visibility: Visibility,
     },
     /// A plugin was taken out of use.
     PluginRetired {
-        /// Which.
+        /// The plugin.
         component: Digest,
     },
-    /// A verifying key was revoked; why stands with its revocation.
+    /// A verifying key was revoked. The reason is stored in its revocation.
     VerifyingKeyRevoked {
         /// Identity of the key.
         key: Digest,
     },
     /// A worker was trusted again.
     WorkerTrusted {
-        /// Which.
+        /// The worker.
         worker: WorkerId,
     },
-    /// A coordinator was let into the group, if only as a learner yet, or is at another address.
+    /// A coordinator was added to the group, possibly as a learner, or changed its address.
     MemberAdded {
-        /// Its id.
+        /// The member's id.
         member: u64,
-        /// host:port of its internal address.
+        /// The member's internal address, as host:port.
         address: String,
     },
     /// A coordinator was taken out of the group.
     MemberRemoved {
-        /// Its id.
+        /// The member's id.
         member: u64,
     },
     /// Leadership was handed to a coordinator.
     LeaderMoved {
-        /// Its id.
+        /// The new leader's id.
         member: u64,
     },
     /// A certificate was signed for a process that has a join token.
     CertificateSigned {
-        /// The name in it.
+        /// The name in the certificate.
         name: String,
     },
-    /// What nothing refers to was removed from the coordinators' disks.
+    /// Unreferenced blobs were removed from the coordinators' disks.
     BlobsCollected {
-        /// How many blobs, each counted on every disk that had it.
+        /// The number of removed blobs, each counted on every disk that had it.
         blobs: u64,
-        /// Their bytes.
+        /// The total size of the removed blobs.
         bytes: u64,
-        /// Coordinators that did not collect, or not to the end.
+        /// The number of coordinators that did not start or finish the collection.
         failed: u32,
     },
-    /// History is in this archive from then on, whatever the one before had; absent: in none. The act is
-    /// done by being on the trail.
+    /// The cluster accepted this archive for its history, whatever the previous archive held.
+    /// Recording the act is what makes the change.
     ArchiveAccepted {
-        /// The archive as it was then.
+        /// The archive and its counter at that time; absent if the cluster now has no archive.
         mark: Option<ArchiveMark>,
     },
 }
 
-/// The newest acts, as many as the ledger keeps, and those that no archive has yet.
+/// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Trail {
-    /// Acts so far.
+    /// The number of acts so far.
     count: u64,
-    /// The newest of them, oldest first.
+    /// The newest acts, oldest first.
     kept: VecDeque<AuditEntry>,
-    /// Up to which number the archive has them.
+    /// The number of the last archived act.
     archived: u64,
 }
 
@@ -136,13 +136,13 @@ impl Trail {
         self.trim();
     }
 
-    /// Says whether an act is here already, among those that are kept.
+    /// Says whether an act is among the kept entries.
     pub(crate) fn has(&self, at: Millis, actor: &str, act: &Act) -> bool {
         let mut newest = self.newest();
         newest.any(|entry| entry.at == at && entry.actor == actor && entry.act == *act)
     }
 
-    /// Notes up to which number the archive has the acts.
+    /// Records the number of the last archived act.
     pub(crate) fn archive(&mut self, through: u64) {
         self.archived = self.archived.max(through.min(self.count));
         self.trim();
@@ -158,12 +158,12 @@ impl Trail {
         }
     }
 
-    /// Returns up to which number the archive has the acts.
+    /// Returns the number of the last archived act.
     pub(crate) const fn archived(&self) -> u64 {
         self.archived
     }
 
-    /// Returns the acts that no archive has, oldest first.
+    /// Returns the acts that are not archived yet, oldest first.
     pub(crate) fn unarchived(&self) -> impl Iterator<Item = &AuditEntry> {
         let archived = self.archived;
         self.kept

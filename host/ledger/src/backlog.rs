@@ -7,34 +7,34 @@ use std::collections::BTreeMap;
 use crate::state::Lane;
 use crate::{CircuitId, Digest, Millis, Priority, State, TaskKind, TenantId};
 
-/// What waits.
+/// A summary of the queued work.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Backlog {
-    /// By tenant and priority, in that order; only where something waits.
+    /// The queued tasks by tenant and priority, in that order. Empty queues are left out.
     pub depths: Vec<Depth>,
-    /// How long one worker would have to do with what each tenant has queued, in milliseconds.
+    /// The time that one worker would need for each tenant's queued tasks, in milliseconds.
     pub work_ms: BTreeMap<TenantId, u64>,
 }
 
-/// The queued tasks of a tenant with one priority; back-offs are included, tasks that wait for their
-/// circuit are not.
+/// The queued tasks of a tenant with one priority. Includes tasks in back-off, but not tasks that
+/// wait for their circuit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Depth {
-    /// Whose.
+    /// The tenant that owns the tasks.
     pub tenant: TenantId,
-    /// How urgent.
+    /// The tasks' priority.
     pub priority: Priority,
-    /// How many.
+    /// The number of tasks.
     pub tasks: u64,
-    /// When the oldest was submitted.
+    /// When the oldest task was submitted.
     pub oldest_at: Millis,
 }
 
 // === impl State ===
 
 impl State {
-    /// Returns what waits, with times as the planner estimates them for an attempt that has so many
-    /// threads and finds its keys in memory.
+    /// Returns the queued work. Times are the planner's estimates for attempts with `threads`
+    /// threads and a warm circuit.
     pub fn backlog(&self, threads: u32) -> Backlog {
         let depths = self
             .depths()
@@ -55,7 +55,7 @@ impl State {
                 add(tenant, &kind_of(lane), tasks);
             }
         }
-        // Their back-offs end some time, and few tasks have one.
+        // Tasks in back-off will run too. They are few, so they are read one by one.
         for key in self.due(Millis::MAX) {
             if let Some(task) = self.task(&key.task) {
                 add(&task.tenant, &task.kind, 1);
@@ -68,7 +68,7 @@ impl State {
     }
 }
 
-/// A task of a lane, as an estimate looks at it: it depends on the circuit alone.
+/// Returns a placeholder task kind for a lane. An estimate needs only the kind and the circuit.
 const fn kind_of(lane: Lane) -> TaskKind {
     let nothing = Digest::from_bytes([0; 32]);
     match lane {

@@ -13,19 +13,19 @@ pub struct CircuitRecord {
     pub plugin: Digest,
     /// The parameters as canonical JSON, in the depot.
     pub params: Digest,
-    /// The preparation; absent when the plugin's inspection brought the circuit along.
+    /// The preparation; absent when the plugin's inspection made the circuit.
     pub task: Option<TaskId>,
-    /// When it was registered first.
+    /// When the circuit was first registered.
     pub registered_at: Millis,
-    /// Where it stands.
+    /// The circuit's state.
     pub state: CircuitState,
-    /// What its proofs took here.
+    /// The measured time and memory of the circuit's proofs in this cluster.
     pub measured: Measured,
     /// The tenant that registered it. It counts for this tenant's limit.
     pub tenant: TenantId,
 }
 
-/// Where a circuit stands.
+/// The state of a circuit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CircuitState {
     /// Its preparation is queued or running; tasks wait for it.
@@ -47,7 +47,7 @@ pub struct CircuitFacts {
     pub report: Digest,
     /// The circuit has 2^k rows.
     pub k: u32,
-    /// The one length that a proof of it has.
+    /// The length of a proof in bytes, which is the same for all proofs of the circuit.
     pub proof_bytes: u32,
     /// Memory for one proof with its parameters and keys, predicted from the shape: an upper bound.
     /// 0 if unknown.

@@ -1,7 +1,7 @@
 //! The compact binary form of commands and states, versioned and bounded.
 //!
-//! A command is one version byte and its postcard encoding. A state is a header of a magic word, a
-//! version and a SHA-256 over the rest, so that a damaged snapshot is refused instead of believed.
+//! A command is one version byte and its postcard encoding. A state starts with a header: a magic
+//! word, a version and a SHA-256 over the rest, so that a damaged snapshot is refused.
 
 use std::borrow::Cow;
 
@@ -18,15 +18,16 @@ const COMMAND_VERSION: u8 = 4;
 /// First bytes of an encoded state.
 const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 
-/// Version of the state's layout, after the magic. Each level has its own, also when nothing is appended: a
-/// variant that came with it may stand anywhere in the state, and a build that does not know it must refuse
-/// the state by its version, before it reads so far.
+/// The version of the state's layout, written after the magic word. Each level has its own version,
+/// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
+/// build must refuse the state by its version before it decodes the body.
 const STATE_VERSION: u16 = 11;
 
-/// How far the version is above the level.
+/// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
 
-/// The version of a state whose cluster has level 0. It ends before the archive's mark and the level.
+/// The version of a state whose cluster has level 0. It ends before the archive's mark and the
+/// level.
 const LEVEL_0_VERSION: u16 = 6;
 
 const _: () = assert!(
@@ -46,12 +47,12 @@ const fn lacking(version: u16) -> Option<&'static [u8]> {
     }
 }
 
-/// The version that a state is written in: that of its cluster's level. A field that came with a level is
-/// empty while the cluster is below it, so a member of an earlier build reads the snapshots that it is sent.
+/// Returns the version to write a state in: the version of its cluster's level. Fields of higher
+/// levels are still empty, so members with an earlier build can read the snapshot.
 fn layout(facts: &Facts) -> u16 {
     match (facts.level, facts.archive) {
         (0, None) => LEVEL_0_VERSION,
-        // An archive's mark came with level 1.
+        // Level 1 introduced the archive's mark.
         (level, _) => u16::try_from(level.max(1))
             .unwrap_or(u16::MAX)
             .saturating_add(VERSIONS_BEFORE_LEVELS),
@@ -65,64 +66,64 @@ const HEADER_BYTES: usize = 8 + 2 + 32;
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommandError {
-    /// It is larger than the log takes.
+    /// The command exceeds the log's size limit.
     #[error("a command of {bytes} bytes, the limit is {max}")]
     TooLarge {
-        /// Its encoded size.
+        /// The command's encoded size.
         bytes: u64,
         /// The most allowed.
         max: u64,
     },
-    /// It lists more items than one command may.
+    /// The command lists too many items.
     #[error("a command naming {items} tasks, the limit is {max}")]
     TooMany {
-        /// How many.
+        /// The number of items.
         items: u64,
         /// The most allowed.
         max: u64,
     },
-    /// It was written by a version that this one does not know.
+    /// The command has a version that this build does not know.
     #[error("a command of version {found}, this build reads {known}")]
     Version {
-        /// Its version byte.
+        /// The command's version byte.
         found: u8,
-        /// The version read here.
+        /// The version that this build reads.
         known: u8,
     },
-    /// It raises the cluster above the level of this build.
+    /// The command raises the cluster above the level of this build.
     #[error("a cluster of level {found}, this build has level {known}")]
     Level {
         /// The cluster's level.
         found: u32,
-        /// This build's.
+        /// This build's level.
         known: u32,
     },
-    /// Its bytes are no command: the log is damaged, or newer than this build.
+    /// The bytes are not a valid command: the log is damaged, or newer than this build.
     #[error("a command of {bytes} bytes is malformed: {reason}")]
     Malformed {
-        /// How many bytes there were.
+        /// The size of the input.
         bytes: u64,
-        /// What the decoder met.
+        /// The error from the decoder or encoder.
         reason: String,
     },
 }
 
-/// Why bytes are no state.
+/// Why bytes cannot be decoded as a state.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StateError {
     /// The header is missing or is not a ledger's.
     #[error("a ledger state of {bytes} bytes has no header")]
     Header {
-        /// How many bytes there were.
+        /// The size of the input.
         bytes: u64,
     },
-    /// It was written by a version that this one does not know.
+    /// The state has a version that this build does not know.
     #[error("a ledger state of version {found}, this build reads {known}")]
     Version {
-        /// Its version.
+        /// The state's version.
         found: u16,
-        /// The version read here.
+        /// The version that this build reads.
         known: u16,
     },
     /// The cluster is above the level of this build.
@@ -130,23 +131,23 @@ pub enum StateError {
     Level {
         /// The cluster's level.
         found: u32,
-        /// This build's.
+        /// This build's level.
         known: u32,
     },
-    /// The body is not what was written.
+    /// The body does not match the digest in the header.
     #[error("a ledger state with digest {found}, its header says {expected}")]
     Damaged {
-        /// What the header says.
+        /// The digest in the header.
         expected: Digest,
-        /// What the body has.
+        /// The digest of the body.
         found: Digest,
     },
     /// The body has the right digest but does not decode.
     #[error("a ledger state of {bytes} bytes cannot be decoded: {reason}")]
     Malformed {
-        /// How many bytes there were.
+        /// The size of the input.
         bytes: u64,
-        /// What the decoder met.
+        /// The error from the decoder or encoder.
         reason: String,
     },
 }
@@ -154,7 +155,7 @@ pub enum StateError {
 // === impl StateError ===
 
 impl StateError {
-    /// Says whether a newer build wrote the state: this one will never read it.
+    /// Says whether a newer build wrote the state, so that this build can never read it.
     pub const fn is_newer(&self) -> bool {
         match self {
             Self::Version { found, known } => *found > *known,
@@ -202,8 +203,9 @@ impl Command {
     /// Decodes a command of the log. Nothing may follow it.
     ///
     /// # Errors
-    /// [`CommandError::Version`], [`CommandError::Level`] and [`CommandError::Malformed`]. A node that
-    /// meets any of them stops: to skip a command would make its state another one than its peers'.
+    /// [`CommandError::Version`], [`CommandError::Level`] and [`CommandError::Malformed`]. A node
+    /// stops on any of them, because skipping a command would make its state diverge from its
+    /// peers'.
     pub fn decode(bytes: &[u8]) -> Result<Self, CommandError> {
         let malformed = |reason: String| CommandError::Malformed {
             bytes: bytes.len() as u64,
@@ -253,7 +255,7 @@ impl State {
     /// Decodes a snapshot, after checking its digest.
     ///
     /// # Errors
-    /// Each variant of [`StateError`]: what is wrong with the bytes.
+    /// Any [`StateError`], depending on the defect.
     pub fn decode(bytes: &[u8]) -> Result<Self, StateError> {
         let header = || StateError::Header {
             bytes: bytes.len() as u64,
@@ -264,7 +266,8 @@ impl State {
         if *magic != STATE_MAGIC {
             return Err(header());
         }
-        // Before the version is believed: a member stops at one that is to come.
+        // Check the digest first: a member stops at a newer version, and a damaged state must not
+        // be mistaken for one.
         let (expected, found) = (Digest::from_bytes(*digest), Digest::of(body));
         if expected != found {
             return Err(StateError::Damaged { expected, found });
@@ -296,7 +299,7 @@ impl State {
         Ok(Self::from_facts(facts))
     }
 
-    /// Names the state: equal states, and only they, have equal digests.
+    /// Returns the state's digest. Two states have equal digests exactly when they are equal.
     ///
     /// # Errors
     /// [`StateError::Malformed`], which no state of this crate causes.
@@ -304,8 +307,8 @@ impl State {
         Ok(Digest::of(&self.body()?))
     }
 
-    /// The facts without the empty fields that [`layout`] has no room for: so the digest is the same on
-    /// members of both builds.
+    /// Encodes the facts without the empty fields that the version from [`layout`] lacks. So
+    /// members with older and newer builds compute the same digest.
     fn body(&self) -> Result<Vec<u8>, StateError> {
         let body = postcard::to_stdvec(self.facts());
         let mut body = body.map_err(|error| StateError::Malformed {

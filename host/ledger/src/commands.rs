@@ -1,9 +1,10 @@
 //! The commands of the ledger, and [`State::apply`].
 //!
-//! Each command is a struct in one of the files below, with its fields and its `apply`. `apply` never
-//! panics or stops half-way, and depends only on its arguments. A refused command changes nothing.
-//! Applying an accepted command again returns the same outcome, so a proposer that missed the answer
-//! can repeat it.
+//! Each command is a struct in one of the files below, with its fields and its `apply`. `apply`
+//! never panics or stops half-way, and depends only on its arguments. A refused command changes
+//! nothing. A proposer that missed the answer can repeat the command without a second effect, but
+//! the outcome may differ, for example `created: false` or a refusal. An exception is
+//! `ChangeWebhook`, which rotates a secret each time.
 
 #![allow(
     clippy::result_large_err,
@@ -47,21 +48,21 @@ pub use self::webhooks::{
 };
 use crate::{Outcome, Refusal, State};
 
-/// What `apply` of a command returns; a refusal becomes [`Outcome::Refused`].
+/// The result of a command's `apply`. A refusal becomes [`Outcome::Refused`].
 type Step = Result<Outcome, Refusal>;
 
-/// Makes [`Command`] from the list of the structs, by the level that each came with. `at` names the field
-/// with the time of the proposal.
+/// Generates [`Command`] from the list of structs, grouped by the level that introduced them. `at`
+/// names the field with the time of the proposal.
 macro_rules! commands {
     ($(level $level:literal: [$($name:ident $(at $($time:ident).+)?,)*])*) => {
-        /// A change of the facts, proposed by the leader.
+        /// A change of the replicated state, proposed by the leader.
         ///
-        /// A log is read back by position. So commands and their fields are only ever appended:
+        /// The encoding is positional, so commands and their fields are only ever appended:
         /// - A new command keeps old logs readable. It is proposed when every member knows it.
-        /// - A new field does not, and raises the version that an encoded command carries.
-        /// - A command that comes to mean something else is a new one. The old one stays as `Old…` for the
-        ///   logs that have it, and is never proposed. If the fields stay as they are, what a command does
-        ///   may depend on the cluster's level instead.
+        /// - A new field makes old logs unreadable, and raises the version of encoded commands.
+        /// - A command whose meaning changes becomes a new command. The old one stays as `Old…` for
+        ///   the logs that contain it, and is never proposed. If the fields stay the same, the
+        ///   command's behaviour may depend on the cluster's level instead.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[allow(
             clippy::large_enum_variant,
@@ -85,7 +86,7 @@ macro_rules! commands {
                 }
             }
 
-            /// Returns the level that the command came with: a build of a lower one stops at it.
+            /// Returns the level that introduced the command. A build of a lower level stops at it.
             pub const fn level(&self) -> u32 {
                 let came_with = match self {
                     $($(Self::$name(_) => $level,)*)*
@@ -158,7 +159,8 @@ commands! {
     ]
 }
 
-/// Keeps a number in the log's format that no release used. It has no value, and no bytes decode to one.
+/// A placeholder for a variant number in the log's format that no release used. It has no values,
+/// so decoding it always fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Unused<const NUMBER: u8> {}
 
@@ -184,7 +186,7 @@ impl State {
     }
 }
 
-/// Refuses to let a count pass its limit.
+/// Refuses a count that exceeds its limit.
 fn within(item: &str, value: u64, max: u64) -> Result<(), Refusal> {
     if value > max {
         return Err(Refusal::Limit {

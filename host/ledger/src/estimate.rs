@@ -14,18 +14,19 @@ use crate::{
     CircuitId, CircuitRecord, CircuitState, Millis, Stage, State, TaskKind, TaskRecord, Timings,
 };
 
-/// What proofs of a circuit took here, as moving averages over the newest `SAMPLES_MAX` or so.
+/// Measurements of a circuit's proofs in this cluster, as moving averages over about the newest
+/// `SAMPLES_MAX`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Measured {
     /// Proofs that were counted.
     pub proofs: u32,
     /// Microseconds that proving takes on one thread.
     pub prove_us: u64,
-    /// Microseconds of witness and check, which have one thread anyway.
+    /// Microseconds to compute and check the witness. Both steps are single-threaded.
     pub witness_us: u64,
     /// Microseconds of making the keys; 0 when it was not reported.
     pub keygen_us: u64,
-    /// Most memory an attempt had, slowly forgotten; 0 when it was not reported.
+    /// The highest peak memory of an attempt, decaying slowly; 0 when it was not reported.
     pub peak_memory_bytes: u64,
 }
 
@@ -38,49 +39,49 @@ pub struct Pace {
     pub unit_nanos: u64,
 }
 
-/// What an estimate rests on.
+/// The source of an estimate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Basis {
     /// This circuit was proved here before.
     Measured {
-        /// How often.
+        /// The number of measured proofs.
         proofs: u32,
     },
     /// The circuit's shape, and how fast other circuits were proved here.
     Shape {
-        /// How many proofs say how fast; 0 is the built-in figure.
+        /// The number of proofs that the speed was measured on; 0 means the built-in default.
         proofs: u32,
     },
-    /// Nothing is known: an inspection, a preparation, or a circuit without figures.
+    /// A fixed default: for an inspection, a preparation, or a circuit without figures.
     Assumed,
 }
 
-/// What an attempt at a task will take.
+/// The expected time and memory of an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Estimate {
-    /// How long it runs.
+    /// The expected duration.
     pub duration_ms: Millis,
-    /// Its peak memory.
+    /// The expected peak memory.
     pub memory: Need,
-    /// What both rest on.
+    /// The source of both figures.
     pub basis: Basis,
 }
 
 /// The memory to set aside for an attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Need {
-    /// What is set aside; a smaller worker sets aside all it has.
+    /// The bytes to set aside. A smaller worker sets aside all its memory.
     pub bytes: u64,
-    /// A worker with less is too small for the task. It is what the shape says, as the worker itself
-    /// finds: no report of an attempt's memory makes a circuit too large for workers that proved it,
-    /// nor sends it to one that refuses it.
+    /// The minimum: a worker with less memory is too small for the task. It is predicted from the
+    /// circuit's shape, as on the worker, and ignores measured peaks. So a measurement never rules
+    /// out a worker that proved the circuit, or admits one that would refuse it.
     pub least: u64,
 }
 
-/// Says how much faster a number of threads proves than one, in thousandths.
+/// Returns the speed-up of proving with `threads` threads over one thread, in thousandths.
 ///
-/// Each doubling brings a factor of 1.63: measured with one and two threads, which leaves two proofs
-/// side by side on one thread each 22% ahead of one after the other on two.
+/// Each doubling gives a factor of 1.63, as measured with one and two threads. So two concurrent
+/// proofs with one thread each are 22% faster than two consecutive proofs with two threads.
 pub fn speedup(threads: u32) -> u64 {
     let threads = u64::from(threads.max(1));
     let (mut base, mut factor) = (1, 1000);
@@ -118,8 +119,8 @@ fn average(old: u64, sample: u64, count: u32) -> u64 {
 // === impl Need ===
 
 impl Need {
-    /// Returns the bytes to set aside on a worker with that much memory; `None` when it is too small
-    /// for the task. A worker that does not say how much it has (0) is never too small.
+    /// Returns the bytes to set aside on a worker with `memory_bytes`; `None` when the worker is
+    /// too small for the task. A worker that does not report its memory (0) is never too small.
     pub fn on(self, memory_bytes: u64) -> Option<u64> {
         match memory_bytes {
             0 => Some(self.bytes),
@@ -156,7 +157,7 @@ impl Measured {
         }
     }
 
-    /// Notes how long the keys took; a warm attempt does not make them.
+    /// Records the time of key generation. A warm attempt generates no keys and changes nothing.
     pub(crate) fn count_keygen(&mut self, timings: &Timings) {
         let keygen = timings.get(&Stage::Keygen).copied().unwrap_or(0);
         if keygen > 0 {
@@ -168,7 +169,7 @@ impl Measured {
 // === impl Pace ===
 
 impl Pace {
-    /// Counts a proof of some work that would have taken so long on one thread.
+    /// Counts a proof of `work` units that would have taken `prove_us` on one thread.
     pub(crate) fn count(&mut self, work: u64, prove_us: u64) {
         let Some(nanos) = prove_us.saturating_mul(1000).checked_div(work) else {
             return;
@@ -207,7 +208,8 @@ impl State {
         (parts.prove.saturating_add(parts.witness) / 1000).max(1)
     }
 
-    /// Returns the memory that an attempt at a task needs: at least what a worker found out.
+    /// Returns the memory that an attempt at a task needs, raised to the need that a worker
+    /// reported.
     ///
     /// The memory of a proof is calculated from the shape, with the same arithmetic as on the
     /// workers. A worker that reports more is not believed, or the proof would wait forever for a
@@ -308,7 +310,7 @@ fn work(record: &CircuitRecord) -> u64 {
     }
 }
 
-/// A quarter more than was measured: a peak is sampled, and inputs differ.
+/// Adds a quarter to a measured peak, because peaks are only sampled and inputs differ.
 const fn with_margin(bytes: u64) -> u64 {
     bytes.saturating_add(bytes / 4)
 }

@@ -11,66 +11,66 @@ use crate::{
     TaskRecord, TaskState, TenantId, WorkerId, WorkerView, codes,
 };
 
-/// Where a task stands, and why it is not further.
+/// A task's status, and the reason why it waits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
     /// The task.
     pub task: TaskId,
-    /// Where it stands.
+    /// The task's phase.
     pub phase: TaskPhase,
-    /// Whose share it uses.
+    /// The tenant that is charged for the task.
     pub tenant: TenantId,
     /// The tenant's weight.
     pub weight: u32,
     /// How many attempts the tenant has running.
     pub tenant_running: u64,
-    /// What it waits for.
+    /// What the task waits for.
     pub wait: Wait,
-    /// Its place in the order of leasing, while it could be leased.
+    /// The task's position in the order of leasing, while it can be leased.
     pub position: Option<Position>,
     /// How many tasks are queued, back-offs included.
     pub queued: u64,
-    /// What an attempt takes.
+    /// The expected time and memory of an attempt.
     pub estimate: Estimate,
     /// The threads that the estimate assumes.
     pub threads: u32,
-    /// When it starts, from now; absent when that cannot be foreseen, or it runs.
+    /// The time until the task starts; absent when it cannot be predicted, or the task is running.
     pub starts_in_ms: Option<Millis>,
-    /// When it is done, from now; absent when that cannot be foreseen, or it has ended.
+    /// The time until the task ends; absent when it cannot be predicted, or the task has ended.
     pub ends_in_ms: Option<Millis>,
-    /// When its result is of no use any more.
+    /// The time at which the task fails if it has not ended.
     pub deadline: Option<Millis>,
 }
 
-/// A place in the order of leasing.
+/// A position in the order of leasing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
     /// Tasks that are leased before this one.
     pub ahead: u64,
-    /// False when there are more than that: counting stops at `POSITION_MAX`.
+    /// False when `ahead` is only a lower bound: counting stops at `POSITION_MAX`.
     pub exact: bool,
 }
 
 /// What a task waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wait {
-    /// Nothing: it has ended.
+    /// Nothing: the task has ended.
     Ended,
-    /// Its result: workers have it.
+    /// The result: the task is running.
     Result {
-        /// Who.
+        /// The workers that run the task.
         workers: Vec<WorkerId>,
-        /// For how long.
+        /// How long the first attempt has been running.
         since_ms: Millis,
     },
-    /// Its circuit, which is being prepared.
+    /// The task's circuit, which is being prepared.
     Circuit {
-        /// Which.
+        /// The circuit.
         circuit: CircuitId,
     },
     /// The end of the back-off after a lost attempt.
     BackOff {
-        /// When that is.
+        /// When the back-off ends.
         until: Millis,
         /// Attempts that were lost.
         strikes: u32,
@@ -79,34 +79,34 @@ pub enum Wait {
     Worker,
     /// A larger worker than any that is joined.
     LargerWorker {
-        /// The memory that it needs.
+        /// The memory that the task needs.
         needed: u64,
-        /// The memory of the largest.
+        /// The memory of the largest worker.
         largest: u64,
     },
-    /// Memory of a worker that runs others now.
+    /// Memory that other tasks are using on a worker.
     Memory {
-        /// The worker with most to spare.
+        /// The worker with the most free memory.
         worker: WorkerId,
-        /// The memory that it needs.
+        /// The memory that the task needs.
         needed: u64,
-        /// What the worker has to spare.
+        /// The worker's free memory.
         free: u64,
-        /// Whether the worker takes nothing else until it fits.
+        /// Whether the worker is reserved for this task.
         reserved: bool,
     },
     /// A slot: all of them are taken.
     Slot {
-        /// How many there are.
+        /// The total number of slots.
         slots: u64,
     },
-    /// Its turn, or its tenant's: there are tasks before it.
+    /// The task's turn, or its tenant's: other tasks are ahead of it.
     Turn,
-    /// Nothing: the next plan leases it.
+    /// Nothing: the next plan leases the task.
     Nothing,
 }
 
-/// Says why a task waits; `None` when it is unknown.
+/// Says why a task waits; `None` for an unknown task.
 pub fn explain(
     state: &State,
     now: Millis,
@@ -154,8 +154,8 @@ pub fn explain(
     })
 }
 
-/// Refuses a proof that no joined worker has the memory for. Without any worker it is taken: one may
-/// join.
+/// Refuses a proof that no joined worker has the memory for. If no worker has joined, the proof is
+/// accepted, because a worker may still join.
 ///
 /// # Errors
 /// `task.too_large_for_workers`, with the figures.
@@ -187,14 +187,14 @@ fn is_warm(state: &State, task: &TaskRecord, worker: &WorkerId, workers: &[Worke
         .is_some_and(|(view, digest)| view.warm.contains(digest))
 }
 
-/// What is leased before a task.
+/// The tasks that are leased before a given task.
 struct Ahead {
     position: Position,
-    /// What it is charged, in thread-milliseconds.
+    /// The total charge of those tasks, in thread-milliseconds.
     charge: u64,
 }
 
-/// Plays the order of leasing until a task's turn; `None` when it is not leasable now.
+/// Simulates the order of leasing up to a task's turn; `None` when the task is not leasable now.
 fn ahead(state: &State, now: Millis, task: &TaskRecord) -> Option<Ahead> {
     let TaskState::Queued { not_before } = task.state else {
         return None;
@@ -249,7 +249,7 @@ fn wait(
     room(state, task, places, workers, ahead)
 }
 
-/// What a task that may be leased waits for.
+/// Returns what a leasable task waits for.
 fn room(
     state: &State,
     task: &TaskRecord,
@@ -295,8 +295,8 @@ fn left(estimate: &Estimate, lease: &Lease, now: Millis) -> Millis {
     estimate.duration_ms.saturating_sub(elapsed)
 }
 
-/// Foresees the start of a task: the work before it and what is left of the work that runs, over all
-/// cores.
+/// Predicts when a task starts: the work ahead of it plus the remaining running work, divided by
+/// the number of cores.
 fn starts_in(
     state: &State,
     now: Millis,

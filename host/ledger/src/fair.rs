@@ -42,7 +42,7 @@ pub(crate) struct FairQueue<'a> {
 // === impl Cursor ===
 
 impl Cursor<'_> {
-    /// Returns the first task outside of blocked lanes, and forgets those inside.
+    /// Returns the first task outside the blocked lanes, and drops blocked tasks ahead of it.
     fn first(&mut self, blocked: &BTreeSet<Lane>) -> Option<Candidate> {
         loop {
             let (key, lane, _) = *self.open.first()?;
@@ -53,7 +53,7 @@ impl Cursor<'_> {
         }
     }
 
-    /// Moves on behind the first task.
+    /// Advances past the first task.
     fn advance(&mut self) {
         let Some((key, lane, alone)) = self.open.pop_first() else {
             return;
@@ -117,7 +117,7 @@ impl<'a> FairQueue<'a> {
         }
     }
 
-    /// Takes the task that is next, for a charge.
+    /// Takes the next task and charges its tenant.
     pub(crate) fn take(&mut self, charge: u64) {
         let Some((_, _, tenant)) = self.order.pop_first() else {
             return;
@@ -152,7 +152,7 @@ impl<'a> FairQueue<'a> {
         }
     }
 
-    /// Passes over the task that is next.
+    /// Skips the next task.
     pub(crate) fn skip(&mut self) {
         let tenant = self.order.first().map(|(_, _, tenant)| *tenant);
         if let Some(cursor) = tenant.and_then(|tenant| self.cursors.get_mut(tenant)) {
@@ -160,7 +160,7 @@ impl<'a> FairQueue<'a> {
         }
     }
 
-    /// Passes over all tasks that need what the next one needs.
+    /// Skips all tasks of a lane for the rest of this round.
     pub(crate) fn block(&mut self, lane: Lane) {
         self.blocked.insert(lane);
     }

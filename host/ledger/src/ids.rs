@@ -12,20 +12,20 @@ use thiserror::Error;
 
 use crate::limits::WORKER_ID_BYTES_MAX;
 
-/// Milliseconds since the Unix epoch, as the proposer's clock said.
+/// Milliseconds since the Unix epoch, by the proposer's clock.
 pub type Millis = u64;
 
 /// Separates circuit ids from every other use of SHA-256 here.
 const CIRCUIT_DOMAIN: &[u8] = b"aureole circuit id v1";
 
-/// Why a text is no id.
+/// Why a text is not a valid id.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum IdError {
     /// The prefix that names the kind of id is missing.
     #[error("an id of this kind starts with {expected:?}")]
     Prefix {
-        /// The prefix it must have.
+        /// The required prefix.
         expected: &'static str,
     },
     /// The hexadecimal part has the wrong length.
@@ -33,10 +33,10 @@ pub enum IdError {
     Length {
         /// How many digits there must be.
         expected: u32,
-        /// How many bytes of text there were.
+        /// The actual length of the text, in bytes.
         found: u64,
     },
-    /// A character is no lower-case hexadecimal digit.
+    /// A character is not a lower-case hexadecimal digit.
     #[error("an id may have only the digits 0-9 and a-f")]
     Digit,
     /// A worker's name is empty, too long, or has a character outside its alphabet.
@@ -45,7 +45,7 @@ pub enum IdError {
         /// The longest name allowed.
         max: u32,
     },
-    /// The text is the name of no role.
+    /// The text is not the name of a role.
     #[error("a role must be admin, author, submitter or auditor")]
     Role,
     /// A tenant's name is empty, too long, or has a character outside its alphabet.
@@ -143,12 +143,12 @@ macro_rules! byte_id {
 }
 
 byte_id! {
-    /// The public part of an API key: it names the key and opens nothing.
+    /// The public part of an API key. It identifies the key and grants no access.
     KeyId, 8, "aur_"
 }
 
 byte_id! {
-    /// SHA-256 of some bytes, which it names: 64 lower-case hexadecimal digits.
+    /// The SHA-256 digest that identifies some bytes: 64 lower-case hexadecimal digits.
     Digest, 32, ""
 }
 
@@ -169,8 +169,8 @@ byte_id! {
 }
 
 byte_id! {
-    /// An archive: `arc_` and 32 lower-case hexadecimal digits, drawn at random by its database when the
-    /// tables are made.
+    /// An archive: `arc_` and 32 lower-case hexadecimal digits, drawn at random by its database
+    /// when the tables are made.
     ArchiveId, 16, "arc_"
 }
 
@@ -191,8 +191,8 @@ impl Digest {
 // === impl CircuitId ===
 
 impl CircuitId {
-    /// Computes the id of the circuit that a component gives for parameters: the first 16 bytes of a
-    /// domain-separated SHA-256 of both digests.
+    /// Computes the id of the circuit that a component gives for parameters: the first 16 bytes of
+    /// a domain-separated SHA-256 of both digests.
     pub fn of(component: &Digest, params: &Digest) -> Self {
         let mut hash = Sha256::new();
         hash.update(CIRCUIT_DOMAIN);

@@ -4,36 +4,36 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Digest, KeyId, Millis, Role, TenantId};
 
-/// A key.
+/// An API key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRecord {
-    /// Its public part.
+    /// The key's public part.
     pub id: KeyId,
-    /// SHA-256 of its secret part.
+    /// SHA-256 of the key's secret part.
     pub secret: Digest,
-    /// Whose it is.
+    /// The tenant that owns the key.
     pub tenant: TenantId,
-    /// What it lets its holder do.
+    /// The key's role.
     pub role: Role,
-    /// What it is for, in its maker's words.
+    /// The key's purpose, as its creator described it.
     pub label: String,
-    /// When it was made.
+    /// When the key was created.
     pub created_at: Millis,
-    /// From when on it opens nothing.
+    /// When the key expires, if ever.
     pub expires_at: Option<Millis>,
-    /// Since when it opens nothing.
+    /// When the key was revoked, if it was.
     pub revoked_at: Option<Millis>,
 }
 
 // === impl KeyRecord ===
 
 impl KeyRecord {
-    /// Says whether it opens something at a moment.
+    /// Says whether the key is valid at `now`.
     pub fn is_alive(&self, now: Millis) -> bool {
         self.revoked_at.is_none() && self.expires_at.is_none_or(|end| now < end)
     }
 
-    /// Returns when it ceased to open anything, if it did.
+    /// Returns when the key expired or was revoked, whichever came first; `None` while it is valid.
     pub fn ended_at(&self, now: Millis) -> Option<Millis> {
         let expired = self.expires_at.filter(|end| *end <= now);
         self.revoked_at.into_iter().chain(expired).min()

@@ -6,22 +6,23 @@
 
 use crate::{Act, ArchiveMark, State};
 
-/// The level of this build. It rises with a release that adds a command, an act or another variant inside
-/// a command, or a field of the state, or that changes what a command does. The first release has 2. A new
-/// cluster has 0 until all its members have told the leader their build's level.
+/// The level of this build. It rises with a release that adds a command, an act or another variant
+/// inside a command, or a field of the state, or that changes what a command does. The first
+/// release has 2. A new cluster has 0 until all its members have told the leader their build's
+/// level.
 pub const LEVEL: u32 = 4;
 
 // === impl ArchiveMark ===
 
 impl ArchiveMark {
-    /// The level that marks came with.
+    /// The level that introduced archive marks.
     pub const LEVEL: u32 = 1;
 }
 
 // === impl Act ===
 
 impl Act {
-    /// Returns the level that the act came with.
+    /// Returns the level that introduced the act.
     pub const fn level(&self) -> u32 {
         match self {
             Self::TenantPut { .. }
@@ -49,13 +50,13 @@ impl State {
         self.facts().level
     }
 
-    /// Says whether commands do what they do since level 2. So every member does the same, also while
-    /// some run an earlier build, and an earlier log keeps its meaning.
+    /// Says whether commands behave as defined for level 2. The cluster's level decides, so all
+    /// members behave alike while some run an earlier build, and an earlier log keeps its meaning.
     ///
     /// What level 2 changed:
-    /// - A tenant that retired a plugin before its inspection does not get it back when another tenant
-    ///   uploads the same bytes.
-    /// - What a tenant owes of its share is rescaled when its weight changes.
+    /// - A tenant that retired a plugin before its inspection does not get it back when another
+    ///   tenant uploads the same bytes.
+    /// - A tenant's debt in fair queueing is rescaled when its weight changes.
     pub(crate) const fn has_level_2(&self) -> bool {
         self.level() >= 2
     }

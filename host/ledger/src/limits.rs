@@ -6,17 +6,17 @@ use crate::Quotas;
 /// small with thousands of facts; every field below is bounded so that no command comes near it.
 pub const COMMAND_BYTES_MAX: usize = 4096;
 
-/// Commands in one entry of the log. Concurrent proposals share one fsync; at under 4 KiB each an entry
-/// stays under the 256 KiB that a peer may send.
+/// Commands in one entry of the log. Concurrent proposals share one fsync; at under 4 KiB each an
+/// entry stays under the 256 KiB that a peer may send.
 pub const ENTRY_COMMANDS_MAX: usize = 64;
 
-/// Entries of the log between snapshots. A restart replays at most this many: full ones take a second
-/// and a half. A snapshot costs a copy of the state, however little has changed: every 2,000 it took a
-/// fifth of a busy member's time.
+/// Entries of the log between snapshots. A restart replays at most this many: full ones take a
+/// second and a half. A snapshot costs a copy of the state, however little has changed: every 2,000
+/// it took a fifth of a busy member's time.
 pub const SNAPSHOT_ENTRIES: usize = 8000;
 
-/// Attempts a task may lose before it is failed. A crash that repeats three times is the task's
-/// doing, not the worker's.
+/// Attempts a task may lose before it is failed. A crash that repeats three times is caused by the
+/// task, not the worker.
 pub const ATTEMPTS_MAX: u32 = 3;
 
 /// The number of returned attempts (handed back, or lost together with the coordinator) after which
@@ -24,10 +24,10 @@ pub const ATTEMPTS_MAX: u32 = 3;
 /// thirty-two restarts during one task are not a coincidence.
 pub const RETURNS_MAX: u32 = 32;
 
-/// Returns after which each further one waits, as long as after a strike. A drain of several workers
-/// returns a task this often, and it must not wait for that. More often it is returned by a worker
-/// whose lease ran out under it and which has no free slot before it has heard so: leased to it again
-/// at once, a task would spend all its returns within a second.
+/// Returns that have no back-off. Each further return has one, like a strike. Draining several
+/// workers can return a task this often, and must not delay it. More returns come from a worker
+/// whose lease expired, and which has no free slot until it learns that. Without a back-off, the
+/// task would be leased to that worker again and use up all its returns within a second.
 pub const RETURNS_AT_ONCE: u32 = 8;
 
 /// Attempts remembered with a task, the newest ones. Enough to show every counted attempt and
@@ -38,12 +38,13 @@ pub const ATTEMPT_RECORDS_MAX: usize = 8;
 /// worker's restart of a crashed child process.
 pub const BACKOFF_FIRST_MS: u64 = 500;
 
-/// The longest wait between attempts. With three attempts it is never reached; it bounds the
-/// arithmetic, should the number of attempts ever be raised.
+/// The longest wait between attempts. Three strikes never reach it, but many returns do. It also
+/// bounds the arithmetic.
 pub const BACKOFF_MAX_MS: u64 = 30_000;
 
-/// The steady clock makes up at most one part in this many of the time that passes. At a twentieth a
-/// lease of 10 s is at most half a second off, and a clock that was an hour wrong is right in a day.
+/// The steady clock corrects itself by at most one part in this many of the elapsed time. At a
+/// twentieth, a lease of 10 s is at most half a second off, and an error of an hour is gone in a
+/// day.
 pub const CLOCK_SLEW: u32 = 20;
 
 /// Bytes of a problem's code: the longest in the table has under forty.
@@ -59,7 +60,7 @@ pub const PATH_BYTES_MAX: usize = 256;
 /// Bytes of a worker's name: a Kubernetes pod name has at most 63.
 pub const WORKER_ID_BYTES_MAX: usize = 64;
 
-/// Bytes of a plugin's name: a DNS label, so that it can stand in paths and file names.
+/// Bytes of a plugin's name: a DNS label, so that it can be used in paths and file names.
 pub const NAME_BYTES_MAX: usize = 63;
 
 /// Bytes of a plugin's version: any real semantic version.
@@ -91,9 +92,9 @@ pub const CIRCUITS_MAX: u64 = 100_000;
 /// hundred circuits for each of a hundred plugins.
 pub const CIRCUITS_OF_TENANT_MAX: u64 = CIRCUITS_MAX / 10;
 
-/// Tasks known at a time, finished ones that the archive has not taken included. Past a million the
-/// design shards by tenant instead; one that waits takes 1.4 KiB of a member's memory, its part of the log
-/// included (`cargo xtask bench queue`), so a million take 1.4 GiB.
+/// Tasks in the ledger at a time, including finished ones that are not archived yet. Past a
+/// million, the design shards by tenant instead. A queued task takes 1.4 KiB of a member's memory,
+/// including its part of the log (`cargo xtask bench queue`), so a million take 1.4 GiB.
 pub const TASKS_MAX: u64 = 1_000_000;
 
 /// How long an idempotency key is remembered after the end of its task, in milliseconds: a day.
@@ -106,20 +107,20 @@ pub const SPENT_KEY_KEPT_MS: u64 = 24 * 60 * 60 * 1000;
 /// memory and 55 of a snapshot, less than a tenth of a task.
 pub const SPENT_KEYS_MAX: usize = 1_000_000;
 
-/// Those of one tenant, a quarter of all: three proofs a second for a day. Past it its oldest are
-/// forgotten.
+/// Remembered idempotency keys of one tenant, a quarter of all: three proofs a second for a day.
+/// Above the limit, the tenant's oldest keys are forgotten.
 pub const SPENT_KEYS_OF_TENANT_MAX: usize = SPENT_KEYS_MAX / 4;
 
 /// Bytes of a component that may be registered. The gateway refuses larger uploads; this is the
 /// second check.
 pub const COMPONENT_BYTES_MAX: u64 = 8 * 1024 * 1024;
 
-/// Names that keys are published under. As many as there may be plugins: a name stands for what one
-/// makes; a record has under a KiB with a dozen versions.
+/// Names that verifying keys are published under. Equal to the limit of plugins, because a name
+/// covers the keys of one plugin. A record has under a KiB with a dozen versions.
 pub const VERIFYING_KEY_NAMES_MAX: u64 = 10_000;
 
-/// Names of one tenant: a tenth of all, so that no tenant uses up the limit. As many as it may have
-/// plugins.
+/// Key names of one tenant: a tenth of all, so that no tenant uses up the limit. Equal to a
+/// tenant's limit of plugins.
 pub const VERIFYING_KEY_NAMES_OF_TENANT_MAX: u64 = VERIFYING_KEY_NAMES_MAX / 10;
 
 /// Keys under one name. A rotation a month for twenty years.
@@ -128,26 +129,27 @@ pub const VERIFYING_KEY_VERSIONS_MAX: u64 = 256;
 /// Bytes of the reason for a revocation: a sentence or two and a link.
 pub const REASON_BYTES_MAX: usize = 512;
 
-/// Builds of verifiers that the log's readers can be told the names of: one a week for forty years.
-/// A proof that a later one verified is accepted as well; its receipt has the digest alone.
+/// Verifier builds whose names are kept for readers of the log of proofs: one a week for forty
+/// years. Proofs verified by later builds are still accepted, but their receipts have only the
+/// build's digest.
 pub const BUILDS_MAX: usize = 2048;
 
-/// Proofs of one worker that may fail verification before it gets no more leases. One bad proof is bad
-/// memory perhaps, three are no accident.
+/// Invalid proofs after which a worker gets no more leases. One may be caused by faulty memory, but
+/// three are not an accident.
 pub const INVALID_PROOFS_MAX: u32 = 3;
 
-/// Recorded workers with invalid proofs. Above the limit, the one with the fewest is forgotten. As
-/// many as may be connected.
+/// Recorded workers with invalid proofs; equal to the number of workers that may be connected.
+/// Above the limit, the worker with the fewest invalid proofs is forgotten.
 pub const DISTRUSTED_MAX: usize = 1024;
 
-/// Bytes of a tenant's name: a DNS label, so that it can stand in paths and metrics.
+/// Bytes of a tenant's name: a DNS label, so that it can be used in paths and metrics.
 pub const TENANT_ID_BYTES_MAX: usize = 63;
 
 /// A tenant's default weight. It leaves room for a hundredth of a normal share.
 pub const WEIGHT_DEFAULT: u32 = 100;
 
-/// What a tenant may have that is made without quotas: enough for a team to start with, little enough
-/// that one of ten such tenants cannot fill a small cluster.
+/// The quotas of a tenant that is created without any. They are enough for a team to start with,
+/// and too small for one of ten such tenants to fill a small cluster.
 pub const QUOTAS_DEFAULT: Quotas = Quotas {
     live_tasks: Some(10_000),
     queued_bytes: Some(1 << 30),
@@ -158,8 +160,8 @@ pub const QUOTAS_DEFAULT: Quotas = Quotas {
 /// Tenants that may be made. A record and its usage have under 200 bytes.
 pub const TENANTS_MAX: u64 = 10_000;
 
-/// Keys known at a time, those that ended lately included. A record has under 300 bytes, so the
-/// snapshot stays under three MiB for them.
+/// API keys in the ledger at a time, including recently revoked or expired ones. A record has under
+/// 300 bytes, so the snapshot stays under three MiB for them.
 pub const KEYS_MAX: u64 = 10_000;
 
 /// How long a revoked or expired key stays in lists, in milliseconds: 90 days. It is refused during
@@ -175,12 +177,13 @@ pub const ACTOR_BYTES_MAX: usize = 160;
 /// Bytes of an address or a name in an act: a host name has at most 253, and a port follows it.
 pub const SUBJECT_BYTES_MAX: usize = 260;
 
-/// Administrative acts that the ledger keeps when the archive has them, the newest ones: at some 200
-/// bytes each the snapshot stays small.
+/// The newest administrative acts that the ledger keeps even after they are archived. At about 200
+/// bytes each, the snapshot stays small.
 pub const AUDIT_KEPT: usize = 500;
 
-/// Administrative acts that the ledger keeps while no archive has them: a megabyte, and years of most
-/// clusters. Past it the oldest are forgotten; each is a line of the leader's log as well.
+/// Administrative acts that the ledger keeps while they are not archived: a megabyte, and enough
+/// for years in most clusters. Above the limit, the oldest are forgotten. The leader also writes a
+/// log line for each act.
 pub const AUDIT_WAITING_MAX: usize = 5_000;
 
 /// Acts that the archive takes at a time.
@@ -190,26 +193,26 @@ pub const AUDIT_BATCH: usize = 128;
 /// more tenants, make the plugin public.
 pub const SHARED_WITH_MAX: usize = 32;
 
-/// The greatest weight: a hundred ordinary shares. More is a cluster of one's own.
+/// The greatest weight: a hundred ordinary shares. A tenant that needs more needs its own cluster.
 pub const WEIGHT_MAX: u32 = 10_000;
 
 /// Tenants whose shares are remembered before those that owe nothing are dropped. Dropping one
 /// changes no decision; the number only keeps snapshots small.
 pub const SHARES_KEPT: usize = 1024;
 
-/// What a step of priority is worth in waiting time. A task of the lowest priority is overtaken
-/// only by proofs submitted less than `9 * PRIORITY_STEP_MS` (nine minutes) after it: none waits for ever.
-/// Inspections and preparations go before proofs of any age.
+/// The waiting time that equals one step of priority. A task of the lowest priority is overtaken
+/// only by proofs submitted less than `9 * PRIORITY_STEP_MS` (nine minutes) after it, so no task
+/// starves. Inspections and preparations go before proofs of any age.
 pub const PRIORITY_STEP_MS: u64 = 60_000;
 
-/// How long a task that needs much memory waits for a gap before a worker is kept free for it, and
-/// before its tenant's younger tasks stop overtaking it. Most proofs end within ten seconds, so
-/// most gaps come by themselves.
+/// How long a task that needs much memory waits for free capacity before a worker is reserved for
+/// it, and before its tenant's younger tasks stop overtaking it. Most proofs end within ten
+/// seconds, so capacity usually frees up without a reservation.
 pub const RESERVE_AFTER_MS: u64 = 10_000;
 
-/// How long an inspection or a preparation that has outgrown a worker waits for a larger one to join
-/// before it is refused: several that start together join within two seconds, and the first to come may be
-/// the smallest.
+/// How long an inspection or a preparation that was too large for a worker waits for a larger one
+/// before it is refused. Workers that start together join within two seconds, and the smallest may
+/// join first.
 pub const LARGER_WORKER_WAIT_MS: u64 = 3_000;
 
 /// How long a disconnected worker may take to return: a restarted process takes seconds, a rebooted
@@ -221,8 +224,8 @@ pub const WORKER_RETURN_MS: u64 = 60_000;
 /// An attempt that has run this many times its estimate is a straggler.
 pub const STRAGGLER_FACTOR: u64 = 2;
 
-/// A straggler gets a second attempt when its deadline is no further away than this many
-/// estimates, and at least one: earlier it may still end by itself, later a second would be late.
+/// A straggler gets a second attempt when its deadline is between one and this many estimates away.
+/// Before that, the first attempt may still finish. After that, a second one would be too late.
 pub const SPECULATION_FACTOR: u64 = 3;
 
 /// Threads that one lease may name; the speed-up model says that each doubling beyond wastes more
@@ -238,36 +241,36 @@ pub const SAMPLES_MAX: u32 = 8;
 /// average is not useful.
 pub const ATTEMPT_ESTIMATES_MAX: u64 = 20;
 
-/// The minimum for that maximum, regardless of the estimate: it allows the first proof of an
-/// unmeasured circuit on a machine that swaps.
+/// The lower bound of an attempt's maximum duration, regardless of the estimate. It allows the
+/// first proof of an unmeasured circuit on a machine that swaps.
 pub const ATTEMPT_MS_MIN: u64 = 30 * 60_000;
 
-/// The longest time that is believed of one stage: a day, in microseconds. No lease is renewed
-/// that long for a proof of the largest circuit; it bounds the arithmetic.
+/// The cap on the reported time of one stage: a day, in microseconds. No lease is renewed that long
+/// for a proof of the largest circuit; the cap bounds the arithmetic.
 pub const DURATION_US_MAX: u64 = 86_400_000_000;
 
-/// How far a measured peak may move the memory predicted from the shape, either way. The
-/// prediction is an upper bound that is tested against real processes; more than four times less
-/// is a worker that does not see its children.
+/// The factor by which a measured peak may raise or lower the memory predicted from the shape. The
+/// prediction is an upper bound that is tested against real processes. A report below a quarter of
+/// it means that the worker does not measure its child processes.
 pub const MEMORY_CORRECTION_MAX: u64 = 4;
 
-/// Memory set aside for an attempt of which nothing is known: an inspection or a preparation. Half
-/// a GiB holds a compilation of the largest component and keys up to k = 14; a smaller worker sets
-/// aside all it has.
+/// Memory set aside for an attempt without a prediction: an inspection or a preparation. Half a GiB
+/// holds a compilation of the largest component and keys up to k = 14. A smaller worker sets aside
+/// all its memory.
 pub const MEMORY_ASSUMED_BYTES: u64 = 512 * 1024 * 1024;
 
 /// Nanoseconds that a unit of `CircuitFacts::work` takes on one thread before this cluster has
 /// measured any: 1.06 s for k = 12 with six advice columns (about 27 commitments of 4,096 terms).
 pub const WORK_UNIT_NANOS: u64 = 10_000;
 
-/// What an inspection is charged before it ran: compiling 1.6 MB takes about a second, its default
-/// circuit's keys another.
+/// The estimated charge for an inspection: compiling 1.6 MB takes about a second, and the default
+/// circuit's keys take another.
 pub const INSPECT_WORK_US: u64 = 2_000_000;
 
-/// What a preparation is charged before it ran: recording, checking and making keys of k = 14.
+/// The estimated charge for a preparation: recording, checking and making keys of k = 14.
 pub const PREPARE_WORK_US: u64 = 2_000_000;
 
-/// What a proof without any figures is charged: k = 12 on one thread.
+/// The estimated charge for a proof without any figures: k = 12 on one thread.
 pub const PROOF_WORK_US: u64 = 1_000_000;
 
 /// Places in the queue that an explanation counts before it says "at least".
@@ -279,8 +282,8 @@ pub const WEBHOOKS_MAX: u64 = 1_000;
 /// Webhooks of one tenant: a few systems of its own, each with a test installation.
 pub const WEBHOOKS_OF_TENANT_MAX: u64 = 16;
 
-/// How long the secrets before a webhook's newest one go on signing: a day, in which a receiver gets the
-/// new one.
+/// How long a webhook's older secrets keep signing after a rotation: a day, for the receiver to
+/// install the new secret.
 pub const SECRET_OVERLAP_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Secrets of a webhook that sign at the same time: the newest, the previous one, and some for
@@ -291,12 +294,12 @@ pub const WEBHOOK_SECRETS_MAX: u32 = 8;
 /// Bytes of a webhook's URL. Real ones have under 200; a token in the path may take some more.
 pub const WEBHOOK_URL_BYTES_MAX: u64 = 1024;
 
-/// Events that may wait for one webhook: half a day of a receiver that is away at one proof every
-/// ten seconds. Past it an event is missed, and counted.
+/// Pending events of one webhook: enough for a receiver that is down for half a day, at one proof
+/// every ten seconds. Further events are dropped and counted as missed.
 pub const PENDING_EVENTS_OF_WEBHOOK_MAX: u64 = 5_000;
 
-/// Events that may wait in all, at about 50 bytes each: 10 MB of a snapshot, and more than one tenant
-/// can fill.
+/// Pending events of all webhooks, at about 50 bytes each: 10 MB of a snapshot, and more than one
+/// tenant can fill.
 pub const PENDING_EVENTS_MAX: u64 = 200_000;
 
 /// Ended deliveries remembered with a webhook, the newest ones.

@@ -13,41 +13,41 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[must_use]
 pub enum Outcome {
-    /// The plugin is known.
+    /// The plugin is registered.
     PluginRegistered {
-        /// Its inspection: the command's when `created`, else an earlier one.
+        /// The inspection: the command's task if `created`, otherwise an earlier one.
         task: TaskId,
         /// Whether this command started an inspection.
         created: bool,
     },
-    /// The circuit is known.
+    /// The circuit is registered.
     CircuitRegistered {
-        /// Its id.
+        /// The circuit's id.
         circuit: CircuitId,
-        /// Its preparation, if it had one of its own.
+        /// The preparation; absent if the plugin's inspection made the circuit.
         task: Option<TaskId>,
         /// Whether this command started a preparation.
         created: bool,
     },
-    /// The task is known.
+    /// The task is submitted.
     TaskSubmitted {
-        /// The command's task when `created`, else the one that the idempotency key stands for.
+        /// The command's task if `created`, otherwise the task with the same id or idempotency key.
         task: TaskId,
-        /// Whether this command queued it.
+        /// Whether this command queued the task.
         created: bool,
     },
     /// The worker has the lease.
     Leased,
-    /// The leases were extended, but for those that are no longer the worker's.
+    /// The leases that the worker still holds were extended.
     Renewed {
         /// Attempts the worker must stop.
         lost: Vec<AttemptRef>,
     },
     /// The task has ended with this result, by this command or by the same one before.
     Completed {
-        /// The other attempt, which came too late.
+        /// The task's other attempt, which must stop.
         stop: Vec<AttemptRef>,
-        /// What the log has of a proof since this command.
+        /// The leaf that this command appended to the log of proofs, if any.
         leaf: Option<Box<LogLeaf>>,
     },
     /// The attempt ended without a result.
@@ -64,94 +64,94 @@ pub enum Outcome {
     },
     /// The plugin is retired, by this command or an earlier one.
     PluginRetired {
-        /// The attempt at its inspection to stop.
+        /// The attempts to stop: those at the plugin's inspection.
         stop: Vec<AttemptRef>,
     },
     /// Finished tasks were dropped.
     Forgotten {
-        /// How many.
+        /// The number of tasks that were dropped.
         count: u64,
     },
     /// The plugin has a signer, by this command or an earlier one.
     PluginSigned,
-    /// The task failed by its deadline.
+    /// The task failed because its deadline passed.
     TaskExpired {
         /// The attempts to stop.
         stop: Vec<AttemptRef>,
     },
-    /// The tenant has the weight.
+    /// The tenant's weight is set.
     WeightSet,
-    /// The worker is kept for the task.
+    /// The worker is reserved for the task.
     Reserved,
     /// The key is the current one under the name.
     VerifyingKeyPublished {
-        /// Its number there.
+        /// The key's version under the name.
         version: u32,
-        /// Whether this command published it.
+        /// Whether this command published the key.
         created: bool,
     },
     /// The key is revoked, by this command or an earlier one.
     VerifyingKeyRevoked {
-        /// The attempts to stop: those at proofs under it.
+        /// The attempts to stop: those that make proofs under the key.
         stop: Vec<AttemptRef>,
-        /// How many tasks failed by it.
+        /// The number of tasks that failed because of the revocation.
         failed: u64,
     },
-    /// Nothing is held against the worker any more.
+    /// The worker's quarantine is lifted and its count of invalid proofs is reset.
     WorkerTrusted,
-    /// The subscription is there, by this command or by the same one before.
+    /// The subscription was created, by this command or an identical earlier one.
     WebhookCreated,
-    /// The subscription is gone.
+    /// The subscription was deleted.
     WebhookDeleted,
     /// The delivery has ended, by this command or an earlier one.
     DeliverySettled,
-    /// The event is to be delivered.
+    /// The event is queued for delivery.
     DeliveryReplayed,
     /// Nothing changed.
     Refused(Refusal),
-    /// The tenant is as it was asked for.
+    /// The tenant has the requested settings.
     TenantPut {
-        /// Whether this command made it.
+        /// Whether this command created the tenant.
         created: bool,
     },
-    /// The key opens what its record says, by this command or by the same one before.
+    /// The API key was created, by this command or an identical earlier one.
     KeyCreated,
-    /// The key opens nothing more, by this command or an earlier one.
+    /// The API key is revoked, by this command or an earlier one.
     KeyRevoked,
     /// The plugin's sharing was changed.
     PluginShared,
-    /// The ledger knows what of the trail the archive has.
+    /// The ledger recorded how much of the trail is archived.
     ActsArchived,
     /// The task failed: no worker has the memory for it.
     TaskRefused,
     /// The act is on the trail, by this command or by the same one before.
     ActRecorded,
-    /// The ledger was told how far an archive has come.
+    /// An archive's counter was reported to the ledger.
     ArchiveMarked {
-        /// Whether it is the one that history is in; of another nothing was noted.
+        /// Whether this is the cluster's archive. The mark of any other archive is ignored.
         noted: bool,
     },
     /// The cluster has this level, or a higher one.
     LevelRaised,
     /// The subscription was changed.
     WebhookChanged,
-    /// The cluster has these parameters, or some for more rows.
+    /// The cluster has these parameters, or a set for at least as many rows.
     ParamsKept,
 }
 
-/// A leaf that a command appended to the log.
+/// A leaf that a command appended to the log of proofs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogLeaf {
-    /// Where it stands, from 0.
+    /// The leaf's position in the log, from 0.
     pub index: u64,
-    /// What it says.
+    /// The leaf's content.
     pub leaf: Leaf,
 }
 
 // === impl Outcome ===
 
 impl Outcome {
-    /// Returns the attempts that this ended under their workers' hands.
+    /// Returns the running attempts that the command ended. Their workers must stop them.
     pub fn to_stop(&self) -> &[AttemptRef] {
         match self {
             Self::Completed { stop, .. }
@@ -186,7 +186,7 @@ pub enum Refusal {
     PluginRejected {
         /// The plugin.
         plugin: Digest,
-        /// Why.
+        /// The reason for the rejection.
         problem: Problem,
     },
     /// The plugin was taken out of use.
@@ -197,18 +197,18 @@ pub enum Refusal {
     CircuitRejected {
         /// The circuit.
         circuit: CircuitId,
-        /// Why.
+        /// The reason for the rejection.
         problem: Problem,
     },
-    /// The id of a fresh task is taken by another one.
+    /// Another task already has the new task's id.
     #[error("task {0} already exists with other content")]
     TaskExists(TaskId),
-    /// The task has ended, which nothing undoes.
+    /// The task has already ended, which is final.
     #[error("task {task} has ended: {}", phase.name())]
     TaskFinished {
         /// The task.
         task: TaskId,
-        /// How it ended.
+        /// How the task ended.
         phase: TaskPhase,
     },
     /// No worker has the task.
@@ -222,9 +222,9 @@ pub enum Refusal {
     StaleAttempt {
         /// The task.
         task: TaskId,
-        /// The attempt named.
+        /// The attempt that the command named.
         attempt: u32,
-        /// The attempt that counts.
+        /// The task's newest attempt.
         current: u32,
     },
     /// Another worker has the lease.
@@ -240,7 +240,7 @@ pub enum Refusal {
     LeaseAlive {
         /// The task.
         task: TaskId,
-        /// Its deadline.
+        /// The lease's deadline.
         expires_at: Millis,
     },
     /// The result is not of the task's kind.
@@ -249,27 +249,27 @@ pub enum Refusal {
     /// Only proofs can be cancelled: inspections and preparations serve others too.
     #[error("task {0} is an inspection or a preparation, which cannot be cancelled")]
     NotCancellable(TaskId),
-    /// The idempotency key stands for another request.
+    /// The idempotency key was already used for another request.
     #[error("the idempotency key belongs to task {task} with another request")]
     IdempotencyConflict {
-        /// The task the key stands for.
+        /// The task that was first submitted with the key.
         task: TaskId,
     },
     /// The task has no deadline, or it has not passed.
     #[error("the deadline of task {0} has not passed")]
     DeadlineAhead(TaskId),
-    /// A second attempt is not made: one runs already, the worker has the first, the task is no
-    /// proof, or its budget would be spent if both were lost.
+    /// The task cannot have a second attempt: it has two already, this worker runs the first, it is
+    /// not a proving task, or losing one attempt would use up its budget.
     #[error("task {0} cannot have another attempt at the same time")]
     NotSpeculative(TaskId),
-    /// Proofs under the circuit's key are worth nothing any more.
+    /// The circuit's verifying key is revoked.
     #[error("the key {key} is revoked: {reason}")]
     VerifyingKeyRevoked {
         /// The key.
         key: Digest,
-        /// Why.
+        /// The reason for the revocation.
         reason: String,
-        /// Since when.
+        /// When the key was revoked.
         at: Millis,
     },
     /// No circuit has this key.
@@ -284,7 +284,7 @@ pub enum Refusal {
         /// The longest name allowed.
         max: u64,
     },
-    /// The worker's proofs did not verify too often.
+    /// The worker is in quarantine because it sent too many invalid proofs.
     #[error(
         "worker {worker} has been in quarantine since {since}: {invalid_proofs} of its proofs \
          were invalid"
@@ -292,21 +292,21 @@ pub enum Refusal {
     WorkerQuarantined {
         /// The worker.
         worker: WorkerId,
-        /// Since when.
+        /// When the quarantine began.
         since: Millis,
-        /// How many.
+        /// The number of invalid proofs that the worker sent.
         invalid_proofs: u32,
     },
     /// The tenant has no such subscription.
     #[error("webhook {0} is unknown")]
     UnknownWebhook(WebhookId),
-    /// The id of a fresh subscription is taken by another one.
+    /// Another subscription already has the new subscription's id.
     #[error("webhook {0} already exists with other content")]
     WebhookExists(WebhookId),
-    /// A subscription to nothing.
+    /// The subscription lists no events.
     #[error("webhook {0} has no events")]
     NoEvents(WebhookId),
-    /// The event is not remembered with the subscription, and its task neither.
+    /// The ledger has neither this delivery nor a task to make the event from.
     #[error("webhook {webhook} has no event of task {task}")]
     UnknownDelivery {
         /// The subscription.
@@ -317,9 +317,9 @@ pub enum Refusal {
     /// A limit of this crate is reached.
     #[error("{item} would be {value}, the limit is {max}")]
     Limit {
-        /// What is limited.
+        /// The name of the limited quantity.
         item: String,
-        /// What it would become.
+        /// The value that the quantity would reach.
         value: u64,
         /// The most allowed.
         max: u64,
@@ -330,32 +330,33 @@ pub enum Refusal {
         item.unit()
     )]
     Quota {
-        /// Whose.
+        /// The tenant whose quota is used up.
         tenant: TenantId,
-        /// What is limited.
+        /// The quota that would be exceeded.
         item: QuotaItem,
-        /// What is used.
+        /// The amount already in use.
         used: u64,
-        /// What was asked for.
+        /// The additional amount requested.
         asked: u64,
         /// The most allowed.
         limit: u64,
-        /// How long until the use begins anew; 0 where it only ends with what uses it.
+        /// The time until the quota's window resets. 0 for a quota without a window, which is freed
+        /// only when its tasks or data go away.
         retry_ms: Millis,
     },
     /// No tenant has this name.
     #[error("tenant {0} is unknown")]
     UnknownTenant(TenantId),
-    /// The tenant may do nothing.
+    /// The tenant is suspended.
     #[error("tenant {0} is suspended")]
     TenantSuspended(TenantId),
-    /// The tenant that is always there cannot be suspended: the administrator's keys are its.
+    /// The default tenant cannot be suspended, because it owns the administrator's keys.
     #[error("the tenant `default` cannot be suspended")]
     DefaultTenant,
     /// No key has this public part.
     #[error("key {0} is unknown")]
     UnknownKey(KeyId),
-    /// The public part of a fresh key is taken.
+    /// Another API key already has the new key's public part.
     #[error("key {0} already exists with other content")]
     KeyExists(KeyId),
     /// Another plugin of the tenant has the name and version.

@@ -9,25 +9,25 @@ use std::collections::BTreeSet;
 use crate::limits::THREADS_MAX;
 use crate::{Digest, Need, State, WorkerId};
 
-/// The proof system of every circuit today.
+/// The proof system that a worker must support to get tasks, whichever one the circuit uses.
 pub(crate) const BACKEND: &str = "halo2-ipa";
 
 /// A worker as the leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkerView {
-    /// Its name.
+    /// The worker's name.
     pub id: WorkerId,
-    /// Attempts it runs at a time.
+    /// The number of attempts that the worker runs at a time.
     pub slots: u32,
-    /// Cores it may use. 0 says nothing and counts as one for each slot.
+    /// The cores that the worker may use. 0 means unknown, and counts as one core for each slot.
     pub cores: u32,
-    /// Memory it may use. 0 says nothing, and nothing is too large for it then.
+    /// The memory that the worker may use. 0 means unknown, and then every task fits.
     pub memory_bytes: u64,
-    /// Digests of the circuits whose keys it has in memory.
+    /// Digests of the circuits whose keys the worker has in memory.
     pub warm: BTreeSet<Digest>,
-    /// Whether it takes no further assignments.
+    /// Whether the worker is draining and takes no further assignments.
     pub draining: bool,
-    /// The proof systems it has; none says nothing and counts as all.
+    /// The proof systems that the worker supports. An empty set means unknown, and counts as all.
     pub backends: BTreeSet<String>,
 }
 
@@ -56,21 +56,21 @@ pub(crate) struct Placed {
     pub(crate) memory_bytes: u64,
 }
 
-/// Which workers come into question.
+/// The workers that may be chosen.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Only<'a> {
-    /// All that are not reserved.
+    /// Any unreserved worker.
     Any,
-    /// All that are not reserved, but for one.
+    /// Any unreserved worker except this one.
     Not(&'a WorkerId),
-    /// One, reserved or not.
+    /// Only this worker, reserved or not.
     Worker(&'a WorkerId),
 }
 
-/// Whether a task has a place.
+/// Whether a task fits on a worker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fit {
-    /// It has.
+    /// The task fits now.
     Now(Placed),
     /// Every worker that is large enough is full now.
     Later,
@@ -78,8 +78,8 @@ pub(crate) enum Fit {
     Never,
 }
 
-/// Returns the memory that is needed and the most there is, when the one is more than the other. Workers
-/// in quarantine are as good as gone; those that drain are followed by others like them.
+/// Returns the needed memory and the largest worker's memory, if no worker is large enough. Workers
+/// in quarantine are ignored. Draining workers count, because similar ones will replace them.
 pub(crate) fn larger_worker(
     state: &State,
     need: Need,
@@ -139,8 +139,8 @@ impl Only<'_> {
 // === impl FreeWorkers ===
 
 impl<'a> FreeWorkers<'a> {
-    /// Subtracts what is leased from what there is. Workers that drain or are in quarantine are left
-    /// out.
+    /// Subtracts each worker's leases from its capacity. Workers that are draining or in quarantine
+    /// are left out.
     pub(crate) fn new(state: &State, workers: &'a [WorkerView]) -> Self {
         let takes =
             |view: &&WorkerView| !view.draining && !state.distrust(&view.id).is_quarantined();
@@ -179,8 +179,8 @@ impl<'a> FreeWorkers<'a> {
         self.places.iter().map(|place| place.view.cores()).sum()
     }
 
-    /// Looks for a place: by free cores, where warm keys count twice; then the warm one, then by free
-    /// slots, then by name.
+    /// Chooses a worker: by free cores, which count twice if the circuit is warm there; then by
+    /// warm circuit, then by free slots, then by name.
     ///
     /// Making keys takes a sixth of a proof's time on one thread, and a proof with half the threads
     /// takes 1.63 times as long: warm keys are worth a little less than half the cores.
@@ -219,8 +219,9 @@ impl<'a> FreeWorkers<'a> {
         }
     }
 
-    /// Divides a worker's free cores among the tasks it will get now: a lone task has all of them,
-    /// a long queue one each, which finishes 22% more proofs than two each in turn.
+    /// Divides a worker's free cores among the tasks it will get now. A single task gets all cores.
+    /// With a long queue each task gets one core, which finishes 22% more proofs than two cores
+    /// each in turn.
     fn threads(&self, place: &FreeWorker<'_>, waiting: u64) -> u32 {
         let open = self.places.iter().filter(|place| place.is_open()).count();
         let portion = waiting.div_ceil((open as u64).max(1));
@@ -231,7 +232,7 @@ impl<'a> FreeWorkers<'a> {
             .min(THREADS_MAX)
     }
 
-    /// Takes what a task was given.
+    /// Subtracts a placed task's resources from its worker's free capacity.
     pub(crate) fn take(&mut self, placed: &Placed) {
         let place = self
             .places
@@ -244,7 +245,8 @@ impl<'a> FreeWorkers<'a> {
         }
     }
 
-    /// Keeps a worker free of other tasks. False when it is not here, or could never run the task.
+    /// Keeps a worker free of other tasks. Returns false if the worker is unavailable, or could
+    /// never run the task.
     pub(crate) fn reserve(&mut self, worker: &WorkerId, need: Need) -> bool {
         let mut able = self
             .places
@@ -254,7 +256,8 @@ impl<'a> FreeWorkers<'a> {
         place.map(|place| place.reserved = true).is_some()
     }
 
-    /// Returns the worker that is nearest to having room for a task, and what is free of its memory.
+    /// Returns the worker with the most free memory among those that could run a task, and that
+    /// memory.
     pub(crate) fn nearest(&self, need: Need) -> Option<(&WorkerId, u64)> {
         let able = self.places.iter().filter(|place| place.view.is_able(need));
         let best = able.max_by(|a, b| {

@@ -3,17 +3,17 @@
 //!
 //! - Tenants share by weight (`commands/shares.rs`): one that submits many tasks delays another
 //!   tenant's first task by the end of one running task at most.
-//! - Within a tenant inspections go first, then preparations, then proofs. Proofs go by priority plus
-//!   age, so each has its turn at last: see `limits::PRIORITY_STEP_MS`.
-//! - A worker is never given more attempts than its slots, nor more than its memory. For a task whose
-//!   turn has come and that has waited `limits::RESERVE_AFTER_MS` for room, one worker is reserved: it
-//!   takes nothing else until the task fits. There is one reservation at a time, a fact like the
-//!   others, so that a large task is delayed by what runs and by large tasks before it, never by a
-//!   stream of small ones.
-//! - The memory of an inspection or a preparation is known once a worker has made the circuit. If that
-//!   worker is too small, a larger one gets the next attempt. If no worker is larger, the task fails.
-//! - A straggler near its deadline gets a second attempt on another worker, from slots that no other
-//!   task needs.
+//! - Within a tenant inspections go first, then preparations, then proofs. Proofs go by priority
+//!   plus age, so no proof starves: see `limits::PRIORITY_STEP_MS`.
+//! - A worker's attempts never exceed its slots or its memory. When a task is next and has waited
+//!   `limits::RESERVE_AFTER_MS` for room, one worker is reserved and takes nothing else until the
+//!   task fits. There is one reservation at a time, and it is replicated. So a large task is
+//!   delayed by running tasks and by earlier large tasks, never by a stream of small ones.
+//! - The memory of an inspection or a preparation is known once a worker has made the circuit. If
+//!   that worker is too small, a larger one gets the next attempt. If no worker is larger, the task
+//!   fails.
+//! - A straggler near its deadline gets a second attempt on another worker, from slots that no
+//!   other task needs.
 //!
 //! The cost of planning grows with the plan, not the queue: only the heads of the queues are read,
 //! and each worker and tenant once.
@@ -35,12 +35,13 @@ use crate::{
 pub struct PlanOptions {
     /// How long a lease lasts without a renewal.
     pub lease_ms: Millis,
-    /// Since when workers of the previous leader can join the current one; 0 if there was none.
+    /// Since when workers of the previous leader can join the current leader; 0 if there was no
+    /// previous leader.
     pub leads_since: Millis,
 }
 
-/// Returns the commands that the time and the free workers call for: leases and tasks that are past
-/// their deadline are ended, waiting tasks are given to workers.
+/// Returns the commands that are due: they end leases and tasks that are past their deadline, and
+/// give waiting tasks to free workers.
 ///
 /// At most `PLAN_MAX` commands are returned; the caller applies them and calls again until the
 /// result is empty. All other tasks wait for a command or for [`State::next_deadline`].
@@ -67,7 +68,7 @@ pub fn plan(
     commands
 }
 
-/// One plan in the making.
+/// The working state of one call of `plan`.
 struct Round<'a> {
     state: &'a State,
     now: Millis,
@@ -75,15 +76,15 @@ struct Round<'a> {
     leads_since: Millis,
     workers: &'a [WorkerView],
     places: FreeWorkers<'a>,
-    /// The one that holds; a void one is forgotten.
+    /// The current reservation; `None` once it turns out to be void.
     reservation: Option<&'a Reservation>,
 }
 
 // === impl Round ===
 
 impl Round<'_> {
-    /// Leases the task that a worker is reserved for, or closes the worker for others. A reservation
-    /// on a worker that left, or is too small by now, is void.
+    /// Leases the task that a worker is reserved for, or closes the worker for others. A
+    /// reservation on a worker that left, or is too small by now, is void.
     fn honour_reservation(&mut self, queue: &mut FairQueue<'_>) -> Option<Command> {
         let Reservation { task, worker } = self.reservation?;
         let task = self.state.task(task)?;
@@ -140,8 +141,8 @@ impl Round<'_> {
         }
     }
 
-    /// Passes over the task that is next, and over the others of its lane unless it was found to need
-    /// more than they do.
+    /// Skips the next task and the rest of its lane. If a worker reported a higher memory need for
+    /// this task, skips only this task.
     fn pass(&self, queue: &mut FairQueue<'_>, next: Candidate) {
         match self.state.needed(&next.key.task) {
             Some(_) => queue.skip(),
@@ -149,8 +150,9 @@ impl Round<'_> {
         }
     }
 
-    /// Refuses an inspection or a preparation that has outgrown a worker, once no larger one has come, nor
-    /// one of the reign before come back. A proof waits on: it was let in when there was one.
+    /// Refuses an inspection or a preparation that was too large for a worker. It first waits for a
+    /// larger worker to join, and for the previous leader's workers to return. A proof keeps
+    /// waiting, because a large enough worker existed when it was admitted.
     fn refuse(&self, task: &TaskRecord, need: Need) -> Option<Command> {
         self.state.needed(&task.id)?;
         let outgrown_at = task.attempts.last()?.ended_at?;
@@ -167,7 +169,7 @@ impl Round<'_> {
         }))
     }
 
-    /// Tasks that something else is planned for.
+    /// Says whether a task is handled elsewhere in the plan: it is late, or has the reservation.
     fn passes_over(&self, task: &TaskRecord) -> bool {
         is_late(task, self.now) || self.reservation.is_some_and(|held| held.task == task.id)
     }
@@ -181,7 +183,7 @@ impl Round<'_> {
         }))
     }
 
-    /// Gives stragglers near their deadline a second attempt, from what is left.
+    /// Gives stragglers near their deadline a second attempt, from the remaining capacity.
     fn second_attempts(&mut self, commands: &mut Vec<Command>) {
         for (deadline, id) in self.state.lonely_by_deadline() {
             if commands.len() >= PLAN_MAX || !self.places.any_free() {
@@ -250,7 +252,7 @@ fn is_late(task: &TaskRecord, now: Millis) -> bool {
     task.deadline.is_some_and(|deadline| deadline <= now)
 }
 
-/// Says whether a queued task has waited so long for room that some is made.
+/// Says whether a queued task has waited long enough to get a reservation.
 fn is_overdue(task: &TaskRecord, now: Millis) -> bool {
     let TaskState::Queued { not_before } = task.state else {
         return false;

@@ -15,13 +15,13 @@ pub struct PluginRecord {
     pub component: Digest,
     /// How many bytes the component has.
     pub bytes: u64,
-    /// When it was registered first.
+    /// When the component was first registered.
     pub registered_at: Millis,
-    /// The inspection, which may be long forgotten.
+    /// The inspection task. The ledger may have dropped it since.
     pub task: TaskId,
-    /// Where it stands.
+    /// The plugin's state.
     pub state: PluginState,
-    /// What the inspection found; absent until it has ended well once.
+    /// The result of the inspection; absent until an inspection has succeeded.
     pub facts: Option<PluginFacts>,
     /// The first publisher that signed the component.
     pub signer: Option<Signer>,
@@ -32,7 +32,7 @@ pub struct PluginRecord {
 /// Which other tenants may use a plugin.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Visibility {
-    /// None.
+    /// No other tenant.
     #[default]
     Private,
     /// Some tenants; at most `SHARED_WITH_MAX`.
@@ -41,7 +41,7 @@ pub enum Visibility {
     Public,
 }
 
-/// Where a plugin stands.
+/// The state of a plugin.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PluginState {
     /// Its inspection is queued or running.
@@ -50,10 +50,10 @@ pub enum PluginState {
     Ready,
     /// The inspection refused it. Registering it again inspects it again.
     Rejected(Problem),
-    /// Its owner took it out of use: nothing new starts, what was submitted before still finishes.
+    /// Its owner took it out of use: no new task starts, but tasks submitted earlier still finish.
     /// Registering it again brings it back.
     Retired {
-        /// When.
+        /// When the plugin was retired.
         at: Millis,
     },
 }
@@ -81,7 +81,7 @@ impl PluginRecord {
         self.holders.contains_key(tenant) || self.sharers(tenant).next().is_some()
     }
 
-    /// Returns the holders who let a tenant use it.
+    /// Returns the owners that share the plugin with a tenant.
     pub(crate) fn sharers<'a>(
         &'a self,
         tenant: &'a TenantId,
@@ -96,12 +96,12 @@ impl PluginRecord {
         })
     }
 
-    /// Says whether it was taken out of use.
+    /// Says whether the plugin is retired.
     pub const fn is_retired(&self) -> bool {
         matches!(self.state, PluginState::Retired { .. })
     }
 
-    /// Says whether uploading it again begins another inspection: it may end differently now.
+    /// Says whether uploading the plugin again starts a new inspection, which may end differently.
     pub(crate) const fn is_inspected_anew(&self) -> bool {
         match self.state {
             PluginState::Inspecting | PluginState::Ready => false,
@@ -110,7 +110,7 @@ impl PluginRecord {
         }
     }
 
-    /// Says whether some holder has published it.
+    /// Says whether any owner has made the plugin public.
     pub(crate) fn is_public(&self) -> bool {
         self.holders
             .values()
@@ -130,8 +130,8 @@ pub(crate) fn is_version(text: &str) -> bool {
     text.len() <= VERSION_BYTES_MAX && text.bytes().all(allowed) && numbers(text).is_some()
 }
 
-/// Compares versions by semantic-version precedence. Build metadata, which has none, and texts that
-/// are no versions are compared as text, so that the order is total.
+/// Compares versions by semantic-version precedence. Build metadata, which has no precedence, and
+/// invalid versions are compared as text, so that the order is total.
 pub(crate) fn compare_versions(a: &str, b: &str) -> Ordering {
     numbers(a)
         .cmp(&numbers(b))

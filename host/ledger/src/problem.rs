@@ -11,19 +11,19 @@ use crate::limits::{CODE_BYTES_MAX, DETAIL_BYTES_MAX, PATH_BYTES_MAX};
 pub mod codes {
     /// Every attempt was lost or failed in a way that another attempt might not.
     pub const ATTEMPTS_EXHAUSTED: &str = "task.attempts_exhausted";
-    /// A worker returned its lease unused; the attempt does not count.
+    /// A worker returned its lease unused. This counts as a return, not a strike.
     pub const HANDED_BACK: &str = "task.handed_back";
     /// The lease's deadline passed without a heartbeat.
     pub const LEASE_EXPIRED: &str = "task.lease_expired";
     /// The worker came back without this attempt.
     pub const WORKER_RESTARTED: &str = "task.worker_restarted";
-    /// The worker and its leader were lost together; the attempt does not count.
+    /// The worker and its leader were lost together. This counts as a return, not a strike.
     pub const NODE_RESTARTED: &str = "task.node_restarted";
     /// The task was cancelled by its owner.
     pub const CANCELLED: &str = "task.cancelled";
     /// The task's deadline passed before it was done.
     pub const DEADLINE: &str = "task.deadline";
-    /// Another attempt at the task ended first, or the task failed under this one.
+    /// Another attempt at the task ended first, or the task failed while this attempt ran.
     pub const SUPERSEDED: &str = "task.superseded";
     /// No worker that is joined has the memory for a proof that is submitted.
     pub const TOO_LARGE: &str = "task.too_large_for_workers";
@@ -32,15 +32,15 @@ pub mod codes {
     pub const CIRCUIT_TOO_LARGE: &str = "circuit.too_large_for_workers";
     /// The plugin was retired before its inspection ended.
     pub const PLUGIN_RETIRED: &str = "plugin.retired";
-    /// The plugin's name and version are taken by other bytes.
+    /// The plugin's name and version belong to another component.
     pub const VERSION_IMMUTABLE: &str = "plugin.version_immutable";
     /// The plugin's name is not `[a-z0-9-]{1,63}`.
     pub const PLUGIN_NAME: &str = "plugin.name";
-    /// The plugin's version is no semantic version.
+    /// The plugin's version is not a semantic version.
     pub const PLUGIN_VERSION: &str = "plugin.version";
-    /// Proofs under the circuit's key are worth nothing any more.
+    /// The circuit's verifying key is revoked.
     pub const VERIFYING_KEY_REVOKED: &str = "verifying_key.revoked";
-    /// The proof that a worker brought does not verify.
+    /// The proof that a worker sent does not verify.
     pub const PROOF_INVALID: &str = "proof.invalid";
 }
 
@@ -53,8 +53,8 @@ pub struct Problem {
     pub detail: String,
     /// JSON pointer into the input or the parameters.
     pub path: Option<String>,
-    /// A longer report, in the depot: which gates, lookups and copies an input breaks. Never a
-    /// value.
+    /// A longer report, in the depot: which gates, lookups and copies an input breaks. It never
+    /// contains a value.
     pub report: Option<Digest>,
 }
 

@@ -9,9 +9,9 @@ use crate::{CircuitId, Digest, Millis, TenantId};
 pub struct VerifyingKeyName {
     /// The name, `[a-z0-9-]{1,63}`.
     pub name: String,
-    /// Whose name it is: each tenant has its own.
+    /// The tenant that owns the name. Each tenant has its own names.
     pub owner: TenantId,
-    /// The keys, oldest first, never none. The last is the current one; those before it still verify
+    /// The keys, oldest first; never empty. The last is the current one. Earlier keys still verify
     /// unless they are revoked.
     pub versions: Vec<VerifyingKeyVersion>,
 }
@@ -19,23 +19,23 @@ pub struct VerifyingKeyName {
 /// A key under a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerifyingKeyVersion {
-    /// Its number under the name, from 1.
+    /// The key's version under the name, from 1.
     pub version: u32,
-    /// The circuit whose key it is.
+    /// The circuit that the key belongs to.
     pub circuit: CircuitId,
     /// Identity of the key.
     pub key: Digest,
-    /// Since when it is, or was, the current one.
+    /// When the key became the current one.
     pub published_at: Millis,
 }
 
-/// That a key is revoked.
+/// The record of a revoked verifying key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revocation {
     /// Identity of the key.
     pub key: Digest,
-    /// Why, for people.
+    /// The human-readable reason.
     pub reason: String,
-    /// When.
+    /// When the key was revoked.
     pub at: Millis,
 }

@@ -8,7 +8,7 @@ use crate::{Lease, Millis};
 /// and short enough that a tenant that has used up its quota can continue on the same day.
 pub const CORE_WINDOW_MS: u64 = 60 * 60 * 1000;
 
-/// What a tenant may have. Without a number there is no limit but the cluster's.
+/// A tenant's quotas. If a quota is absent, only the cluster's limit applies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quotas {
     /// Tasks that have not ended: proofs, and inspections and preparations alike.
@@ -17,7 +17,7 @@ pub struct Quotas {
     pub queued_bytes: Option<u64>,
     /// Seconds of one core within an hour.
     pub core_seconds: Option<u64>,
-    /// Bytes of the components that it keeps here; those of retired plugins do not count.
+    /// Bytes of the tenant's stored components. Retired plugins do not count.
     pub stored_bytes: Option<u64>,
 }
 
@@ -40,7 +40,7 @@ pub enum QuotaItem {
     VerifyingKeys,
 }
 
-/// What a tenant has used since it was made. Times are those that workers report, clamped.
+/// A tenant's usage since it was created. Times are those that workers report, clamped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Usage {
     /// Tasks that were accepted.
@@ -49,17 +49,18 @@ pub struct Usage {
     pub proofs: u64,
     /// Tasks that failed.
     pub failed: u64,
-    /// Milliseconds of one core: what running tasks are expected to take, corrected when they end.
+    /// Core-milliseconds. Running tasks count with their estimate, which is corrected when they
+    /// end.
     pub core_ms: u64,
     /// Bytes of inputs.
     pub input_bytes: u64,
-    /// The window that the next field counts: its number since the epoch.
+    /// The window that `window_core_ms` covers, numbered from the Unix epoch.
     pub window: u64,
-    /// Milliseconds of one core within it.
+    /// Core-milliseconds used in that window.
     pub window_core_ms: u64,
 }
 
-/// What a tenant has in the ledger at this moment.
+/// A tenant's current tasks and plugins in the ledger.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Holdings {
     /// Tasks that have not ended.
@@ -68,19 +69,19 @@ pub struct Holdings {
     pub queued_bytes: u64,
     /// Attempts that run.
     pub running: u64,
-    /// Plugins that it keeps here.
+    /// Plugins that the tenant owns.
     pub plugins: u64,
     /// Bytes of their components, without those of retired ones.
     pub stored_bytes: u64,
 }
 
-/// What a tenant has under way: bytes that are being stored, and of which no command was applied yet.
+/// A tenant's uploads in progress: data that is being stored, and whose command is not applied yet.
 ///
 /// Uploads are stored before a command mentions them. A quota that is only checked in `apply` could
 /// not keep a tenant from filling the disks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct UnderWay {
-    /// Tasks that will be made of them.
+    /// Tasks that the uploads will create.
     pub tasks: u64,
     /// Bytes of inputs.
     pub input_bytes: u64,
@@ -108,7 +109,7 @@ impl QuotaItem {
         }
     }
 
-    /// Returns what is counted, for people.
+    /// Returns the human-readable unit of the quota.
     pub const fn unit(self) -> &'static str {
         match self {
             Self::LiveTasks => "unfinished tasks",
@@ -132,7 +133,7 @@ impl Usage {
         self.window_core_ms = self.window_core_ms.saturating_add(charge);
     }
 
-    /// Replaces what a lease was expected to take by what it took.
+    /// Replaces a lease's estimated core time by its actual use.
     pub(crate) fn correct(&mut self, now: Millis, lease: &Lease, used: u64) {
         self.turn(now);
         let charge = lease.charge;
@@ -147,7 +148,7 @@ impl Usage {
         };
     }
 
-    /// Returns what was used in the window of a moment, in milliseconds of one core.
+    /// Returns the core-milliseconds used in the window that contains `now`.
     pub const fn within(&self, now: Millis) -> u64 {
         if self.window == now / CORE_WINDOW_MS {
             self.window_core_ms

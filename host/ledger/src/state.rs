@@ -37,12 +37,13 @@ use crate::{
     WebhookStatus, WorkerId,
 };
 
-/// What is replicated. Fields are only ever appended, each with a level and its places in `codec::lacking`.
+/// The replicated data. Fields are only ever appended, each with a level and with its empty value
+/// in `codec::lacking`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Facts {
     /// Plugins by component.
     pub(crate) plugins: BTreeMap<Digest, PluginRecord>,
-    /// Component by name and version, for each tenant by itself. An entry is never removed or
+    /// Component by name and version, separately for each tenant. An entry is never removed or
     /// replaced.
     pub(crate) names: BTreeMap<TenantId, Names>,
     /// Circuits by id.
@@ -59,7 +60,7 @@ pub(crate) struct Facts {
     pub(crate) pace: Pace,
     /// The task that a worker is reserved for, while the task is queued.
     pub(crate) reservation: Option<Reservation>,
-    /// The newest time of any command that changed something; never goes back.
+    /// The newest time of any accepted command; never goes back.
     pub(crate) time: Millis,
     /// Public components by name and version.
     pub(crate) public: Names,
@@ -67,7 +68,7 @@ pub(crate) struct Facts {
     pub(crate) tenants: BTreeMap<TenantId, TenantRecord>,
     /// Keys by their public parts.
     pub(crate) keys: BTreeMap<KeyId, KeyRecord>,
-    /// What tenants have used.
+    /// The usage of each tenant.
     pub(crate) usage: BTreeMap<TenantId, Usage>,
     /// The newest administrative acts.
     pub(crate) trail: Trail,
@@ -75,23 +76,23 @@ pub(crate) struct Facts {
     pub(crate) tree: Tree,
     /// Names of builds that verified proofs, by their digests.
     pub(crate) builds: BTreeMap<Digest, String>,
-    /// Published keys by name, for each tenant by itself.
+    /// Published keys by name, separately for each tenant.
     pub(crate) verifying_keys: KeyNames,
     /// Revoked keys. An entry is never removed or replaced.
     pub(crate) revocations: BTreeMap<Digest, Revocation>,
-    /// What is held against workers.
+    /// The invalid proofs and quarantines of workers.
     pub(crate) distrust: BTreeMap<WorkerId, Distrust>,
     /// Webhooks and their pending events.
     pub(crate) outbox: OutboxFacts,
-    /// Idempotency keys of tasks that ended lately and are forgotten.
+    /// Idempotency keys of recently finished tasks that were dropped from the ledger.
     pub(crate) spent: SpentKeys,
-    /// Memory that unfinished tasks were found to need by workers that have less.
+    /// The memory that unfinished tasks need, as reported by workers that were too small for them.
     pub(crate) needs: BTreeMap<TaskId, u64>,
-    /// The archive that history is in.
+    /// The archive that holds the history.
     pub(crate) archive: Option<ArchiveMark>,
     /// The level that every member's build has.
     pub(crate) level: u32,
-    /// What was changed of subscriptions, those that were.
+    /// The status of each subscription that was changed after its creation.
     pub(crate) webhook_status: BTreeMap<WebhookId, WebhookStatus>,
     /// The public parameters for proofs that Ethereum checks.
     pub(crate) ceremony: Option<CeremonyParams>,
@@ -100,9 +101,9 @@ pub(crate) struct Facts {
 /// A ceremony's public parameters, for circuits of up to 2^k rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CeremonyParams {
-    /// They have 2^k points.
+    /// The parameters have 2^k points.
     pub k: u32,
-    /// The blob with them.
+    /// The blob that contains the parameters.
     pub digest: Digest,
 }
 
@@ -179,7 +180,7 @@ impl State {
         self.facts.circuits.get(id)
     }
 
-    /// Returns what is known of a circuit that can be proved.
+    /// Returns the record and the facts of a ready circuit.
     pub fn ready_circuit(&self, id: &CircuitId) -> Option<(&CircuitRecord, &CircuitFacts)> {
         let record = self.circuit(id)?;
         match &record.state {
@@ -203,8 +204,8 @@ impl State {
         self.facts.tasks.values().map(|task| &**task)
     }
 
-    /// Returns the tasks of one tenant or all, in one phase or any, that were submitted from one place in the order
-    /// of submission up to another, which is left out. Costs what is taken from it.
+    /// Returns the tasks in the half-open range `between` of the submission order, optionally
+    /// filtered by tenant and phase. The cost grows only with the number of tasks read.
     pub fn tasks_by_time(
         &self,
         tenant: Option<&TenantId>,
@@ -217,7 +218,7 @@ impl State {
         tasks.filter_map(|id| self.task(&id))
     }
 
-    /// Returns the finished tasks, those that ended first first: what the archive takes.
+    /// Returns the finished tasks in the order in which they ended, for the archive.
     pub fn finished_tasks(&self) -> impl DoubleEndedIterator<Item = &TaskRecord> {
         self.index.finished().filter_map(|id| self.task(&id))
     }
@@ -227,8 +228,8 @@ impl State {
         self.index.finished_count()
     }
 
-    /// Returns whose accepted proof some bytes are, by their digest. Proofs are drawn with fresh
-    /// randomness: the same bytes for another task are a copy.
+    /// Returns the task whose accepted proof has this digest. Proofs use fresh randomness, so the
+    /// same bytes for another task are a copy.
     pub fn task_of_proof(&self, proof: &Digest) -> Option<TaskId> {
         self.index.proof(proof)
     }
@@ -266,12 +267,12 @@ impl State {
             .flat_map(|held| held.attempts.iter().copied())
     }
 
-    /// Returns what a worker's leases take of it; `None` when it has none.
+    /// Returns the resources that a worker's leases use; `None` when it has no leases.
     pub(crate) fn held_by(&self, worker: &WorkerId) -> Option<&Held> {
         self.index.held_by(worker)
     }
 
-    /// Returns every lease, the one that ends first first.
+    /// Returns every lease, the nearest deadline first.
     pub(crate) fn leases_by_deadline(&self) -> impl Iterator<Item = (Millis, AttemptRef)> {
         self.index.expiries()
     }
@@ -316,7 +317,7 @@ impl State {
         self.facts.pace
     }
 
-    /// Returns the memory that a task was found to need by a worker that has less.
+    /// Returns the memory that a task needs, as reported by a worker that was too small for it.
     pub(crate) fn needed(&self, id: &TaskId) -> Option<u64> {
         self.facts.needs.get(id).copied()
     }
@@ -346,12 +347,12 @@ impl State {
         self.facts.revocations.values()
     }
 
-    /// Returns what is held against a worker.
+    /// Returns a worker's record of invalid proofs and quarantine.
     pub fn distrust(&self, worker: &WorkerId) -> Distrust {
         self.facts.distrust.get(worker).copied().unwrap_or_default()
     }
 
-    /// Returns the workers that something is held against, in the order of their names.
+    /// Returns the workers with recorded invalid proofs, in the order of their names.
     pub fn distrusted(&self) -> impl Iterator<Item = (&WorkerId, &Distrust)> {
         self.facts.distrust.iter()
     }
@@ -366,8 +367,8 @@ impl State {
         self.index.next_deadline(now)
     }
 
-    /// Returns the tasks that wait for a circuit, in the order of their ids. They are queued when it
-    /// becomes ready and fail when it is rejected.
+    /// Returns the tasks that wait for a circuit, in the order of their ids. They are queued when
+    /// it becomes ready and fail when it is rejected.
     pub fn waiting_for(&self, circuit: &CircuitId) -> Vec<TaskId> {
         self.index.waiting_for(circuit)
     }
@@ -414,7 +415,7 @@ impl State {
         true
     }
 
-    /// Forgets the idempotency keys of forgotten tasks that are past their time, or too many.
+    /// Removes remembered idempotency keys that have expired or exceed the limits.
     pub(crate) fn tidy_spent_keys(&mut self, now: Millis) {
         self.facts.spent.tidy(now);
     }
@@ -427,7 +428,8 @@ impl State {
         self.facts.plugins.insert(plugin.component, plugin);
     }
 
-    /// Takes a name and version of a tenant for a component, or returns the one that has it.
+    /// Claims a tenant's name and version for a component if they are free. Returns the component
+    /// that has them.
     pub(crate) fn claim_name(
         &mut self,
         tenant: &TenantId,

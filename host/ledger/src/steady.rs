@@ -1,9 +1,9 @@
 //! The ledger's clock: it advances like a stopwatch and slowly approaches the wall clock.
 //!
-//! Leases, back-offs and deadlines are compared with the proposer's time. A wall clock that is set, forth
-//! or back, would end every lease at once or none for hours. A [`SteadyClock`] starts at the wall clock,
-//! advances with a stopwatch, never runs behind the newest time in the facts, and makes up for a wall
-//! clock that shows something else by running at most a twentieth faster or slower.
+//! Leases, back-offs and deadlines are compared with the proposer's time. A wall clock that jumps
+//! forward or back would end every lease at once, or none for hours. A [`SteadyClock`] starts at
+//! the wall clock, advances with a stopwatch, and never runs behind the newest time in the facts.
+//! It approaches the wall clock by running at most a twentieth faster or slower.
 //!
 //! A follower adopts the leader's time ([`SteadyClock::follow`]). So the next leader continues it,
 //! even if its own wall clock was wrong when it started.
@@ -23,19 +23,20 @@ pub struct Reading {
     pub wall: Millis,
 }
 
-/// A clock that never jumps back, and forth only to catch up with the facts; unless it follows another.
+/// A clock that never jumps back, and jumps forward only to catch up with the facts. The exception
+/// is [`SteadyClock::follow`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SteadyClock {
-    /// The stopwatch when it was last looked at.
+    /// The stopwatch at the last reading.
     stopwatch: Duration,
-    /// What was shown then, since the Unix epoch.
+    /// This clock's time at the last reading, since the Unix epoch.
     shown: Duration,
 }
 
 // === impl SteadyClock ===
 
 impl SteadyClock {
-    /// Starts it at the wall clock.
+    /// Starts the clock at the wall clock's time.
     pub const fn new(reading: Reading) -> Self {
         Self {
             stopwatch: reading.stopwatch,
@@ -43,8 +44,8 @@ impl SteadyClock {
         }
     }
 
-    /// Returns the time, and at least `facts`: the newest time that the facts know, which another
-    /// member's clock may have given them.
+    /// Returns the time, which is at least `facts`: the newest time in the replicated state. That
+    /// time may come from another member's clock.
     pub fn now(&mut self, reading: Reading, facts: Millis) -> Millis {
         let passed = reading.stopwatch.saturating_sub(self.stopwatch);
         let steady = self.shown.saturating_add(passed);
@@ -56,8 +57,9 @@ impl SteadyClock {
         Millis::try_from(self.shown.as_millis()).unwrap_or(Millis::MAX)
     }
 
-    /// Goes on from another clock's time, forth or back. The other shows something within these bounds: how
-    /// long it took to say so is not known exactly, and a clock that may be right is left as it is.
+    /// Adopts another clock's time, jumping forward or back. That time is known only within
+    /// `bounds`, because the message's delay is uncertain. A clock that is already within the
+    /// bounds is left unchanged.
     pub fn follow(&mut self, reading: Reading, bounds: RangeInclusive<Millis>) {
         let passed = reading.stopwatch.saturating_sub(self.stopwatch);
         let steady = self.shown.saturating_add(passed);

@@ -18,7 +18,7 @@ pub type Timings = BTreeMap<Stage, u64>;
 /// What a worker is asked to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskKind {
-    /// Find out what an uploaded component is.
+    /// Inspect an uploaded component.
     InspectPlugin {
         /// The component.
         plugin: Digest,
@@ -67,20 +67,20 @@ pub enum Stage {
 /// A task and everything that happened to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskRecord {
-    /// Its id.
+    /// The task's id.
     pub id: TaskId,
-    /// What is to be done.
+    /// The work to do.
     pub kind: TaskKind,
-    /// How urgent it is.
+    /// The task's priority.
     pub priority: Priority,
-    /// When it was submitted.
+    /// When the task was submitted.
     pub submitted_at: Millis,
-    /// The submitter's key against double submission.
+    /// The submitter's idempotency key.
     pub idempotency: Option<Idempotency>,
-    /// Where it stands.
+    /// The task's state.
     pub state: TaskState,
-    /// Number of the newest attempt; 0 before the first. The fence: only this one and, beside a
-    /// second attempt, the one it was added to may end the task.
+    /// The number of the newest attempt; 0 before the first. It is the fencing token: only this
+    /// attempt may end the task, or, if it is a second attempt, also the one that it was added to.
     pub attempt: u32,
     /// Attempts that count against `ATTEMPTS_MAX`.
     pub strikes: u32,
@@ -90,22 +90,22 @@ pub struct TaskRecord {
     pub attempts: Vec<Attempt>,
     /// Stage times of the attempt that completed.
     pub timings: Timings,
-    /// When it ended.
+    /// When the task ended.
     pub finished_at: Option<Millis>,
-    /// Whose share it uses.
+    /// The tenant that owns the task and is charged for it.
     pub tenant: TenantId,
-    /// When the result is of no use any more.
+    /// The time at which the task fails if it has not ended.
     pub deadline: Option<Millis>,
-    /// A second attempt beside the one in `state`; only while that is a lease. The first result
-    /// of either is the task's.
+    /// The lease of a second attempt beside the one in `state`; set only while `state` is `Leased`.
+    /// The first result of either attempt ends the task.
     pub second: Option<Lease>,
-    /// How many bytes the input has; 0 for what has none.
+    /// The input's size in bytes; 0 for a task without an input.
     pub input_bytes: u64,
-    /// Where the log has the proof; of an accepted proof always.
+    /// The proof's entry in the log of proofs. Every accepted proof has one.
     pub accepted: Option<Accepted>,
 }
 
-/// Where the log has an accepted proof.
+/// An accepted proof's entry in the log of proofs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Accepted {
     /// The index of its leaf.
@@ -114,25 +114,25 @@ pub struct Accepted {
     pub salt: Salt,
 }
 
-/// Where a task stands.
+/// The state of a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskState {
-    /// It waits for a worker, or for its circuit.
+    /// The task waits for a worker, or for its circuit.
     Queued {
         /// No lease before this time: back-off after a lost attempt.
         not_before: Millis,
     },
-    /// A worker has it.
+    /// A worker runs the task.
     Leased(Lease),
-    /// It ended well.
+    /// The task succeeded.
     Done(Completion),
-    /// It ended badly.
+    /// The task failed.
     Failed(Problem),
-    /// Its owner stopped it.
+    /// The task's owner cancelled it.
     Cancelled,
 }
 
-/// Where a task stands, in one word.
+/// A task's state without its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TaskPhase {
@@ -140,11 +140,11 @@ pub enum TaskPhase {
     Queued,
     /// With a worker.
     Running,
-    /// Ended well.
+    /// Succeeded.
     Done,
-    /// Ended badly.
+    /// Failed.
     Failed,
-    /// Stopped.
+    /// Cancelled by its owner.
     Cancelled,
 }
 
@@ -153,17 +153,17 @@ pub enum TaskPhase {
 pub struct Lease {
     /// The attempt's number.
     pub attempt: u32,
-    /// The worker that has it.
+    /// The worker that holds the lease.
     pub worker: WorkerId,
-    /// Since when.
+    /// When the lease began.
     pub leased_at: Millis,
-    /// Until when without a renewal.
+    /// When the lease ends unless it is renewed.
     pub expires_at: Millis,
     /// How many threads the attempt may use.
     pub threads: u32,
-    /// How much of the worker's memory is set aside for it.
+    /// The worker's memory that is set aside for the attempt.
     pub memory_bytes: u64,
-    /// What the tenant was charged for it, in thread-milliseconds.
+    /// The tenant's charge for the attempt, in thread-milliseconds.
     pub charge: u64,
 }
 
@@ -179,15 +179,15 @@ pub struct Reservation {
 /// One attempt at a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
-    /// Its number, from 1.
+    /// The attempt's number, from 1.
     pub attempt: u32,
-    /// The worker that had it.
+    /// The worker that held the lease.
     pub worker: WorkerId,
-    /// When it was leased.
+    /// When the attempt was leased.
     pub leased_at: Millis,
-    /// When it ended.
+    /// When the attempt ended.
     pub ended_at: Option<Millis>,
-    /// Why it ended without a result.
+    /// Why the attempt ended without a result.
     pub problem: Option<Problem>,
 }
 
@@ -196,7 +196,7 @@ pub struct Attempt {
 impl Priority {
     /// The lowest.
     pub const LOWEST: Self = Self(0);
-    /// What a submission without a priority gets.
+    /// The priority of a submission that names none.
     pub const DEFAULT: Self = Self(5);
     /// The highest.
     pub const HIGHEST: Self = Self(9);
@@ -251,7 +251,7 @@ impl Stage {
 // === impl TaskRecord ===
 
 impl TaskRecord {
-    /// Returns where the task stands, in one word.
+    /// Returns the task's state without its details.
     pub const fn phase(&self) -> TaskPhase {
         match self.state {
             TaskState::Queued { .. } => TaskPhase::Queued,
@@ -262,7 +262,7 @@ impl TaskRecord {
         }
     }
 
-    /// Says whether the task has ended, which nothing undoes.
+    /// Says whether the task has ended, which is final.
     pub const fn is_finished(&self) -> bool {
         matches!(
             self.phase(),
@@ -315,7 +315,7 @@ impl TaskRecord {
         }
     }
 
-    /// Returns the result of a task that ended well.
+    /// Returns the result of a successful task.
     pub const fn completion(&self) -> Option<&Completion> {
         match &self.state {
             TaskState::Done(completion) => Some(completion),

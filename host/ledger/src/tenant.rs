@@ -15,26 +15,26 @@ pub struct TenantId(String);
 
 /// A tenant's share, in the virtual time of start-time fair queueing.
 ///
-/// A tenant whose `finish` is not written down has used nothing since the virtual time it would start
-/// at, so one in no debt may be dropped at any time.
+/// A tenant without a stored `finish` starts at the current virtual time. So the share of a tenant
+/// without debt may be dropped at any time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Share {
     /// See [`TenantRecord::weight`].
     pub weight: u32,
-    /// Virtual time at which what was leased to it so far ends.
+    /// The virtual time at which the tenant's leases so far end.
     pub finish: u64,
 }
 
 /// A tenant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TenantRecord {
-    /// Its share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    /// The tenant's share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
     pub weight: u32,
-    /// What it may have.
+    /// The tenant's quotas.
     pub quotas: Quotas,
-    /// Whether it may do nothing: its keys open nothing, and nothing new is accepted for it.
+    /// Whether the tenant is suspended: its API keys are refused, and it can start no new work.
     pub suspended: bool,
-    /// When it was made; 0 for one that was never written down.
+    /// When the tenant was created; 0 if it was never explicitly created.
     pub created_at: Millis,
 }
 

@@ -4,19 +4,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::Millis;
 
-/// What is held against a worker.
+/// A worker's record of invalid proofs and quarantine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Distrust {
-    /// How many of its proofs did not verify.
+    /// The number of the worker's proofs that did not verify.
     pub invalid_proofs: u32,
-    /// Since when it gets no leases because of them, until an operator trusts it again.
+    /// When the quarantine began. The worker gets no leases until an operator lifts it.
     pub quarantined_at: Option<Millis>,
 }
 
 // === impl Distrust ===
 
 impl Distrust {
-    /// Says whether it gets no leases.
+    /// Says whether the worker is in quarantine.
     pub const fn is_quarantined(&self) -> bool {
         self.quarantined_at.is_some()
     }

@@ -10,30 +10,30 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Millis, TaskId, TaskPhase, TenantId, WebhookId};
 
-/// A subscription: where the ends of a tenant's proofs are told.
+/// A subscription: a URL that is notified when a tenant's proving tasks end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WebhookRecord {
-    /// Its id.
+    /// The webhook's id.
     pub id: WebhookId,
-    /// Whose tasks it tells of.
+    /// The tenant whose tasks the webhook reports.
     pub tenant: TenantId,
     /// The receiver's URL. It was checked before the proposal, and is checked again at each
     /// connection.
     pub url: String,
-    /// Which ends it tells of.
+    /// The kinds of events to send.
     pub events: EventSet,
-    /// Whether it tells the public inputs.
+    /// Whether events include the public inputs.
     pub public_inputs: bool,
-    /// When it was made.
+    /// When the webhook was created.
     pub created_at: Millis,
-    /// Events that were not even queued, because too many wait.
+    /// The number of events that were dropped because too many were pending.
     pub missed: u64,
 }
 
-/// What was changed of a subscription since it was made.
+/// The parts of a subscription that can change after its creation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WebhookStatus {
-    /// Since when nothing is sent: the receiver answered 410, that it is gone.
+    /// When the webhook was disabled, because the receiver answered 410 Gone.
     pub disabled_at: Option<Millis>,
     /// The number of the newest secret; the first one is 0.
     pub secret: u32,
@@ -47,9 +47,9 @@ pub struct WebhookStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WebhookChange {
-    /// Nothing is sent until it is enabled again.
+    /// Stops sending events until the webhook is enabled again.
     Disable,
-    /// Events are sent again, those that waited first.
+    /// Resumes sending events, starting with the pending ones.
     Enable,
     /// A new secret signs; those before it sign as well for `SECRET_OVERLAP_MS`.
     RotateSecret,
@@ -59,9 +59,9 @@ pub enum WebhookChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EventKind {
-    /// Its proof was made and verified.
+    /// The task's proof was made and verified.
     Done,
-    /// It ended without.
+    /// The task failed.
     Failed,
     /// The task was cancelled.
     Cancelled,
@@ -75,24 +75,24 @@ pub struct EventSet(u8);
 /// An event on its way to one subscription.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delivery {
-    /// What happened.
+    /// The kind of event.
     pub event: EventKind,
-    /// Since when it is to be delivered: the task's end, or a replay.
+    /// When the event was queued: at the task's end, or at a replay.
     pub since: Millis,
-    /// Where it stands.
+    /// The delivery's state.
     pub state: DeliveryState,
 }
 
-/// Where a delivery stands.
+/// The state of a delivery.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeliveryState {
     /// Not delivered yet.
     Pending,
-    /// It ended.
+    /// The delivery ended.
     Settled {
-        /// When.
+        /// When the delivery ended.
         at: Millis,
-        /// How.
+        /// How the delivery ended.
         settlement: Settlement,
         /// Attempts that the last leader made.
         attempts: u32,
@@ -110,7 +110,7 @@ pub enum Settlement {
     },
     /// Given up. A replay sends it again.
     Dead {
-        /// What the last attempt met.
+        /// Why the last attempt failed.
         failure: Failure,
     },
 }
@@ -121,28 +121,28 @@ pub enum Settlement {
 pub enum Failure {
     /// The name does not resolve.
     Unresolved,
-    /// The URL or the address behind it may not be reached from here.
+    /// The URL or its resolved address is not an allowed destination.
     Denied,
     /// No connection.
     Connect,
-    /// The receiver's certificate is not good for its name.
+    /// The receiver's certificate is not valid for its name.
     Tls,
     /// No answer in time.
     Timeout,
-    /// The answer is no HTTP.
+    /// The answer is not valid HTTP.
     Answer,
     /// The receiver answered with this status.
     Status(u16),
-    /// There is nothing to tell: the task is no longer known.
+    /// The task is no longer known, so the event cannot be built.
     Forgotten,
-    /// It was not attempted before it was given up.
+    /// The delivery was given up before its first attempt.
     Unattempted,
 }
 
 // === impl WebhookStatus ===
 
 impl WebhookStatus {
-    /// Returns the numbers of the secrets that sign at a time.
+    /// Returns the numbers of the secrets that sign at `now`.
     pub const fn secrets(&self, now: Millis) -> RangeInclusive<u32> {
         match now < self.previous_until {
             true => self.oldest_secret..=self.secret,
@@ -157,7 +157,7 @@ impl EventKind {
     /// Every kind.
     pub const ALL: [Self; 3] = [Self::Done, Self::Failed, Self::Cancelled];
 
-    /// Returns the event that a task's phase is; `None` while it has not ended.
+    /// Returns the event for a task's phase; `None` while the task has not ended.
     pub const fn of(phase: TaskPhase) -> Option<Self> {
         match phase {
             TaskPhase::Done => Some(Self::Done),
@@ -187,7 +187,7 @@ impl EventSet {
         self.0 & kind.bit() != 0
     }
 
-    /// Says whether no kind is.
+    /// Says whether the set is empty.
     pub const fn is_empty(self) -> bool {
         self.0 & Self::ALL.0 == 0
     }
@@ -209,7 +209,7 @@ impl FromIterator<EventKind> for EventSet {
 // === impl Delivery ===
 
 impl Delivery {
-    /// Says whether it is still to be delivered.
+    /// Says whether the event is still to be delivered.
     pub const fn is_pending(&self) -> bool {
         matches!(self.state, DeliveryState::Pending)
     }
@@ -218,8 +218,8 @@ impl Delivery {
 /// An event that is still to be delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PendingEvent {
-    /// Of which task.
+    /// The task that the event is about.
     pub task: TaskId,
-    /// Since when.
+    /// When the event was queued.
     pub since: Millis,
 }

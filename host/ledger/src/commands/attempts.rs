@@ -38,71 +38,71 @@ pub struct AttemptRef {
 pub struct LeaseTask {
     /// The task.
     pub task: TaskId,
-    /// One more than its newest attempt.
+    /// The new attempt's number: one more than the task's newest attempt.
     pub attempt: u32,
-    /// The worker that gets it.
+    /// The worker that gets the lease.
     pub worker: WorkerId,
     /// When the lease ends unless it is renewed.
     pub expires_at: Millis,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
     /// How many threads the attempt may use.
     pub threads: u32,
-    /// How much of the worker's memory is set aside for it.
+    /// The worker's memory that is set aside for the attempt.
     pub memory_bytes: u64,
-    /// Whether this is a second attempt beside one that is running: the first result counts.
-    /// Without it a running task is not leased.
+    /// Whether this is a second attempt beside a running one; the first result counts. A running
+    /// task is leased only if this is set.
     pub speculative: bool,
 }
 
 /// Extends leases of a worker that is alive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenewLeases {
-    /// The worker that has them.
+    /// The worker that holds the leases.
     pub worker: WorkerId,
     /// The leases; at most `RENEWALS_MAX`.
     pub leases: Vec<AttemptRef>,
-    /// The new deadline; never moves one back.
+    /// The new deadline. A lease is never shortened.
     pub expires_at: Millis,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Ends a task well. A proof was verified before.
+/// Ends a task with a result. A proof is verified before this command is proposed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CompleteTask {
     /// The task.
     pub task: TaskId,
-    /// The attempt that did it.
+    /// The attempt that produced the result.
     pub attempt: u32,
-    /// The worker that did it.
+    /// The worker that ran the attempt.
     pub worker: WorkerId,
     /// The result.
     pub completion: Completion,
     /// Microseconds by stage; the ledger adds `Stage::Queue`.
     pub timings: Timings,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
-    /// Most memory that the attempt's processes had at once, if the worker measured it.
+    /// The peak memory of the attempt's processes, if the worker measured it.
     pub peak_memory_bytes: Option<u64>,
-    /// What the leader adds to an accepted proof for the log of proofs.
+    /// The data that the leader adds to an accepted proof for the log of proofs.
     pub acceptance: Acceptance,
 }
 
-/// The result of a task that ended well.
+/// The result of a successful task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Completion {
-    /// A component is a plugin.
+    /// The component is a valid plugin.
     PluginInspected {
-        /// Its name.
+        /// The plugin's name.
         name: String,
-        /// Its version.
+        /// The plugin's version.
         version: String,
         /// The description as JSON, in the depot.
         description: Digest,
         /// The default parameters as canonical JSON, in the depot.
         default_params: Option<Digest>,
-        /// The circuit they give. Without default parameters it is ignored.
+        /// The circuit for the default parameters. Ignored if there are none.
         default_circuit: Option<CircuitFacts>,
     },
     /// A circuit was built.
@@ -119,9 +119,10 @@ pub enum Completion {
 /// The data that the leader adds to an accepted proof.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acceptance {
-    /// Name of the build that verified it, at most [`aureole_receipts::limits::BUILD_BYTES_MAX`].
+    /// The name of the build that verified the proof, at most
+    /// [`aureole_receipts::limits::BUILD_BYTES_MAX`].
     pub verifier: String,
-    /// Randomness for the commitment to its public inputs.
+    /// Randomness for the commitment to the proof's public inputs.
     pub salt: Salt,
 }
 
@@ -136,7 +137,7 @@ impl AttemptRef {
 // === impl Acceptance ===
 
 impl Acceptance {
-    /// Returns what goes with a result that is no proof.
+    /// Returns the empty value for results other than proofs.
     pub const fn none() -> Self {
         Self {
             verifier: String::new(),
@@ -177,7 +178,7 @@ impl LeaseTask {
         Ok(Outcome::Leased)
     }
 
-    /// Writes the lease into a task that may have it.
+    /// Records the lease in a task that has passed the checks.
     fn write(&self, task: &mut TaskRecord, charge: u64) {
         let lease = Lease {
             attempt: self.attempt,
@@ -189,12 +190,12 @@ impl LeaseTask {
             charge,
         };
         if task.attempts.len() >= ATTEMPT_RECORDS_MAX {
-            // At most two run, so there is one that ended.
+            // At most two attempts run at once, so a finished one exists.
             if let Some(oldest) = task.attempts.iter().position(|old| old.ended_at.is_some()) {
                 task.attempts.remove(oldest);
             }
         }
-        // Most tasks have one, and there are many tasks.
+        // Save memory: there are many tasks, and most have one attempt.
         task.attempts.reserve_exact(1);
         task.attempts.push(Attempt {
             attempt: self.attempt,
@@ -270,7 +271,7 @@ impl CompleteTask {
         Ok(Outcome::Completed { stop, leaf })
     }
 
-    /// Counts what the result took, for the estimates of later ones.
+    /// Records the attempt's time and memory, to estimate later attempts.
     fn measure(&self, state: &mut State, kind: &TaskKind, threads: u32) {
         let (TaskKind::Prove { circuit, .. } | TaskKind::PrepareCircuit { circuit }) = kind else {
             return;
@@ -349,11 +350,11 @@ impl State {
         }
     }
 
-    /// Checks whether a result would be accepted. Returns `true` when it was accepted before and is sent
-    /// again because the answer got lost.
+    /// Checks whether a result would be accepted. Returns `true` when it was accepted before and is
+    /// sent again because the answer got lost.
     ///
     /// # Errors
-    /// The refusal that applying it would give.
+    /// The refusal that applying the result would give.
     pub fn check_completion(
         &self,
         attempt: AttemptRef,
@@ -389,8 +390,8 @@ impl State {
         }
     }
 
-    /// Applies a result to its plugin or circuit. A result of the right kind may still be unusable: then the
-    /// task fails with the problem that is returned.
+    /// Applies a result to its plugin or circuit. A result of the right kind may still be unusable:
+    /// then the task fails with the returned problem.
     fn settle(&mut self, kind: TaskKind, completion: &Completion, now: Millis) -> Option<Problem> {
         match (kind, completion) {
             (TaskKind::InspectPlugin { plugin }, Completion::PluginInspected { .. }) => {
@@ -402,7 +403,7 @@ impl State {
                 self.finish_preparation(&circuit, *facts, now);
                 None
             }
-            // A proof changes nothing but its task; other pairs were refused before.
+            // A proof changes only its task. Mismatched pairs were refused earlier.
             _ => None,
         }
     }
@@ -419,7 +420,7 @@ fn lease_mut(task: &mut TaskRecord, attempt: u32) -> Option<&mut Lease> {
         .find(|lease| lease.attempt == attempt)
 }
 
-/// Returns the attempts that run beside one.
+/// Returns the task's other running attempts.
 pub(super) fn others(task: &TaskRecord, attempt: u32) -> Vec<AttemptRef> {
     let mut running = task.running();
     running.retain(|other| other.attempt != attempt);

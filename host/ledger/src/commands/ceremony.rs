@@ -1,17 +1,17 @@
-//! The public parameters of a ceremony, which proofs for Ethereum are made with.
+//! The public parameters of a ceremony, used to make proofs for Ethereum.
 
 use serde::{Deserialize, Serialize};
 
 use super::Step;
 use crate::{CeremonyParams, Millis, Outcome, State};
 
-/// Tells all members and workers of a ceremony's parameters, which are in the depot. Those for the most rows
-/// stay: they serve all smaller circuits too.
+/// Announces a ceremony's parameters to all members and workers. The parameters are in the depot.
+/// The set with the largest k is kept, because it serves all smaller circuits too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeepParams {
     /// The parameters.
     pub params: CeremonyParams,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 

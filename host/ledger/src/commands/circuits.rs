@@ -10,7 +10,7 @@ use crate::{
     UnderWay,
 };
 
-/// Makes a circuit of a ready plugin known and queues its preparation.
+/// Registers a circuit of a ready plugin and queues its preparation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegisterCircuit {
     /// The plugin.
@@ -19,7 +19,7 @@ pub struct RegisterCircuit {
     pub params: Digest,
     /// Fresh id for the preparation; unused when the circuit is known.
     pub task: TaskId,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
     /// The tenant whose share the preparation uses.
     pub tenant: TenantId,

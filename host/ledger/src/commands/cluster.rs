@@ -7,38 +7,39 @@ use super::{Step, within};
 use crate::limits::SUBJECT_BYTES_MAX;
 use crate::{Act, ArchiveMark, Millis, Outcome, State, TenantId};
 
-/// Records an administrative act that was done outside the ledger: to members, disks or certificates. A
-/// sender that missed the answer repeats it with the same time, and it is recorded once.
+/// Records an administrative act that was done outside the ledger: to members, disks or
+/// certificates. A sender that missed the answer repeats the command with the same time, and the
+/// act is recorded once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordAct {
-    /// What was done.
+    /// The act to record.
     pub act: Act,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
-    /// When it was done, by the clock of the member where it was. The ledger's time does not follow
-    /// it: that is the leader's.
+    /// When the act was done, by the clock of the member that did it. It does not advance the
+    /// ledger's time, which follows the leader's clock.
     pub at: Millis,
 }
 
-/// Notes up to which number the archive has the trail of administrative acts.
+/// Records how much of the trail of administrative acts the archive has stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchiveActs {
-    /// The number of the last act that it has.
+    /// The number of the last archived act.
     pub through: u64,
 }
 
-/// Notes which archive history is in and how far it has come, before anything is forgotten that was
-/// moved there.
+/// Records which archive holds the history, and that archive's counter. It is proposed before
+/// archived records are dropped from the ledger.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MarkArchive {
-    /// What its database said.
+    /// The id and counter that the archive's database reported.
     pub mark: ArchiveMark,
 }
 
 /// Raises the cluster's level, when every member's build has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaiseLevel {
-    /// The level from then on; a lower one changes nothing.
+    /// The new level. A level below the current one changes nothing.
     pub level: u32,
 }
 
@@ -80,8 +81,8 @@ impl ArchiveActs {
 // === impl MarkArchive ===
 
 impl MarkArchive {
-    /// The first archive that is named is the cluster's. Another one takes its place only by
-    /// [`Act::ArchiveAccepted`].
+    /// The first archive to be marked becomes the cluster's archive. Only [`Act::ArchiveAccepted`]
+    /// replaces it.
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let known = state.facts_mut().archive.get_or_insert(self.mark);
         let noted = known.archive == self.mark.archive;
@@ -95,7 +96,7 @@ impl MarkArchive {
 // === impl RaiseLevel ===
 
 impl RaiseLevel {
-    /// The level never falls: what came with it may be in the log.
+    /// The level never falls, because the log may already contain commands of that level.
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let known = &mut state.facts_mut().level;
         *known = self.level.max(*known);

@@ -1,5 +1,5 @@
-//! Ends of an attempt without a result: failed, expired and returned ones, and their consequences for the
-//! task.
+//! Ends of an attempt without a result: failed, expired and returned ones, and their consequences
+//! for the task.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,31 +18,31 @@ pub struct FailAttempt {
     pub task: TaskId,
     /// The attempt.
     pub attempt: u32,
-    /// The worker that had it.
+    /// The worker that held the lease.
     pub worker: WorkerId,
-    /// Why. The code `task.handed_back` makes the attempt not count.
+    /// The reason for the failure. The code `task.handed_back` counts as a return, not a strike.
     pub problem: Problem,
     /// Whether another attempt could end differently.
     pub retryable: bool,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Ends an attempt whose worker has too little memory for it. The next one is for a worker that has as much
-/// as this worker found to be needed.
+/// Ends an attempt whose worker has too little memory. The next attempt goes to a worker with at
+/// least the memory that this worker reported as needed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutgrowWorker {
     /// The task.
     pub task: TaskId,
     /// The attempt.
     pub attempt: u32,
-    /// The worker that had it.
+    /// The worker that held the lease.
     pub worker: WorkerId,
-    /// What the worker says.
+    /// The problem that the worker reported.
     pub problem: Problem,
     /// The memory that the task needs.
     pub needed_bytes: u64,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -53,21 +53,21 @@ pub struct ExpireLease {
     pub task: TaskId,
     /// The attempt.
     pub attempt: u32,
-    /// Why.
+    /// Why the lease is taken away.
     pub reason: Expiry,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
 /// Why a lease is taken away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Expiry {
-    /// Its deadline passed.
+    /// The lease's deadline passed.
     Deadline,
-    /// The worker joined again without it.
+    /// The worker joined again without the attempt.
     WorkerRestarted,
-    /// The worker joined again without it after the leader changed or was restarted too: no evidence
-    /// against the task, so the attempt does not count.
+    /// The worker joined again without the attempt, after the leader changed or was restarted too.
+    /// This is no evidence against the task, so it counts as a return, not a strike.
     NodeRestarted,
 }
 
@@ -76,7 +76,7 @@ pub enum Expiry {
 pub struct ExpireTask {
     /// The task.
     pub task: TaskId,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -87,18 +87,18 @@ pub struct RefuseTask {
     pub task: TaskId,
     /// The memory of the largest worker.
     pub largest_bytes: u64,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// What the end of an attempt costs its task.
+/// How the end of an attempt counts against its task.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Cost {
     /// The task fails at once.
     Final,
-    /// One of `ATTEMPTS_MAX`, with a back-off.
+    /// Counts towards `ATTEMPTS_MAX`, with a back-off.
     Strike,
-    /// One of `RETURNS_MAX`, without a back-off.
+    /// Counts towards `RETURNS_MAX`. The first `RETURNS_AT_ONCE` returns have no back-off.
     Return,
 }
 
@@ -123,8 +123,8 @@ impl FailAttempt {
 // === impl OutgrowWorker ===
 
 impl OutgrowWorker {
-    /// Remembers what the task needs. The attempt is no evidence against the task, but counts as returned:
-    /// a worker could report this for ever.
+    /// Records the memory that the task needs. The attempt is no evidence against the task. It
+    /// still counts as a return, because a worker could report this for ever.
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let attempt = AttemptRef::new(self.task, self.attempt);
         state.check_holder(attempt, &self.worker)?;
@@ -277,7 +277,7 @@ impl State {
         }
     }
 
-    /// Corrects what an attempt was charged, when it ends without a result.
+    /// Corrects the charge for an attempt that ends without a result.
     pub(super) fn settle_attempt(&mut self, AttemptRef { task, attempt }: AttemptRef, now: Millis) {
         let ended = self.task(&task).and_then(|task| {
             let lease = task.lease_of(attempt)?;
@@ -288,7 +288,7 @@ impl State {
         }
     }
 
-    /// Corrects what attempts were charged that still run when their task ends.
+    /// Corrects the charges for attempts that are still running when their task ends.
     pub(super) fn settle_cut_off(&mut self, id: &TaskId, now: Millis) {
         let Some(task) = self.task(id) else {
             return;
@@ -361,7 +361,7 @@ fn exhausted(strikes: u32, returns: u32, last: &Problem) -> Option<Problem> {
     })
 }
 
-/// Returns the wait after a number of failures, if there were any: it doubles with each.
+/// Returns the back-off, which doubles with each failure. `None` if there were no failures.
 fn backoff_ms(failures: u32) -> Option<Millis> {
     let doublings = failures.checked_sub(1)?.min(16);
     Some((BACKOFF_FIRST_MS << doublings).min(BACKOFF_MAX_MS))

@@ -11,16 +11,16 @@ use crate::{
     TenantId, UnderWay, codes,
 };
 
-/// Makes a component known and queues its inspection. The bytes are in the depot.
+/// Registers a component and queues its inspection. The bytes are in the depot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RegisterPlugin {
     /// The component.
     pub component: Digest,
-    /// How many bytes it has.
+    /// The component's size in bytes.
     pub bytes: u64,
     /// Fresh id for the inspection; unused when the plugin is known.
     pub task: TaskId,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
     /// The tenant whose share the inspection uses.
     pub tenant: TenantId,
@@ -32,7 +32,7 @@ pub struct RegisterPlugin {
 pub struct SignPlugin {
     /// The plugin.
     pub component: Digest,
-    /// The publisher that signed it.
+    /// The publisher that signed the component.
     pub signer: Signer,
 }
 
@@ -60,7 +60,8 @@ impl RegisterPlugin {
                     created: false,
                 });
             }
-            // A retired plugin that was inspected returns in its old state, for its current owners.
+            // A retired plugin that was inspected is ready again, with this tenant as its only
+            // owner.
             Some((task, PluginState::Retired { .. })) if inspected => {
                 state.hold(&component, tenant, &idle)?;
                 if let Some(plugin) = state.plugin_mut(&component) {
@@ -72,7 +73,7 @@ impl RegisterPlugin {
                     created: false,
                 });
             }
-            // The inspection may end differently now: limits are raised, crashes have causes.
+            // Inspect again: a limit may have been raised, or the cause of a crash fixed.
             Some((_, PluginState::Rejected(_) | PluginState::Retired { .. })) | None => {}
         }
         state.check_fresh(task)?;
@@ -120,8 +121,8 @@ impl State {
         }
     }
 
-    /// Makes a plugin ready, or says why it is rejected after all: its name is malformed, or taken
-    /// by other bytes.
+    /// Makes a plugin ready, or returns why it is rejected: its name or version is malformed, or
+    /// belongs to another component.
     pub(super) fn finish_inspection(
         &mut self,
         component: Digest,
@@ -159,7 +160,7 @@ impl State {
         let circuit = default_params.zip(*default_circuit).map(|(params, facts)| {
             let id = CircuitId::of(&component, &params);
             let state = CircuitState::Ready(facts);
-            // Facts of a circuit never change once they are known: proofs were verified by them.
+            // Keep the facts of a ready circuit: proofs were verified against them.
             if self.ready_circuit(&id).is_none() {
                 self.insert_circuit(CircuitRecord {
                     id,

@@ -45,11 +45,12 @@ impl State {
         quota(tenant, QuotaItem::CoreSeconds, limit, used, 1, next)
     }
 
-    /// Refuses a component, known or not, that would exceed its tenant's quota of plugins or of bytes, or
-    /// whose inspection would exceed the quota of tasks. Returns the plugins that have to make room for it.
+    /// Refuses a component, known or not, that would exceed its tenant's quota of plugins or of
+    /// bytes, or whose inspection would exceed the quota of tasks. Returns the plugins to remove to
+    /// make room for it.
     ///
     /// # Errors
-    /// The quota or limit, with what is used of it.
+    /// The quota or limit that would be exceeded, with its current use.
     pub fn check_plugin_room(
         &self,
         tenant: &TenantId,
@@ -80,8 +81,8 @@ impl State {
         Ok(idle)
     }
 
-    /// Refuses a plugin when its tenant has as many as it may. Plugins that nothing depends on make room:
-    /// rejected ones, and retired ones without a circuit. They are returned.
+    /// Refuses a plugin when its tenant is at the limit. Returns the unused plugins to remove to
+    /// make room: rejected ones, and retired ones without a circuit.
     fn check_plugin_share(
         &self,
         tenant: &TenantId,
@@ -105,11 +106,11 @@ impl State {
         Ok(idle)
     }
 
-    /// Refuses a circuit when its tenant has registered as many as it may, or when the preparation would
+    /// Refuses a circuit when its tenant is at the limit of circuits, or when the preparation would
     /// exceed the quota of tasks.
     ///
     /// # Errors
-    /// The quota or limit, with what is used of it.
+    /// The quota or limit that would be exceeded, with its current use.
     pub fn check_circuit_room(
         &self,
         tenant: &TenantId,
@@ -126,7 +127,7 @@ impl State {
         self.check_task_room(tenant, 0, under_way, now)
     }
 
-    /// Refuses another name of verifying keys when the tenant has as many as it may.
+    /// Refuses a new name for verifying keys when the tenant is at the limit.
     pub(super) fn check_key_name_share(&self, tenant: &TenantId) -> Result<(), Refusal> {
         let (item, limit) = (
             QuotaItem::VerifyingKeys,

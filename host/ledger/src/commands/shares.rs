@@ -18,12 +18,12 @@ use crate::{Lease, Millis, Outcome, Share, State, TenantId};
 pub struct SetWeight {
     /// The tenant.
     pub tenant: TenantId,
-    /// Its share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    /// The tenant's share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
     pub weight: u32,
 }
 
-/// Virtual time of one thread-millisecond at the default weight, as a multiple of it: keeps
-/// fractions.
+/// Units of virtual time for one thread-millisecond at the default weight. The factor preserves
+/// fractions in integer division.
 const SCALE: u64 = 1000;
 
 // === impl Share ===
@@ -66,8 +66,8 @@ impl SetWeight {
 // === impl State ===
 
 impl State {
-    /// Rescales what a tenant owes, before its weight changes: the same work then takes another part of
-    /// virtual time. Otherwise a tenant with a raised weight would wait as long as before.
+    /// Rescales a tenant's debt (how far its `finish` is ahead of the virtual time) before its
+    /// weight changes. Otherwise a tenant with a raised weight would wait as long as before.
     pub(super) fn rescale_share(&mut self, tenant: &TenantId, weight: u32) {
         let share = self.share(tenant);
         let virtual_time = self.virtual_time();
@@ -96,7 +96,7 @@ impl State {
         }
     }
 
-    /// Replaces what a tenant was charged for a lease by what it turned out to use.
+    /// Replaces the estimated charge for a lease by the actual use.
     pub(super) fn settle_charge(
         &mut self,
         tenant: &TenantId,
@@ -119,14 +119,14 @@ impl State {
         }
     }
 
-    /// Refunds what an attempt without a result was charged and cannot have used.
+    /// Refunds the part of the charge that an attempt without a result had no time to use.
     pub(super) fn give_back(&mut self, tenant: &TenantId, lease: &Lease, now: Millis) {
         let lasted = now.saturating_sub(lease.leased_at);
         let used = lasted.saturating_mul(u64::from(lease.threads));
         self.settle_charge(tenant, lease, used.min(lease.charge), now);
     }
 
-    /// Drops shares that decide nothing: those in no debt.
+    /// Drops the shares of tenants without debt. They do not affect the order of leasing.
     fn drop_settled(&mut self) {
         let facts = self.facts_mut();
         if facts.shares.len() > SHARES_KEPT {
@@ -154,7 +154,7 @@ mod tests {
             state.charge(&tenant(number), 10, 1);
         }
         let owed = state.share(&tenant(5)).finish;
-        // Virtual time reaches what the others owe: their shares decide nothing any more.
+        // Virtual time reaches the other tenants' `finish`, so their shares can be dropped.
         state.charge(&tenant(0), 10, 1);
         assert_eq!(state.facts().virtual_time, owed);
         assert_eq!(state.facts().shares.len(), SHARES_KEPT + 1);
@@ -186,7 +186,7 @@ mod tests {
             memory_bytes: 0,
             charge: 1000,
         };
-        // Of the half that it used, virtual time has passed four fifths.
+        // The lease used half of its charge. Virtual time has passed four fifths of that half.
         state.settle_charge(&lowered, &lease, 500, 1);
         assert_eq!(state.share(&lowered).finish, 400_000 + 10 * 100_000);
     }

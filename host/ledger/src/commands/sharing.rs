@@ -24,9 +24,9 @@ pub struct SharePlugin {
     pub tenant: TenantId,
     /// The tenants that may use it.
     pub visibility: Visibility,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -35,11 +35,11 @@ pub struct SharePlugin {
 pub struct RetirePlugin {
     /// The plugin.
     pub component: Digest,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
     /// The tenant that retires it, while others keep it. All tenants if absent.
     pub tenant: Option<TenantId>,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
 }
 
@@ -130,7 +130,7 @@ impl RetirePlugin {
 // === impl State ===
 
 impl State {
-    /// Adds a tenant to the owners of a plugin, in place of plugins that it replaces.
+    /// Adds a tenant to the owners of a plugin, and removes it from the owners of the `idle` ones.
     pub(super) fn hold(
         &mut self,
         component: &Digest,
@@ -172,11 +172,11 @@ impl State {
         }
     }
 
-    /// Gives the plugin's name to each owner, and removes owners that have other bytes under this
-    /// name.
+    /// Claims the plugin's name and version for each owner, and removes the owners that have
+    /// another component under them.
     ///
     /// # Errors
-    /// The bytes that one of them has, when all have others.
+    /// The conflicting component of one owner, if every owner has a conflict.
     pub(super) fn claim_for_holders(
         &mut self,
         component: Digest,

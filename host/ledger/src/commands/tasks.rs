@@ -20,21 +20,22 @@ pub struct SubmitTask {
     pub circuit: CircuitId,
     /// The sealed input.
     pub input: Digest,
-    /// How urgent.
+    /// The task's priority.
     pub priority: Priority,
-    /// Makes a repeated submission answer with the first one's task.
+    /// Makes a repeated submission return the first submission's task.
     pub idempotency: Option<Idempotency>,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
-    /// The tenant whose share it uses.
+    /// The tenant that owns the task and is charged for it.
     pub tenant: TenantId,
-    /// When the result is of no use any more: the task fails then.
+    /// The time at which the task fails if it has not ended.
     pub deadline: Option<Millis>,
-    /// How many bytes the input has.
+    /// The input's size in bytes.
     pub input_bytes: u64,
 }
 
-/// A submitter's key against double submission, scoped by the submitter before hashing.
+/// An idempotency key, which prevents double submission. It is scoped to the submitter before it is
+/// hashed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Idempotency {
     /// Digest of the key.
@@ -46,23 +47,23 @@ pub struct Idempotency {
 /// Stops a task on its owner's behalf.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CancelTask {
-    /// The task.
+    /// The task to cancel.
     pub task: TaskId,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Drops finished tasks that the archive has; at most `FORGET_MAX`. Their idempotency keys are
-/// remembered for `SPENT_KEY_KEPT_MS` after each one's end.
+/// Drops finished tasks that are archived; at most `FORGET_MAX`. Each task's idempotency key is
+/// remembered for `SPENT_KEY_KEPT_MS` after the task ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ForgetTasks {
-    /// The tasks; unfinished ones stay.
+    /// The tasks to drop. Unfinished tasks are skipped.
     pub tasks: Vec<TaskId>,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Keeps a worker free until a task fits it, in place of an earlier reservation.
+/// Keeps a worker free until a task fits it. Replaces any earlier reservation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReserveWorker {
     /// The queued task.
@@ -195,11 +196,11 @@ impl State {
         }
     }
 
-    /// Refuses a proof that its tenant may not submit now, or that would exceed a quota together with the
-    /// uploads that the tenant has under way.
+    /// Refuses a proof that its tenant may not submit now, or that would exceed a quota together
+    /// with the uploads that the tenant has under way.
     ///
     /// # Errors
-    /// What is in the way: the tenant, the plugin, the circuit, its key, a quota or a limit.
+    /// The refusal, caused by the tenant, the plugin, the circuit, its key, a quota or a limit.
     pub fn check_submission(
         &self,
         tenant: &TenantId,
@@ -231,8 +232,8 @@ impl State {
         self.check_task_room(tenant, input_bytes, under_way, now)
     }
 
-    /// Returns the task that a tenant's idempotency key stands for. The task itself may be in the archive
-    /// only.
+    /// Returns the task that was submitted with a tenant's idempotency key. The task itself may be
+    /// in the archive only.
     ///
     /// # Errors
     /// [`Refusal::IdempotencyConflict`] when the key came with another request.

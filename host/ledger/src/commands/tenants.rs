@@ -11,41 +11,41 @@ use crate::{
     Act, KeyId, KeyRecord, Millis, Outcome, Quotas, Refusal, State, TenantId, TenantRecord,
 };
 
-/// Makes a tenant, or changes it. Absent fields keep the value that they have when the command is applied,
-/// so that of two changes at once neither undoes the other. A new tenant gets the default values.
+/// Creates or changes a tenant. Absent fields keep the value that they have when the command is
+/// applied, so concurrent changes do not undo each other. A new tenant gets the default values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutTenant {
     /// The tenant.
     pub tenant: TenantId,
-    /// Its share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
+    /// The tenant's share of the cluster when several tenants have queued tasks: 1 to `WEIGHT_MAX`.
     pub weight: Option<u32>,
-    /// What it may have.
+    /// The tenant's quotas.
     pub quotas: Option<Quotas>,
-    /// Whether it may do nothing.
+    /// Whether the tenant is suspended.
     pub suspended: Option<bool>,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Makes an API key. Only its maker knows the secret.
+/// Creates an API key. Only its creator knows the secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateKey {
-    /// The key; it was proposed when the key was made.
+    /// The key. Its `created_at` is also the time of the proposal.
     pub key: KeyRecord,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
 }
 
-/// Ends the access that an API key gives.
+/// Revokes an API key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeKey {
-    /// The key.
+    /// The key to revoke.
     pub key: KeyId,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -155,7 +155,7 @@ impl RevokeKey {
 // === impl State ===
 
 impl State {
-    /// Refuses a tenant that may do nothing.
+    /// Refuses a suspended tenant.
     pub(super) fn check_active(&self, tenant: &TenantId) -> Result<(), Refusal> {
         if self.tenant(tenant).suspended {
             return Err(Refusal::TenantSuspended(tenant.clone()));

@@ -1,7 +1,7 @@
 //! Quarantine: a worker that delivered invalid proofs gets no more leases until an operator lifts
-//! it.
+//! the quarantine.
 //!
-//! It is part of the replicated state, so it survives a restart and a change of the leader.
+//! Quarantines are replicated, so they survive a restart and a change of the leader.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,9 +15,9 @@ use crate::{Act, Distrust, Millis, Outcome, Refusal, State, TenantId, WorkerId};
 pub struct TrustWorker {
     /// The worker.
     pub worker: WorkerId,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -30,7 +30,8 @@ impl TrustWorker {
             let act = Act::WorkerTrusted {
                 worker: self.worker.clone(),
             };
-            // Workers belong to no single tenant, so the default tenant, which always exists, has the act.
+            // Workers belong to no single tenant, so the default tenant, which always exists, has
+            // the act.
             let trail = &mut state.facts_mut().trail;
             trail.add(self.now, &self.actor, TenantId::default(), act);
         }
@@ -55,7 +56,7 @@ impl State {
         }
     }
 
-    /// Counts a proof of a worker that did not verify.
+    /// Counts an invalid proof against a worker.
     pub(super) fn count_invalid(&mut self, worker: &WorkerId, now: Millis) {
         let distrusted = &mut self.facts_mut().distrust;
         if distrusted.len() >= DISTRUSTED_MAX && !distrusted.contains_key(worker) {

@@ -13,30 +13,30 @@ use crate::{
     TaskId, TaskKind, TaskState, TenantId, VerifyingKeyVersion, codes,
 };
 
-/// Makes a ready circuit's key the current one under a tenant's name. The keys before it stay, and
-/// proofs under them verify as before: that is how a key is rotated.
+/// Makes a ready circuit's key the current one under one of the tenant's names. This is how a key
+/// is rotated: earlier keys stay, and proofs under them still verify.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishVerifyingKey {
-    /// The name.
+    /// The name to publish the key under.
     pub name: String,
     /// The circuit.
     pub circuit: CircuitId,
-    /// The tenant that has the name: each tenant has its own names.
+    /// The tenant that owns the name. Each tenant has its own names.
     pub tenant: TenantId,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Makes proofs under a key worthless. Nothing undoes it.
+/// Revokes a verifying key, which invalidates the proofs under it. This cannot be undone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RevokeVerifyingKey {
     /// Identity of the key.
     pub key: Digest,
-    /// Why, for people; at most `REASON_BYTES_MAX`.
+    /// The human-readable reason; at most `REASON_BYTES_MAX`.
     pub reason: String,
-    /// The actor.
+    /// The caller to record in the trail.
     pub actor: String,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -140,7 +140,7 @@ impl RevokeVerifyingKey {
 // === impl State ===
 
 impl State {
-    /// Returns the key of a circuit that has one.
+    /// Returns the verifying key of a ready circuit.
     fn published_key(&self, circuit: CircuitId) -> Result<Digest, Refusal> {
         let record = self.circuit(&circuit);
         let record = record.ok_or(Refusal::UnknownCircuit(circuit))?;

@@ -12,19 +12,19 @@ use crate::{
     TaskKind, TaskRecord, TenantId, WebhookChange, WebhookId, WebhookRecord,
 };
 
-/// Subscribes to the ends of a tenant's proofs.
+/// Creates a webhook, which reports the ends of a tenant's proving tasks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateWebhook {
     /// The subscription; its count of missed events begins at 0.
     pub webhook: WebhookRecord,
 }
 
-/// Ends a subscription and forgets what was to be delivered to it.
+/// Deletes a subscription and its deliveries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteWebhook {
     /// The subscription.
     pub webhook: WebhookId,
-    /// The tenant that has it.
+    /// The tenant that owns the subscription.
     pub tenant: TenantId,
 }
 
@@ -33,40 +33,40 @@ pub struct DeleteWebhook {
 pub struct ChangeWebhook {
     /// The subscription.
     pub webhook: WebhookId,
-    /// The tenant that has it.
+    /// The tenant that owns the subscription.
     pub tenant: TenantId,
-    /// What changes.
+    /// The change to apply.
     pub change: WebhookChange,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Ends a delivery. A delivery that was settled before stays as it is: the receiver has the event, or
-/// another leader gave it up.
+/// Ends a delivery. A delivery that is already settled stays unchanged: the receiver has the event,
+/// or another leader gave up on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SettleDelivery {
     /// The subscription.
     pub webhook: WebhookId,
-    /// The task whose end was told.
+    /// The task that the event is about.
     pub task: TaskId,
-    /// How it ended.
+    /// How the delivery ended.
     pub settlement: Settlement,
     /// Attempts that this leader made.
     pub attempts: u32,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
-/// Queues an event again, also one whose delivery is no longer remembered while its task is.
+/// Queues an event again. The ledger must still have either the delivery or its task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplayDelivery {
     /// The subscription.
     pub webhook: WebhookId,
-    /// The tenant that has it.
+    /// The tenant that owns the subscription.
     pub tenant: TenantId,
-    /// The task whose end is told.
+    /// The task that the event is about.
     pub task: TaskId,
-    /// When it was proposed.
+    /// When the command was proposed.
     pub now: Millis,
 }
 
@@ -187,8 +187,8 @@ impl ReplayDelivery {
 // === impl State ===
 
 impl State {
-    /// Queues the event of a finished task for all matching webhooks. A webhook with too many
-    /// waiting events misses it and shows that.
+    /// Queues the event of a finished task for all matching webhooks. If too many events are
+    /// pending, the webhook misses the event and counts it as missed.
     pub(super) fn announce(&mut self, id: &TaskId, now: Millis) {
         let Some(task) = self.task(id) else { return };
         let Some(event) = event_of(task) else { return };

@@ -39,7 +39,7 @@ impl Depths {
         }
     }
 
-    /// Tenant, priority, how many, and when the oldest was submitted.
+    /// Returns rows of tenant, priority, number of tasks, and the oldest task's submission time.
     pub(super) fn rows(&self) -> impl Iterator<Item = (&TenantId, Priority, u64, Millis)> {
         self.tenants.iter().flat_map(|(tenant, levels)| {
             levels.iter().filter_map(move |(priority, queued)| {

@@ -15,7 +15,7 @@ use crate::{
     TaskState, TenantId, WorkerId,
 };
 
-/// What a worker's leases take of it.
+/// The resources that a worker's leases use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Held {
     pub(crate) attempts: BTreeSet<AttemptRef>,
@@ -23,7 +23,7 @@ pub(crate) struct Held {
     pub(crate) memory_bytes: u64,
 }
 
-/// The sets.
+/// The indexes of tasks, and the counts of circuits.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Index {
     /// Queued without a back-off, by tenant. Empty queues are removed.
@@ -54,7 +54,7 @@ pub(super) struct Index {
     listed: Listed,
     /// Finished, by end.
     finished: BTreeSet<(Millis, TaskId)>,
-    /// Whose proof some bytes are, by their digest, as long as the task is known.
+    /// The task of each accepted proof, by the proof's digest, while the task is in the ledger.
     proofs: BTreeMap<Digest, TaskId>,
     /// The number of circuits of each tenant. Circuits are never removed.
     circuits: BTreeMap<TenantId, u64>,
@@ -65,7 +65,7 @@ pub(super) struct Index {
 // === impl Index ===
 
 impl Index {
-    /// Files a task where it belongs; `waits_for` is the circuit it cannot start without.
+    /// Adds a task to the indexes for its state. `waits_for` is its circuit, if that is not ready.
     pub(super) fn insert(&mut self, task: &TaskRecord, waits_for: Option<CircuitId>) {
         self.listed.insert(task);
         match &task.state {
@@ -121,7 +121,7 @@ impl Index {
         }
     }
 
-    /// Removes a task from where [`Self::insert`] filed it.
+    /// Removes a task from the indexes that [`Self::insert`] added it to.
     pub(super) fn remove(&mut self, task: &TaskRecord) {
         self.listed.remove(task);
         match &task.state {
@@ -296,7 +296,7 @@ impl Index {
             .collect()
     }
 
-    /// Returns the tasks whose back-off is over: a few, because each had a worker a moment ago.
+    /// Returns the tasks whose back-off is over. They are few, because each one ran a moment ago.
     pub(super) fn due(&self, now: Millis) -> impl Iterator<Item = QueueKey> {
         self.delayed
             .iter()

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize, Serializer};
 use super::State;
 use crate::{TenantId, VerifyingKeyName};
 
-/// Each tenant's names. In the state's layout they are one list of names and records; a record says whose
-/// it is.
+/// Each tenant's key names. They are serialized as one list of names and records, and each record
+/// names its owner.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "Vec<(String, VerifyingKeyName)>")]
 pub(crate) struct KeyNames(BTreeMap<TenantId, BTreeMap<String, VerifyingKeyName>>);
@@ -16,7 +16,7 @@ pub(crate) struct KeyNames(BTreeMap<TenantId, BTreeMap<String, VerifyingKeyName>
 // === impl KeyNames ===
 
 impl KeyNames {
-    /// Returns a tenant's name, made if it is not there.
+    /// Returns the record of a tenant's key name, and creates it if it is missing.
     pub(crate) fn entry(&mut self, tenant: &TenantId, name: &str) -> &mut VerifyingKeyName {
         let names = self.0.entry(tenant.clone()).or_default();
         let made = || VerifyingKeyName {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Millis, TaskId, TaskPhase, TaskRecord, TenantId};
 
-/// Where a task stands in the order of submission.
+/// A task's position in the order of submission.
 pub type Submitted = (Millis, TaskId);
 
 /// The tasks. Empty sets are removed.
@@ -15,7 +15,7 @@ pub(super) struct Listed(BTreeMap<TenantId, BTreeMap<TaskPhase, BTreeSet<Submitt
 
 /// Several sets as one list.
 struct Merged<'a> {
-    /// What is left of each set, by the first that comes of it.
+    /// The rest of each set, keyed by the set's next task.
     heads: BTreeMap<Submitted, Range<'a, Submitted>>,
     oldest_first: bool,
 }
@@ -48,7 +48,8 @@ impl Listed {
         }
     }
 
-    /// Returns the tasks of one tenant or all, in one phase or any, from one place up to another.
+    /// Returns the tasks in a half-open range of the submission order, optionally filtered by
+    /// tenant and phase.
     pub(super) fn between(
         &self,
         tenant: Option<&TenantId>,

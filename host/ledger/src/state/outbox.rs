@@ -12,16 +12,16 @@ use crate::{
     WebhookRecord, WebhookStatus,
 };
 
-/// What is replicated.
+/// The replicated webhooks and deliveries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct OutboxFacts {
     /// Subscriptions by id.
     pub(crate) webhooks: BTreeMap<WebhookId, WebhookRecord>,
-    /// Deliveries by subscription and task; the settled ones only while they are the newest.
+    /// Deliveries by subscription and task. Only the newest settled deliveries are kept.
     pub(crate) deliveries: BTreeMap<WebhookId, BTreeMap<TaskId, Delivery>>,
 }
 
-/// The deliveries of one subscription in the orders they are asked for in.
+/// The deliveries of one subscription, sorted for queries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Lane {
     /// Pending, the oldest first.
@@ -30,12 +30,12 @@ struct Lane {
     settled: BTreeSet<(Millis, TaskId)>,
 }
 
-/// The orders.
+/// The indexes of webhooks and deliveries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct OutboxIndex {
     lanes: BTreeMap<WebhookId, Lane>,
     pending: u64,
-    /// Events that were queued since this index was made. Only whether it changed says something.
+    /// The number of events queued since this index was built. It is used only to detect changes.
     queued: u64,
     by_tenant: BTreeMap<TenantId, BTreeSet<WebhookId>>,
 }
@@ -110,7 +110,7 @@ impl State {
         self.facts.outbox.webhooks.get(id)
     }
 
-    /// Returns what was changed of a subscription.
+    /// Returns a subscription's status: whether it is disabled, and which secrets sign.
     pub fn webhook_status(&self, id: &WebhookId) -> WebhookStatus {
         self.facts
             .webhook_status
@@ -152,9 +152,8 @@ impl State {
         self.outbox.queued
     }
 
-    /// Returns the subscriptions that something is to be delivered to, each with the oldest `limit`
-    /// of what it is. A suspended tenant's are not among them: what waits is held until it may act
-    /// again.
+    /// Returns the subscriptions with pending events, each with its oldest `limit` events. Those of
+    /// a suspended tenant are left out: their events are held until the suspension ends.
     pub fn pending_events(
         &self,
         limit: usize,
@@ -203,7 +202,7 @@ impl State {
         }
     }
 
-    /// Writes a delivery down in place of an earlier one; of the settled ones the newest stay.
+    /// Stores a delivery, replacing an earlier one. Only the newest settled deliveries are kept.
     pub(crate) fn put_delivery(&mut self, webhook: WebhookId, task: TaskId, delivery: Delivery) {
         let deliveries = self.facts.outbox.deliveries.entry(webhook).or_default();
         if let Some(earlier) = deliveries.get(&task) {

@@ -18,8 +18,8 @@ pub(crate) struct QueueKey {
     pub(crate) task: TaskId,
 }
 
-/// Tasks that need the same of a worker: where one does not fit, none does. Those that were found to need
-/// more (`Facts::needs`) are passed over one by one.
+/// A group of tasks with the same requirements: if one does not fit on a worker, none does. Tasks
+/// with a higher reported need (`Facts::needs`) are skipped one by one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Lane {
     Inspection,
@@ -91,7 +91,7 @@ impl TenantQueue {
         }
     }
 
-    /// Says whether the task was there.
+    /// Removes a task. Returns whether it was in the queue.
     pub(super) fn remove(&mut self, key: QueueKey, lane: Lane) -> bool {
         let Some(keys) = self.lanes.get_mut(&lane) else {
             return false;

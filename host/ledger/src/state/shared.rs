@@ -9,14 +9,14 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A record. Written and compared as the record itself.
+/// A copy-on-write record. It is serialized and compared like the record itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Shared<T>(Arc<T>);
 
 // === impl Shared ===
 
 impl<T: Clone> Shared<T> {
-    /// The record, to be changed; copied first if another copy of the facts has it too.
+    /// Returns the record for changing. It is cloned first if another copy of the facts shares it.
     pub(crate) fn to_mut(&mut self) -> &mut T {
         Arc::make_mut(&mut self.0)
     }

@@ -19,25 +19,25 @@ type Half = [u8; 16];
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SpentKeys(BTreeMap<TenantId, Shared<OfTenant>>);
 
-/// The keys of one tenant. Their order is not written down.
+/// The keys of one tenant. `order` is not serialized.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(from = "BTreeMap<Half, Spent>")]
 struct OfTenant {
     keys: BTreeMap<Half, Spent>,
-    /// The same, by when they are forgotten.
+    /// The same keys, by the time at which they expire.
     order: BTreeSet<(Millis, Half)>,
 }
 
-/// What a key stands for.
+/// The submission that used a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Spent {
     request: Half,
     task: TaskId,
-    /// From when on the key may be used anew.
+    /// When the key expires and may be used again.
     until: Millis,
 }
 
-/// How many keys there may be.
+/// The limits on the number of keys.
 struct Room {
     of_tenant: usize,
     in_all: usize,
@@ -51,7 +51,8 @@ const ROOM: Room = Room {
 // === impl SpentKeys ===
 
 impl SpentKeys {
-    /// Returns the task that a tenant's key stands for, and whether it was for the same request.
+    /// Returns the task that was submitted with a tenant's key, and whether the request is the
+    /// same.
     pub(crate) fn find(
         &self,
         tenant: &TenantId,
@@ -63,7 +64,7 @@ impl SpentKeys {
         (now < spent.until).then_some((spent.task, same))
     }
 
-    /// Remembers a tenant's key until a time. [`Self::tidy`] is to follow.
+    /// Remembers a tenant's key until a time. Call [`Self::tidy`] afterwards.
     pub(super) fn add(
         &mut self,
         tenant: &TenantId,
@@ -87,7 +88,7 @@ impl SpentKeys {
 
     fn make_room(&mut self, now: Millis, room: &Room) {
         self.0.retain(|_, keys| {
-            // Looked at first: to change them copies them when a snapshot has them too.
+            // Check before `to_mut`, which clones the keys if a snapshot shares them.
             while keys.oldest().is_some_and(|until| until <= now) || keys.len() > room.of_tenant {
                 keys.to_mut().forget_oldest();
             }
@@ -169,7 +170,7 @@ mod tests {
         }
     }
 
-    /// Adds a tenant's keys of these numbers, which are their times too.
+    /// Adds a tenant's keys with these numbers. Each number is also the key's expiry time.
     fn add(spent: &mut SpentKeys, tenant: &str, numbers: impl IntoIterator<Item = u8>) {
         let tenant = TenantId::new(tenant).unwrap();
         for number in numbers {
@@ -209,7 +210,7 @@ mod tests {
     fn who_has_no_key_left_takes_no_room() {
         let mut spent = SpentKeys::default();
         add(&mut spent, "a", [1, 2]);
-        // Used anew after its time: the later use counts.
+        // The key is used again after it expired: the later use counts.
         add(&mut spent, "b", [3]);
         let tenant = TenantId::new("b").unwrap();
         spent.add(&tenant, &key(3), TaskId::from_bytes([9; 16]), 50);

@@ -20,12 +20,12 @@ impl State {
         self.facts().tenants.get(id).copied().unwrap_or_default()
     }
 
-    /// Says whether a tenant is there: it was made, or is the one that always is.
+    /// Says whether a tenant exists: it was created, or is the default tenant.
     pub fn has_tenant(&self, id: &TenantId) -> bool {
         *id == TenantId::default() || self.facts().tenants.contains_key(id)
     }
 
-    /// Returns every tenant that was written down, by name.
+    /// Returns every tenant that has a record, by name.
     pub fn tenants(&self) -> impl Iterator<Item = (&TenantId, &TenantRecord)> {
         self.facts().tenants.iter()
     }
@@ -45,7 +45,7 @@ impl State {
         self.facts().trail.newest()
     }
 
-    /// Returns the administrative acts that no archive has, oldest first.
+    /// Returns the administrative acts that are not archived yet, oldest first.
     pub fn unarchived_acts(&self) -> impl Iterator<Item = &AuditEntry> {
         self.facts().trail.unarchived()
     }
@@ -60,8 +60,8 @@ impl State {
         self.facts().usage.get(tenant).copied().unwrap_or_default()
     }
 
-    /// Returns what every tenant that is there has used for good: without what attempts that run are
-    /// charged, which is an estimate and may become less. No figure of it ever goes back.
+    /// Returns the final usage of every existing tenant. It leaves out the charges of running
+    /// attempts, which are estimates and may shrink. So no figure ever decreases.
     pub fn settled_usage(&self) -> BTreeMap<TenantId, Usage> {
         let mut open = BTreeMap::<&TenantId, u64>::new();
         for (_, AttemptRef { task, attempt }) in self.leases_by_deadline() {
@@ -85,7 +85,7 @@ impl State {
             .collect()
     }
 
-    /// Returns the counters of a tenant that is there.
+    /// Returns a tenant's usage counters; `None` if the tenant does not exist.
     pub(crate) fn usage_mut(&mut self, tenant: &TenantId) -> Option<&mut Usage> {
         if !self.has_tenant(tenant) {
             return None;
@@ -101,7 +101,7 @@ impl State {
         }
     }
 
-    /// Returns what a tenant has here at this moment.
+    /// Returns a tenant's current tasks and plugins in numbers.
     pub fn holdings(&self, tenant: &TenantId) -> Holdings {
         let (live_tasks, queued_bytes) = self.live_of(tenant);
         Holdings {
@@ -124,8 +124,8 @@ impl State {
             .filter(move |plugin| plugin.holders.contains_key(tenant))
     }
 
-    /// Returns the plugin that a tenant means by a name and version: its own, else a public one,
-    /// else the one that was shared with it. Whatever its state.
+    /// Resolves a name and version for a tenant: its own plugin, else a public one, else one that
+    /// was shared with it. The plugin may be in any state.
     pub fn plugin_version(
         &self,
         tenant: &TenantId,
@@ -144,8 +144,8 @@ impl State {
         })
     }
 
-    /// Returns every version of a plugin that a tenant means by a name, newest first by semantic
-    /// version: of its own, else of the public ones, else of those that were shared with it.
+    /// Returns every version under a name, newest first by semantic version: the tenant's own
+    /// plugins, else the public ones, else those that were shared with it.
     pub fn plugin_versions(&self, tenant: &TenantId, name: &str) -> Vec<&PluginRecord> {
         let facts = self.facts();
         let of = |names: &Names| -> Vec<&PluginRecord> {
@@ -165,15 +165,15 @@ impl State {
         newest_first(versions)
     }
 
-    /// Returns the newest ready version of what a tenant means by a name.
+    /// Returns the newest ready version that a name resolves to for a tenant.
     pub fn latest_plugin(&self, tenant: &TenantId, name: &str) -> Option<&PluginRecord> {
         self.plugin_versions(tenant, name)
             .into_iter()
             .find(|plugin| plugin.state == PluginState::Ready)
     }
 
-    /// Says whether a name, or a version of it, means no plugin to a tenant because several others share
-    /// one with it.
+    /// Says whether a name, or a version of it, is ambiguous for a tenant, because several other
+    /// tenants share plugins under it.
     pub fn is_ambiguous(&self, tenant: &TenantId, name: &str, version: Option<&str>) -> bool {
         are_of_several(&self.called(tenant, name, version), tenant)
     }
@@ -189,8 +189,8 @@ impl State {
         }
     }
 
-    /// Returns what others share with a tenant under a name. It costs a look at every plugin, and is
-    /// the last place that is looked in.
+    /// Returns the plugins that other tenants share with a tenant under a name. It scans every
+    /// plugin, so it is the last step of a lookup.
     fn called(&self, tenant: &TenantId, name: &str, version: Option<&str>) -> Vec<&PluginRecord> {
         let is_called = |plugin: &&PluginRecord| {
             let named = plugin.facts.as_ref().is_some_and(|facts| {
