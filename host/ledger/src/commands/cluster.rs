@@ -54,7 +54,7 @@ impl RecordAct {
             _ => 0,
         };
         let max = SUBJECT_BYTES_MAX as u64;
-        within("bytes of what an act was done to", subject as u64, max)?;
+        within("bytes of an audit entry's subject", subject as u64, max)?;
         let facts = state.facts_mut();
         if !facts.trail.has(self.at, &self.actor, &self.act) {
             // Acts on the cluster belong to no single tenant, so the default tenant, which always

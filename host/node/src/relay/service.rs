@@ -119,7 +119,9 @@ impl desk_server::Desk for DeskService {
         &self,
         _: Request<Streaming<v1::Ask>>,
     ) -> Result<Response<Self::CallsStream>, Status> {
-        Err(Status::unimplemented("make a call of its own for each"))
+        Err(Status::unimplemented(
+            "streams are not supported; make a separate call for each request",
+        ))
     }
 
     async fn upload(

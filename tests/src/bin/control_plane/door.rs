@@ -135,7 +135,9 @@ impl Desk for Proposals {
         &self,
         _: Request<Streaming<Ask>>,
     ) -> Result<Response<Self::CallsStream>, Status> {
-        Err(Status::unimplemented("make a call of its own for each"))
+        Err(Status::unimplemented(
+            "streams are not supported; make a separate call for each request",
+        ))
     }
 
     async fn upload(
