@@ -246,11 +246,12 @@ async fn a_task_is_one_trace_across_gateway_leader_worker_and_sandbox() -> anyho
         cluster.submit(index, trace)?;
     }
     let spans = eventually("a whole trace", || async {
-        let whole = traces
-            .iter()
-            .map(|trace| receiver.trace(trace))
-            .find(|spans| TREE.iter().all(|(name, _)| spans.contains_key(*name)));
-        Ok(whole)
+        // Each process exports on its own schedule, so a parent may arrive after its children.
+        let mut all = traces.iter().map(|trace| receiver.trace(trace));
+        Ok(all.find(|spans| {
+            let has = |name: &str| spans.contains_key(name);
+            TREE.iter().all(|(name, parent)| has(name) && has(parent))
+        }))
     })
     .await?;
     check_tree(&spans)?;
