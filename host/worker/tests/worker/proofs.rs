@@ -40,11 +40,9 @@ async fn a_proof_made_in_one_process_is_verified_in_another() {
     let mut trailing = proved.proof.clone();
     trailing.push(0);
     let inputs = proved.public_inputs.as_slice();
-    let batch = [
-        (inputs, proved.proof.as_slice()),
-        (inputs, &flipped),
-        (inputs, &trailing),
-    ];
+    let good = (inputs, proved.proof.as_slice());
+    let mut batch = vec![good, (inputs, &flipped), (inputs, &trailing)];
+    batch.resize(VERIFY_BATCH_MAX as usize, good);
     let verdicts = verifiers
         .verify_batch(&digest, &batch)
         .await
@@ -63,6 +61,7 @@ async fn a_proof_made_in_one_process_is_verified_in_another() {
             reason: Reason::ProofLength { .. }
         }
     ));
+    assert_eq!(verdicts[3..], vec![Verdict::Valid; batch.len() - 3]);
 }
 
 #[tokio::test]
