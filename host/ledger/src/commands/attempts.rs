@@ -102,7 +102,7 @@ pub enum Completion {
         description: Digest,
         /// The default parameters as canonical JSON, in the depot.
         default_params: Option<Digest>,
-        /// The circuit for the default parameters. Ignored if there are none.
+        /// The circuit for the default parameters. The ledger ignores it without `default_params`.
         default_circuit: Option<CircuitFacts>,
     },
     /// A circuit was built.
