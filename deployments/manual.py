@@ -14,8 +14,8 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent
-SYMPTOMS = HERE / "manual" / "symptoms.md"
-CODES = ROOT / "host" / "api" / "CODES.md"
+SYMPTOMS = ROOT / "docs" / "operating" / "symptoms.md"
+CODES = ROOT / "docs" / "errors.md"
 
 
 def prose(page: pathlib.Path) -> str:
@@ -53,14 +53,14 @@ def unexplained() -> list[str]:
     alerts = (HERE / "monitoring" / "alerts.yaml").read_text(encoding="utf-8")
     for alert in re.split(r"^ +- alert: ", alerts, flags=re.MULTILINE)[1:]:
         name = alert.split("\n", maxsplit=1)[0]
-        runbook = f"deployments/manual/symptoms.md#{name.lower()}"
+        runbook = f"docs/operating/symptoms.md#{name.lower()}"
         if f'runbook: "{runbook}"' not in alert or name.lower() not in marks:
             found.append(f"{name}: its annotation `runbook` or its row in the table is missing: {runbook}")
     codes = dict(re.findall(r"^### `([a-z_.]+)`(.*?)(?=^##|\Z)", CODES.read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE))
     for code, text in codes.items():
         if "operator" in text.partition("What to do:")[2] and f"`{code}`" not in rows:
             found.append(f"{code}: its advice is to ask the operator, and the table of symptoms lacks it")
-    for page in HERE.rglob("*.md"):
+    for page in SYMPTOMS.parent.glob("*.md"):
         for code in re.findall(r"`((?:node|task|circuit|quota)\.[a-z_]+)`", page.read_text(encoding="utf-8")):
             if code not in codes and code != "node.toml":
                 found.append(f"{page.relative_to(ROOT)}: there is no error code {code}")

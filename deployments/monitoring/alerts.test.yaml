@@ -80,7 +80,7 @@ tests:
           - exp_labels: {job: "aureole", instance: "c1", severity: "page"}
             exp_annotations:
               summary: "c1 is unreachable: Prometheus cannot scrape it"
-              runbook: "deployments/manual/symptoms.md#aureoleaway"
+              runbook: "docs/operating/symptoms.md#aureoleaway"
   - name: nothing is collected
     interval: 1m
     input_series:
@@ -93,7 +93,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "Prometheus has no metrics from any node of the cluster"
-              runbook: "deployments/manual/symptoms.md#aureolenothingcollected"
+              runbook: "docs/operating/symptoms.md#aureolenothingcollected"
   - name: nobody leads
     interval: 1m
     input_series:
@@ -107,7 +107,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "the cluster has no leader and cannot serve requests"
-              runbook: "deployments/manual/symptoms.md#aureolenoleader"
+              runbook: "docs/operating/symptoms.md#aureolenoleader"
   - name: one election after the other
     interval: 1m
     input_series:
@@ -120,7 +120,7 @@ tests:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
               summary: "5 elections within 15 minutes"
-              runbook: "deployments/manual/symptoms.md#aureoleelections"
+              runbook: "docs/operating/symptoms.md#aureoleelections"
   - name: a member falls behind
     interval: 1m
     input_series:
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {instance: "c1", member: "2", severity: "ticket"}
             exp_annotations:
               summary: "coordinator 2 is 50000 log entries behind the leader"
-              runbook: "deployments/manual/symptoms.md#aureolememberbehind"
+              runbook: "docs/operating/symptoms.md#aureolememberbehind"
   - name: a gateway that is not ready
     interval: 1m
     input_series:
@@ -146,7 +146,7 @@ tests:
           - exp_labels: {instance: "g1", severity: "page"}
             exp_annotations:
               summary: "g1 is not ready: see its /health/ready for the reason"
-              runbook: "deployments/manual/symptoms.md#aureolenotready"
+              runbook: "docs/operating/symptoms.md#aureolenotready"
   - name: tasks wait and no worker takes any, those that are joined drain or are in quarantine
     interval: 1m
     input_series:
@@ -161,7 +161,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "tasks are queued, but no worker is available"
-              runbook: "deployments/manual/symptoms.md#aureolenoworkers"
+              runbook: "docs/operating/symptoms.md#aureolenoworkers"
   - name: a queue of an hour for each of two slots
     interval: 1m
     input_series:
@@ -176,7 +176,7 @@ tests:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
               summary: "the queued tasks will take 1h 0m 0s with the current workers"
-              runbook: "deployments/manual/symptoms.md#aureolequeuelong"
+              runbook: "docs/operating/symptoms.md#aureolequeuelong"
   - name: a task that nobody takes
     interval: 1m
     input_series:
@@ -189,7 +189,7 @@ tests:
           - exp_labels: {tenant: "acme", severity: "ticket"}
             exp_annotations:
               summary: "a task of acme has waited for 40m 0s"
-              runbook: "deployments/manual/symptoms.md#aureoletaskold"
+              runbook: "docs/operating/symptoms.md#aureoletaskold"
   - name: a proof that does not verify
     interval: 1m
     input_series:
@@ -202,7 +202,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "a worker delivered an invalid proof"
-              runbook: "deployments/manual/symptoms.md#aureoleproofrefused"
+              runbook: "docs/operating/symptoms.md#aureoleproofrefused"
   - name: a worker in quarantine
     interval: 1m
     input_series:
@@ -215,7 +215,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "1 workers are in quarantine for invalid proofs"
-              runbook: "deployments/manual/symptoms.md#aureoleworkerquarantined"
+              runbook: "docs/operating/symptoms.md#aureoleworkerquarantined"
   - name: half of the attempts are lost
     interval: 1m
     input_series:
@@ -228,7 +228,7 @@ tests:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
               summary: "50% of task attempts are lost and retried"
-              runbook: "deployments/manual/symptoms.md#aureoleattemptslost"
+              runbook: "docs/operating/symptoms.md#aureoleattemptslost"
   - name: the archive is away
     interval: 1m
     input_series:
@@ -241,7 +241,7 @@ tests:
           - exp_labels: {severity: "ticket"}
             exp_annotations:
               summary: "PostgreSQL is 20m 0s behind in archiving finished tasks"
-              runbook: "deployments/manual/symptoms.md#aureolearchivebehind"
+              runbook: "docs/operating/symptoms.md#aureolearchivebehind"
   - name: the buffer of finished tasks fills
     interval: 1m
     input_series:
@@ -255,7 +255,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "the buffer of finished tasks is 115% full: at 100% submissions are refused"
-              runbook: "deployments/manual/symptoms.md#aureolearchivebufferfull"
+              runbook: "docs/operating/symptoms.md#aureolearchivebufferfull"
   - name: a member lacks leaves
     interval: 1m
     input_series:
@@ -269,7 +269,7 @@ tests:
           - exp_labels: {instance: "c2", severity: "ticket"}
             exp_annotations:
               summary: "c2 is missing entries of the log of proofs"
-              runbook: "deployments/manual/symptoms.md#aureolereceiptsbehind"
+              runbook: "docs/operating/symptoms.md#aureolereceiptsbehind"
   - name: a member that does not get what it lacks
     interval: 1m
     input_series:
@@ -282,7 +282,7 @@ tests:
           - exp_labels: {instance: "c2", severity: "ticket"}
             exp_annotations:
               summary: "c2 is missing 12 components, inputs or proofs"
-              runbook: "deployments/manual/symptoms.md#aureoleblobsmissing"
+              runbook: "docs/operating/symptoms.md#aureoleblobsmissing"
   - name: a disk on which blobs rot
     interval: 1m
     input_series:
@@ -295,7 +295,7 @@ tests:
           - exp_labels: {instance: "c2", severity: "ticket"}
             exp_annotations:
               summary: "the disk of c2 returned damaged data"
-              runbook: "deployments/manual/symptoms.md#aureoleblobsrotten"
+              runbook: "docs/operating/symptoms.md#aureoleblobsrotten"
   - name: a log of proofs that does not mend, which a gateway tells of its leader too
     interval: 1m
     input_series:
@@ -310,7 +310,7 @@ tests:
           - exp_labels: {instance: "c1", check: "receipts", severity: "page"}
             exp_annotations:
               summary: "the log of proofs of c1 is damaged and could not be repaired"
-              runbook: "deployments/manual/symptoms.md#aureolereceiptsdamaged"
+              runbook: "docs/operating/symptoms.md#aureolereceiptsdamaged"
   - name: a disk that does not answer, which a gateway tells of its leader too
     interval: 1m
     input_series:
@@ -325,7 +325,7 @@ tests:
           - exp_labels: {instance: "c1", check: "depot", severity: "page"}
             exp_annotations:
               summary: "c1 cannot store more data, or its disk is unresponsive"
-              runbook: "deployments/manual/symptoms.md#aureoledepotrefuses"
+              runbook: "docs/operating/symptoms.md#aureoledepotrefuses"
   - name: a database that is not the one that history is in
     interval: 1m
     input_series:
@@ -339,7 +339,7 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "the archive database does not match this cluster: wrong database or an older copy"
-              runbook: "deployments/manual/symptoms.md#aureolearchiveunknown"
+              runbook: "docs/operating/symptoms.md#aureolearchiveunknown"
   - name: a gateway without its cache
     interval: 1m
     input_series:
@@ -353,7 +353,7 @@ tests:
           - exp_labels: {instance: "g1", check: "cache", severity: "ticket"}
             exp_annotations:
               summary: "g1 cannot reach Redis"
-              runbook: "deployments/manual/symptoms.md#aureolecacheaway"
+              runbook: "docs/operating/symptoms.md#aureolecacheaway"
   - name: a certificate with less than thirty days left
     interval: 1m
     input_series:
@@ -368,7 +368,7 @@ tests:
           - exp_labels: {instance: "w1", role: "internal", severity: "ticket"}
             exp_annotations:
               summary: "a certificate of w1 expires in 29d 23h 40m 0s"
-              runbook: "deployments/manual/symptoms.md#aureolecertificateexpires"
+              runbook: "docs/operating/symptoms.md#aureolecertificateexpires"
   - name: a clock that is off
     interval: 1m
     input_series:
@@ -381,7 +381,7 @@ tests:
           - exp_labels: {instance: "c2", severity: "ticket"}
             exp_annotations:
               summary: "the clock of c2 and the cluster's time differ by 1m 30s"
-              runbook: "deployments/manual/symptoms.md#aureoleclockoff"
+              runbook: "docs/operating/symptoms.md#aureoleclockoff"
   - name: a full disk
     interval: 1m
     input_series:
@@ -394,7 +394,7 @@ tests:
           - exp_labels: {instance: "c1", severity: "page"}
             exp_annotations:
               summary: "c1 cannot store more data: 512MiB are free"
-              runbook: "deployments/manual/symptoms.md#aureolediskfull"
+              runbook: "docs/operating/symptoms.md#aureolediskfull"
   - name: a disk that is full within a day
     interval: 1m
     input_series:
@@ -407,7 +407,7 @@ tests:
           - exp_labels: {instance: "c1", severity: "ticket"}
             exp_annotations:
               summary: "the disk of c1 will be full within a day"
-              runbook: "deployments/manual/symptoms.md#aureolediskfilling"
+              runbook: "docs/operating/symptoms.md#aureolediskfilling"
   - name: a tenth of all requests fail
     interval: 1m
     input_series:
@@ -420,4 +420,4 @@ tests:
           - exp_labels: {severity: "page"}
             exp_annotations:
               summary: "10% of all requests fail with a server error"
-              runbook: "deployments/manual/symptoms.md#aureoleerrors"
+              runbook: "docs/operating/symptoms.md#aureoleerrors"

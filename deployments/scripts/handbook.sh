@@ -3,7 +3,7 @@
 #
 #   deployments/scripts/handbook.sh BEGINNING [SED-ARGUMENT...]
 #
-# Searches all pages in ../manual for the block whose first line starts with BEGINNING. The sed arguments
+# Searches all pages in docs/operating for the block whose first line starts with BEGINNING. The sed arguments
 # replace the manual's example values. Exits with 1 unless exactly one block matches.
 set -euo pipefail
 
@@ -12,5 +12,5 @@ awk -v wanted="$1" '
     /^```/ { inside = !inside; first = inside; next }
     first { shown = index($0, wanted) == 1; found += shown; first = 0 }
     inside && shown
-    END { exit found != 1 }' "$(dirname "$0")"/../manual/*.md | sed -e '' "${@:2}" \
+    END { exit found != 1 }' "$(dirname "$0")"/../../docs/operating/*.md | sed -e '' "${@:2}" \
     || { echo "expected exactly one code block in the manual that begins with '$1'" >&2; exit 1; }

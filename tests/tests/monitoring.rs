@@ -169,7 +169,7 @@ fn every_alert_has_a_test_and_a_line_in_the_handbook() -> anyhow::Result<()> {
     let read = |path: PathBuf| std::fs::read_to_string(path);
     let rules = read(monitoring().join("alerts.yaml"))?;
     let tests = read(monitoring().join("alerts.test.yaml"))?;
-    let handbook = read(monitoring().join("../manual/symptoms.md"))?;
+    let handbook = read(monitoring().join("../../docs/operating/symptoms.md"))?;
     let names: Vec<&str> = rules
         .lines()
         .filter_map(|line| line.trim().strip_prefix("- alert: "))

@@ -1,4 +1,4 @@
-# Alerting rules. ../manual/symptoms.md has a runbook for each; alerts.test.yaml tests when each fires.
+# Alerting rules. docs/operating/symptoms.md has a runbook for each; alerts.test.yaml tests when each fires.
 #
 # severity: "page" means that work or safety is at risk soon; "ticket" can wait for working hours.
 groups:
@@ -10,75 +10,75 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is unreachable: Prometheus cannot scrape it"
-          runbook: "deployments/manual/symptoms.md#aureoleaway"
+          runbook: "docs/operating/symptoms.md#aureoleaway"
       - alert: AureoleNothingCollected
         expr: absent(aureole_build_info)
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "Prometheus has no metrics from any node of the cluster"
-          runbook: "deployments/manual/symptoms.md#aureolenothingcollected"
+          runbook: "docs/operating/symptoms.md#aureolenothingcollected"
       - alert: AureoleNoLeader
         expr: max(aureole_raft_is_leader) < 1
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "the cluster has no leader and cannot serve requests"
-          runbook: "deployments/manual/symptoms.md#aureolenoleader"
+          runbook: "docs/operating/symptoms.md#aureolenoleader"
       - alert: AureoleElections
         expr: max(changes(aureole_raft_term[15m])) > 3
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value }} elections within 15 minutes"
-          runbook: "deployments/manual/symptoms.md#aureoleelections"
+          runbook: "docs/operating/symptoms.md#aureoleelections"
       - alert: AureoleMemberBehind
         expr: aureole_raft_lag_entries > 10000
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "coordinator {{ $labels.member }} is {{ $value }} log entries behind the leader"
-          runbook: "deployments/manual/symptoms.md#aureolememberbehind"
+          runbook: "docs/operating/symptoms.md#aureolememberbehind"
       - alert: AureoleNotReady
         expr: aureole_ready == 0
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is not ready: see its /health/ready for the reason"
-          runbook: "deployments/manual/symptoms.md#aureolenotready"
+          runbook: "docs/operating/symptoms.md#aureolenotready"
       - alert: AureoleNoWorkers
         expr: max(aureole_workers_available) < 1 and on() sum(aureole_queue_tasks) > 0
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "tasks are queued, but no worker is available"
-          runbook: "deployments/manual/symptoms.md#aureolenoworkers"
+          runbook: "docs/operating/symptoms.md#aureolenoworkers"
       - alert: AureoleQueueLong
         expr: sum(aureole_queue_seconds) / clamp_min(sum(aureole_worker_joined_slots), 1) > 600
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "the queued tasks will take {{ $value | humanizeDuration }} with the current workers"
-          runbook: "deployments/manual/symptoms.md#aureolequeuelong"
+          runbook: "docs/operating/symptoms.md#aureolequeuelong"
       - alert: AureoleTaskOld
         expr: max by (tenant) (aureole_queue_oldest_age_seconds) > 1800
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "a task of {{ $labels.tenant }} has waited for {{ $value | humanizeDuration }}"
-          runbook: "deployments/manual/symptoms.md#aureoletaskold"
+          runbook: "docs/operating/symptoms.md#aureoletaskold"
       # A worker delivered a proof as valid, and the coordinator found it invalid.
       - alert: AureoleProofRefused
         expr: sum(increase(aureole_attempts_lost_total{reason="proof.invalid"}[15m])) > 0
         labels: {severity: page}
         annotations:
           summary: "a worker delivered an invalid proof"
-          runbook: "deployments/manual/symptoms.md#aureoleproofrefused"
+          runbook: "docs/operating/symptoms.md#aureoleproofrefused"
       - alert: AureoleWorkerQuarantined
         expr: max(aureole_workers_quarantined) > 0
         labels: {severity: page}
         annotations:
           summary: "{{ $value }} workers are in quarantine for invalid proofs"
-          runbook: "deployments/manual/symptoms.md#aureoleworkerquarantined"
+          runbook: "docs/operating/symptoms.md#aureoleworkerquarantined"
       - alert: AureoleAttemptsLost
         expr: >-
           sum(rate(aureole_attempts_lost_total{retried="true"}[15m]))
@@ -87,21 +87,21 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $value | humanizePercentage }} of task attempts are lost and retried"
-          runbook: "deployments/manual/symptoms.md#aureoleattemptslost"
+          runbook: "docs/operating/symptoms.md#aureoleattemptslost"
       - alert: AureoleArchiveBehind
         expr: max(aureole_archive_lag_seconds) > 600
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "PostgreSQL is {{ $value | humanizeDuration }} behind in archiving finished tasks"
-          runbook: "deployments/manual/symptoms.md#aureolearchivebehind"
+          runbook: "docs/operating/symptoms.md#aureolearchivebehind"
       - alert: AureoleArchiveBufferFull
         expr: max(aureole_archive_waiting_tasks) / max(aureole_archive_waiting_tasks_max) > 0.8
         for: 5m
         labels: {severity: page}
         annotations:
           summary: "the buffer of finished tasks is {{ $value | humanizePercentage }} full: at 100% submissions are refused"
-          runbook: "deployments/manual/symptoms.md#aureolearchivebufferfull"
+          runbook: "docs/operating/symptoms.md#aureolearchivebufferfull"
       # The leader reports this check only while it fails.
       - alert: AureoleArchiveUnknown
         expr: min(aureole_health_check{check="archive_known"}) < 1
@@ -109,27 +109,27 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "the archive database does not match this cluster: wrong database or an older copy"
-          runbook: "deployments/manual/symptoms.md#aureolearchiveunknown"
+          runbook: "docs/operating/symptoms.md#aureolearchiveunknown"
       - alert: AureoleReceiptsBehind
         expr: aureole_receipts_stored < on() group_left() (max(aureole_receipts_total) - 1000)
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is missing entries of the log of proofs"
-          runbook: "deployments/manual/symptoms.md#aureolereceiptsbehind"
+          runbook: "docs/operating/symptoms.md#aureolereceiptsbehind"
       - alert: AureoleBlobsMissing
         expr: aureole_blobs_missing > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is missing {{ $value }} components, inputs or proofs"
-          runbook: "deployments/manual/symptoms.md#aureoleblobsmissing"
+          runbook: "docs/operating/symptoms.md#aureoleblobsmissing"
       - alert: AureoleBlobsRotten
         expr: increase(aureole_blobs_rotten_total[1d]) > 0
         labels: {severity: ticket}
         annotations:
           summary: "the disk of {{ $labels.instance }} returned damaged data"
-          runbook: "deployments/manual/symptoms.md#aureoleblobsrotten"
+          runbook: "docs/operating/symptoms.md#aureoleblobsrotten"
       # Gateways also report these two checks of the leader. Only a coordinator's own report identifies it.
       - alert: AureoleReceiptsDamaged
         expr: aureole_health_check{check="receipts"} == 0 and on(instance) aureole_raft_is_leader
@@ -137,28 +137,28 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "the log of proofs of {{ $labels.instance }} is damaged and could not be repaired"
-          runbook: "deployments/manual/symptoms.md#aureolereceiptsdamaged"
+          runbook: "docs/operating/symptoms.md#aureolereceiptsdamaged"
       - alert: AureoleDepotRefuses
         expr: aureole_health_check{check="depot"} == 0 and on(instance) aureole_raft_is_leader
         for: 2m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} cannot store more data, or its disk is unresponsive"
-          runbook: "deployments/manual/symptoms.md#aureoledepotrefuses"
+          runbook: "docs/operating/symptoms.md#aureoledepotrefuses"
       - alert: AureoleCacheAway
         expr: aureole_health_check{check="cache"} == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} cannot reach Redis"
-          runbook: "deployments/manual/symptoms.md#aureolecacheaway"
+          runbook: "docs/operating/symptoms.md#aureolecacheaway"
       - alert: AureoleCertificateExpires
         expr: aureole_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "a certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          runbook: "deployments/manual/symptoms.md#aureolecertificateexpires"
+          runbook: "docs/operating/symptoms.md#aureolecertificateexpires"
       # The cluster's time never goes back: a clock that is ahead ends tasks and keys too early.
       - alert: AureoleClockOff
         expr: aureole_clock_difference_seconds > 5
@@ -166,21 +166,21 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "the clock of {{ $labels.instance }} and the cluster's time differ by {{ $value | humanizeDuration }}"
-          runbook: "deployments/manual/symptoms.md#aureoleclockoff"
+          runbook: "docs/operating/symptoms.md#aureoleclockoff"
       - alert: AureoleDiskFull
         expr: aureole_disk_free_bytes < aureole_disk_reserve_bytes
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} cannot store more data: {{ $value | humanize1024 }}B are free"
-          runbook: "deployments/manual/symptoms.md#aureolediskfull"
+          runbook: "docs/operating/symptoms.md#aureolediskfull"
       - alert: AureoleDiskFilling
         expr: predict_linear(aureole_disk_free_bytes[6h], 86400) < aureole_disk_reserve_bytes
         for: 30m
         labels: {severity: ticket}
         annotations:
           summary: "the disk of {{ $labels.instance }} will be full within a day"
-          runbook: "deployments/manual/symptoms.md#aureolediskfilling"
+          runbook: "docs/operating/symptoms.md#aureolediskfilling"
       - alert: AureoleErrors
         expr: >-
           sum(rate(aureole_http_requests_total{status=~"5.."}[5m]))
@@ -189,4 +189,4 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $value | humanizePercentage }} of all requests fail with a server error"
-          runbook: "deployments/manual/symptoms.md#aureoleerrors"
+          runbook: "docs/operating/symptoms.md#aureoleerrors"

@@ -1,4 +1,4 @@
-# For real work; deployments/manual/size.md says how to size the pods.
+# For real work; docs/operating/size.md says how to size the pods.
 services:
   network: 10.42.0.0/16
 coordinator:

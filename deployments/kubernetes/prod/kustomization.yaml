@@ -1,4 +1,4 @@
-# For real work; ../../manual/size.md says how to size the pods.
+# For real work; docs/operating/size.md says how to size the pods.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: aureole

@@ -1,7 +1,7 @@
 //! The table of all stable error codes that clients can get.
 //!
 //! A released code keeps its meaning and its status. Its texts may be improved.
-//! `CODES.md` is generated from this table and a test keeps the two equal
+//! `docs/errors.md` is generated from this table and a test keeps the two equal
 //! (`AUREOLE_BLESS=1` in the environment of `cargo test -p aureole-api` rewrites it).
 //! The gateway uses the constants of type [`Code`]. Crates without this dependency name codes as
 //! strings.

@@ -22,7 +22,7 @@ use crate::{shell, test};
 /// Which benches to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// The bench to run [default: all, written to `host/BENCHMARKS.md`]
+    /// The bench to run [default: all, written to `docs/benchmarks.md`]
     #[command(subcommand)]
     verb: Option<Verb>,
     /// Run fewer rounds of all benches, for at most five minutes after building, and write no page

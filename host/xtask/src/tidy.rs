@@ -2,7 +2,7 @@
 //!
 //! - Every Rust file has a header and a limited length.
 //! - The top level has only the known names.
-//! - Crates import only what `host/ARCHITECTURE.md` allows, and each heavy dependency has one owner.
+//! - Crates import only what `docs/architecture.md` allows, and each heavy dependency has one owner.
 //! - No dependency is older than its safe version, or built twice because tests need more features.
 
 mod features;
@@ -19,11 +19,12 @@ use anyhow::{Context as _, bail};
 const FILE_LINES_MAX: usize = 600;
 
 /// The only names at the top level, beside dotfiles and licences.
-const TOP_LEVEL: [&str; 12] = [
+const TOP_LEVEL: [&str; 13] = [
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",
     "README.md",
+    "docs",
     "host",
     "plugins",
     "wit",

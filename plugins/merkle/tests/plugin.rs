@@ -67,7 +67,7 @@ fn shown(page: &str) -> Vec<Value> {
 
 #[test]
 fn the_inputs_that_the_apis_pages_show_are_accepted() {
-    for page in ["host/api/openapi.json", "host/gateway/README.md"] {
+    for page in ["host/api/openapi.json", "docs/api.md"] {
         let inputs = shown(page);
         assert!(inputs.len() > 2, "{page} shows {}", inputs.len());
         for input in inputs {

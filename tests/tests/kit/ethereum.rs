@@ -1,5 +1,5 @@
 //! The author of a plugin for Ethereum, from an empty folder to a contract in an EVM. The commands are those of
-//! `plugins/ETHEREUM.md`.
+//! `docs/ethereum.md`.
 
 use std::fs;
 use std::path::Path;
@@ -19,7 +19,7 @@ async fn a_new_plugin_ends_in_a_contract_that_accepts_its_proof_and_reverts_othe
     let author = Author::new(Some(node.url()))?;
     let ceremony = checkout()?.join("host/kzg/tests/data").join(CEREMONY);
     fs::copy(ceremony, author.path().join(CEREMONY))?;
-    author.write("example.sh", &worked_example("ETHEREUM.md")?)?;
+    author.write("example.sh", &worked_example("ethereum.md")?)?;
     let shell = ["-eu", "example.sh"];
     let output = ran(author.program(Path::new("/bin/sh"))?.args(shell))?.text()?;
     for words in [

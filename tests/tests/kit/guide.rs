@@ -1,4 +1,4 @@
-//! The author's guide is true: its worked example runs as it stands in `plugins/README.md`.
+//! The author's guide is true: its worked example runs as it stands in `docs/plugins.md`.
 
 use std::fs;
 use std::path::Path;
@@ -9,9 +9,9 @@ use serde_json::json;
 
 use crate::author::{Author, checkout, ran};
 
-/// The worked example of a page in `plugins/`.
+/// The worked example of a page in `docs/`.
 pub(crate) fn worked_example(page: &str) -> anyhow::Result<String> {
-    let guide = fs::read_to_string(checkout()?.join("plugins").join(page))?;
+    let guide = fs::read_to_string(checkout()?.join("docs").join(page))?;
     let (_, rest) = guide
         .split_once("<!-- worked example -->\n```sh\n")
         .context("the guide has a worked example")?;
@@ -23,7 +23,7 @@ pub(crate) fn worked_example(page: &str) -> anyhow::Result<String> {
 async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Result<()> {
     let node = Node::start()?;
     let author = Author::new(Some(node.url()))?;
-    author.write("guide.sh", &worked_example("README.md")?)?;
+    author.write("guide.sh", &worked_example("plugins.md")?)?;
     let said = ran(author
         .program(Path::new("/bin/sh"))?
         .args(["-eu", "guide.sh"]))?

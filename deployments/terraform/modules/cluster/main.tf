@@ -135,7 +135,7 @@ resource "aws_eks_node_group" "this" {
   }
 
   lifecycle {
-    # The autoscaler's to decide, which is installed by hand: deployments/manual/aws.md.
+    # The autoscaler's to decide, which is installed by hand: docs/operating/aws.md.
     ignore_changes = [scaling_config[0].desired_size]
   }
 

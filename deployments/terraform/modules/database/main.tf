@@ -1,5 +1,5 @@
 # PostgreSQL for history. Its administrator is a user of its own, with a password that AWS makes and rotates;
-# the platform's role `aureole` is made by hand, once: deployments/manual/aws.md.
+# the platform's role `aureole` is made by hand, once: docs/operating/aws.md.
 
 resource "aws_kms_key" "this" {
   description         = "History of ${var.name}"

@@ -1,4 +1,4 @@
-//! Writes `CODES.md`, the documentation page of the error codes.
+//! Writes `docs/errors.md`, the documentation page of the error codes.
 
 use std::fmt::Write as _;
 

@@ -1,4 +1,4 @@
-//! Checks of the table of codes: unique, complete, and documented in `CODES.md`.
+//! Checks of the table of codes: unique, complete, and documented in `docs/errors.md`.
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on should stop")]
 
 use std::{
@@ -54,7 +54,7 @@ fn the_codes_of_a_family_follow_each_other() {
 
 #[test]
 fn the_page_in_the_repository_is_the_generated_one() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/CODES.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/errors.md");
     if option_env!("AUREOLE_BLESS").is_some() {
         fs::write(path, page::markdown()).unwrap();
     }

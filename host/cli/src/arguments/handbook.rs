@@ -47,10 +47,12 @@ fn commands(page: &str) -> Vec<&str> {
 fn every_command_of_the_handbook_and_the_guides_parses() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut count = 0;
-    let manual = fs::read_dir(root.join("deployments/manual")).unwrap();
-    let mut pages: Vec<_> = manual.map(|page| page.unwrap().path()).collect();
-    let others = ["README.md", "plugins/README.md", "plugins/ETHEREUM.md"];
-    pages.extend(others.map(|page| root.join(page)));
+    let mut pages = vec![root.join("README.md")];
+    for folder in ["docs", "docs/operating"] {
+        let files = fs::read_dir(root.join(folder)).unwrap();
+        let files = files.map(|file| file.unwrap().path());
+        pages.extend(files.filter(|file| file.extension().is_some_and(|end| end == "md")));
+    }
     for page in pages {
         let text = fs::read_to_string(&page).unwrap();
         let text = text.replace("\\\n", " ");

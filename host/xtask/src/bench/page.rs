@@ -13,8 +13,8 @@ use serde_json::Value;
 use promises::{PROMISES, Promise, Target};
 
 /// The page and its picture, relative to the workspace.
-const PAGE: &str = "host/BENCHMARKS.md";
-const PICTURE: &str = "host/BENCHMARKS.svg";
+const PAGE: &str = "docs/benchmarks.md";
+const PICTURE: &str = "docs/benchmarks.svg";
 
 /// The folder of the benches' results, relative to the workspace.
 const LINES: &str = "target/bench";
@@ -137,7 +137,7 @@ impl Page {
              | calculated | from other figures of the run |\n\n\
              `cargo xtask bench` measures everything and writes this page. `cargo xtask bench NAME` measures one bench, `cargo xtask bench page` writes the page from the newest results, and `cargo xtask bench --quick` runs fewer rounds in a few minutes.\n\
              [The benches' page](../tests/BENCHES.md) explains each bench, and why a target is missed.\n\n\
-             ![Each figure compared with its target](BENCHMARKS.svg)\n\n{}",
+             ![Each figure compared with its target](benchmarks.svg)\n\n{}",
             self.sections()
         );
         let page = format!("{}\n", page.trim_end());

@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use serde_json::Value;
 
 /// The page itself does not count as a change of what is measured.
-const NO_CHANGE: [&str; 2] = [":!host/BENCHMARKS.md", ":!host/BENCHMARKS.svg"];
+const NO_CHANGE: [&str; 2] = [":!docs/benchmarks.md", ":!docs/benchmarks.svg"];
 
 /// The commit that is checked out, today, and this machine.
 #[derive(Debug)]

@@ -1,5 +1,5 @@
 //! How stock halo2 treats the circuits that a node refuses: the facts behind the table in
-//! `plugins/ir/README.md`.
+//! `docs/circuit-rules.md`.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -1,5 +1,5 @@
-//! `cargo run --manifest-path host/decisions/log-engines/Cargo.toml [FOLDER]`: what an append and its
-//! fsync cost with each engine that the log could stand on; the figures of `host/decisions/0009`.
+//! `cargo run --manifest-path host/coordinator/log-engines/Cargo.toml [FOLDER]`: what an append and its
+//! fsync cost with each engine that the log could stand on; the figures of `docs/decisions/0009`.
 //!
 //! An append is one entry of 64 commands. The engines take turns, so that a noisy disk is noisy to all;
 //! `fdatasync` is the floor: the same bytes at the end of a plain file.
