@@ -19,8 +19,8 @@ mod stock;
 use std::{sync::Arc, time::Instant};
 
 use aureole_base::Work;
+use aureole_check::check;
 use aureole_kzg::{Params, ProofFormat, ProvingKeys};
-use aureole_prover::check;
 use aureole_sdk::{Over, bn254::Fr, native};
 use halo2_base::gates::circuit::CircuitBuilderStage;
 

@@ -4,23 +4,20 @@ use std::{
     collections::BTreeMap,
     fmt,
     sync::{Arc, Mutex, PoisonError},
-    time::{Duration, Instant},
+    time::Instant,
 };
 
-use aureole_ir::{CheckedCircuit, CircuitDigest, Witness};
-use aureole_prover::{
-    Backend, Contract, ContractCost, Error, KeyCache, KeyDigest, KeyFacts, Proof, Reason,
-    ThreadPool, Timings, Verdict, WarmKeys, estimate, verifying_bytes,
+use aureole_backend::{
+    Backend, Contract, ContractCost, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
+    Options, Proof, ProofJob, ProverKind, Reason, ThreadPool, Timings, Verdict, WarmKeys, within,
+    witness_count,
 };
+use aureole_ir::{CheckedCircuit, CircuitDigest, Shape, Witness};
 
 use crate::{
     CONTRACT_ABI, CONTRACT_BYTES_MAX, Ceremony, Forgeable, Origin, Params, ParamsDir, ProofFormat,
-    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys,
-    keys::{Columns, columns},
+    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost, keys::columns,
 };
-
-/// Verifying keys may take this part of what proving keys take.
-const VERIFYING_PART: u64 = 16;
 
 /// Stock halo2-axiom with KZG over BN254. Its proofs are for contracts on Ethereum.
 ///
@@ -28,6 +25,7 @@ const VERIFYING_PART: u64 = 16;
 #[derive(Debug)]
 pub struct Halo2Kzg<S: ParamsSource> {
     params: S,
+    options: Options,
     verifying: KeyCache<VerifyingKeys<S::Origin>>,
     proving: KeyCache<ProvingKeys<S::Origin>>,
 }
@@ -48,12 +46,6 @@ pub trait ParamsSource: fmt::Debug + Send + Sync {
 #[derive(Debug, Default)]
 pub struct UnsafeSetup(Mutex<BTreeMap<u32, Arc<Params<Forgeable>>>>);
 
-/// A witness as columns, ready to be proved.
-pub struct Assigned {
-    columns: Columns,
-    took: Duration,
-}
-
 // === impl ParamsSource ===
 
 impl ParamsSource for ParamsDir {
@@ -68,13 +60,13 @@ impl ParamsSource for UnsafeSetup {
     type Origin = Forgeable;
 
     fn get(&self, k: u32) -> Result<Arc<Params<Forgeable>>, crate::Error> {
-        let mut made = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(params) = made.get(&k) {
+        // No lock is held while they are made, so that other sizes do not wait for a large one.
+        let made = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(params) = made().get(&k) {
             return Ok(Arc::clone(params));
         }
         let params = Arc::new(Params::make_forgeable(k)?);
-        made.insert(k, Arc::clone(&params));
-        Ok(params)
+        Ok(Arc::clone(made().entry(k).or_insert(params)))
     }
 }
 
@@ -84,10 +76,17 @@ impl<S: ParamsSource> Halo2Kzg<S> {
     /// A backend with empty caches.
     #[must_use]
     pub fn new(params: S, key_cache_bytes: u64) -> Self {
+        Self::with_options(params, Options::new(key_cache_bytes))
+    }
+
+    /// A backend with empty caches and the given prover and budgets.
+    #[must_use]
+    pub fn with_options(params: S, options: Options) -> Self {
         Self {
             params,
-            verifying: KeyCache::new(key_cache_bytes / VERIFYING_PART),
-            proving: KeyCache::new(key_cache_bytes),
+            options,
+            verifying: KeyCache::new(options.verifying_cache_bytes),
+            proving: KeyCache::new(options.key_cache_bytes),
         }
     }
 
@@ -102,28 +101,37 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         second: SecondPhase<'_>,
         pool: Option<&ThreadPool>,
     ) -> Result<Proof, Error> {
-        self.prove(circuit, self.assign(circuit, first, pool)?, second, pool)
+        let mut job = ProofJob::new([JobWitness::borrowed(first)]);
+        (job.second, job.pool) = (second, pool);
+        self.create_proof(circuit, job)
     }
 
-    fn prove(
+    /// Makes one proof of the witnesses, on the threads that it is called on. `_stock` asks for stock halo2-axiom,
+    /// which makes every proof here.
+    fn prove_here(
         &self,
         circuit: &CheckedCircuit,
-        witness: Assigned,
+        witnesses: Vec<JobWitness<'_>>,
         second: SecondPhase<'_>,
-        pool: Option<&ThreadPool>,
+        _stock: bool,
     ) -> Result<Proof, Error> {
-        within(pool, || {
-            let start = Instant::now();
-            let proving = self.proving(circuit)?;
-            let keys = start.elapsed();
-            let bytes = proving.prove_columns(witness.columns, second, ProofFormat::Evm)?;
-            let timings = Timings {
-                keys,
-                values: witness.took,
-                prove: start.elapsed().saturating_sub(keys),
-            };
-            Ok(Proof { bytes, timings })
-        })
+        let start = Instant::now();
+        let [witness] = <[_; 1]>::try_from(witnesses).map_err(|witnesses| Error::Witnesses {
+            count: witnesses.len() as u64,
+            reason: "stock halo2-axiom proves one witness at a time".to_owned(),
+        })?;
+        let columns = columns(circuit, witness.get())?;
+        drop(witness);
+        let after_values = Instant::now();
+        let proving = self.proving(circuit)?;
+        let after_keys = Instant::now();
+        let bytes = proving.prove_columns(columns, second, ProofFormat::Evm)?;
+        let timings = Timings {
+            keys: after_keys.duration_since(after_values),
+            values: after_values.duration_since(start),
+            prove: after_keys.elapsed(),
+        };
+        Ok(Proof { bytes, timings })
     }
 
     fn verifying(
@@ -142,7 +150,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
                 VerifyingKeys::new(Arc::new(circuit.clone()), params)?
             }
         };
-        let bytes = verifying_bytes(circuit.shape());
+        let bytes = cost::verifying_key_bytes(circuit.shape());
         Ok(self.verifying.put(digest, keys, bytes))
     }
 
@@ -157,13 +165,19 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         crate::supports(circuit)?;
         let params = self.params.get(circuit.shape().k)?;
         let keys = ProvingKeys::new(Arc::new(circuit.clone()), params)?;
-        let bytes = estimate(circuit.shape()).key_bytes;
+        let bytes = cost::key_bytes(circuit.shape());
         Ok(self.proving.put(digest, keys, bytes))
     }
 }
 
 impl<S: ParamsSource> Backend for Halo2Kzg<S> {
-    type Assigned = Assigned;
+    fn name(&self) -> &'static str {
+        "halo2-kzg"
+    }
+
+    fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
+        cost::cost(shape, witnesses)
+    }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
         Ok(facts(&self.proving(circuit)?.verifying()))
@@ -173,40 +187,40 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         Ok(facts(&*self.verifying(circuit)?))
     }
 
-    fn assign<V: AsRef<[u8]> + Sync>(
-        &self,
-        circuit: &CheckedCircuit,
-        witness: &Witness<V>,
-        pool: Option<&ThreadPool>,
-    ) -> Result<Assigned, Error> {
-        let start = Instant::now();
-        let columns = within(pool, || columns(circuit, witness))?;
-        let took = start.elapsed();
-        Ok(Assigned { columns, took })
+    fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
+        self.verifying.get(&circuit.digest()).is_some()
     }
 
-    fn prove_assigned(
-        &self,
-        circuit: &CheckedCircuit,
-        witness: Assigned,
-        pool: Option<&ThreadPool>,
-    ) -> Result<Proof, Error> {
-        self.prove(circuit, witness, Box::new(|_| None), pool)
+    fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
+        crate::supports(circuit)?;
+        witness_count(circuit, job.witnesses.len())?;
+        let stock = job.stock || self.options.prover == ProverKind::Stock;
+        let (witnesses, second) = (job.witnesses, job.second);
+        within(job.pool, || {
+            self.prove_here(circuit, witnesses, second, stock)
+        })
     }
 
-    fn verify_batch(
+    fn verify_proofs(
         &self,
         circuit: &CheckedCircuit,
+        witnesses: u32,
         proofs: &[(&[u8], &[u8])],
     ) -> Result<Vec<Verdict>, Error> {
+        witness_count(circuit, witnesses as usize)?;
         let keys = self.verifying(circuit)?;
-        let results = keys.verify_batch(proofs, ProofFormat::Evm).into_iter();
-        results.map(verdict).collect()
+        let results = keys.verify_batch_of(witnesses, proofs, ProofFormat::Evm);
+        results.into_iter().map(verdict).collect()
     }
 
-    fn contract(&self, circuit: &CheckedCircuit) -> Result<Option<Contract>, Error> {
+    fn contract_for(
+        &self,
+        circuit: &CheckedCircuit,
+        witnesses: u32,
+    ) -> Result<Option<Contract>, Error> {
+        witness_count(circuit, witnesses as usize)?;
         let keys = self.verifying(circuit)?;
-        let contract = keys.contract()?;
+        let contract = keys.contract_for(witnesses)?;
         Ok(Some(Contract {
             solidity: contract.source,
             abi: CONTRACT_ABI.to_owned(),
@@ -244,8 +258,10 @@ fn facts<O: Origin>(keys: &VerifyingKeys<O>) -> KeyFacts {
         key_digest: KeyDigest(keys.digest()),
         pinned_sha256: keys.pinned_sha256(),
         proof_bytes: keys.proof_bytes(ProofFormat::Evm),
-        memory_bytes: estimate(shape).key_bytes,
-        verifying_bytes: verifying_bytes(shape),
+        witness_bytes: keys.proof_bytes_of(2, ProofFormat::Evm)
+            - keys.proof_bytes(ProofFormat::Evm),
+        memory_bytes: cost::key_bytes(shape),
+        verifying_bytes: cost::verifying_key_bytes(shape),
     }
 }
 
@@ -257,28 +273,10 @@ fn verdict(result: Result<(), crate::Error>) -> Result<Verdict, Error> {
         Err(crate::Error::ProofLength { expected, found }) => {
             Reason::ProofLength { expected, found }
         }
-        Err(crate::Error::Refused(refusal)) => Reason::PublicInputs {
-            code: refusal.code.to_owned(),
-            detail: refusal.to_string(),
-        },
+        Err(crate::Error::Refused(refusal)) => refusal.into(),
         Err(error) => return Err(error.into()),
     };
     Ok(Verdict::Invalid { reason })
-}
-
-/// Works on a pool's threads, or where the caller is.
-fn within<T: Send>(pool: Option<&ThreadPool>, work: impl FnOnce() -> T + Send) -> T {
-    match pool {
-        Some(pool) => pool.install(work),
-        None => work(),
-    }
-}
-
-impl fmt::Debug for Assigned {
-    /// Shows no value.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Assigned").finish_non_exhaustive()
-    }
 }
 
 impl From<crate::Error> for Error {

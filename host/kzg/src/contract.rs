@@ -115,7 +115,16 @@ impl<O: Origin> VerifyingKeys<O> {
     /// [`Error::Panicked`] when snark-verifier cannot write it, [`Error::Contract`] when its code has an
     /// unknown form.
     pub fn contract(&self) -> Result<Contract, Error> {
-        let code = self.code()?;
+        self.contract_for(1)
+    }
+
+    /// As [`VerifyingKeys::contract`], for proofs of so many witnesses. Its calldata has the public inputs of each
+    /// witness in turn, then the proof.
+    ///
+    /// # Errors
+    /// Those of [`VerifyingKeys::contract`].
+    pub fn contract_for(&self, witnesses: u32) -> Result<Contract, Error> {
+        let code = self.code(witnesses)?;
         let cost = Cost::of(&code.source, code.calldata_bytes, code.numbers, 0);
         match cost.bytes {
             ..=CONTRACT_BYTES_MAX => Ok(code.contract(cost)),
@@ -128,19 +137,24 @@ impl<O: Origin> VerifyingKeys<O> {
     /// # Errors
     /// Those of [`VerifyingKeys::contract`].
     pub fn small_contract(&self) -> Result<Contract, Error> {
-        self.code()?.compact(0)
+        self.code(1)?.compact(0)
     }
 
     /// The generated code with our checks.
-    fn code(&self) -> Result<Code, Error> {
+    fn code(&self, witnesses: u32) -> Result<Code, Error> {
         let inputs = &self.circuit().shape().instance_lengths;
         let inputs: Vec<usize> = inputs.iter().map(|length| *length as usize).collect();
-        let inputs_bytes = length(inputs.iter().sum()) * SCALAR_BYTES;
+        let inputs_bytes = u64::from(witnesses) * length(inputs.iter().sum()) * SCALAR_BYTES;
         let source = guard("writing a contract", || {
-            generate(self.params().halo2(), self.halo2(), inputs)
+            generate(
+                self.params().halo2(),
+                self.halo2(),
+                &inputs,
+                witnesses as usize,
+            )
         })?;
 
-        let parts = Parts::of(self.halo2());
+        let parts = Parts::of(self.halo2(), witnesses);
         let calldata_bytes = inputs_bytes + parts.bytes(ProofFormat::Evm);
         let [start, end] = parts.evaluations(ProofFormat::Evm);
         let checks = checks(
@@ -179,7 +193,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// # Errors
     /// [`Error::Refused`] or [`Error::ProofLength`] for other inputs or proofs than the circuit has.
     pub fn calldata(&self, public_inputs: &[u8], proof: &[u8]) -> Result<Vec<u8>, Error> {
-        self.check(public_inputs, proof, ProofFormat::Evm)?;
+        self.check(1, public_inputs, proof, ProofFormat::Evm)?;
         let inputs = public_inputs.as_chunks::<32>().0.iter();
         let inputs = inputs.flat_map(|input| input.iter().rev().copied());
         Ok(inputs.chain(proof.iter().copied()).collect())
@@ -187,8 +201,15 @@ impl<O: Origin> VerifyingKeys<O> {
 }
 
 /// snark-verifier's code. Not generic, so that it is compiled in this crate alone.
-fn generate(params: &ParamsKZG<Bn256>, key: &VerifyingKey<G1Affine>, inputs: Vec<usize>) -> String {
-    let config = Config::kzg().with_num_instance(inputs.clone());
+fn generate(
+    params: &ParamsKZG<Bn256>,
+    key: &VerifyingKey<G1Affine>,
+    inputs: &[usize],
+    witnesses: usize,
+) -> String {
+    let config = Config::kzg()
+        .with_num_instance(inputs.to_vec())
+        .with_num_proof(witnesses);
     let mut protocol = compile(params, key, config);
     // snark-verifier counts the pieces of the quotient by the degree that the constraints have,
     // halo2-axiom by the one that the circuit asked for, where that is higher.
@@ -204,7 +225,7 @@ fn generate(params: &ParamsKZG<Bn256>, key: &VerifyingKey<G1Affine>, inputs: Vec
     let loader = EvmLoader::new::<Fq, Fr>();
     let protocol = protocol.loaded(&loader);
     let mut transcript = EvmTranscript::<_, Rc<EvmLoader>, _, _>::new(&loader);
-    let instances = transcript.load_instances(inputs);
+    let instances = transcript.load_instances(inputs.repeat(witnesses));
     let verified = Verifier::read_proof(&key, &protocol, &instances, &mut transcript)
         .and_then(|proof| Verifier::verify(&key, &protocol, &instances, &proof));
     // Both only write code. Their results stand for what that code computes.

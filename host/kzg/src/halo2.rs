@@ -161,10 +161,10 @@ impl Prover<'_> {
 
 impl<'p> Verifier<'p> {
     /// Returns whether all proofs are valid; their lengths were checked. The equations of their commitments are added
-    /// with random weights.
+    /// with random weights. Each proof comes with the public inputs of each of its witnesses.
     pub(crate) fn verify(
         self,
-        proofs: &[(&[u8], &[u8])],
+        proofs: &[(Vec<&[u8]>, &[u8])],
         format: ProofFormat,
     ) -> Result<(), Error> {
         if proofs.is_empty() {
@@ -172,7 +172,10 @@ impl<'p> Verifier<'p> {
         }
         let mut sum = AccumulatorStrategy::new(self.params);
         for (public_inputs, proof) in proofs {
-            let instance = values::instance(self.circuit.circuit(), public_inputs)?;
+            let instance = public_inputs
+                .iter()
+                .map(|part| values::instance(self.circuit.circuit(), part));
+            let instance = instance.collect::<Result<Vec<_>, _>>()?;
             sum = match format {
                 ProofFormat::Halo2 => {
                     self.read::<Blake2bRead<_, _, Challenge255<_>>, _>(&instance, proof, sum)
@@ -193,7 +196,7 @@ impl<'p> Verifier<'p> {
     /// Reads a proof, and adds the equation that its commitments must satisfy.
     fn read<'a, T, E>(
         self,
-        instance: &[Vec<Fr>],
+        instances: &[Vec<Vec<Fr>>],
         proof: &'a [u8],
         sum: AccumulatorStrategy<'p, Bn256>,
     ) -> Result<AccumulatorStrategy<'p, Bn256>, Error>
@@ -201,13 +204,17 @@ impl<'p> Verifier<'p> {
         T: TranscriptReadBuffer<&'a [u8], G1Affine, E>,
         E: EncodedChallenge<G1Affine>,
     {
-        let columns: Vec<&[Fr]> = instance.iter().map(Vec::as_slice).collect();
+        let columns: Vec<Vec<&[Fr]>> = instances
+            .iter()
+            .map(|columns| columns.iter().map(Vec::as_slice).collect())
+            .collect();
+        let instances: Vec<&[&[Fr]]> = columns.iter().map(Vec::as_slice).collect();
         let read = guard("verify_proof", || {
             verify_proof::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<_>, _, _, _>(
                 self.params,
                 self.key,
                 sum,
-                &[&columns],
+                &instances,
                 &mut T::init(proof),
             )
         })?;

@@ -2,6 +2,7 @@
 
 use std::{fmt, fmt::Write as _, sync::Arc};
 
+use aureole_backend::split_public_inputs;
 use aureole_ir::{Backend, CheckedCircuit, Field, Witness};
 use halo2_axiom::{
     halo2curves::bn256::{Fr, G1Affine},
@@ -94,7 +95,7 @@ impl<O: Origin> VerifyingKeys<O> {
         proof: &[u8],
         format: ProofFormat,
     ) -> Result<(), Error> {
-        self.verify_together(&[(public_inputs, proof)], format)
+        self.verify_together(1, &[(public_inputs, proof)], format)
     }
 
     /// Verifies many proofs with a pairing for each thread, and returns a result for each proof, in order.
@@ -104,58 +105,88 @@ impl<O: Origin> VerifyingKeys<O> {
         proofs: &[(&[u8], &[u8])],
         format: ProofFormat,
     ) -> Vec<Result<(), Error>> {
+        self.verify_batch_of(1, proofs, format)
+    }
+
+    /// As [`VerifyingKeys::verify_batch`], for proofs of so many witnesses each. The public inputs of a proof's
+    /// witnesses follow one another.
+    #[must_use]
+    pub fn verify_batch_of(
+        &self,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Vec<Result<(), Error>> {
         let share = proofs.len().div_ceil(rayon::current_num_threads());
         let shares = proofs.par_chunks(share.max(SHARE_MIN));
-        let results = shares.flat_map_iter(|share| self.verify_share(share, format));
+        let results = shares.flat_map_iter(|share| self.verify_share(witnesses, share, format));
         results.collect()
     }
 
     /// Verifies proofs with one pairing. If some are invalid, halves are verified until those are found.
     fn verify_share(
         &self,
+        witnesses: u32,
         proofs: &[(&[u8], &[u8])],
         format: ProofFormat,
     ) -> Vec<Result<(), Error>> {
-        match (self.verify_together(proofs, format), proofs) {
+        match (self.verify_together(witnesses, proofs, format), proofs) {
             (Ok(()), _) => proofs.iter().map(|_| Ok(())).collect(),
             (Err(error), [_]) => vec![Err(error)],
             (Err(_), _) => {
                 let (left, right) = proofs.split_at(proofs.len() / 2);
-                let mut results = self.verify_share(left, format);
-                results.extend(self.verify_share(right, format));
+                let mut results = self.verify_share(witnesses, left, format);
+                results.extend(self.verify_share(witnesses, right, format));
                 results
             }
         }
     }
 
     /// Returns whether all proofs are valid.
-    fn verify_together(&self, proofs: &[(&[u8], &[u8])], format: ProofFormat) -> Result<(), Error> {
+    fn verify_together(
+        &self,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Result<(), Error> {
+        let mut checked = Vec::with_capacity(proofs.len());
         for (public_inputs, proof) in proofs {
-            self.check(public_inputs, proof, format)?;
+            checked.push((self.check(witnesses, public_inputs, proof, format)?, *proof));
         }
         let verifier = halo2::Verifier {
             circuit: &self.circuit,
             params: self.params.halo2(),
             key: &self.key,
         };
-        verifier.verify(proofs, format)
+        verifier.verify(&checked, format)
     }
 
-    /// Checks lengths and encodings.
-    pub(crate) fn check(
+    /// Checks lengths and encodings, and returns the public inputs of each witness.
+    pub(crate) fn check<'a>(
         &self,
-        public_inputs: &[u8],
+        witnesses: u32,
+        public_inputs: &'a [u8],
         proof: &[u8],
         format: ProofFormat,
-    ) -> Result<(), Error> {
-        check_length(proof, self.proof_bytes(format))?;
-        Ok(self.circuit.check_public_inputs(public_inputs)?)
+    ) -> Result<Vec<&'a [u8]>, Error> {
+        check_length(proof, self.proof_bytes_of(witnesses, format))?;
+        Ok(split_public_inputs(
+            &self.circuit,
+            witnesses,
+            public_inputs,
+        )?)
     }
 
-    /// Length of every proof under this key.
+    /// Length of every proof of one witness under this key.
     #[must_use]
     pub fn proof_bytes(&self, format: ProofFormat) -> u64 {
-        Parts::of(&self.key).bytes(format)
+        self.proof_bytes_of(1, format)
+    }
+
+    /// Length of every proof of so many witnesses.
+    #[must_use]
+    pub fn proof_bytes_of(&self, witnesses: u32, format: ProofFormat) -> u64 {
+        Parts::of(&self.key, witnesses).bytes(format)
     }
 
     /// Identity of the key. It includes the parameters, because their secret allows forged proofs.
@@ -245,7 +276,7 @@ impl<O: Origin> ProvingKeys<O> {
             key: &self.key,
         };
         let proof = prover.prove(columns, second, format)?;
-        check_length(&proof, Parts::of(self.key.get_vk()).bytes(format))?;
+        check_length(&proof, Parts::of(self.key.get_vk(), 1).bytes(format))?;
         Ok(proof)
     }
 

@@ -2,6 +2,7 @@
 
 mod backend;
 mod contract;
+mod cost;
 mod error;
 mod halo2;
 mod keys;
@@ -14,6 +15,7 @@ mod rebuild;
 mod scheme;
 mod values;
 
+pub use aureole_backend::SecondPhase;
 pub use backend::{Halo2Kzg, ParamsSource, UnsafeSetup};
 pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
 pub use error::{Error, ParamsFault};
@@ -23,5 +25,4 @@ pub use params::{
     CEREMONY, Ceremony, Forgeable, Origin, Params, ParamsDigest, ParamsDir, PublishedFile,
     StoredParams, published_files,
 };
-pub use phases::SecondPhase;
 pub use proof::ProofFormat;

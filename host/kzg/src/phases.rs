@@ -5,7 +5,8 @@
 
 use std::{cell::Cell, panic::resume_unwind, sync::Arc};
 
-use aureole_ir::{CheckedCircuit, FieldElement, Witness};
+use aureole_backend::SecondPhase;
+use aureole_ir::{CheckedCircuit, FieldElement};
 use halo2_axiom::{
     circuit::{Layouter, Region, SimpleFloorPlanner, Value},
     halo2curves::{bn256::Fr, ff::PrimeField as _},
@@ -18,13 +19,6 @@ use crate::{
     keys::columns,
     rebuild::{Description, Handles, Rebuilt},
 };
-
-/// Gets the challenges that were drawn after the first phase, and returns a witness with the columns of the second.
-/// `None` stops the proof.
-///
-/// It is called once in each proof of a circuit with challenges, which is the moment to
-/// [check](aureole_prover::check_drawn) the witness. Without columns of the second phase, the witness is ignored.
-pub type SecondPhase<'a> = Box<dyn FnOnce(&[FieldElement]) -> Option<Witness> + Send + 'a>;
 
 /// A circuit with its first phase's values, for one proof.
 pub(crate) struct InPhases<'a> {

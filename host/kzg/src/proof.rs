@@ -43,7 +43,9 @@ impl ProofFormat {
 // === impl Parts ===
 
 impl Parts {
-    pub(crate) fn of(key: &VerifyingKey<G1Affine>) -> Self {
+    /// Of a proof of so many witnesses.
+    pub(crate) fn of(key: &VerifyingKey<G1Affine>, witnesses: u32) -> Self {
+        let witnesses = u64::from(witnesses);
         let system = key.cs();
         let degree = length(system.degree());
         let lookups = length(system.lookups().len());
@@ -51,19 +53,19 @@ impl Parts {
         // The permutation's columns are multiplied in sets that keep within the degree.
         let sets = permutation.div_ceil(degree.saturating_sub(2).max(1));
         let commitments = [
-            length(system.num_advice_columns()),
-            lookups * 3, // permuted input and table, and the product
-            sets,
+            witnesses * length(system.num_advice_columns()),
+            witnesses * lookups * 3, // permuted input and table, and the product
+            witnesses * sets,
             1,                        // random polynomial
             degree.saturating_sub(1), // pieces of the quotient
         ];
         let evaluations = [
-            length(system.advice_queries().len()),
+            witnesses * length(system.advice_queries().len()),
             length(system.fixed_queries().len()),
             1, // random polynomial
             permutation,
-            (sets * 3).saturating_sub(1), // two for each set, a third for all but the last
-            lookups * 5,
+            witnesses * (sets * 3).saturating_sub(1), // two for each set, a third for all but the last
+            witnesses * lookups * 5,
         ];
         Self {
             commitments: commitments.iter().sum(),

@@ -1,65 +1,29 @@
-//! Makes keys and proofs for checked circuits, verifies proofs and explains failures, with stock
-//! halo2.
+//! Makes keys and proofs for checked circuits, verifies proofs and explains failures.
+//!
+//! [`Backends`] is the one registry of proof systems: it returns the [`Backend`] that a circuit names. This crate
+//! also exports what its users need of the crates below it.
 //!
 //! ```text
-//!   ir::CheckedCircuit ──▶ rebuild ──▶ keygen_vk / keygen_pk ──▶ KeyCache ─┐
-//!                                                                          ▼
-//!   ir::Witness ──▶ check (own evaluator) ──▶ values ──▶ create_proof ──▶ Proof
-//!                        │ fails                                           │
-//!                        ▼                                                 ▼
-//!                    diagnose ──▶ Vec<Failure>          exact lengths ──▶ Verdict
+//!   prover ──▶ ipa ──┐
+//!      ├─────▶ kzg ──┼──▶ backend
+//!      └─────▶ check ┘
 //! ```
-//!
-//! [`Halo2Ipa`] is the entry point: it is synchronous, shared by reference between threads, and
-//! keeps its keys within a byte budget. What it promises:
-//!
-//! - The verifying key equals, byte for byte in its pinned form, the one that stock halo2 makes
-//!   of the author's own circuit, so proofs are exchangeable with native code.
-//! - Proofs and public inputs have one exact length, checked before anything is verified.
-//! - Blinding is the operating system's randomness; nothing here takes a seed.
-//! - A panic inside halo2 is an error, never an unwinding caller; no failure shows a value unless
-//!   [`explain`] was asked to include values.
-//!
-//! It never opens a socket and touches no file but the public parameters in [`ParamsDir`].
 
-mod backend;
-mod cache;
-mod check;
-mod error;
-mod estimate;
-mod failure;
-mod halo2_ipa;
-mod keys;
-mod limits;
-mod mock;
-mod params;
-mod processor;
-mod proof;
-mod proof_length;
-mod randomness;
-mod rebuild;
-mod speed;
-mod values;
-mod verdict;
-mod vesta;
+mod registry;
 
-pub use backend::{Backend, Contract, ContractCost, KeyFacts, WarmKeys};
-pub use cache::KeyCache;
-pub use check::{
-    Effort, Finding, FindingKind, FoundCell, Probed, check, check_drawn, check_unused_rows,
-    diagnose, explain, probe,
+pub use aureole_backend::{
+    Backend, CircuitReport, Contract, ContractCost, Cost, Error, Estimate, JobWitness, KeyCache,
+    KeyDigest, KeyFacts, Options, Proof, ProofJob, ProverKind, Reason, ReportedInput, ReportedLint,
+    SecondPhase, ThreadPool, Timings, Verdict, WITNESSES_MAX, WarmKeys, split_public_inputs,
+    witness_count,
 };
-pub use error::Error;
-pub use estimate::{Estimate, estimate, verifying_bytes};
-pub use failure::{Cell, CellLocation, CellValue, Failure, Fault, RegionRow, Unsatisfied, Values};
-pub use halo2_ipa::{Assigned, Halo2Ipa};
-pub use keys::{CRATES, KEY_DOMAIN, KeyDigest, ProvingKeys, VerifyingKeys};
-pub use limits::{BATCH_MAX, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, K_MAX};
-pub use mock::mock;
-pub use params::ParamsDir;
-pub use processor::processor;
-pub use proof::{Proof, Timings};
-pub use rayon::ThreadPool;
-pub use speed::{Speed, proof_work};
-pub use verdict::{Reason, Verdict};
-pub use vesta::{Vesta, VestaPoint};
+pub use aureole_check::{
+    Cell, CellLocation, CellValue, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, Failure,
+    Fault, Finding, FindingKind, FoundCell, Probed, RegionRow, Unsatisfied, Values, check,
+    check_drawn, check_unused_rows, diagnose, explain, probe,
+};
+pub use aureole_ipa::{
+    BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
+    Vesta, VestaPoint, estimate, mock, processor, proof_work, verifying_bytes,
+};
+pub use registry::{BACKENDS, Backends, Setup, USES_CEREMONY, largest_ceremony};

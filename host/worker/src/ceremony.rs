@@ -36,20 +36,9 @@ pub async fn fetch_ceremony(
 ///
 /// # Errors
 /// If the folder cannot be read.
-#[cfg(feature = "evm")]
 pub fn largest_ceremony(folder: &Path) -> io::Result<Option<(u32, Digest)>> {
-    let kept = aureole_kzg::ParamsDir::open(folder).and_then(|kept| kept.list());
-    let largest = kept.map_err(io::Error::other)?.pop();
-    Ok(largest.map(|kept| (kept.k, Digest::from_bytes(kept.digest.0))))
-}
-
-/// Always `None`: this build makes no proofs for Ethereum.
-///
-/// # Errors
-/// Never.
-#[cfg(not(feature = "evm"))]
-pub fn largest_ceremony(_: &Path) -> io::Result<Option<(u32, Digest)>> {
-    Ok(None)
+    let largest = aureole_prover::largest_ceremony(folder).map_err(io::Error::other)?;
+    Ok(largest.map(|(k, digest)| (k, Digest::from_bytes(digest))))
 }
 
 /// Writes a file under a random name, and renames it when it is complete. Several leases may fetch it at the same

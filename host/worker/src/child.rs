@@ -12,7 +12,6 @@
 //! It exits when its parent exits, because that closes the pipe. It can be killed at any moment,
 //! because it writes every file under a temporary name first.
 
-mod backends;
 mod compile;
 mod process;
 mod prover;
@@ -25,6 +24,7 @@ use std::fmt;
 use std::process::ExitCode;
 use std::str::FromStr;
 
+use aureole_prover::{Backends, Options};
 use serde::{Deserialize, Serialize};
 
 use crate::frame::Blobs;
@@ -94,8 +94,9 @@ fn serve(kind: Kind) -> Result<(), String> {
                 setup,
             },
         ) => {
-            let dirs = [params_dir, ceremony_dir];
-            let backends = backends::Backends::new(dirs, key_cache_bytes, setup)?;
+            let options = Options::new(key_cache_bytes);
+            let backends = Backends::open(&params_dir, &ceremony_dir, setup, options);
+            let backends = backends.map_err(|error| error.to_string())?;
             Box::new(prover::Prover::new(backends, threads, limits)?)
         }
         (kind, _) => {

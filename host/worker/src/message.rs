@@ -5,6 +5,7 @@
 
 use std::path::PathBuf;
 
+pub use aureole_prover::Setup;
 use aureole_prover::{Unsatisfied, Values, Verdict};
 use aureole_runtime::Description;
 use serde::{Deserialize, Serialize};
@@ -200,17 +201,6 @@ pub(crate) enum Role {
         limits: CircuitLimits,
         setup: Setup,
     },
-}
-
-/// Which public parameters proofs for Ethereum are made with.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Setup {
-    /// The parameters of a known ceremony, which must be available.
-    #[default]
-    Ceremony,
-    /// Parameters with a publicly known secret, so proofs can be forged. For testing.
-    Unsafe,
 }
 
 /// The limits of circuits that an operator may set; the others are the IR's defaults.

@@ -36,7 +36,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 29] = [
+const ARROWS: [(&str, &[&str]); 32] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -52,8 +52,11 @@ const ARROWS: [(&str, &[&str]); 29] = [
     ("host/receipts", &[]),
     ("host/api", &[]),
     ("host/runtime", &["ir"]),
-    ("host/prover", &["ir", "bn254"]),
-    ("host/kzg", &["ir", "prover"]),
+    ("host/backend", &["ir"]),
+    ("host/check", &["ir", "bn254", "backend"]),
+    ("host/ipa", &["ir", "backend"]),
+    ("host/kzg", &["ir", "backend"]),
+    ("host/prover", &["ir", "backend", "check", "ipa", "kzg"]),
     ("host/draw", &["ir"]),
     ("host/store", &["ledger", "receipts"]),
     (
@@ -69,7 +72,6 @@ const ARROWS: [(&str, &[&str]); 29] = [
             "ledger",
             "runtime",
             "prover",
-            "kzg",
             "store",
             "telemetry",
         ],

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use aureole_axiom::{Axiom, from_axiom};
 use aureole_base::Work as Fixture;
+use aureole_check::check;
 use aureole_ir::{Limits, PublicInput};
 use aureole_kzg::{Params, ProofFormat, ProvingKeys};
-use aureole_prover::check;
 use aureole_sdk::record;
 use halo2_axiom::halo2curves::bn256::{Fr, G1Affine};
 use halo2_base::{

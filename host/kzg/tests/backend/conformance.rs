@@ -5,8 +5,8 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use aureole_check::check;
 use aureole_kzg::{Forgeable, Params, ProofFormat, ProvingKeys, VerifyingKeys};
-use aureole_prover::check;
 use halo2_axiom::{
     SerdeFormat,
     halo2curves::{bn256::Fr, ff::Field as _},

@@ -2,10 +2,10 @@
 
 use std::{path::Path, sync::Arc};
 
+use aureole_check::check;
 use aureole_ir::Field;
 use aureole_kzg::{CONTRACT_BYTES_MAX, Forgeable, Params, ParamsDir, ProofFormat, ProvingKeys};
 use aureole_power::{K, Power};
-use aureole_prover::check;
 use halo2_axiom::halo2curves::bn256::Fr;
 
 use crate::{

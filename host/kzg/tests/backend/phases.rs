@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use aureole_axiom::{Axiom, from_axiom};
+use aureole_check::{check, check_drawn};
 use aureole_ir::{CheckedCircuit, Circuit as Recorded, FieldElement, Limits, Witness};
 use aureole_kzg::{Error, Forgeable, Params, ProofFormat, ProvingKeys};
-use aureole_prover::{check, check_drawn};
 use aureole_sdk::{Over, bn254, halo2_proofs::dev::MockProver, native, phases};
 use aureole_shuffle::{Fault, K, Shuffle};
 use halo2_axiom::{

@@ -2,10 +2,10 @@
 
 use std::{path::Path, sync::Arc};
 
+use aureole_check::{Fault, check};
 use aureole_ir::{Backend, CheckedCircuit, Field, Limits};
 use aureole_kzg::{Error, Forgeable, Params, ParamsDir, ProofFormat, ProvingKeys, VerifyingKeys};
 use aureole_power::{K, Power};
-use aureole_prover::{Fault, check};
 
 use crate::{degree::with_max_degree, record, stock::Stock};
 

@@ -1,6 +1,6 @@
 //! What holds for every circuit: the key is stock halo2's, and proofs pass both ways.
 
-use aureole_prover::{Reason, Verdict};
+use aureole_prover::{Backend as _, JobWitness, ProofJob, Reason, Verdict};
 use ff::PrimeField;
 use pasta_curves::Fp;
 
@@ -58,6 +58,12 @@ pub fn a_platform_proof_verifies<C: Case>() {
     assert_eq!(verdict, Verdict::Valid);
     let length = backend().verifying(&circuit).unwrap().proof_bytes();
     assert_eq!(proof.bytes.len() as u64, length);
+
+    let twice = ProofJob::new([&witness; 2].map(JobWitness::borrowed));
+    let proof = backend().create_proof(&circuit, twice).unwrap();
+    let claim = (&*witness.public_inputs.repeat(2), &*proof.bytes);
+    let verdicts = backend().verify_proofs(&circuit, 2, &[claim]).unwrap();
+    assert_eq!(verdicts, [Verdict::Valid]);
 }
 
 pub fn a_native_proof_verifies<C: Case>() {

@@ -24,3 +24,4 @@ mod parameters;
 mod pools;
 mod probe;
 mod speed;
+mod suite;

@@ -11,12 +11,11 @@ use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
 use aureole_prover::{
-    Error, Proof, check, check_drawn, estimate, explain, proof_work, verifying_bytes,
+    Backend, Backends, Cost, Error, JobWitness, Proof, ProofJob, check, check_drawn, explain,
 };
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
-use super::backends::Backends;
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::recent::Recent;
 use super::witness::{both_phases, judge, receive, unsatisfied_reply};
@@ -83,11 +82,11 @@ impl Prover {
 
     /// Reports the work's peak memory, and the keys that are warm now, to the parent.
     fn tell_usage(&self, parent: &mut Connection) {
-        let (warm, warm_bytes) = self.backends.warm();
+        let warm = self.backends.warm().into_iter();
         parent.notify(&Reply::Usage(Usage {
             peak_bytes: peak_bytes(),
-            warm,
-            warm_bytes,
+            warm: warm.map(|digest| Key(digest.0)).collect(),
+            warm_bytes: self.backends.warm_bytes(),
         }));
     }
 
@@ -162,7 +161,7 @@ impl Prover {
             }
             Request::GenerateParams { k_min, k_max } => {
                 self.backends
-                    .made_params()
+                    .generated_params()
                     .generate_missing(k_min..=k_max, |k| parent.notify(&Reply::Params { k }))
                     .map_err(|error| refusal(&error, During::Keygen))?;
                 Ok(plain(Reply::Done))
@@ -174,6 +173,17 @@ impl Prover {
     /// A circuit that was loaded before.
     fn circuit(&mut self, key: Key) -> Result<Arc<CheckedCircuit>, Reply> {
         self.circuits.get(key).cloned().ok_or(Reply::NeedCircuit)
+    }
+
+    /// The proof system that a circuit is for.
+    fn backend(&self, circuit: &CheckedCircuit) -> Result<&dyn Backend, Reply> {
+        let backend = self.backends.of(circuit);
+        backend.map_err(|error| refusal(&error, During::Keygen))
+    }
+
+    /// What the circuit's proof system predicts for it.
+    fn cost(&self, circuit: &CheckedCircuit) -> Result<Cost, Reply> {
+        Ok(self.backend(circuit)?.cost(circuit.shape(), 1))
     }
 
     /// Decodes and checks a circuit, and keeps it.
@@ -203,7 +213,7 @@ impl Prover {
 
     /// Refuses a circuit whose keys or proofs cost more than any worker allows, before they are made.
     fn check_cost(&self, circuit: &CheckedCircuit) -> Result<(), Reply> {
-        let estimate = estimate(circuit.shape());
+        let estimate = self.cost(circuit)?.memory;
         for (item, bytes, limit) in [
             ("keys", estimate.key_bytes, self.limits.key_bytes_max),
             ("a proof", estimate.prove_bytes, self.limits.prove_bytes_max),
@@ -222,15 +232,10 @@ impl Prover {
     /// Refuses a circuit that needs more memory than this worker has, before any work. If needed,
     /// keys of other circuits are removed from memory. Verifying needs no proving key.
     fn check_memory(&self, circuit: &CheckedCircuit, proving: bool) -> Result<(), Reply> {
+        let cost = self.cost(circuit)?;
         let (item, needed) = match proving {
-            true => (
-                "parameters, keys and a proof",
-                estimate(circuit.shape()).whole_bytes(),
-            ),
-            false => (
-                "parameters and the verifying key",
-                verifying_bytes(circuit.shape()),
-            ),
+            true => ("parameters, keys and a proof", cost.memory.whole_bytes()),
+            false => ("parameters and the verifying key", cost.verifying_bytes),
         };
         let there = self.limits.memory_bytes;
         if needed <= there {
@@ -249,7 +254,12 @@ impl Prover {
     fn prepare(&self, circuit: &CheckedCircuit, proving: bool) -> Result<(Reply, Blobs), Reply> {
         let refused = |error| refusal(&error, During::Keygen);
         let start = Instant::now();
-        let facts = self.backends.keys(circuit, proving).map_err(refused)?;
+        let backend = self.backend(circuit)?;
+        let facts = match proving {
+            true => self.backends.keygen(circuit),
+            false => backend.verifying_key(circuit),
+        };
+        let facts = facts.map_err(refused)?;
         let constraint_system = &circuit.circuit().constraint_system;
         let gates: Vec<&str> = constraint_system
             .gates
@@ -262,7 +272,8 @@ impl Prover {
             .iter()
             .map(|input| json!({"name": input.name, "column": input.column, "rows": input.rows}))
             .collect();
-        let estimate = estimate(circuit.shape());
+        let cost = self.cost(circuit)?;
+        let estimate = cost.memory;
         let mut report = json!({
             "circuit_digest": circuit.digest().to_string(),
             "key_digest": facts.key_digest.to_string(),
@@ -273,7 +284,7 @@ impl Prover {
             "proof_bytes": facts.proof_bytes,
             "estimate": estimate,
         });
-        if proving && let Some(contract) = self.backends.contract(circuit).map_err(refused)? {
+        if proving && let Some(contract) = backend.contract(circuit).map_err(refused)? {
             report["contract"] = json!(contract.cost);
         }
         let too_long = |_| Reply::Failed {
@@ -290,7 +301,7 @@ impl Prover {
             keygen_micros: micros(start.elapsed()),
             peak_bytes: peak_bytes(),
             memory_bytes: estimate.whole_bytes(),
-            work: proof_work(circuit.shape()),
+            work: cost.work,
         }))))
     }
 
@@ -307,7 +318,10 @@ impl Prover {
             check(circuit, witness).map_err(unsatisfied_reply)?;
             let checked = start.elapsed();
             parent.notify(&Reply::Stage(Stage::Prove));
-            let proof = self.backends.prove(circuit, witness, self.fewer.as_ref());
+            // The backend drops the witness, which wipes its bytes, as soon as it has read the values.
+            let mut job = ProofJob::new([JobWitness::owned(std::mem::take(witness))]);
+            job.pool = self.fewer.as_ref();
+            let proof = self.backend(circuit)?.create_proof(circuit, job);
             (
                 proof.map_err(|error| refusal(&error, During::Proof))?,
                 checked,
@@ -350,7 +364,9 @@ impl Prover {
             parent.notify(&Reply::Stage(Stage::Prove));
             Some(whole.unwrap_or_default())
         };
-        let proof = (self.backends).prove_in_phases(circuit, first, second, self.fewer.as_ref());
+        let mut job = ProofJob::new([JobWitness::borrowed(first)]);
+        (job.second, job.pool) = (Box::new(second), self.fewer.as_ref());
+        let proof = self.backend(circuit)?.create_proof(circuit, job);
         let checked = checked?;
         let mut proof = proof.map_err(|error| refusal(&error, During::Proof))?;
         proof.timings.prove = proof.timings.prove.saturating_sub(checked);
@@ -359,7 +375,7 @@ impl Prover {
 
     fn contract(&self, circuit: &CheckedCircuit) -> Result<(Reply, Blobs), Reply> {
         let start = Instant::now();
-        let contract = self.backends.contract(circuit);
+        let contract = self.backend(circuit)?.contract(circuit);
         let contract = contract.map_err(|error| refusal(&error, During::Keygen))?;
         let contract = contract.ok_or_else(|| {
             let detail =
@@ -384,7 +400,7 @@ impl Prover {
             .iter()
             .map(|[public_inputs, proof]| (public_inputs.as_slice(), proof.as_slice()))
             .collect();
-        let verdicts = self.backends.verify(circuit, &pairs);
+        let verdicts = self.backend(circuit)?.verify_batch(circuit, &pairs);
         let verdicts = verdicts.map_err(|error| refusal(&error, During::Verification))?;
         let micros = micros(start.elapsed().max(Duration::from_micros(1)));
         Ok(plain(Reply::Verdicts { verdicts, micros }))

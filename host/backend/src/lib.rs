@@ -1,0 +1,35 @@
+//! The interface of a proof system, [`Backend`], and the types that all proof systems share.
+//!
+//! This crate knows no curve and no halo2. `aureole-ipa` and `aureole-kzg` implement the trait, and
+//! `aureole-prover` picks the one that a circuit names.
+
+mod backend;
+mod cache;
+mod contract;
+mod cost;
+mod error;
+pub mod expressions;
+mod job;
+mod keys;
+mod limits;
+mod options;
+mod proof;
+mod randomness;
+mod report;
+pub mod values;
+mod verdict;
+
+pub use backend::{Backend, WarmKeys};
+pub use cache::KeyCache;
+pub use contract::{Contract, ContractCost};
+pub use cost::{Cost, Estimate};
+pub use error::Error;
+pub use job::{JobWitness, ProofJob, SecondPhase, WitnessBytes, within, witness_count};
+pub use keys::{KeyDigest, KeyFacts};
+pub use limits::WITNESSES_MAX;
+pub use options::{Options, ProverKind};
+pub use proof::{Proof, Timings};
+pub use randomness::OsRandomness;
+pub use rayon::ThreadPool;
+pub use report::{CircuitReport, ReportedInput, ReportedLint};
+pub use verdict::{Reason, Verdict, split_public_inputs};

@@ -1,0 +1,19 @@
+//! The limits of this crate, each with its reason.
+
+/// Most witnesses in one proof.
+///
+/// Time and memory grow with each witness, and the time for one witness stops falling at a few dozen.
+/// The limit also bounds what a verifier allocates for a count that it was told.
+pub const WITNESSES_MAX: u32 = 1024;
+
+/// Field elements that one parallel job parses or inverts, some 100 µs of work.
+pub(crate) const ELEMENTS_PER_JOB: usize = 4096;
+
+/// Bytes of operating system randomness fetched at once.
+///
+/// halo2 draws eight words for each random element and 2^k elements for two polynomials: a
+/// system call for each word took 2 to 3% of the proving time. One page divides that by 512.
+pub(crate) const RANDOM_BUFFER_BYTES: usize = 4096;
+
+/// Characters kept of a panic's message.
+pub(crate) const PANIC_MESSAGE_MAX: usize = 512;

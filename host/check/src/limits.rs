@@ -1,0 +1,30 @@
+//! The limits of this crate, each with its reason.
+
+/// Most failures that a check or a diagnosis lists.
+///
+/// Each already stands for all rows on which one constraint fails, and a person reads the first
+/// few; the list travels in a task's problem, which is bounded as well.
+pub const FAILURES_MAX: usize = 16;
+
+/// Most cells that one failure names.
+///
+/// A person compares a handful; the widest gates in use (Sinsemilla, Poseidon's partial rounds)
+/// read under twenty. Sixteen failures of 32 cells stay below 100 KB as JSON.
+pub const FAILURE_CELLS_MAX: usize = 32;
+
+/// Most findings of a probe that are listed.
+///
+/// A missing constraint appears once for each use of its gate, and the list is grouped by name.
+/// With ten thousand entries, all groups are known.
+pub const FINDINGS_MAX: usize = 10_000;
+
+/// Most constraints named with one finding: those that read one cell, and a cell that more than
+/// a dozen read is seldom forgotten by all.
+pub(crate) const FINDING_READERS_MAX: usize = 12;
+
+/// Most values by which a probe tries to repair one broken constraint: what a gate reads.
+pub(crate) const PROBE_PARTNERS_MAX: usize = 12;
+
+/// Rows that one parallel job of the check evaluates: some 50 µs of work on a small gate, so
+/// that scheduling does not show.
+pub(crate) const CHECK_ROWS_PER_JOB: usize = 256;

@@ -1,0 +1,68 @@
+//! [`Halo2Ipa`] as a [`Backend`].
+
+use aureole_backend::{
+    Backend, Contract, Cost, Proof, ProofJob, ProverKind, Verdict, WarmKeys, within, witness_count,
+};
+use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
+
+use crate::{Error, Halo2Ipa, KeyFacts, estimate::cost, rebuild::supports, verify};
+
+impl Backend for Halo2Ipa {
+    fn name(&self) -> &'static str {
+        aureole_ir::Backend::Halo2Ipa.name()
+    }
+
+    fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
+        cost(shape, witnesses)
+    }
+
+    fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
+        Ok(self.proving(circuit)?.facts())
+    }
+
+    fn verifying_key(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
+        Ok(self.verifying(circuit)?.facts())
+    }
+
+    fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
+        self.verifying.get(&circuit.digest()).is_some()
+    }
+
+    fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
+        supports(circuit.circuit())?;
+        witness_count(circuit, job.witnesses.len())?;
+        let stock = job.stock || self.options().prover == ProverKind::Stock;
+        let witnesses = job.witnesses;
+        // The scope of `run` is opened inside, on the pool's own thread.
+        within(job.pool, || self.prove_here(circuit, witnesses, stock))
+    }
+
+    fn verify_proofs(
+        &self,
+        circuit: &CheckedCircuit,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+    ) -> Result<Vec<Verdict>, Error> {
+        witness_count(circuit, witnesses as usize)?;
+        verify::batch(circuit, &*self.verifying(circuit)?, witnesses, proofs)
+    }
+
+    fn contract_for(&self, circuit: &CheckedCircuit, _: u32) -> Result<Option<Contract>, Error> {
+        supports(circuit.circuit())?;
+        Ok(None)
+    }
+}
+
+impl WarmKeys for Halo2Ipa {
+    fn make_room(&self, circuit: &CheckedCircuit, others_max: u64) {
+        self.proving.make_room(&circuit.digest(), others_max);
+    }
+
+    fn warm(&self) -> Vec<CircuitDigest> {
+        self.proving.digests()
+    }
+
+    fn warm_bytes(&self) -> u64 {
+        self.proving.bytes()
+    }
+}

@@ -1,0 +1,37 @@
+//! halo2 with the inner product argument over Vesta: parameters, keys, proofs and verification.
+//!
+//! [`Halo2Ipa`] is the entry point: it is synchronous, shared by reference between threads, and
+//! keeps its keys within a byte budget. What it promises:
+//!
+//! - The verifying key equals, byte for byte in its pinned form, the one that stock halo2 makes
+//!   of the author's own circuit, so proofs are exchangeable with native code.
+//! - Proofs and public inputs have one exact length, checked before anything is verified.
+//! - Blinding is the operating system's randomness; nothing here takes a seed.
+//! - A panic inside halo2 is an error, never an unwinding caller.
+//!
+//! It never opens a socket and touches no file but the public parameters in [`ParamsDir`].
+
+mod backend;
+mod estimate;
+mod halo2_ipa;
+mod keys;
+mod limits;
+mod mock;
+mod params;
+mod processor;
+mod proof_length;
+mod rebuild;
+mod speed;
+mod verify;
+mod vesta;
+
+use aureole_backend::{Error, KeyDigest, KeyFacts, values};
+pub use estimate::{estimate, verifying_bytes};
+pub use halo2_ipa::Halo2Ipa;
+pub use keys::{CRATES, KEY_DOMAIN, ProvingKeys, VerifyingKeys};
+pub use limits::{BATCH_MAX, K_MAX};
+pub use mock::mock;
+pub use params::ParamsDir;
+pub use processor::processor;
+pub use speed::{Speed, proof_work};
+pub use vesta::{Vesta, VestaPoint};

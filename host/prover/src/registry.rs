@@ -1,0 +1,164 @@
+//! The proof systems of this build. Each circuit names its proof system.
+
+use std::path::Path;
+
+use aureole_backend::{Backend, Error, KeyFacts, Options};
+use aureole_ipa::{Halo2Ipa, ParamsDir};
+use aureole_ir::{CheckedCircuit, CircuitDigest};
+use serde::{Deserialize, Serialize};
+
+/// The names of this build's proof systems.
+pub const BACKENDS: &[&str] = &[
+    "halo2-ipa",
+    #[cfg(feature = "evm")]
+    "halo2-kzg",
+];
+
+/// Whether a proof system of this build needs the parameters of a ceremony.
+pub const USES_CEREMONY: bool = cfg!(feature = "evm");
+
+/// Which public parameters proofs for Ethereum are made with.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Setup {
+    /// The parameters of a known ceremony, which must be available.
+    #[default]
+    Ceremony,
+    /// Parameters with a publicly known secret, so proofs can be forged. For testing.
+    Unsafe,
+}
+
+/// Proof systems, and the keys that they keep in memory.
+#[derive(Debug)]
+pub struct Backends {
+    ipa: Halo2Ipa,
+    /// Absent in a build without `evm`.
+    kzg: Option<Box<dyn Backend>>,
+    /// Most bytes of all warm proving keys together.
+    key_cache_bytes: u64,
+}
+
+// === impl Backends ===
+
+impl Backends {
+    /// Opens the folder of the parameters that each machine generates, and that of a ceremony's.
+    ///
+    /// # Errors
+    /// If a folder cannot be used.
+    pub fn open(
+        params_dir: &Path,
+        ceremony_dir: &Path,
+        setup: Setup,
+        options: Options,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            ipa: Halo2Ipa::with_options(ParamsDir::open(params_dir)?, options),
+            kzg: kzg::open(ceremony_dir, setup, options)?,
+            key_cache_bytes: options.key_cache_bytes,
+        })
+    }
+
+    /// The proof system that a circuit is for.
+    ///
+    /// # Errors
+    /// [`Error::Backend`] if this build does not have it.
+    pub fn of(&self, circuit: &CheckedCircuit) -> Result<&dyn Backend, Error> {
+        let circuit = circuit.circuit();
+        let name = circuit.backend.name();
+        let found = self.all().find(|backend| backend.name() == name);
+        found.ok_or_else(|| Error::Backend {
+            found: format!("{name} over {}", circuit.field.name()),
+            expected: "halo2-ipa over pallas-base",
+        })
+    }
+
+    /// All proof systems, in the order of [`BACKENDS`].
+    pub fn all(&self) -> impl Iterator<Item = &dyn Backend> {
+        let ipa: &dyn Backend = &self.ipa;
+        std::iter::once(ipa).chain(self.kzg.as_deref())
+    }
+
+    /// The public parameters that each machine generates itself.
+    #[must_use]
+    pub fn generated_params(&self) -> &ParamsDir {
+        self.ipa.params()
+    }
+
+    /// Makes a circuit's keys, and keeps the keys of all proof systems together within the budget.
+    ///
+    /// # Errors
+    /// As [`Backend::keygen`].
+    pub fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
+        let facts = self.of(circuit)?.keygen(circuit)?;
+        self.make_room(
+            circuit,
+            self.key_cache_bytes.saturating_sub(facts.memory_bytes),
+        );
+        Ok(facts)
+    }
+
+    /// Drops warm proving keys of other circuits until they take at most `others_max` bytes.
+    pub fn make_room(&self, circuit: &CheckedCircuit, mut others_max: u64) {
+        for backend in self.all() {
+            backend.make_room(circuit, others_max);
+            others_max = others_max.saturating_sub(backend.warm_bytes());
+        }
+    }
+
+    /// The circuits whose proving keys are warm.
+    #[must_use]
+    pub fn warm(&self) -> Vec<CircuitDigest> {
+        self.all().flat_map(|backend| backend.warm()).collect()
+    }
+
+    /// Bytes of those keys.
+    #[must_use]
+    pub fn warm_bytes(&self) -> u64 {
+        self.all().map(|backend| backend.warm_bytes()).sum()
+    }
+}
+
+/// The k and digest of the largest parameters in a ceremony's folder. They are for circuits of 2^k rows. A build
+/// without `evm` finds none.
+///
+/// # Errors
+/// If the folder cannot be read.
+pub fn largest_ceremony(folder: &Path) -> Result<Option<(u32, [u8; 32])>, Error> {
+    kzg::largest(folder)
+}
+
+#[cfg(feature = "evm")]
+mod kzg {
+    use aureole_kzg::{Halo2Kzg, ParamsDir, UnsafeSetup};
+
+    use super::{Backend, Error, Options, Path, Setup};
+
+    pub(super) fn open(
+        folder: &Path,
+        setup: Setup,
+        options: Options,
+    ) -> Result<Option<Box<dyn Backend>>, Error> {
+        Ok(Some(match setup {
+            Setup::Ceremony => Box::new(Halo2Kzg::with_options(ParamsDir::open(folder)?, options)),
+            Setup::Unsafe => Box::new(Halo2Kzg::with_options(UnsafeSetup::default(), options)),
+        }))
+    }
+
+    pub(super) fn largest(folder: &Path) -> Result<Option<(u32, [u8; 32])>, Error> {
+        let largest = ParamsDir::open(folder)?.list()?.pop();
+        Ok(largest.map(|kept| (kept.k, kept.digest.0)))
+    }
+}
+
+#[cfg(not(feature = "evm"))]
+mod kzg {
+    use super::{Backend, Error, Options, Path, Setup};
+
+    pub(super) fn open(_: &Path, _: Setup, _: Options) -> Result<Option<Box<dyn Backend>>, Error> {
+        Ok(None)
+    }
+
+    pub(super) fn largest(_: &Path) -> Result<Option<(u32, [u8; 32])>, Error> {
+        Ok(None)
+    }
+}
