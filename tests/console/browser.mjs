@@ -1,7 +1,7 @@
 // A real Chromium for the console's story: what it must not say, and pictures of what it shows.
 //
 // Playwright drives the browser that is installed; axe looks for what keeps people out (contrast, names,
-// landmarks). Both come from npm into target/console-browser, with the versions that xtask pins.
+// landmarks). Both come from npm into target/tools/browser, with the versions that xtask pins.
 
 import assert from "node:assert/strict";
 import { mkdir, readFile } from "node:fs/promises";

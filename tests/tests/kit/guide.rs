@@ -1,4 +1,4 @@
-//! The author's guide is true: its worked example runs as it stands in `docs/plugins.md`.
+//! The author's guide is true: its worked example runs as it stands in `docs/tutorial.md`.
 
 use std::fs;
 use std::path::Path;
@@ -23,7 +23,7 @@ pub(crate) fn worked_example(page: &str) -> anyhow::Result<String> {
 async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Result<()> {
     let node = Node::start()?;
     let author = Author::new(Some(node.url()))?;
-    author.write("guide.sh", &worked_example("plugins.md")?)?;
+    author.write("guide.sh", &worked_example("tutorial.md")?)?;
     let said = ran(author
         .program(Path::new("/bin/sh"))?
         .args(["-eu", "guide.sh"]))?
