@@ -16,6 +16,7 @@ mod lost;
 mod openapi;
 mod outline;
 mod output;
+mod respelled;
 mod story;
 
 pub use facts::Caller;
@@ -23,4 +24,5 @@ pub use interfaces::{Interfaces, of_program, of_sources};
 pub use kept::{LocalPaths, ReleasedData, releases};
 pub use lost::lost;
 pub use output::of_node;
+pub use respelled::respelled;
 pub use story::{RECEIVER, TENANT};

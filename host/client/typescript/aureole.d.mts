@@ -1,367 +1,55 @@
-/** Types of `aureole.mjs`: the documents of the REST API and the client. */
+/** Types of `aureole.mjs`: the client. The documents of the REST API are generated into `types.d.mts`. */
 
-export type TaskState = "queued" | "running" | "done" | "failed" | "cancelled";
-export type Role = "admin" | "author" | "submitter" | "auditor";
-export type EventKind = "task.done" | "task.failed" | "task.cancelled";
+import type {
+  AuditTrail,
+  BatchItem,
+  CheckReport,
+  Circuit,
+  CircuitKey,
+  Code,
+  Contract,
+  Delivery,
+  EventKind,
+  Explanation,
+  Health,
+  Key,
+  KeyRequest,
+  LogProof,
+  Me,
+  NewKey,
+  Overview,
+  Plugin,
+  Problem,
+  Quotas,
+  Sharing,
+  Task,
+  TaskEvent,
+  TaskFilter,
+  TaskPage,
+  TaskRequest,
+  Tenant,
+  Usage,
+  Verdict,
+  VerifyBatchReport,
+  VerifyingKey,
+  VerifyingKeyList,
+  Webhook,
+  WebhookTest,
+  Worker,
+} from "./types.mjs";
+
+export * from "./types.mjs";
+
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 /**
  * A value of an input or a parameter. A `number` beyond 2^53 throws a `RangeError`, because it may have lost
- * digits: use a `bigint`. Bytes are sent as `0x` and hex digits.
+ * digits: use a `bigint`. Bytes are sent as `0x` and hex digits. `object` admits values whose type is an interface.
  */
-export type Sent = null | boolean | number | bigint | string | Uint8Array | Sent[] | { [key: string]: Sent };
+export type Sent = null | boolean | number | bigint | string | Uint8Array | Sent[] | { [key: string]: Sent } | object;
 /** Field elements by the name of the public input: `0x` and 64 hex digits, big-endian. */
 export type PublicInputs = Record<string, string | string[]>;
-
-/** An error document: `application/problem+json`. */
-export interface Problem {
-  code: string;
-  status: number;
-  title?: string;
-  detail?: string;
-  type?: string;
-  path?: string;
-  task?: string;
-  request_id?: string;
-  [key: string]: unknown;
-}
-
-export interface Plugin {
-  digest: string;
-  bytes: number;
-  state: "inspecting" | "ready" | "rejected" | "retired";
-  registered_at: string;
-  signer?: string;
-  name?: string;
-  version?: string;
-  summary?: string;
-  backend?: string;
-  field?: string;
-  params_schema?: Json;
-  input_schema?: Json;
-  default_params?: Json;
-  default_circuit?: string;
-  problem?: Problem;
-  [key: string]: unknown;
-}
-
-export interface Circuit {
-  id: string;
-  state: "preparing" | "ready" | "rejected";
-  component: string;
-  params: Json;
-  registered_at: string;
-  circuit_digest?: string;
-  key_digest?: string;
-  contract?: ContractCost;
-  problem?: Problem;
-  [key: string]: unknown;
-}
-
-/** What a contract takes on Ethereum, and what its proofs depend on. */
-export interface ContractCost {
-  code_bytes: number;
-  code_bytes_max: number;
-  calldata_bytes: number;
-  gas: number;
-  params_digest: string;
-  /** Whether proofs can be forged: the node was started with `--unsafe-setup`. */
-  forgeable: boolean;
-}
-
-/** The contract that verifies a circuit's proofs on Ethereum. */
-export interface Contract {
-  solidity: string;
-  abi: Json;
-  solc_version: string;
-  solc_settings: Json;
-  key_digest: string;
-  cost: ContractCost;
-}
-
-/** Which tenants may use a plugin besides its owner. */
-export type Sharing = { visibility: "private" | "public" } | { visibility: "shared"; with: string[] };
-
-export interface Revocation {
-  key_digest: string;
-  reason: string;
-  at: string;
-}
-
-export interface CircuitKey {
-  circuit: string;
-  key_digest: string;
-  circuit_digest: string;
-  /** The path of the circuit's canonical bytes, from which a verifier makes the key. */
-  url: string;
-  proof_bytes: number;
-  names: string[];
-  revoked?: Revocation;
-}
-
-export interface VerifyingKey {
-  name: string;
-  tenant: string;
-  versions: {
-    version: number;
-    state: "current" | "superseded" | "revoked";
-    circuit: string;
-    key_digest: string;
-    published_at: string;
-    revoked?: Revocation;
-  }[];
-}
-
-export interface Attempt {
-  attempt: number;
-  worker: string;
-  leased_at: string;
-  ended_at?: string;
-  problem?: Problem;
-}
-
-export interface ProofRecord {
-  digest: string;
-  bytes: number;
-  url: string;
-  base64?: string;
-  /** What to call the circuit's contract on Ethereum with: `0x` and hex digits. */
-  calldata?: string;
-}
-
-export interface Task {
-  id: string;
-  kind: "inspect" | "prepare" | "prove";
-  state: TaskState;
-  stage?: string;
-  priority: number;
-  plugin?: string;
-  circuit?: string;
-  submitted_at: string;
-  deadline?: string;
-  finished_at?: string;
-  attempts: Attempt[];
-  timings_ms?: Record<string, number>;
-  public_inputs?: PublicInputs;
-  proof?: ProofRecord;
-  error?: Problem;
-  receipt?: { leaf: number; salt: string; public_inputs_digest: string; url: string };
-  [key: string]: unknown;
-}
-
-/** The progress of a task, with an estimate of the remaining time. */
-export interface TaskEvent {
-  task: string;
-  state: TaskState;
-  stage?: string;
-  attempt: number;
-  summary?: string;
-  starts_in_ms?: number;
-  ends_in_ms?: number;
-  error?: Problem;
-}
-
-export interface TaskPage {
-  tasks: Task[];
-  /** The `before` of the next page; absent on the last. */
-  next?: string;
-}
-
-export interface TaskFilter {
-  state?: TaskState;
-  plugin?: string;
-  circuit?: string;
-  /** Only tasks that failed with this code. */
-  code?: string;
-  /** Only tasks of this tenant; for administrators. */
-  tenant?: string;
-  /** Only tasks submitted at this time or later. */
-  since?: string | Date;
-  /** Only tasks submitted before this time. */
-  until?: string | Date;
-  /** Default: `newest`. `ended` means last ended first, and allows only the filter `tenant`. */
-  sort?: "newest" | "oldest" | "ended";
-  before?: string;
-  limit?: number;
-}
-
-/** The result of one submission of a batch. */
-export interface BatchItem {
-  status: number;
-  task?: Task;
-  problem?: Problem;
-}
-
-/** Exactly one of `plugin` and `circuit` is required. */
-export interface TaskRequest {
-  plugin?: string;
-  circuit?: string;
-  params?: Sent;
-  input: Sent;
-  /** 0 to 9; tasks with 9 run first. */
-  priority?: number;
-  /** After this time an unfinished task fails. */
-  deadline?: string | Date;
-}
-
-export interface Verdict {
-  valid: boolean;
-  /** Whether the proof itself is valid, regardless of a revoked key. Older nodes leave this out. */
-  verifies?: boolean;
-  reason?: string;
-  /** The circuit's key is revoked, so no proof under it is valid. */
-  revoked?: Revocation;
-}
-
-/** A proof about the log. Check it against the checkpoint in the same answer. */
-export interface LogProof {
-  of: number;
-  size: number;
-  root: string;
-  hashes: string[];
-  checkpoint: string;
-}
-
-/** A missing quota means that only the cluster's limits apply. */
-export interface Quotas {
-  live_tasks?: number;
-  queued_bytes?: number;
-  stored_bytes?: number;
-  /** In each hour. */
-  core_seconds?: number;
-}
-
-export interface Tenant {
-  id: string;
-  weight: number;
-  quotas: Quotas;
-  suspended: boolean;
-  created_at?: string;
-}
-
-export interface Usage {
-  tenant: string;
-  tasks: number;
-  proofs: number;
-  failed: number;
-  live_tasks: number;
-  running: number;
-  quotas: Quotas;
-  [key: string]: unknown;
-}
-
-export interface Me {
-  tenant: string;
-  role: Role;
-  credential: string;
-  usage: Usage;
-}
-
-export interface Key {
-  id: string;
-  tenant: string;
-  role: Role;
-  label: string;
-  created_at: string;
-  expires_at?: string;
-  revoked_at?: string;
-}
-
-export interface KeyRequest {
-  tenant: string;
-  role: Role;
-  label?: string;
-  expires_at?: string | Date;
-}
-
-export interface AuditEntry {
-  number: number;
-  at: string;
-  actor: string;
-  tenant: string;
-  act: string;
-  subject?: string;
-  detail: string;
-}
-
-export interface Overview {
-  at: string;
-  cluster: {
-    name: string;
-    term: number;
-    leader?: number;
-    applied?: number;
-    members: { id: number; leader: boolean; voter: boolean; lag?: number }[];
-  };
-  tasks: { queued: number; waiting: number; running: number };
-  tenants: { tenant: string; live: number; running: number; proofs: number; failed: number }[];
-  tenant_count: number;
-  workers: Worker[];
-}
-
-export interface Worker {
-  name: string;
-  joined: boolean;
-  draining: boolean;
-  invalid_proofs: number;
-  cores?: number;
-  slots?: number;
-  quarantined_at?: string;
-}
-
-/** A stable error code with its texts. */
-export interface Code {
-  code: string;
-  status: number;
-  title: string;
-  meaning: string;
-  what_to_do: string;
-}
-
-export interface CheckReport {
-  satisfied: boolean;
-  code?: string;
-  failures: { message: string; row: number; [key: string]: unknown }[];
-  more: number;
-}
-
-export interface Webhook {
-  id: string;
-  url: string;
-  events: EventKind[];
-  public_inputs: boolean;
-  created_at: string;
-  /** Events that wait to be delivered. */
-  pending: number;
-  /** Events that were dropped because too many were waiting. */
-  missed: number;
-  /** Since when the webhook is disabled, because the receiver answered 410. A delivered test event enables it. */
-  disabled_at?: string;
-  /** Until this time, events are also signed with the previous secret. */
-  previous_secret_until?: string;
-  /** Only in the answer that created it. */
-  secret?: string;
-}
-
-export interface Delivery {
-  id: string;
-  task: string;
-  event: EventKind;
-  state: "pending" | "delivered" | "dead";
-  since: string;
-  attempts: number;
-  ended_at?: string;
-  last_status?: number;
-  last_failure?: string;
-  last_attempt_at?: string;
-  next_attempt_at?: string;
-}
-
-export interface WebhookTest {
-  delivered: boolean;
-  status?: number;
-  failure?: string;
-  took_ms: number;
-}
+/** Public inputs to verify: each element is text, an integer or 32 big-endian bytes. */
+export type SentPublicInputs = Record<string, Sent>;
 
 /** An event, as a webhook's receiver gets it. */
 export interface Event {
@@ -370,26 +58,24 @@ export interface Event {
   data: Partial<Task>;
 }
 
-export interface Health {
-  ready: boolean;
-  version: string;
-  node?: string;
-  checks: { name: string; ok: boolean; detail?: string }[];
-}
-
 export interface Options {
-  /** The API key, `aur_...`. */
+  /** The API key, `aur_...`, or the text of a key file. */
   key?: string;
-  /** Time for an answer in ms, in addition to any `wait`. Default: 30,000. */
+  /** The longest silence on a connection in ms, in addition to any `wait`. Default: 30,000. */
   timeout?: number;
   /** Number of retries of calls that are safe to repeat. Default: 4. */
   retries?: number;
   fetch?: typeof globalThis.fetch;
 }
 
+export interface Abortable {
+  signal?: AbortSignal;
+}
+
 export interface Waiting {
   /** Milliseconds, at most 50,000 for one answer. `upload` and `register` repeat the request until the time is over. */
   wait?: number;
+  signal?: AbortSignal;
 }
 
 export interface Following {
@@ -408,16 +94,60 @@ export class AureoleError extends Error {
   readonly retryAfter?: number;
   /** The wrong value in the input or the body, as a JSON pointer. */
   get path(): string | undefined;
+  /** The id under which the node logged the request. */
+  get requestId(): string | undefined;
+  /** The task that the call was about. */
+  readonly taskId?: string;
+  /** That task as the client last saw it. */
+  readonly task?: Task;
+  /** The key of the failed request. A submission with the same key creates no second task. */
+  readonly idempotencyKey?: string;
+  /** The message and all fields as a plain object, for a log or another thread. */
+  toJSON(): Record<string, unknown>;
+}
+
+/** The node refused the request's content. `path` names the wrong value, if there is one. */
+export class InvalidRequest extends AureoleError {}
+/** The request has no valid key (401). */
+export class Unauthenticated extends AureoleError {}
+/** The key does not allow the request (403). */
+export class Forbidden extends AureoleError {}
+/** The resource does not exist, or belongs to another tenant (404). */
+export class NotFound extends AureoleError {}
+/** The resource's state does not allow the request (409, 412). */
+export class Conflict extends AureoleError {}
+/** A rate limit or a quota is exceeded (429). See `retryAfter`. */
+export class RateLimited extends AureoleError {}
+/** The node or a proxy is busy or has failed (5xx). */
+export class ServerError extends AureoleError {}
+/** No whole response arrived. The node may have carried out the request. */
+export class ConnectionFailed extends AureoleError {}
+/** The connection was silent for longer than the client's `timeout`. */
+export class TimedOut extends ConnectionFailed {}
+/** The response is not what a node sends, or a proof does not match its digest. */
+export class BadResponse extends AureoleError {}
+/** A webhook request is unsigned, too old, or signed with another secret. */
+export class InvalidSignature extends AureoleError {}
+
+/** A task has not ended yet. It continues: wait for `taskId` again, or cancel it. */
+export class TaskUnfinished extends AureoleError {
+  readonly taskId: string;
 }
 
 /** A task ended without a proof. */
 export class TaskFailed extends AureoleError {
   readonly task: Task;
+  readonly taskId: string;
 }
 
-/** A client of one node. */
+/** A client of one node. An option that a method does not know is a `TypeError`. */
 export class Aureole {
-  constructor(url: string, options?: Options);
+  /**
+   * Without `url`, the client finds the node and the key as the command line does: in AUREOLE_URL,
+   * AUREOLE_KEY_FILE and AUREOLE_KEY, or else at `aureole dev` in the current folder.
+   */
+  constructor(options: Options);
+  constructor(url?: string | URL, options?: Options);
   plugins(): Promise<Plugin[]>;
   versions(plugin: string): Promise<Plugin[]>;
   plugin(plugin: string, options?: Waiting): Promise<Plugin>;
@@ -427,82 +157,94 @@ export class Aureole {
   retire(plugin: string): Promise<Plugin>;
   /** Registers a plugin's circuit and waits for its keys. */
   register(plugin: string, options?: Waiting & { params?: Sent }): Promise<Circuit>;
-  circuit(circuit: string, options?: Waiting): Promise<Circuit>;
-  circuitIr(circuit: string): Promise<Uint8Array>;
+  circuit(circuit: string | Circuit, options?: Waiting): Promise<Circuit>;
+  circuitIr(circuit: string | Circuit): Promise<Uint8Array>;
   /** A task's `proof.calldata` is what to call this contract with. */
-  contract(circuit: string): Promise<Contract>;
+  contract(circuit: string | Circuit): Promise<Contract>;
   /** Checks whether an input satisfies a circuit, without creating a task. */
-  check(circuit: string, input: Sent, options?: { reveal?: boolean }): Promise<CheckReport>;
-  circuitKey(circuit: string): Promise<CircuitKey>;
-  verifyingKeys(): Promise<{ keys: VerifyingKey[]; revocations: Revocation[] }>;
+  check(circuit: string | Circuit, input: Sent, options?: { reveal?: boolean } & Abortable): Promise<CheckReport>;
+  circuitKey(circuit: string | Circuit): Promise<CircuitKey>;
+  verifyingKeys(): Promise<VerifyingKeyList>;
   verifyingKey(name: string): Promise<VerifyingKey>;
   /** Publishes a circuit's key as the current one of a name. Earlier keys still verify their proofs. */
-  publishKey(name: string, circuit: string): Promise<VerifyingKey>;
+  publishKey(name: string, circuit: string | Circuit): Promise<VerifyingKey>;
   /** Revokes a circuit's key: all proofs under it become invalid. This cannot be undone. */
-  revokeVerifyingKey(circuit: string, reason: string): Promise<CircuitKey>;
+  revokeVerifyingKey(circuit: string | Circuit, reason: string): Promise<CircuitKey>;
   /** Submits a task without waiting for its proof. Repeating it with the same key creates no second task. */
-  submit(request: TaskRequest, options?: { idempotencyKey?: string }): Promise<Task>;
+  submit(request: TaskRequest, options?: { idempotencyKey?: string } & Abortable): Promise<Task>;
   /** Submits 1 to 100 tasks at once. Returns one item for each, in the same order. */
-  submitAll(tasks: TaskRequest[], options?: { idempotencyKey?: string }): Promise<BatchItem[]>;
-  task(task: string, options?: Waiting & { signal?: AbortSignal }): Promise<Task>;
+  submitAll(tasks: TaskRequest[], options?: { idempotencyKey?: string } & Abortable): Promise<BatchItem[]>;
+  task(task: string | Task, options?: Waiting & { signal?: AbortSignal }): Promise<Task>;
   tasks(filter?: TaskFilter): Promise<TaskPage>;
   allTasks(filter?: TaskFilter): AsyncGenerator<Task, void, void>;
   /** The task after every change, until it has ended. Continues when the node restarts. */
-  watch(task: string, options?: Following): AsyncGenerator<Task, void, void>;
+  watch(task: string | Task, options?: Following): AsyncGenerator<Task, void, void>;
   /** The task's progress from server-sent events, without repetitions, until it has ended. */
-  events(task: string, options?: Following): AsyncGenerator<TaskEvent, void, void>;
-  wait(task: string, options?: Following): Promise<Task>;
+  events(task: string | Task, options?: Following): AsyncGenerator<TaskEvent, void, void>;
+  /** The task when it has ended. Continues when the node restarts, and throws `TaskUnfinished` after `within`. */
+  wait(task: string | Task, options?: Following): Promise<Task>;
   /** Submits a task and waits until it has ended. Throws `TaskFailed` if it has no proof. */
   prove(
     plugin: string,
     input: Sent,
     options?: Following & Omit<TaskRequest, "plugin" | "circuit" | "input"> & { idempotencyKey?: string },
   ): Promise<Task>;
-  cancel(task: string): Promise<Task>;
-  explain(task: string): Promise<{ [key: string]: unknown }>;
-  /** The proof of a finished task. The client checks its digest. */
-  proof(task: string): Promise<Uint8Array>;
-  verify(circuit: string, publicInputs: PublicInputs, proof: Uint8Array): Promise<Verdict>;
+  cancel(task: string | Task): Promise<Task>;
+  explain(task: string | Task): Promise<Explanation>;
+  /** The proof of a finished task. The client checks its digest. Throws `TaskUnfinished` if the task continues. */
+  proof(task: string | Task): Promise<Uint8Array>;
+  /** Verifies a proof, given as bytes or base64. Test the verdict's `valid`: every object is true in an `if`. */
+  verify(
+    circuit: string | Circuit,
+    publicInputs: PublicInputs | SentPublicInputs,
+    proof: Uint8Array | ArrayBuffer | string,
+  ): Promise<Verdict>;
+  /** Like `verify`, but returns only whether the proof is valid. */
+  isValid(
+    circuit: string | Circuit,
+    publicInputs: SentPublicInputs,
+    proof: Uint8Array | ArrayBuffer | string,
+  ): Promise<boolean>;
   /** Verifies 1 to 64 proofs of one circuit together, which is faster than one by one. */
   verifyAll(
-    circuit: string,
-    proofs: Iterable<[PublicInputs, Uint8Array]>,
-  ): Promise<{ valid: boolean; verdicts: Verdict[] }>;
+    circuit: string | Circuit,
+    proofs: Iterable<[PublicInputs, Uint8Array]> | Iterable<[SentPublicInputs, Uint8Array | string]>,
+  ): Promise<VerifyBatchReport>;
   /** The receipt of a task's proof. It can be verified offline with the log's key. */
-  receipt(task: string): Promise<{ [key: string]: unknown }>;
+  receipt(task: string | Task): Promise<{ [key: string]: unknown }>;
   /** The newest signed checkpoint of the log, a signed note. */
   checkpoint(): Promise<string>;
   /** The log's key. To check receipts without trusting the node, get this key in another way. */
   logKey(): Promise<string>;
-  inclusion(index: number, options?: { size?: number }): Promise<LogProof>;
-  consistency(from: number, options?: { to?: number }): Promise<LogProof>;
+  inclusion(index: number, options?: { size?: number } & Abortable): Promise<LogProof>;
+  consistency(from: number, options?: { to?: number } & Abortable): Promise<LogProof>;
   /** A tile of the log, or a bundle of its entries, by its path after `tile/`. */
   tile(path: string): Promise<Uint8Array>;
   /** Creates a webhook: events are sent to the URL when tasks end. Only this answer has the `secret`. */
-  createWebhook(url: string, options?: { events?: EventKind[]; publicInputs?: boolean }): Promise<Webhook>;
+  createWebhook(url: string, options?: { events?: EventKind[]; publicInputs?: boolean } & Abortable): Promise<Webhook>;
   webhooks(): Promise<Webhook[]>;
-  webhook(webhook: string): Promise<Webhook>;
-  deleteWebhook(webhook: string): Promise<void>;
+  webhook(webhook: string | Webhook): Promise<Webhook>;
+  deleteWebhook(webhook: string | Webhook): Promise<void>;
   /** Creates a new `secret`, which only this answer has. For one day, events are signed with both. */
-  rotateWebhookSecret(webhook: string): Promise<Webhook>;
+  rotateWebhookSecret(webhook: string | Webhook): Promise<Webhook>;
   /** Sends a test event now and returns the result. A delivered one enables a disabled webhook. */
-  testWebhook(webhook: string): Promise<WebhookTest>;
-  deliveries(webhook: string): Promise<Delivery[]>;
+  testWebhook(webhook: string | Webhook): Promise<WebhookTest>;
+  deliveries(webhook: string | Webhook): Promise<Delivery[]>;
   /** Sends the event of a task again. */
-  replay(webhook: string, task: string): Promise<Delivery>;
+  replay(webhook: string | Webhook, task: string | Task): Promise<Delivery>;
   me(): Promise<Me>;
   tenants(): Promise<Tenant[]>;
   tenant(tenant: string): Promise<Tenant>;
   /** Creates a tenant, or changes the given fields. `quotas` replaces all quotas. */
   putTenant(tenant: string, change?: { weight?: number; quotas?: Quotas; suspended?: boolean }): Promise<Tenant>;
   usage(tenant: string): Promise<Usage>;
-  keys(options?: { tenant?: string }): Promise<Key[]>;
+  keys(options?: { tenant?: string } & Abortable): Promise<Key[]>;
   /** Creates an API key. Only this answer has its secret. */
-  createKey(request: KeyRequest): Promise<{ key: Key; secret: string }>;
+  createKey(request: KeyRequest): Promise<NewKey>;
   apiKey(key: string): Promise<Key>;
   revokeKey(key: string): Promise<Key>;
   /** One page of administrative acts, newest first. `next` is the `before` of the next page; the last has none. */
-  audit(page?: { before?: number; limit?: number }): Promise<{ acts: AuditEntry[]; next?: number }>;
+  audit(page?: { before?: number; limit?: number }): Promise<AuditTrail>;
   /** The state of the cluster: queue, tenants, workers and coordinators. */
   overview(): Promise<Overview>;
   workers(): Promise<Worker[]>;

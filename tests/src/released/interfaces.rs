@@ -43,7 +43,10 @@ pub fn of_sources(root: &Path) -> anyhow::Result<Interfaces> {
         }
         Ok(packages.into())
     };
-    let types = text("host/client/typescript/aureole.d.mts")?;
+    let mut types = text("host/client/typescript/aureole.d.mts")?;
+    if types.contains("export * from \"./types.mjs\"") {
+        types.push_str(&text("host/client/typescript/types.d.mts")?);
+    }
     let document = serde_json::from_str(&text("host/api/openapi.json")?)?;
     Ok(BTreeMap::from([
         ("rest", openapi::read(&document)?),
@@ -62,10 +65,7 @@ pub fn of_sources(root: &Path) -> anyhow::Result<Interfaces> {
             "client-typescript",
             outline::typescript(&outline::read(&types)),
         ),
-        (
-            "client-python",
-            outline::python(&text("host/client/python/aureole.py")?),
-        ),
+        ("client-python", python(&root.join("host/client/python"))?),
         (
             "sdk",
             crates(&["plugins/sdk/src", "plugins/ir/src", "plugins/bn254/src"])?,
@@ -91,6 +91,23 @@ pub fn of_program(program: &Path) -> anyhow::Result<Interfaces> {
         ("commands", commands.into()),
         ("errors", Value::Object(codes.collect())),
     ]))
+}
+
+/// The Python client: one module in the first releases, later a package. Of the package's private
+/// modules, only those count whose declarations it exports.
+fn python(folder: &Path) -> anyhow::Result<Value> {
+    let module = folder.join("aureole.py");
+    if module.is_file() {
+        return Ok(outline::python(&read(&module)?));
+    }
+    let mut all = Map::new();
+    for name in ["_sync/client", "_async/client", "_webhooks", "errors"] {
+        let source = read(&folder.join(format!("aureole/{name}.py")))?;
+        if let Value::Object(declared) = outline::python(&source.replace("async def ", "def ")) {
+            all.extend(declared);
+        }
+    }
+    Ok(all.into())
 }
 
 /// Every key that the documented configuration files name, by section.

@@ -19,21 +19,23 @@ mod example;
 const CONFIG: &str =
     "[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9]\n";
 
-/// Runs a client's own tests against a node.
-async fn tested(program: &str, install: &str, script: &str) -> anyhow::Result<()> {
-    let node = Node::start_with(Options {
-        config: CONFIG.to_owned(),
-        ..Options::default()
-    })?;
+const PYTHON: Tool = ("python3", "Python 3.9 or later");
+const NODE_JS: Tool = ("node", "Node.js 20.16 or later");
+
+/// A program, and what to install for it.
+type Tool = (&'static str, &'static str);
+
+/// Runs a tool in a folder of `host/client`, with a node's address and key in its environment.
+async fn run(tool: Tool, folder: &str, arguments: &[&str], url: &str) -> anyhow::Result<()> {
+    let (program, install) = tool;
     let clients = Path::new(env!("CARGO_MANIFEST_DIR")).join("../host/client");
-    let component = plugin_path("merkle")?;
-    let url = node.url().to_owned();
     let mut command = Command::new(program);
     command
-        .arg(clients.join(script))
-        .arg(url)
-        .arg(component)
+        .current_dir(clients.join(folder))
+        .args(arguments)
+        .env("AUREOLE_URL", url)
         .env("AUREOLE_KEY", KEY)
+        .env_remove("AUREOLE_KEY_FILE")
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("NO_PROXY", "127.0.0.1")
         .stdin(Stdio::null());
@@ -49,14 +51,39 @@ async fn tested(program: &str, install: &str, script: &str) -> anyhow::Result<()
     Ok(())
 }
 
+/// Runs a client's tests against a node: `script` calls every operation, then `suite` runs the rest.
+async fn tested(tool: Tool, folder: &str, script: &str, suite: &[&str]) -> anyhow::Result<()> {
+    let node = Node::start_with(Options {
+        config: CONFIG.to_owned(),
+        ..Options::default()
+    })?;
+    let component = std::path::absolute(plugin_path("merkle")?)?;
+    let component = component.to_string_lossy();
+    run(tool, folder, &[script, node.url(), &component], node.url()).await?;
+    let node = node.having(&["preimage", "range"]).await?;
+    run(tool, folder, suite, node.url()).await
+}
+
 #[tokio::test]
 async fn the_python_client_does_all_it_says_against_a_node() -> anyhow::Result<()> {
-    tested("python3", "Python 3.9 or later", "python/test_aureole.py").await
+    let suite = ["-m", "unittest", "discover", "--start-directory", "tests"];
+    tested(PYTHON, "python", "test_aureole.py", &suite).await
 }
 
 #[tokio::test]
 async fn the_typescript_client_does_all_it_says_against_a_node() -> anyhow::Result<()> {
-    tested("node", "Node.js 20 or later", "typescript/test.mjs").await
+    let suite = [
+        "--test",
+        "tests/connections.test.mjs",
+        "tests/node.test.mjs",
+        "tests/values.test.mjs",
+    ];
+    tested(NODE_JS, "typescript", "test.mjs", &suite).await
+}
+
+#[tokio::test]
+async fn the_generated_parts_of_the_clients_are_current() -> anyhow::Result<()> {
+    run(PYTHON, ".", &["generate.py", "--check"], "").await
 }
 
 #[tokio::test]

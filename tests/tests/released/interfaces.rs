@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use aureole_tests::binary;
-use aureole_tests::released::{Interfaces, lost, of_node, of_program, of_sources};
+use aureole_tests::released::{Interfaces, lost, of_node, of_program, of_sources, respelled};
 
 use crate::{each, nothing};
 
@@ -17,6 +17,10 @@ fn all_stay(now: &Interfaces) -> anyhow::Result<()> {
             let file = release.join(format!("interfaces/{name}.json"));
             let old = fs::read(&file).with_context(|| file.display().to_string())?;
             let old = serde_json::from_slice(&old)?;
+            let now = match *name {
+                "client-python" | "client-typescript" => &respelled(&old, now),
+                _ => now,
+            };
             gone.extend(lost(&old, now).iter().map(|lost| format!("{name}: {lost}")));
         }
     }

@@ -1,0 +1,101 @@
+"""Finds the node, the key and the proxy, from the client's arguments or from the environment."""
+
+from __future__ import annotations
+
+import base64
+import ipaddress
+import os
+import urllib.parse
+import urllib.request
+from dataclasses import dataclass
+from pathlib import Path
+
+DEFAULT_URL = "http://127.0.0.1:8080"
+
+# Where `aureole dev` stores the first key of a node and of a cluster, below its working folder.
+DEV_KEYS = (".aureole/admin.key", ".aureole-cluster/admin/admin.key")
+
+
+@dataclass(frozen=True)
+class Address:
+    """A node or a proxy."""
+
+    host: str
+    port: int
+    tls: bool
+
+    @property
+    def authority(self) -> str:
+        host = f"[{self.host}]" if ":" in self.host else self.host.encode("idna").decode("ascii")
+        return f"{host}:{self.port}"
+
+
+class Settings:
+    """Where requests go, and the key that they carry."""
+
+    def __init__(self, url: str | None, key: str | None) -> None:
+        # The environment's key belongs to the environment's node, so it is never sent to a given URL.
+        from_environment = url is None
+        if url is None:
+            url = os.environ.get("AUREOLE_URL") or DEFAULT_URL
+        parts = urllib.parse.urlsplit(url)
+        if "@" in parts.netloc:
+            raise ValueError("the node's address must not have a user or a password: give the key as `key`")
+        if parts.scheme not in ("http", "https") or not parts.hostname:
+            raise ValueError(f"{url!r} is not the address of a node: expected http://host:port")
+        if parts.path not in ("", "/") or parts.query or parts.fragment:
+            raise ValueError(f"{url!r} must end after host and port")
+        self.url = f"{parts.scheme}://{parts.netloc}"
+        self.node = _address(parts)
+        local = _is_loopback(self.node.host)
+        if key is None and from_environment:
+            key = _key_of_environment(local)
+        # A key file's text has a line end, and on Windows perhaps a byte-order mark.
+        self.key = key.lstrip("\ufeff").strip() if key else None
+        if self.key and not (self.key.isascii() and self.key.isprintable()):
+            raise ValueError("the key has a line break or a character outside ASCII: give only the key")
+
+        self.proxy: Address | None = None
+        self.proxy_headers: dict[str, str] = {}
+        # A proxy would look for a local node on its own machine, and read the key.
+        proxy = None if local else urllib.request.getproxies().get(parts.scheme)
+        if proxy and not urllib.request.proxy_bypass(parts.netloc):
+            parts = urllib.parse.urlsplit(proxy if "://" in proxy else f"http://{proxy}")
+            self.proxy = _address(parts)
+            if parts.username:
+                login = urllib.parse.unquote(f"{parts.username}:{parts.password or ''}").encode()
+                self.proxy_headers["proxy-authorization"] = "Basic " + base64.b64encode(login).decode()
+
+
+def _address(parts: urllib.parse.SplitResult) -> Address:
+    tls = parts.scheme == "https"
+    return Address(parts.hostname or "", parts.port or (443 if tls else 80), tls)
+
+
+def _key_of_environment(local: bool) -> str | None:
+    """The key that the command line would use."""
+    file, name = os.environ.get("AUREOLE_KEY_FILE"), "the file in AUREOLE_KEY_FILE"
+    if not file:
+        if key := os.environ.get("AUREOLE_KEY"):
+            return key
+        file = name = next(filter(os.path.exists, DEV_KEYS), "")
+        if not (local and file):
+            return None
+    try:
+        return Path(file).read_text(encoding="utf-8")
+    except (OSError, UnicodeError) as error:
+        # The variable's value stays out of the message: it may be the key itself, set there by mistake.
+        reason = error.strerror if isinstance(error, OSError) else "it is not UTF-8"
+        raise ValueError(f"the key cannot be read from {name}: {reason}") from None
+
+
+def _is_loopback(host: str) -> bool:
+    """True if a host is this machine, without asking a resolver."""
+    name = host.removesuffix(".")
+    if name == "localhost" or name.endswith(".localhost"):
+        return True
+    try:
+        address = ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return (getattr(address, "ipv4_mapped", None) or address).is_loopback

@@ -1,0 +1,1 @@
+"""The blocking client. Only `transport.py` is written by hand."""

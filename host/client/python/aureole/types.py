@@ -1,0 +1,1195 @@
+# Generated from host/api/openapi.json by `python3 host/client/generate.py`. Do not edit.
+"""The responses and requests of the REST API."""
+
+from __future__ import annotations
+
+import datetime
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal, TypedDict, Union
+
+from ._document import Document
+
+CircuitState = Literal["preparing", "ready", "rejected"]
+DeliveryState = Literal["pending", "delivered", "dead"]
+Elements = Union[str, list[str]]
+EventKind = Literal["task.done", "task.failed", "task.cancelled"]
+PluginRef = str
+PluginState = Literal["inspecting", "ready", "rejected", "retired"]
+Role = Literal["admin", "author", "submitter", "auditor"]
+Stage = Literal["queue", "circuit", "compile", "inspect", "keygen", "witness", "check", "prove", "verify", "other"]
+TaskKind = Literal["inspect", "prepare", "prove"]
+TaskState = Literal["queued", "running", "done", "failed", "cancelled"]
+VerifyingKeyState = Literal["current", "superseded", "revoked"]
+Wait = Literal["ended", "result", "circuit", "back_off", "worker", "larger_worker", "memory", "slot", "turn", "nothing", "other"]
+
+
+class Attempt(Document):
+    """One attempt at a task."""
+
+    attempt: int
+    """The number of the attempt, from 1."""
+    ended_at: str | None
+    """When it ended."""
+    leased_at: str
+    """When the worker got the task."""
+    problem: Problem | None
+    """Why the attempt failed."""
+    worker: str
+    """The worker."""
+
+
+class AuditEntry(Document):
+    """One administrative act."""
+
+    act: str
+    """The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
+    `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
+    `certificate_signed`, `blobs_collected` or `archive_accepted`."""
+    actor: str
+    """The actor: the public part of a key, the subject of a token, or the name in a certificate."""
+    at: str
+    """When it happened."""
+    detail: str
+    """Details as text."""
+    number: int
+    """Its number."""
+    subject: str | None
+    """The changed object: an API key's public part, the digest of a plugin or a verifying key, a
+    worker's name, a coordinator's id, the name in a certificate, or an archive."""
+    tenant: str
+    """The affected tenant."""
+
+
+class AuditFilter(TypedDict, total=False):
+    """Selects the items of a list."""
+
+    before: int | None
+    """Only acts before this number: the `next` of the previous page."""
+    limit: int | None
+    """The maximum number of items. Default: 50."""
+
+
+class AuditTrail(Document):
+    """A page of administrative acts."""
+
+    acts: list[AuditEntry]
+    """The acts, newest first."""
+    next: int | None
+    """The value for `before` to get the next page; missing on the last page."""
+
+
+class BatchItem(Document):
+    """The result of one submission: a task or a problem."""
+
+    problem: Problem | None
+    """Why the submission was refused."""
+    status: int
+    """The HTTP status that a single submission would have got."""
+    task: Task | None
+    """The task."""
+
+
+class BatchReport(Document):
+    """The result of each submission, in the same order."""
+
+    items_: list[BatchItem]
+    """One item for each submission."""
+
+
+_BatchRequestRequired = TypedDict("_BatchRequestRequired", {"tasks": "Sequence[TaskRequest]"}, total=True)
+
+
+class BatchRequest(_BatchRequestRequired, total=False):
+    """A request for several proofs."""
+
+
+class Cell(Document):
+    """A cell of a failure. Its `Debug` form hides the value."""
+
+    column: int
+    """Index among the columns of the kind."""
+    kind: str
+    """`advice`, `fixed` or `instance`."""
+    name: str
+    """The cell as in formulas: `a0`, `f1[+1]`."""
+    public_input: str | None
+    """The public input in this cell."""
+    row: int
+    """Row."""
+    value: str | None
+    """Its value, if requested."""
+
+
+class Check(Document):
+    """One thing that the node depends on."""
+
+    detail: str | None
+    """An explanation for operators."""
+    name: str
+    """Its name: `ledger`, `depot`, `workers`, ..."""
+    ok: bool
+    """Whether the check passes."""
+
+
+class CheckReport(Document):
+    """The result of a check."""
+
+    code: str | None
+    """Stable code of the first failure: `witness.unsatisfied`, `witness.lookup`, `witness.shape`."""
+    failures: list[Failure]
+    """The first sixteen failures."""
+    more: int | None
+    """The number of further failures."""
+    satisfied: bool
+    """Whether the input satisfies the circuit."""
+
+    def __bool__(self) -> bool:
+        return self.get("satisfied") is True
+
+
+_CheckRequestRequired = TypedDict("_CheckRequestRequired", {"input": "Any"}, total=True)
+
+
+class CheckRequest(_CheckRequestRequired, total=False):
+    """A request to check whether an input satisfies a circuit, without a proof."""
+
+    reveal: bool | None
+    """Whether the report contains the values of cells. They are calculated from the input, and are
+    neither logged nor stored."""
+
+
+class Circuit(Document):
+    """A circuit. Its shape and digests are available when it is ready."""
+
+    circuit_digest: str | None
+    """SHA-256 of the circuit's canonical bytes."""
+    component: str
+    """Digest of its plugin's component."""
+    contract: ContractCost | None
+    """The cost of the Ethereum contract that verifies its proofs. Missing if no contract can."""
+    estimate: Any
+    """The estimated memory for its keys and a proof."""
+    gates: list[str]
+    """The names of its gates."""
+    id: str
+    """Its id, computed from the component and the parameters."""
+    key_digest: str | None
+    """Digest of its verifying key."""
+    lints: list[Lint]
+    """Warnings about the circuit."""
+    params: Any
+    """The complete parameters."""
+    plugin: str | None
+    """`name@version` of the plugin."""
+    problem: Problem | None
+    """Why it was rejected."""
+    proof_bytes: int | None
+    """The exact size of its proofs."""
+    public_inputs: list[PublicInput]
+    """Its public inputs in the order of their columns."""
+    regions: list[NamedRegions]
+    """Its named regions in the order of their rows: the 64 names with the most rows."""
+    registered_at: str
+    """When it was registered."""
+    shape: Shape | None
+    """k, columns, degree, rows."""
+    state: CircuitState
+    """Its state."""
+
+
+class CircuitKey(Document):
+    """A circuit's verifying key.
+    halo2 keys have no binary form. A verifier makes the key from the circuit's canonical bytes and
+    compares its digest with this one."""
+
+    circuit: str
+    """The circuit."""
+    circuit_digest: str
+    """SHA-256 of the circuit's canonical bytes."""
+    key_digest: str
+    """The key's digest: a hash over proof system, crate versions, k, circuit and pinned key."""
+    names: list[str]
+    """Its published names, each with the key's version."""
+    proof_bytes: int
+    """The exact size of its proofs."""
+    revoked: Revocation | None
+    """Set if the key is revoked."""
+    url: str
+    """The path of these bytes on this node."""
+
+
+_CircuitRequestRequired = TypedDict("_CircuitRequestRequired", {"plugin": "PluginRef"}, total=True)
+
+
+class CircuitRequest(_CircuitRequestRequired, total=False):
+    """A request for a plugin's circuit."""
+
+    params: Any | None
+    """Its parameters. Default: the plugin's own."""
+
+
+class ClusterMember(Document):
+    """A coordinator."""
+
+    id: int
+    """Its id."""
+    lag: int | None
+    """The number of log entries that it lacks. Missing if the leader has no information."""
+    leader: bool
+    """Whether it is the leader."""
+    voter: bool
+    """Whether it is a voter. A learner is not."""
+
+
+class ClusterStanding(Document):
+    """The coordinators."""
+
+    applied: int | None
+    """Index of the last entry that the leader has applied."""
+    leader: int | None
+    """The id of the leader."""
+    members: list[ClusterMember]
+    """The members by id."""
+    name: str
+    """Its name."""
+    term: int
+    """The Raft term."""
+
+
+class Code(Document):
+    """One stable error code with its texts."""
+
+    code: str
+    """The stable name, `family.item`."""
+    meaning: str
+    """What happened, or when this error occurs."""
+    status: int
+    """The HTTP status of an answer that carries it."""
+    title: str
+    """The error in one line; also the `title` of the problem document."""
+    what_to_do: str
+    """What the caller can do about it."""
+
+
+class CodeTable(Document):
+    """All stable error codes."""
+
+    errors: list[Code]
+    """The codes by family."""
+
+
+class Contract(Document):
+    """The contract that verifies a circuit's proofs on Ethereum."""
+
+    abi: Any
+    """Its ABI."""
+    cost: ContractCost
+    """Its cost on Ethereum."""
+    key_digest: str
+    """Digest of the verifying key that it contains."""
+    solc_settings: Any
+    """The `settings` for solc's JSON input."""
+    solc_version: str
+    """The version of solc to compile it with."""
+    solidity: str
+    """Its source in Solidity. A call with a task's `calldata` reverts unless the proof is valid."""
+
+
+class ContractCost(Document):
+    """A contract's cost on Ethereum, and the parameters that its proofs depend on."""
+
+    calldata_bytes: int
+    """The size in bytes of the calldata with public inputs and a proof."""
+    code_bytes: int
+    """The size of its code in bytes, within 2%."""
+    code_bytes_max: int
+    """The most bytes of code that Ethereum accepts."""
+    forgeable: bool
+    """Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs."""
+    gas: int
+    """The gas of a transaction that verifies a proof, within 2%."""
+    params_digest: str
+    """SHA-256 of the ceremony's parameters."""
+
+
+class Delivery(Document):
+    """The delivery of an event."""
+
+    attempts: int
+    """The number of attempts that the current leader knows of."""
+    ended_at: str | None
+    """When it was delivered or given up."""
+    event: EventKind
+    """The kind of event."""
+    id: str
+    """The event's `webhook-id`, the same in all attempts."""
+    last_attempt_at: str | None
+    """When the last attempt ended."""
+    last_failure: str | None
+    """Why the last attempt failed: `unresolved`, `denied`, `connect`, `tls`, `timeout`, `answer`,
+    `status`, `forgotten` or `unattempted`."""
+    last_status: int | None
+    """The HTTP status of the last answer."""
+    next_attempt_at: str | None
+    """When the next attempt will be made."""
+    since: str
+    """When the event was created."""
+    state: DeliveryState
+    """Its state."""
+    task: str
+    """The task."""
+
+
+class DeliveryList(Document):
+    """A webhook's deliveries: the waiting ones, oldest first, then the others, newest first."""
+
+    deliveries: list[Delivery]
+    """The deliveries."""
+    more: bool
+    """Whether there are more waiting events than shown."""
+
+
+class Estimate(Document):
+    """The estimated cost of an attempt."""
+
+    basis: str
+    """The basis of the estimate, such as `measured 12 times here` or `predicted from the shape`."""
+    duration_ms: int
+    """The expected time."""
+    memory_bytes: int
+    """The reserved memory."""
+    threads: int
+    """The number of threads."""
+
+
+class Explanation(Document):
+    """The state of a task, and what it waits for."""
+
+    ahead: int | None
+    """The number of tasks that will start before this one, if it can start."""
+    ahead_is_more: bool
+    """Whether there are more than `ahead`, because counting has a limit."""
+    deadline: str | None
+    """Its deadline."""
+    ends_in_ms: int | None
+    """The estimated time until it is done, in milliseconds. Missing if it cannot be estimated."""
+    estimate: Estimate
+    """The estimated cost of an attempt."""
+    queued: int
+    """The total number of queued tasks."""
+    starts_in_ms: int | None
+    """The estimated time until it starts, in milliseconds. Missing if it cannot be estimated."""
+    state: TaskState
+    """Its state."""
+    summary: str
+    """The explanation in one sentence."""
+    task: str
+    """The task."""
+    tenant: str
+    """The tenant that owns it."""
+    tenant_running: int
+    """The tenant's number of running attempts."""
+    wait: Wait
+    """What it waits for."""
+    weight: int
+    """The tenant's weight. The default is 100."""
+
+
+class Failure(Document):
+    """A constraint, lookup or copy that fails on one or more rows."""
+
+    cells: list[Cell]
+    """The cells that it reads."""
+    constraint: int | None
+    """Index of the constraint within its gate."""
+    constraint_name: str | None
+    """The author's name for it."""
+    fault: str
+    """`constraint`, `unusable_row`, `lookup`, `copy` or `malformed`."""
+    gate: int | None
+    """Index of the gate."""
+    gate_name: str | None
+    """The author's name for it."""
+    lookup: int | None
+    """Index of the lookup."""
+    message: str
+    """The failure in one sentence, without values."""
+    region: Region | None
+    """The region of that row."""
+    row: int
+    """The first row on which it fails."""
+    rows: int
+    """The number of rows on which it fails."""
+
+
+class Health(Document):
+    """Whether the node accepts work, with the checks of what it depends on."""
+
+    checks: list[Check]
+    """The checks by name. They contain no addresses or paths."""
+    node: str | None
+    """The node's id."""
+    ready: bool
+    """Whether the node accepts requests: the check `ledger` passes. The other checks are informative;
+    requests that need them fail with a specific code."""
+    version: str
+    """The node's version."""
+
+    def __bool__(self) -> bool:
+        return self.get("ready") is True
+
+
+class Key(Document):
+    """An API key without its secret."""
+
+    created_at: str
+    """When it was created."""
+    expires_at: str | None
+    """When it expires."""
+    id: str
+    """Its public part."""
+    label: str
+    """A note about its purpose."""
+    revoked_at: str | None
+    """When it was revoked."""
+    role: Role
+    """Its role."""
+    tenant: str
+    """The tenant that owns it."""
+
+
+class KeyList(Document):
+    """API keys."""
+
+    keys_: list[Key]
+    """The keys by their public parts."""
+
+
+_KeyRequestRequired = TypedDict("_KeyRequestRequired", {"role": "Role", "tenant": "str"}, total=True)
+
+
+class KeyRequest(_KeyRequestRequired, total=False):
+    """A request to create an API key."""
+
+    expires_at: str | datetime.datetime | None
+    """When it expires. Default: never."""
+    label: str | None
+    """A note about its purpose: at most 128 bytes of plain text."""
+
+
+class Lint(Document):
+    """A warning about a valid circuit: a possible mistake of its author."""
+
+    code: str
+    """A stable code, such as `lint.gate_never_on`. These are not error codes."""
+    detail: str
+    """The warning."""
+    item: str
+    """The affected item: a gate, a column or a public input."""
+
+
+class Live(Document):
+    """The answer of a running process."""
+
+    live: bool
+    """Always true."""
+
+
+class LogProof(Document):
+    """A proof about the log. Check it against the checkpoint in the same answer."""
+
+    checkpoint: str
+    """The newest signed checkpoint, of `size` leaves or more."""
+    hashes: list[str]
+    """The hashes, 64 hexadecimal digits each, in the order of RFC 9162."""
+    of: int
+    """The index of the proven leaf, or the log's earlier size."""
+    root: str
+    """Their root hash, 64 hexadecimal digits."""
+    size: int
+    """The number of leaves that the proof is for."""
+
+
+class Me(Document):
+    """The identity of the caller."""
+
+    credential: str
+    """The public part of the key, or the subject of the token."""
+    role: Role
+    """The caller's role."""
+    tenant: str
+    """The tenant."""
+    usage: Usage
+    """The tenant's usage."""
+
+
+class NamedRegions(Document):
+    """All regions with the same name, except for numbers in it: the rounds of a loop are one entry."""
+
+    cells: int
+    """The sum of their cells: rows times columns."""
+    end_row: int
+    """The row after the last region."""
+    first_row: int
+    """The first row of the first region."""
+    name: str
+    """Namespaces and name, joined by `/`. `#` replaces numbers."""
+    regions: int
+    """The number of regions."""
+    rows: int
+    """The sum of their rows. Regions may be side by side."""
+
+
+class NewKey(Document):
+    """A new API key. Its `Debug` form leaves the secret out."""
+
+    key: Key
+    """The key's record."""
+    secret: str
+    """The key itself. Only this answer has it, and repetitions of the request with the same Idempotency-
+    Key."""
+
+
+class Overview(Document):
+    """The state of the cluster."""
+
+    at: str
+    """The time of this state, by the leader's clock."""
+    cluster: ClusterStanding
+    """The coordinators."""
+    tasks: TaskCounts
+    """The numbers of unfinished tasks."""
+    tenant_count: int
+    """The number of tenants."""
+    tenants: list[TenantLoad]
+    """The tenants with the most unfinished tasks, largest first; at most 100."""
+    workers: list[Worker]
+    """The workers that are connected or in quarantine, by name."""
+
+
+class Plugin(Document):
+    """A plugin. Its description is available after the inspection."""
+
+    backend: str | None
+    """The proof system, such as `halo2-ipa`."""
+    bytes: int
+    """Size of the component."""
+    default_circuit: str | None
+    """Id of the circuit for the default parameters."""
+    default_params: Any
+    """The default parameters."""
+    digest: str
+    """SHA-256 of the component. It identifies the plugin."""
+    field: str | None
+    """The field, such as `pallas-base`."""
+    input_schema: Any
+    """JSON Schema of one input."""
+    lints: list[Lint]
+    """Warnings about the circuit for the default parameters."""
+    name: str | None
+    """Its name."""
+    params_schema: Any
+    """JSON Schema of the parameters."""
+    problem: Problem | None
+    """Why it was rejected."""
+    public_inputs: list[PublicInputName]
+    """The public inputs of its circuits."""
+    registered_at: str
+    """When it was first uploaded."""
+    sharing: Sharing | None
+    """Which other tenants may use it. Missing if another tenant shares it with the caller."""
+    signer: str | None
+    """The first publisher who signed it: `ed25519:` and the public key in hex."""
+    state: PluginState
+    """Its state."""
+    summary: str | None
+    """A summary in one sentence."""
+    task: str | None
+    """The task that inspects the plugin. Only its owner sees it, until the inspection ends."""
+    version: str | None
+    """Its version."""
+
+
+class PluginList(Document):
+    """All plugins by name and version, without schemas and warnings."""
+
+    plugins: list[Plugin]
+    """The plugins."""
+
+
+class Problem(Document):
+    """An error document (RFC 9457)."""
+
+    code: str
+    """The stable code; `GET /api/v1/errors` lists all."""
+    detail: str
+    """The details of this error."""
+    failures: list[Failure]
+    """The constraints that the input does not satisfy."""
+    path: str | None
+    """A JSON pointer to the wrong value in the body or the input."""
+    request_id: str | None
+    """The id of the request, which its log lines contain."""
+    retry_after: int | None
+    """The seconds to wait before the next try."""
+    status: int
+    """The HTTP status."""
+    task: str | None
+    """The affected task."""
+    title: str
+    """The error in one line."""
+    type: str
+    """The path of the code's explanation."""
+
+
+_ProofClaimRequired = TypedDict("_ProofClaimRequired", {"proof": "str", "public_inputs": "Mapping[str, Elements]"}, total=True)
+
+
+class ProofClaim(_ProofClaimRequired, total=False):
+    """A proof with its public inputs."""
+
+
+class ProofRecord(Document):
+    """A finished task's proof."""
+
+    base64: str | None
+    """The bytes in base64. Missing in lists."""
+    bytes: int
+    """The size in bytes."""
+    calldata: str | None
+    """The public inputs and the proof as the circuit's contract on Ethereum takes them: `0x` and hex
+    digits. Missing in lists, and for circuits without a contract."""
+    digest: str
+    """SHA-256 of the bytes."""
+    url: str
+    """The path of the bytes on this node."""
+
+
+class PublicInput(Document):
+    """A public input: consecutive cells of an instance column."""
+
+    column: int
+    """The instance column."""
+    name: str
+    """Its name."""
+    rows: int
+    """The number of field elements, after those of earlier public inputs in the same column."""
+
+
+class PublicInputName(Document):
+    """The description of a public input."""
+
+    name: str
+    """Its name."""
+    summary: str
+    """Its meaning."""
+
+
+class Quotas(Document):
+    """A tenant's quotas. A missing quota means that only the cluster's limits apply."""
+
+    core_seconds: int | None
+    """Core-seconds in each hour."""
+    live_tasks: int | None
+    """The number of unfinished tasks."""
+    queued_bytes: int | None
+    """The total bytes of their inputs."""
+    stored_bytes: int | None
+    """The total bytes of the tenant's plugins, without retired ones."""
+
+
+class QuotasRequest(TypedDict, total=False):
+    """A tenant's quotas. A missing quota means that only the cluster's limits apply."""
+
+    core_seconds: int | None
+    """Core-seconds in each hour."""
+    live_tasks: int | None
+    """The number of unfinished tasks."""
+    queued_bytes: int | None
+    """The total bytes of their inputs."""
+    stored_bytes: int | None
+    """The total bytes of the tenant's plugins, without retired ones."""
+
+
+class Region(Document):
+    """A row of a region."""
+
+    name: str
+    """Namespaces and name, joined by `/`."""
+    offset: int
+    """The offset from the region's first row."""
+
+
+class Revocation(Document):
+    """The revocation of a key."""
+
+    at: str
+    """When it was revoked."""
+    key_digest: str
+    """The key's digest."""
+    reason: str
+    """The reason."""
+
+
+_RevocationRequestRequired = TypedDict("_RevocationRequestRequired", {"reason": "str"}, total=True)
+
+
+class RevocationRequest(_RevocationRequestRequired, total=False):
+    """A request to revoke a circuit's key."""
+
+
+class Shape(Document):
+    """The numbers of a circuit. `more` contains further ones."""
+
+    advice_columns: int
+    """Advice columns."""
+    degree: int
+    """The highest degree of gates and lookups."""
+    fixed_columns: int
+    """Fixed columns."""
+    instance_columns: int
+    """Instance columns."""
+    k: int
+    """The circuit has 2^k rows."""
+    rows_used: int
+    """The number of used rows."""
+
+
+class Sharing(Document):
+    """Which other tenants may use a plugin."""
+
+    visibility: Literal["private", "public", "shared"]
+    with_: list[str]
+    """Their names."""
+
+
+_SharingRequestRequired = TypedDict("_SharingRequestRequired", {"visibility": "Literal[\"private\", \"public\", \"shared\"]"}, total=True)
+
+
+_SharingRequestKeywords = TypedDict("_SharingRequestKeywords", {"with": "Sequence[str]"}, total=False)
+
+
+class SharingRequest(_SharingRequestRequired, _SharingRequestKeywords, total=False):
+    """Which other tenants may use a plugin."""
+
+
+class Task(Document):
+    """A task. It never contains the input."""
+
+    attempts: list[Attempt]
+    """The newest attempts, oldest first."""
+    circuit: str | None
+    """Id of its circuit."""
+    deadline: str | None
+    """Its deadline."""
+    error: Problem | None
+    """Why it failed."""
+    finished_at: str | None
+    """When it ended."""
+    id: str
+    """Its id."""
+    kind: TaskKind
+    """Its kind."""
+    plugin: str | None
+    """`name@version` of its plugin, or the component's digest."""
+    priority: int
+    """0 to 9. Tasks with 9 run first."""
+    proof: ProofRecord | None
+    """The proof."""
+    public_inputs: dict[str, Elements] | None
+    """The public inputs by name."""
+    receipt: TaskReceipt | None
+    """The proof's position in the log of proofs."""
+    stage: Stage | None
+    """Its current stage."""
+    state: TaskState
+    """Its state."""
+    submitted_at: str
+    """When it was submitted."""
+    tenant: str
+    """The tenant that owns it."""
+    timings_ms: Timings | None
+    """The time of each stage."""
+
+
+class TaskCounts(Document):
+    """The numbers of unfinished tasks."""
+
+    queued: int
+    """Tasks that wait for a worker, or for the pause after a lost attempt."""
+    running: int
+    """Running tasks."""
+    waiting: int
+    """Tasks that wait for their circuit."""
+
+
+class TaskEvent(Document):
+    """The progress of a watched task, with estimates."""
+
+    attempt: int
+    """The number of its newest attempt; 0 before the first."""
+    ends_in_ms: int | None
+    """The estimated time until it is done, in milliseconds. Missing if it cannot be estimated."""
+    error: Problem | None
+    """Why it failed."""
+    stage: Stage | None
+    """Its current stage."""
+    starts_in_ms: int | None
+    """The estimated time until it starts, in milliseconds. Missing if it cannot be estimated."""
+    state: TaskState
+    """Its state."""
+    summary: str | None
+    """What it waits for, in one sentence."""
+    task: str
+    """The task."""
+
+
+class TaskFilter(TypedDict, total=False):
+    """Selects the items of a list."""
+
+    state: TaskState | None
+    """Tasks in this state only."""
+    plugin: str | None
+    """Tasks of this plugin only."""
+    circuit: str | None
+    """Tasks of this circuit only."""
+    code: str | None
+    """Tasks that failed with this code only."""
+    tenant: str | None
+    """Tasks of this tenant only. Only an administrator sees another tenant's tasks; other callers get an
+    empty list."""
+    since: str | datetime.datetime | None
+    """Only tasks submitted at this time or later."""
+    until: str | datetime.datetime | None
+    """Only tasks submitted before this time."""
+    sort: Literal["newest", "oldest", "ended"] | None
+    """The order. `newest` (the default) and `oldest` sort by submission time. `ended` lists only
+    finished tasks, latest end first, and cannot be combined with state, plugin, circuit, code, since
+    or until."""
+    limit: int | None
+    """The maximum number of items. Default: 50."""
+    before: str | None
+    """The `next` of the previous page."""
+
+
+class TaskPage(Document):
+    """A page of tasks, newest first."""
+
+    next: str | None
+    """The value for `before` to get the next page; missing on the last page."""
+    tasks: list[Task]
+    """The tasks."""
+
+
+class TaskReceipt(Document):
+    """The position of a task's proof in the log of proofs."""
+
+    leaf: int
+    """The index of its leaf."""
+    public_inputs_digest: str
+    """SHA-256 of the public inputs, 32 little-endian bytes each, in the circuit's order."""
+    salt: str
+    """The salt of the leaf's commitment to the public inputs. With it and the public inputs, anyone can
+    check that the leaf belongs to them."""
+    url: str
+    """The path of the receipt on this node."""
+
+
+_TaskRequestRequired = TypedDict("_TaskRequestRequired", {"input": "Any"}, total=True)
+
+
+class TaskRequest(_TaskRequestRequired, total=False):
+    """A request for a proof: of a circuit by its id, or of a plugin's circuit."""
+
+    circuit: str | None
+    """Id of the circuit. Exactly one of `circuit` and `plugin` is required."""
+    deadline: str | datetime.datetime | None
+    """The deadline: an unfinished task fails then. Default: none."""
+    params: Any | None
+    """Parameters for the plugin. Default: the plugin's own."""
+    plugin: PluginRef | None
+    """The plugin: a name, name@version, or the component's digest."""
+    priority: int | None
+    """0 to 9. Tasks with 9 run first."""
+
+
+class Tenant(Document):
+    """A tenant."""
+
+    created_at: str | None
+    """When it was created. Missing for the default tenant until it is changed."""
+    id: str
+    """Its name."""
+    quotas: Quotas
+    """Its quotas."""
+    suspended: bool
+    """Whether the tenant is suspended."""
+    weight: int
+    """Its share of the workers when several tenants have queued tasks. The default is 100."""
+
+
+class TenantList(Document):
+    """All tenants."""
+
+    tenants: list[Tenant]
+    """The tenants by name."""
+
+
+class TenantLoad(Document):
+    """The load of a tenant."""
+
+    failed: int
+    """All failed tasks."""
+    live: int
+    """Unfinished tasks."""
+    proofs: int
+    """All finished proofs."""
+    running: int
+    """Running attempts."""
+    tenant: str
+    """Its name."""
+
+
+class TenantRequest(TypedDict, total=False):
+    """Creates or changes a tenant. Missing fields keep their value, or get the default for a new tenant."""
+
+    quotas: QuotasRequest | None
+    """Replaces all quotas: a missing one is removed."""
+    suspended: bool | None
+    """Whether the tenant is suspended."""
+    weight: int | None
+    """1 to 10,000."""
+
+
+class Timings(Document):
+    """The time of each stage in milliseconds, for the attempt that ended the task."""
+
+    check: float | None
+    """Checking it."""
+    compile: float | None
+    """Compiling the component."""
+    inspect: float | None
+    """Describing the plugin."""
+    keygen: float | None
+    """Making keys."""
+    prove: float | None
+    """Making the proof."""
+    queue: float | None
+    """From submission to the start on a worker."""
+    total: float | None
+    """From submission to the end, with all attempts and waits."""
+    verify: float | None
+    """Verifying."""
+    witness: float | None
+    """Computing the witness."""
+
+
+class Usage(Document):
+    """A tenant's usage and quotas."""
+
+    core_seconds: int
+    """All used core-seconds."""
+    core_seconds_this_hour: int
+    """Core-seconds used in this hour."""
+    failed: int
+    """All failed tasks."""
+    input_bytes: int
+    """The total bytes of all inputs."""
+    live_tasks: int
+    """The number of unfinished tasks."""
+    plugins: int
+    """The number of its plugins."""
+    proofs: int
+    """All finished proofs."""
+    queued_bytes: int
+    """The total bytes of their inputs."""
+    quotas: Quotas
+    """Its quotas."""
+    running: int
+    """The number of running attempts."""
+    stored_bytes: int
+    """The total bytes of its plugins."""
+    tasks: int
+    """All accepted tasks."""
+    tenant: str
+    """The tenant."""
+
+
+class Verdict(Document):
+    """The result of a verification."""
+
+    reason: str | None
+    """Why it is not valid."""
+    revoked: Revocation | None
+    """Set if the circuit's key is revoked. Then the proof is not valid."""
+    valid: bool
+    """Whether the proof is valid for the circuit's key and these public inputs, and the key is not
+    revoked."""
+    verifies: bool | None
+    """Whether the proof itself is valid, regardless of a revoked key. Older nodes leave this out."""
+
+    def __bool__(self) -> bool:
+        return self.get("valid") is True
+
+
+class VerifyBatchReport(Document):
+    """The verdicts."""
+
+    valid: bool
+    """Whether all proofs are valid."""
+    verdicts: list[Verdict]
+    """One verdict for each proof, in the same order."""
+
+    def __bool__(self) -> bool:
+        return self.get("valid") is True
+
+
+_VerifyBatchRequestRequired = TypedDict("_VerifyBatchRequestRequired", {"circuit": "str", "proofs": "Sequence[ProofClaim]"}, total=True)
+
+
+class VerifyBatchRequest(_VerifyBatchRequestRequired, total=False):
+    """A request to verify several proofs of one circuit."""
+
+
+_VerifyRequestRequired = TypedDict("_VerifyRequestRequired", {"circuit": "str", "proof": "str", "public_inputs": "Mapping[str, Elements]"}, total=True)
+
+
+class VerifyRequest(_VerifyRequestRequired, total=False):
+    """A request to verify a proof."""
+
+
+class VerifyingKey(Document):
+    """A published name and its keys."""
+
+    name: str
+    """The name."""
+    tenant: str
+    """The tenant that owns it. Each tenant has its own names."""
+    versions: list[VerifyingKeyVersion]
+    """The keys, newest first. The first is the current one. Earlier ones still verify their proofs,
+    unless they are revoked."""
+
+
+class VerifyingKeyList(Document):
+    """Published names and revoked keys."""
+
+    keys_: list[VerifyingKey]
+    """The names in alphabetical order."""
+    revocations: list[Revocation]
+    """The revoked keys of the circuits that the caller may use, published or not."""
+
+
+_VerifyingKeyRequestRequired = TypedDict("_VerifyingKeyRequestRequired", {"circuit": "str"}, total=True)
+
+
+class VerifyingKeyRequest(_VerifyingKeyRequestRequired, total=False):
+    """A request to publish a circuit's key."""
+
+
+class VerifyingKeyVersion(Document):
+    """A version of a published key."""
+
+    circuit: str
+    """The circuit."""
+    key_digest: str
+    """The key's digest."""
+    published_at: str
+    """When it became the current one."""
+    revoked: Revocation | None
+    """Set if the key is revoked."""
+    state: VerifyingKeyState
+    """Its state."""
+    version: int
+    """Its number, from 1."""
+
+
+class Webhook(Document):
+    """A webhook."""
+
+    created_at: str
+    """When it was created."""
+    disabled_at: str | None
+    """When the webhook was disabled, because the receiver answered 410. Events wait for as long as
+    failed ones are retried. A delivered test event enables the webhook again."""
+    events: list[EventKind]
+    """The events that it sends."""
+    id: str
+    """Its id."""
+    missed: int
+    """The number of events that were dropped because too many were waiting."""
+    pending: int
+    """The number of waiting events."""
+    previous_secret_until: str | None
+    """Until this time, events are also signed with the previous secret. Missing unless the secret was
+    changed."""
+    public_inputs: bool
+    """Whether events contain the task's public inputs."""
+    secret: str | None
+    """The secret for checking signatures, `whsec_...`. Only the answer that created it has it."""
+    url: str
+    """The receiver's URL."""
+
+
+class WebhookList(Document):
+    """A tenant's webhooks."""
+
+    webhooks: list[Webhook]
+    """The webhooks."""
+
+
+_WebhookRequestRequired = TypedDict("_WebhookRequestRequired", {"url": "str"}, total=True)
+
+
+class WebhookRequest(_WebhookRequestRequired, total=False):
+    """A request to create a webhook."""
+
+    events: Sequence[EventKind] | None
+    """The events to send, at least one. Default: all."""
+    public_inputs: bool | None
+    """Whether events contain the task's public inputs."""
+
+
+class WebhookTest(Document):
+    """The result of a test event."""
+
+    delivered: bool
+    """Whether the receiver accepted the event."""
+    failure: str | None
+    """Why the delivery failed; see [`Delivery::last_failure`]."""
+    status: int | None
+    """Its status."""
+    took_ms: int
+    """The time of the delivery in milliseconds."""
+
+    def __bool__(self) -> bool:
+        return self.get("delivered") is True
+
+
+class Worker(Document):
+    """A worker that is connected or has delivered invalid proofs."""
+
+    cores: int | None
+    """The number of cores that it uses, while it is connected."""
+    draining: bool
+    """Whether it is draining: it finishes its tasks and accepts no more."""
+    invalid_proofs: int
+    """The number of its invalid proofs."""
+    joined: bool
+    """Whether it is connected."""
+    leases: int
+    """The number of its running attempts."""
+    name: str
+    """Its name."""
+    quarantined_at: str | None
+    """When it was put into quarantine."""
+    slots: int | None
+    """The number of tasks that it runs at the same time, while it is connected."""
+    warm: int
+    """The number of circuits whose keys it has in memory."""
+
+
+class WorkerList(Document):
+    """The workers."""
+
+    workers: list[Worker]
+    """The workers by name."""

@@ -1,0 +1,69 @@
+/** Finds the node and the key, from the client's arguments or from the environment. */
+
+const DEFAULT_URL = "http://127.0.0.1:8080";
+
+/** Where `aureole dev` stores the first key of a node and of a cluster, below its working folder. */
+const DEV_KEYS = [".aureole/admin.key", ".aureole-cluster/admin/admin.key"];
+
+/**
+ * @typedef {{ existsSync(path: string): boolean, readFileSync(path: string, encoding: "utf8"): string }} Files
+ * @typedef {{ env: Record<string, string | undefined>, getBuiltinModule?(name: "node:fs"): Files }} Process
+ */
+
+/**
+ * The environment's key belongs to the environment's node, so it is never sent to a given URL.
+ * @param {string | URL | undefined} given
+ * @param {string | undefined} key
+ */
+export function settings(given, key) {
+  // Browsers have no `process`, and an import of `node:fs` would trouble their bundlers.
+  const process = /** @type {{ process?: Process }} */ (globalThis).process;
+  const url = address(given ?? (process?.env.AUREOLE_URL || DEFAULT_URL));
+  const found = key === undefined && given === undefined && process ? keyOfEnvironment(process, url) : key;
+  // A key file's text has a line end, and on Windows perhaps a byte-order mark.
+  const trimmed = found?.trim() || undefined;
+  if (trimmed && !isHeaderValue(trimmed)) {
+    throw new TypeError("the key has a line break or a character outside ASCII: give only the key");
+  }
+  return { origin: url.origin, key: trimmed };
+}
+
+/** @param {string} value */
+export function isHeaderValue(value) {
+  return /^[ -~]*$/.test(value);
+}
+
+/** @param {string | URL} given */
+function address(given) {
+  const url = URL.canParse(given) ? new URL(given) : undefined;
+  if (url?.username || url?.password) {
+    throw new TypeError("the node's address must not have a user or a password: give the key as `key`");
+  }
+  if (!url || !["http:", "https:"].includes(url.protocol)) {
+    throw new TypeError(`${given} is not the address of a node: expected http://host:port`);
+  }
+  if (url.pathname !== "/" || url.search || url.hash) throw new TypeError(`${given} must end after host and port`);
+  return url;
+}
+
+/**
+ * The key that the command line would use.
+ * @param {Process} process
+ * @param {URL} url
+ */
+function keyOfEnvironment(process, url) {
+  const { AUREOLE_KEY_FILE: named, AUREOLE_KEY: key } = process.env;
+  if (key && !named) return key;
+  const files = process.getBuiltinModule?.("node:fs");
+  const local = /^((.*\.)?localhost\.?|127(\.\d+){3}|\[::1\])$/.test(url.hostname);
+  const file = named || DEV_KEYS.find((path) => local && files?.existsSync(path));
+  if (!file) return undefined;
+  if (!files) throw new TypeError("reading AUREOLE_KEY_FILE needs Node 20.16 or later: set AUREOLE_KEY instead");
+  try {
+    return files.readFileSync(file, "utf8");
+  } catch (error) {
+    // The variable's value stays out of the message: it may be the key itself, set there by mistake.
+    const { code } = /** @type {{ code?: string }} */ (error);
+    throw new TypeError(`the key cannot be read from ${named ? "the file in AUREOLE_KEY_FILE" : file}: ${code}`);
+  }
+}
