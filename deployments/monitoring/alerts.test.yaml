@@ -50,6 +50,7 @@ tests:
       - {alertname: AureoleQueueLong, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleTaskOld, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleProofRefused, eval_time: 55m, exp_alerts: []}
+      - {alertname: AureoleProverFellBack, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleWorkerQuarantined, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleAttemptsLost, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleArchiveBehind, eval_time: 55m, exp_alerts: []}
@@ -203,6 +204,19 @@ tests:
             exp_annotations:
               summary: "a worker delivered an invalid proof"
               runbook: "docs/operating/symptoms.md#aureoleproofrefused"
+  - name: a proof that stock halo2 made again
+    interval: 1m
+    input_series:
+      - {series: 'aureole_worker_stock_fallbacks_total{instance="w1"}', values: "0x5 1x20"}
+    alert_rule_test:
+      - {alertname: AureoleProverFellBack, eval_time: 4m, exp_alerts: []}
+      - alertname: AureoleProverFellBack
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: "ticket"}
+            exp_annotations:
+              summary: "a proof of Aureole's prover was invalid, and stock halo2 made it again"
+              runbook: "docs/operating/symptoms.md#aureoleproverfellback"
   - name: a worker in quarantine
     interval: 1m
     input_series:

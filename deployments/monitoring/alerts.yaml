@@ -73,6 +73,13 @@ groups:
         annotations:
           summary: "a worker delivered an invalid proof"
           runbook: "docs/operating/symptoms.md#aureoleproofrefused"
+      # The verifier refused a proof of Aureole's prover, and stock halo2 proved the task again.
+      - alert: AureoleProverFellBack
+        expr: sum(increase(aureole_worker_stock_fallbacks_total[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "a proof of Aureole's prover was invalid, and stock halo2 made it again"
+          runbook: "docs/operating/symptoms.md#aureoleproverfellback"
       - alert: AureoleWorkerQuarantined
         expr: max(aureole_workers_quarantined) > 0
         labels: {severity: page}

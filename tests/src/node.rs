@@ -392,6 +392,8 @@ fn spawn(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<Child
     };
     // A variable, because released binaries that tests start do not know the flag.
     let no_plugins = if options.first_party { "false" } else { "true" };
+    // Stories make tasks wait behind one that runs, on any number of cores.
+    let one_slot = !options.config.contains("slots =");
     program(options.descriptors)?
         .env("AUREOLE_NO_PLUGINS", no_plugins)
         .args([
@@ -410,6 +412,7 @@ fn spawn(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<Child
         .arg("--params-dir")
         .arg(params)
         .args(options.unsafe_setup.then_some("--unsafe-setup"))
+        .args(one_slot.then_some("--slots=1"))
         .current_dir(folder)
         .stdin(Stdio::null())
         .stdout(Stdio::piped())

@@ -214,7 +214,7 @@ pub(crate) struct Settings {
     /// File with the hash of the administrator's first key; a gateway needs it to start
     #[arg(long, value_name = "FILE", env = "AUREOLE_BOOTSTRAP_KEY_FILE")]
     pub(crate) bootstrap_key_file: Option<PathBuf>,
-    /// Number of tasks to prove at the same time [default: 1]
+    /// Number of tasks to prove at the same time [default: one more than the cores]
     #[arg(long, value_name = "N")]
     pub(crate) slots: Option<u32>,
     /// Format of log lines: for people or for programs [default: human]

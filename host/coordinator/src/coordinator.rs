@@ -22,6 +22,7 @@ use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep, UpkeepSeen};
 use crate::config::{Clock, Config};
 use crate::dial::Dial;
 use crate::events::Event;
+use crate::fallbacks::Fallbacks;
 use crate::group::{Behind, LeaderWatch};
 use crate::hub::{Hub, WorkerStatus};
 use crate::inner::Inner;
@@ -109,6 +110,7 @@ impl Coordinator {
             hub: Hub::default(),
             traces: TraceContexts::default(),
             turns: Arc::default(),
+            fallbacks: Fallbacks::default(),
             proposer,
             depot,
             verifier: Arc::new(SharedVerifier::new(verifier)),

@@ -9,6 +9,7 @@ use aureole_store::SharedBlobs;
 use crate::blobs::UpkeepSeen;
 use crate::clock::LedgerClock;
 use crate::config::Config;
+use crate::fallbacks::Fallbacks;
 use crate::group::{Group, LeaderWatch, Reads};
 use crate::hub::Hub;
 use crate::machine::Facts;
@@ -28,6 +29,7 @@ pub(crate) struct Inner {
     pub(crate) hub: Hub,
     pub(crate) traces: TraceContexts,
     pub(crate) turns: Arc<ProofLocks>,
+    pub(crate) fallbacks: Fallbacks,
     pub(crate) proposer: Proposer,
     pub(crate) audit: AuditRecorder,
     pub(crate) depot: SharedBlobs,

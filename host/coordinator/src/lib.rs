@@ -17,6 +17,7 @@ mod coordinator;
 mod dial;
 mod dispatch;
 mod events;
+mod fallbacks;
 mod group;
 mod hub;
 mod identity;

@@ -198,6 +198,7 @@ pub(crate) fn reply_with(problem: &Problem) -> v1::CompleteReply {
     } = problem.clone();
     let report = report.map(|digest| digest.as_bytes().to_vec());
     v1::CompleteReply {
+        prove_with_stock: false,
         refused: Some(v1::Problem {
             code,
             detail,

@@ -335,6 +335,7 @@ impl Workers for WorkersService {
             timings: wire::timings(&request.timings)?,
             completion: wire::completion(request.result)?,
             peak_memory_bytes: (request.peak_memory_bytes > 0).then_some(request.peak_memory_bytes),
+            own_prover: request.own_prover,
         };
         let reply = self
             .inner

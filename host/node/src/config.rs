@@ -14,6 +14,7 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use aureole_prover::ProverKind;
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
@@ -108,10 +109,14 @@ pub struct Http {
 pub struct Worker {
     /// The worker's name, unique in the cluster. Default: chosen at the first start and kept.
     pub name: Option<String>,
-    /// Tasks proved at the same time. Default: 1, so that a proof gets all cores.
+    /// Tasks proved at the same time; 0 is one more than the cores.
     pub slots: u32,
-    /// Threads a proof uses; 0 shares the cores evenly between the slots.
+    /// Most threads of a proof; 0 is all cores, divided by `slots` if that is set.
     pub threads: u32,
+    /// The code that makes proofs.
+    pub prover: ProverKind,
+    /// Bytes of tables of fixed bases in each prover process, as a part of `memory_bytes`.
+    pub table_bytes: u64,
     /// Memory limit of the provers, in bytes. 0 means the memory of the machine or container, minus
     /// a share for the node's other processes.
     pub memory_bytes: u64,
@@ -276,8 +281,10 @@ impl Default for Worker {
     fn default() -> Self {
         Self {
             name: None,
-            slots: 1,
+            slots: 0,
             threads: 0,
+            prover: ProverKind::default(),
+            table_bytes: aureole_prover::Options::TABLE_BYTES,
             memory_bytes: 0,
             // A key of the k = 14 planning shape takes about 60 MB: some thirty circuits stay warm.
             key_cache_bytes: 2 << 30,
@@ -355,7 +362,7 @@ impl Config {
         self.cache.validate()?;
         let idle = self.http.idle_ms;
         within("http.idle_ms", idle, 1_000..=3_600_000, "1000 to 3600000")?;
-        within("worker.slots", self.worker.slots.into(), 1..=64, "1 to 64")?;
+        within("worker.slots", self.worker.slots.into(), 0..=64, "0 to 64")?;
         within(
             "worker.threads",
             self.worker.threads.into(),

@@ -388,17 +388,27 @@ async fn bind(address: SocketAddr) -> Result<TcpListener, StartError> {
     TcpListener::bind(address).await.map_err(listen)
 }
 
+/// The most slots that a worker takes by default; also the most that `worker.slots` may name.
+const SLOTS_MAX: u32 = 64;
+
 fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
     let command = ChildCommand::current().map_err(StartError::Program)?;
     let params_dir = config.params_dir();
     make_folder(&params_dir)?;
     let slots = config.worker.slots;
     let threads = match config.worker.threads {
-        0 => (cores() / slots).max(1),
+        0 => (cores() / slots.max(1)).max(1),
         threads => threads,
     };
     let mut provers = ProversConfig::new(command, params_dir, threads);
-    provers.size = slots;
+    provers.size = match slots {
+        // A long queue has a proof on each core, and one more task computes its witness or waits for its verdict.
+        0 => cores().saturating_add(1).min(SLOTS_MAX),
+        slots => slots,
+    };
+    provers.shares_cores = slots == 0;
+    provers.prover = config.worker.prover;
+    provers.table_bytes = config.worker.table_bytes;
     provers.key_cache_bytes = config.worker.key_cache_bytes;
     provers.limits.k_max = config.limits.k_max;
     provers.ceremony_dir = config.ceremony_dir();

@@ -13,6 +13,7 @@
 //! because it writes every file under a temporary name first.
 
 mod compile;
+mod key_makers;
 mod process;
 mod prover;
 mod recent;
@@ -24,10 +25,11 @@ use std::fmt;
 use std::process::ExitCode;
 use std::str::FromStr;
 
-use aureole_prover::{Backends, Options};
+use aureole_prover::Backends;
 use serde::{Deserialize, Serialize};
 
 use crate::frame::Blobs;
+use crate::limits::IDLE_AFTER;
 use crate::message::{Reply, Request, Role};
 use process::Connection;
 
@@ -48,12 +50,20 @@ trait Service {
     /// Does the work and returns the final reply, with its blobs.
     fn handle(&mut self, request: Request, blobs: Blobs, parent: &mut Connection)
     -> (Reply, Blobs);
+
+    /// Whether it has work for a time without requests.
+    fn has_idle_work(&self) -> bool {
+        false
+    }
+
+    /// Does that work.
+    fn idle(&mut self) {}
 }
 
 /// Runs a child process until its standard input ends. The hidden subcommand calls this first.
 ///
-/// Takes over standard input and output, the panic hook, the process's limits and, in a prover,
-/// the global thread pool. The process exits from within when standard input ends.
+/// Takes over standard input and output, the panic hook and the process's limits.
+/// The process exits from within when standard input ends.
 #[must_use]
 pub fn run(kind: Kind) -> ExitCode {
     match serve(kind) {
@@ -89,15 +99,23 @@ fn serve(kind: Kind) -> Result<(), String> {
                 params_dir,
                 ceremony_dir,
                 threads,
-                key_cache_bytes,
+                options,
+                shared_key_bytes,
+                verifies_only,
                 limits,
                 setup,
             },
         ) => {
-            let options = Options::new(key_cache_bytes);
             let backends = Backends::open(&params_dir, &ceremony_dir, setup, options);
             let backends = backends.map_err(|error| error.to_string())?;
-            Box::new(prover::Prover::new(backends, threads, limits)?)
+            let settings = prover::Settings {
+                threads: usize::try_from(threads).unwrap_or(1).max(1),
+                limits,
+                table_bytes: options.table_bytes,
+                shared_key_bytes,
+                verifies_only,
+            };
+            Box::new(prover::Prover::new(backends, settings))
         }
         (kind, _) => {
             return Err(format!(
@@ -106,13 +124,27 @@ fn serve(kind: Kind) -> Result<(), String> {
         }
     };
     connection.send(&Reply::Ready, &[])?;
-    while let Some((request, blobs)) = connection.next() {
+    while let Some((request, blobs)) = next_request(&mut connection, &mut *service) {
         let (reply, blobs) = service.handle(request, blobs, &mut connection);
         let slices: Vec<&[u8]> = blobs.iter().map(Vec::as_slice).collect();
         connection.send(&reply, &slices)?;
         process::wipe(blobs);
     }
     Ok(())
+}
+
+/// Waits for a request. If none comes soon, the service does its idle work first.
+fn next_request(
+    connection: &mut Connection,
+    service: &mut dyn Service,
+) -> Option<(Request, Blobs)> {
+    if service.has_idle_work() {
+        match connection.next_within(IDLE_AFTER) {
+            None => service.idle(),
+            request => return request,
+        }
+    }
+    connection.next()
 }
 
 /// The reply to a request that is not for this kind of child.

@@ -113,6 +113,9 @@ pub enum Error {
     /// circuit and repeats the call.
     #[error("the circuit must be sent first")]
     NeedCircuit,
+    /// A verifier is still making the circuit's key. Never leaves this crate: the call is repeated.
+    #[error("the verifying key is not ready yet")]
+    KeyPending,
     /// A lease has an invalid field.
     #[error("the coordinator sent a malformed lease: {detail}")]
     Lease {
@@ -174,6 +177,7 @@ impl Error {
             | Self::Protocol { .. }
             | Self::Failed { .. }
             | Self::NeedCircuit
+            | Self::KeyPending
             | Self::Lease { .. }
             | Self::Thread(_)
             | Self::Ceremony(_)
@@ -206,6 +210,7 @@ impl Error {
             | Self::TooSmall { .. }
             | Self::Depot(_)
             | Self::NeedCircuit
+            | Self::KeyPending
             | Self::Lease { .. }
             | Self::Thread(_)
             | Self::Stopped

@@ -66,6 +66,24 @@ pub(crate) const LOADED_PLUGINS_MAX: usize = 32;
 /// size. 32 of the largest would fill a child's address space.
 pub(crate) const LOADED_PLUGINS_BYTES: u64 = 256 << 20;
 
+/// How long a prover child waits after a proof before it prepares the next one. The verification of
+/// that proof and the next task of a queue come first.
+pub(crate) const IDLE_AFTER: Duration = Duration::from_millis(100);
+
+/// Stack of each thread of a prover, as large as a main thread's: halo2 recurses over expressions.
+pub(crate) const PROVER_STACK_BYTES: usize = 8 << 20;
+
+/// Verifying keys that a verifier makes at a time. More than one, so that a small circuit's key
+/// does not wait for a large one's.
+pub(crate) const KEYS_AT_ONCE_MAX: usize = 4;
+
+/// The first and the longest wait before a verifier is asked again for a key that it is making.
+pub(crate) const KEY_POLL: [Duration; 2] = [Duration::from_millis(2), Duration::from_millis(50)];
+
+/// A verifier keeps at least this many bytes of keys if its memory allows: the verifying key of a
+/// circuit for Ethereum with k = 18 and degree 9 has 270 MB of twiddles.
+pub(crate) const VERIFYING_KEYS_BYTES_MIN: u64 = 512 << 20;
+
 /// Circuits that a prover child keeps decoded and checked, beside their keys.
 pub(crate) const LOADED_CIRCUITS_MAX: usize = 64;
 

@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 pub use aureole_prover::Setup;
-use aureole_prover::{Unsatisfied, Values, Verdict};
+use aureole_prover::{CircuitReport, Options, Unsatisfied, Values, Verdict};
 use aureole_runtime::Description;
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +57,8 @@ pub(crate) enum Request {
         lent: Option<Loan>,
         /// As in `Prepare`.
         threads: u32,
+        /// Prove with stock halo2, whichever prover the child was started with.
+        stock: bool,
     },
     /// Prover child: only check. Blobs: witness, unless it was lent. Reply: [`Reply::Checked`].
     Check { circuit: Key, lent: Option<Loan> },
@@ -96,6 +98,8 @@ pub(crate) enum Reply {
     NeedCode,
     /// The circuit is not known here: send its bytes with [`Request::Prepare`].
     NeedCircuit,
+    /// The circuit's verifying key is being made on other threads: ask again later.
+    KeyPending,
     /// The request waits for [`Request::Resume`] with the second phase of the witness. Blobs: the challenges, 32
     /// bytes each.
     NeedSecondPhase,
@@ -197,7 +201,11 @@ pub(crate) enum Role {
         params_dir: PathBuf,
         ceremony_dir: PathBuf,
         threads: u32,
-        key_cache_bytes: u64,
+        options: Options,
+        /// See [`ProversConfig::shared_key_bytes`](crate::ProversConfig::shared_key_bytes).
+        shared_key_bytes: u64,
+        /// See [`ProversConfig::for_verifying`](crate::ProversConfig::for_verifying).
+        verifies_only: bool,
         limits: CircuitLimits,
         setup: Setup,
     },
@@ -233,7 +241,7 @@ pub struct Prepared {
     /// Exact length of every proof.
     pub proof_bytes: u32,
     /// The circuit's report for users: digests, shape, gates, public inputs, estimate.
-    pub report: serde_json::Value,
+    pub report: CircuitReport,
     /// Microseconds that making the keys took; near zero when they were warm.
     pub keygen_micros: u64,
     /// The process's peak resident memory meanwhile, in bytes; 0 if the system does not report it.

@@ -6,6 +6,7 @@
 //! which keys the provers have in memory, for the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -32,7 +33,10 @@ struct Inner {
     kind: Kind,
     start: Start,
     permits: Arc<Semaphore>,
+    /// The longest idle first.
     idle: Mutex<Vec<Warm>>,
+    /// Most bytes of warm keys in all idle processes together.
+    idle_key_bytes: AtomicU64,
     kept: Arc<Kept>,
 }
 
@@ -86,9 +90,15 @@ impl Pool {
                 start,
                 permits,
                 idle,
+                idle_key_bytes: AtomicU64::new(u64::MAX),
                 kept: Arc::default(),
             }),
         }
+    }
+
+    /// Ends the longest idle processes whenever all idle ones together keep more bytes of keys.
+    pub(crate) fn limit_idle_keys(&self, bytes: u64) {
+        self.inner.idle_key_bytes.store(bytes, Ordering::Relaxed);
     }
 
     /// The warm keys that the processes reported, without duplicates.
@@ -160,7 +170,7 @@ impl Inner {
             .enumerate()
             .min_by_key(|(_, warm)| (!has_key(warm), warm.keys.len()))
             .map(|(at, _)| at)?;
-        Some(idle.swap_remove(best))
+        Some(idle.remove(best))
     }
 
     async fn spawn(&self) -> Result<Warm, Error> {
@@ -175,10 +185,20 @@ impl Inner {
     }
 
     fn give_back(&self, warm: Warm) {
-        self.idle
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .push(warm);
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let bytes_of = |warm: &Warm| self.kept.bytes_of(warm.number);
+        let all = idle
+            .iter()
+            .chain([&warm])
+            .map(bytes_of)
+            .fold(0, u64::saturating_add);
+        let mut excess = all.saturating_sub(self.idle_key_bytes.load(Ordering::Relaxed));
+        idle.retain(|other| {
+            let freed = bytes_of(other).min(excess);
+            excess -= freed;
+            freed == 0
+        });
+        idle.push(warm);
     }
 }
 
@@ -204,6 +224,10 @@ impl Kept {
     fn all(&self) -> BTreeSet<Key> {
         let list = self.lock();
         list.values().flat_map(|load| &load.keys).copied().collect()
+    }
+
+    fn bytes_of(&self, number: u64) -> u64 {
+        self.lock().get(&number).map_or(0, |load| load.bytes)
     }
 
     fn bytes(&self) -> u64 {
@@ -286,6 +310,11 @@ impl Lease {
         if let Some(warm) = &mut self.warm {
             warm.keys.remove(&key);
         }
+    }
+
+    /// Has the process killed and replaced when the lease is dropped.
+    pub(crate) const fn condemn(&mut self) {
+        self.dirty = true;
     }
 
     /// The error for an answer of the wrong kind.

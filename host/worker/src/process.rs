@@ -146,6 +146,7 @@ impl Process {
         let kind = self.kind;
         match timeout(limit, self.exchange(request, blobs, on_reply)).await {
             Ok(Ok((Reply::Refused(problem), _))) => Err(Error::Refused(problem)),
+            Ok(Ok((Reply::KeyPending, _))) => Err(Error::KeyPending),
             Ok(Ok((Reply::TooSmall { detail, needed }, _))) => {
                 Err(Error::TooSmall { detail, needed })
             }
@@ -191,6 +192,7 @@ impl Process {
         matches!(
             error,
             Error::Refused(_)
+                | Error::KeyPending
                 | Error::Failed { .. }
                 | Error::TooLarge { .. }
                 | Error::TooSmall { .. }

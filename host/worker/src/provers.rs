@@ -10,15 +10,16 @@ mod session;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_prover::{Contract, Verdict};
+use aureole_prover::{Contract, ProverKind, Verdict};
 use aureole_store::{Digest, SharedBlobs};
+use tokio::time::{Instant, sleep};
 use tracing::Instrument as _;
 
 pub use self::{config::ProversConfig, session::Session};
 use crate::ceremony::fetch_ceremony;
 use crate::child::Kind;
 use crate::error::Error;
-use crate::limits::VERIFY_BATCH_MAX;
+use crate::limits::{KEY_POLL, VERIFY_BATCH_MAX};
 use crate::message::{Key, Prepared, Reply, Request, Role, Stage, Start};
 use crate::pool::Pool;
 use crate::process::Progress;
@@ -79,12 +80,15 @@ impl Provers {
                 params_dir: config.params_dir.clone(),
                 ceremony_dir: config.ceremony_dir.clone(),
                 threads: config.threads,
-                key_cache_bytes: config.key_cache_bytes,
+                options: config.options(),
+                shared_key_bytes: config.shared_key_bytes,
+                verifies_only: config.verifies_only,
                 limits: config.limits,
                 setup: config.setup,
             },
         };
         let pool = Pool::new(config.command.clone(), Kind::Prover, start, config.size);
+        pool.limit_idle_keys(config.idle_key_bytes);
         Self {
             pool,
             inner: Arc::new(Inner { config, depot }),
@@ -104,6 +108,21 @@ impl Provers {
     pub fn threads(&self, wanted: u32) -> u32 {
         let all = self.inner.config.threads.max(1);
         if wanted == 0 { all } else { wanted.min(all) }
+    }
+
+    /// The threads of an attempt whose lease names `leased`, while `running` attempts run with it included.
+    pub(crate) fn threads_among(&self, leased: u32, running: usize) -> u32 {
+        let config = &self.inner.config;
+        let share = config.threads / u32::try_from(running).unwrap_or(u32::MAX).max(1);
+        match config.shares_cores {
+            true => self.threads(leased).max(share),
+            false => self.threads(leased),
+        }
+    }
+
+    /// Whether proofs are made by Aureole's own prover, so that stock halo2 is a second way.
+    pub(crate) fn has_own_prover(&self) -> bool {
+        self.inner.config.prover == ProverKind::Aureole
     }
 
     /// Circuits whose proving keys are in memory, as the processes last reported.
@@ -185,8 +204,38 @@ impl Provers {
     /// When a process has started, it completes the key even if the call is dropped. The next
     /// caller finds the key in memory.
     pub async fn verifying_key(&self, circuit: &Digest) -> Result<Prepared, Error> {
-        let mut session = self.open(circuit).await?;
-        to_its_end(async move { session.prepare_known(false).await }).await
+        let [mut wait, longest] = KEY_POLL;
+        let limit = self.inner.config.keygen_timeout;
+        let mut deadline = None;
+        loop {
+            let mut session = self.open(circuit).await?;
+            if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + limit) {
+                return Err(session.keygen_timed_out());
+            }
+            match to_its_end(async move { session.prepare_known(false).await }).await {
+                // The process serves other circuits meanwhile.
+                Err(Error::KeyPending) => sleep(wait).await,
+                done => return done,
+            }
+            wait = longest.min(wait * 2);
+        }
+    }
+
+    /// Makes a call that needs the verifying key. If a verifier has to make the key first, the call is repeated.
+    async fn with_key<T, F>(
+        &self,
+        circuit: &Digest,
+        call: impl Fn(Session) -> F,
+    ) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        loop {
+            match call(self.open(circuit).await?).await {
+                Err(Error::KeyPending) => drop(self.verifying_key(circuit).await?),
+                done => return done,
+            }
+        }
     }
 
     /// Writes the contract that verifies a circuit's proofs on a chain.
@@ -197,8 +246,8 @@ impl Provers {
     /// # Cancel safety
     /// As [`Provers::verifying_key`].
     pub async fn contract(&self, circuit: &Digest) -> Result<Contract, Error> {
-        let mut session = self.open(circuit).await?;
-        to_its_end(async move { session.contract().await }).await
+        let write = |mut session: Session| to_its_end(async move { session.contract().await });
+        self.with_key(circuit, write).await
     }
 
     /// Takes a process for one circuit, waiting for a free one.
@@ -236,14 +285,15 @@ impl Provers {
         public_inputs: &[u8],
         proof: &[u8],
     ) -> Result<(Verdict, Duration), Error> {
-        let mut session = self.open(circuit).await?;
-        let (public_inputs, proof) = (public_inputs.to_vec(), proof.to_vec());
-        to_its_end(async move {
-            let verdicts = session.verify(&[&public_inputs, &proof]).await?;
-            match <[Verdict; 1]>::try_from(verdicts.verdicts) {
-                Ok([verdict]) => Ok((verdict, verdicts.took)),
-                Err(_) => Err(session.unexpected(VERIFICATION)),
-            }
+        self.with_key(circuit, |mut session| {
+            let (public_inputs, proof) = (public_inputs.to_vec(), proof.to_vec());
+            to_its_end(async move {
+                let verdicts = session.verify(&[&public_inputs, &proof]).await?;
+                match <[Verdict; 1]>::try_from(verdicts.verdicts) {
+                    Ok([verdict]) => Ok((verdict, verdicts.took)),
+                    Err(_) => Err(session.unexpected(VERIFICATION)),
+                }
+            })
         })
         .await
     }
@@ -276,13 +326,16 @@ impl Provers {
             .iter()
             .flat_map(|(inputs, proof)| [*inputs, *proof])
             .collect();
-        let mut session = self.open(circuit).await?;
-        let verdicts = session.verify(&blobs).await?;
-        if verdicts.verdicts.len() == proofs.len() {
-            Ok(verdicts)
-        } else {
-            Err(session.unexpected(VERIFICATION))
-        }
+        let (blobs, count) = (&blobs, proofs.len());
+        self.with_key(circuit, |mut session| async move {
+            let verdicts = session.verify(blobs).await?;
+            if verdicts.verdicts.len() == count {
+                Ok(verdicts)
+            } else {
+                Err(session.unexpected(VERIFICATION))
+            }
+        })
+        .await
     }
 }
 

@@ -35,6 +35,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+use zeroize::Zeroize as _;
 
 use crate::connect::Connect;
 use crate::error::Error;
@@ -294,7 +295,8 @@ fn draw_instance() -> [u8; 16] {
     instance
 }
 
-/// Does the work of one attempt and reports how it ended.
+/// Does the work of one attempt and reports how it ended. If the leader refuses a proof of Aureole's
+/// own prover, the same attempt proves again with stock halo2.
 async fn run_attempt(
     context: &Context,
     guard: &running::Guard,
@@ -302,10 +304,44 @@ async fn run_attempt(
     threads: u32,
     ceremony: &[u8],
 ) {
+    let work = KeptWork(work);
+    let threads = context
+        .provers
+        .threads_among(threads, context.running.keys().len());
+    if run_once(context, guard, work.0.clone(), threads, ceremony, false).await {
+        let key = guard.key();
+        context.config.meters.fell_back();
+        tracing::error!(task = %key.task, attempt = key.attempt,
+            "the verifier refused a proof of Aureole's prover; proving again with stock halo2");
+        run_once(context, guard, work.0.clone(), threads, ceremony, true).await;
+    }
+}
+
+/// A lease's work, kept for a second proof. Dropping it wipes the input's key.
+struct KeptWork(lease::Work);
+
+impl Drop for KeptWork {
+    fn drop(&mut self) {
+        if let lease::Work::Prove(work) = &mut self.0 {
+            work.input_key.zeroize();
+        }
+    }
+}
+
+/// Does the work and reports its end. Returns whether the leader asks for a proof by stock halo2.
+async fn run_once(
+    context: &Context,
+    guard: &running::Guard,
+    work: lease::Work,
+    threads: u32,
+    ceremony: &[u8],
+    stock: bool,
+) -> bool {
     let key = guard.key();
     let meters = &context.config.meters;
     let work_name = name(&work);
-    let threads = context.provers.threads(threads);
+    let own_prover =
+        !stock && context.provers.has_own_prover() && matches!(work, lease::Work::Prove(_));
     tracing::info!(task = %key.task, attempt = key.attempt, work = work_name, threads,
         "attempt begins");
     let result = tokio::select! {
@@ -316,9 +352,9 @@ async fn run_attempt(
             if ended == Ended::HandedBack {
                 context.reporter.hand_back(&key).await;
             }
-            return;
+            return false;
         }
-        result = attempt::run(context, &key, work, threads, ceremony) => result,
+        result = attempt::run(context, &key, work, threads, ceremony, stock) => result,
     };
     guard.end_work();
     match result {
@@ -327,7 +363,7 @@ async fn run_attempt(
             for (stage, took) in &done.timings {
                 meters.stage(stage.name(), *took);
             }
-            context.reporter.complete(guard, done).await;
+            context.reporter.complete(guard, done, own_prover).await
         }
         Err(error) => {
             let (problem, retryable) = error.to_problem();
@@ -346,6 +382,7 @@ async fn run_attempt(
                 );
             }
             context.reporter.fail(guard, &error).await;
+            false
         }
     }
 }

@@ -142,3 +142,28 @@ async fn a_small_worker_and_a_small_coordinator_keep_no_circuit_from_a_large_wor
     assert_eq!(made_by, ["w2"]);
     Ok(())
 }
+
+#[tokio::test]
+async fn by_default_a_worker_has_a_slot_more_than_cores_and_proves_a_queue_with_either_prover()
+-> anyhow::Result<()> {
+    let cores = u32::try_from(std::thread::available_parallelism()?.get())?;
+    for prover in ["aureole", "stock"] {
+        let node = Node::start_with(Options {
+            config: format!("[worker]\nslots = 0\nprover = \"{prover}\"\n"),
+            ..Options::default()
+        })?;
+        node.upload(plugin("preimage")?).await?;
+        let circuit = node.circuit("preimage", json!({})).await?;
+        let listed = node.client()?.workers().await?;
+        let slots: Vec<_> = listed.workers.iter().map(|worker| worker.slots).collect();
+        assert_eq!(slots, [Some((cores + 1).min(64))]);
+        let mut tasks = Vec::new();
+        for number in 0..4 {
+            tasks.push(node.submit(&circuit.id, preimage_input(number)).await?);
+        }
+        for task in tasks {
+            node.done(&task.id).await?;
+        }
+    }
+    Ok(())
+}

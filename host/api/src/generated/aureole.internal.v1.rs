@@ -4630,6 +4630,9 @@ pub struct CompleteRequest {
     /// Threads that it ran with; 0 is unknown.
     #[prost(uint32, tag = "8")]
     pub threads: u32,
+    /// The proof is by Aureole's own prover, and the worker can make another with stock halo2.
+    #[prost(bool, tag = "9")]
+    pub own_prover: bool,
     #[prost(oneof = "complete_request::Result", tags = "4, 5, 6")]
     pub result: ::core::option::Option<complete_request::Result>,
 }
@@ -4709,6 +4712,10 @@ pub struct CompleteReply {
     /// Absent when the completion was accepted.
     #[prost(message, optional, tag = "1")]
     pub refused: ::core::option::Option<Problem>,
+    /// The refused proof was by Aureole's own prover. The lease goes on: the worker proves with stock
+    /// halo2 and completes the same attempt again.
+    #[prost(bool, tag = "2")]
+    pub prove_with_stock: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FailRequest {

@@ -67,6 +67,8 @@ pub(super) struct Reported {
     pub(super) completion: Completion,
     /// The most memory that its processes had at once, if the worker knows.
     pub(super) peak_memory_bytes: Option<u64>,
+    /// The proof is by Aureole's own prover, and the worker can make another with stock halo2.
+    pub(super) own_prover: bool,
 }
 
 // === impl Inner ===
@@ -84,7 +86,7 @@ impl Inner {
         let prechecked = self.facts.read(|state| look(state, &reported));
         let facts = match prechecked {
             Ok(Precheck::Fresh(facts)) => facts,
-            Ok(Precheck::Repeated) => return Ok(v1::CompleteReply { refused: None }),
+            Ok(Precheck::Repeated) => return Ok(v1::CompleteReply::default()),
             Err(refusal @ Refusal::CompletionMismatch(_)) => {
                 let problem = Problem::new(refusal.code(), refusal.to_string());
                 return self.refuse(reported, problem).await;
@@ -126,8 +128,31 @@ impl Inner {
                     .extend(verify_micros.map(|micros| (Stage::Verify, micros)));
                 self.decide(reported, acceptance, turn).await
             }
+            Err(problem) if self.forgives(&reported, &problem) => {
+                let AttemptRef { task, attempt } = reported.attempt;
+                tracing::error!(%task, attempt, worker = %reported.worker, detail = problem.detail,
+                    "refused a proof of Aureole's prover; the worker proves again with stock halo2");
+                Ok(v1::CompleteReply {
+                    prove_with_stock: true,
+                    ..wire::reply_with(&problem)
+                })
+            }
             Err(problem) => self.refuse(reported, problem).await,
         }
+    }
+
+    /// Whether the attempt goes on with stock halo2 after this refusal.
+    fn forgives(&self, reported: &Reported, problem: &Problem) -> bool {
+        let Completion::Proved { proof, .. } = reported.completion else {
+            return false;
+        };
+        reported.own_prover
+            && problem.code == codes::PROOF_INVALID
+            && self.facts.read(|state| {
+                let is_running =
+                    |task: &TaskId| state.task(task).is_some_and(|task| task.lease().is_some());
+                self.fallbacks.forgives(reported.attempt, proof, is_running)
+            })
     }
 
     /// Proposes a completion, and holds the proof's lock until it is decided. This continues if the
@@ -163,6 +188,7 @@ impl Inner {
             timings,
             completion,
             peak_memory_bytes,
+            ..
         } = reported;
         let now = self.clock.now();
         let command = Command::from(CompleteTask {
@@ -177,7 +203,7 @@ impl Inner {
         });
         match self.propose(command).await? {
             Outcome::Refused(refusal) => Ok(wire::refused(&refusal)),
-            _ => Ok(v1::CompleteReply { refused: None }),
+            _ => Ok(v1::CompleteReply::default()),
         }
     }
 

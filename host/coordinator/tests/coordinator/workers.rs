@@ -407,3 +407,66 @@ async fn a_lease_of_the_reign_before_has_a_whole_lease_from_the_election() {
     assert_eq!(node.task(1).attempt, 1);
     assert_eq!(worker.prove(&node, held, PROOF).await, None);
 }
+
+/// Completes with an invalid proof of the own prover; `mark` tells such proofs apart.
+async fn own_invalid(
+    node: &Node,
+    worker: &mut Worker,
+    attempt: &v1::AttemptId,
+    mark: u8,
+) -> v1::CompleteReply {
+    let mut forged = PROOF.to_vec();
+    (forged[0], forged[63]) = (forged[0] ^ 2, mark);
+    let proof = node.depot.put(forged).await.unwrap();
+    let public_inputs = node.depot.put(b"public inputs".to_vec()).await.unwrap();
+    let request = v1::CompleteRequest {
+        worker_id: worker.id.clone(),
+        attempt: Some(attempt.clone()),
+        result: Some(proved(&proof, &public_inputs)),
+        own_prover: true,
+        ..v1::CompleteRequest::default()
+    };
+    worker.client.complete(request).await.unwrap().into_inner()
+}
+
+#[tokio::test]
+async fn invalid_proofs_of_the_own_prover_are_made_again_with_stock_and_cost_no_attempt_and_no_trust()
+ {
+    let node = Node::ready().await;
+    let mut worker = node.join("w").await;
+    for task in 1..=4 {
+        let _ = node.submit(task).await;
+        let held = attempt_of(&worker.lease().await);
+        // The second is a report that was repeated after a lost reply.
+        for _ in 0..2 {
+            let reply = own_invalid(&node, &mut worker, &held, task).await;
+            assert!(reply.prove_with_stock);
+            assert_eq!(reply.refused.unwrap().code, codes::PROOF_INVALID);
+        }
+        assert_eq!(worker.prove(&node, held, PROOF).await, None);
+        assert_eq!(node.task(task).attempts.len(), 1);
+    }
+    assert_eq!(
+        node.coordinator.workers().remove(0).distrust.invalid_proofs,
+        0
+    );
+}
+
+#[tokio::test]
+async fn a_second_invalid_proof_of_an_attempt_counts_whichever_prover_the_worker_names() {
+    let node = Node::ready().await;
+    let mut liar = node.join("liar").await;
+    let _ = node.submit(1).await;
+    let held = attempt_of(&liar.lease().await);
+    assert!(
+        own_invalid(&node, &mut liar, &held, 1)
+            .await
+            .prove_with_stock
+    );
+    let reply = own_invalid(&node, &mut liar, &held, 2).await;
+    assert!(reply.refused.is_some() && !reply.prove_with_stock);
+    assert_eq!(
+        node.coordinator.workers().remove(0).distrust.invalid_proofs,
+        1
+    );
+}

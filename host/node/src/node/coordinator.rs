@@ -101,7 +101,7 @@ impl Member {
         let verifier_config = ProversConfig {
             size: 1,
             threads: cores(),
-            ..provers_config(config)?
+            ..provers_config(config)?.for_verifying()
         };
         // API callers and task completions have separate verifiers, so neither waits for the other.
         // The callers' child starts on first use and caches fewer keys.

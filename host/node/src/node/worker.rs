@@ -54,7 +54,7 @@ pub(super) async fn start(
     meters: WorkerMeters,
 ) -> Result<(Worker, WorkerSource), StartError> {
     let provers = provers_config(config)?;
-    let slots = config.worker.slots;
+    let slots = provers.size;
     let mut sandboxes = sandboxes_config(config, &provers);
     let code_dir = sandboxes.code_dir.clone();
     sandboxes.meters = meters.clone();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use prometheus::{HistogramVec, IntCounterVec, Registry};
+use prometheus::{HistogramVec, IntCounter, IntCounterVec, Registry};
 
 use super::{counters, histograms};
 use crate::MeterError;
@@ -23,6 +23,7 @@ struct Families {
     stages: HistogramVec,
     /// Three caches, two results.
     caches: IntCounterVec,
+    fallbacks: IntCounter,
 }
 
 /// How an attempt ended on its worker.
@@ -90,6 +91,16 @@ impl WorkerMeters {
                 ),
                 &["cache", "result"],
             )?,
+            // Exported from the start, so that an alert sees the first increase.
+            fallbacks: counters(
+                registry,
+                (
+                    "aureole_worker_stock_fallbacks_total",
+                    "Proofs of Aureole's prover that the verifier refused and stock halo2 made again.",
+                ),
+                &[],
+            )?
+            .with_label_values::<&str>(&[]),
         };
         Ok(Self(Some(Arc::new(families))))
     }
@@ -107,6 +118,13 @@ impl WorkerMeters {
         let Some(families) = &self.0 else { return };
         let labels = [families.codes.name(code)];
         families.refusals.with_label_values(&labels).inc();
+    }
+
+    /// Counts a proof that stock halo2 makes again.
+    pub fn fell_back(&self) {
+        if let Some(families) = &self.0 {
+            families.fallbacks.inc();
+        }
     }
 
     /// Counts the time of a stage.

@@ -6,6 +6,7 @@ use std::os::fd::OwnedFd;
 use std::process;
 use std::sync::mpsc::{self, Receiver, SyncSender, TrySendError};
 use std::thread;
+use std::time::Duration;
 
 use aureole_ir::Witness;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
@@ -52,6 +53,11 @@ impl Connection {
     /// Waits for the next request. The process exits when its standard input ends.
     pub(super) fn next(&mut self) -> Option<(Request, Blobs)> {
         self.requests.recv().ok()
+    }
+
+    /// Waits for the next request, for a limited time.
+    pub(super) fn next_within(&mut self, limit: Duration) -> Option<(Request, Blobs)> {
+        self.requests.recv_timeout(limit).ok()
     }
 
     /// Sends a reply.

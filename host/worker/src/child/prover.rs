@@ -11,73 +11,88 @@ use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
 use aureole_prover::{
-    Backend, Backends, Cost, Error, JobWitness, Proof, ProofJob, check, check_drawn, explain,
+    Backend, Backends, CircuitReport, Cost, Error, JobWitness, Proof, ProofJob, check, check_drawn,
+    explain,
 };
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
+use super::key_makers::KeyMakers;
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::recent::Recent;
 use super::witness::{both_phases, judge, receive, unsatisfied_reply};
 use super::{Service, foreign, micros, plain};
 use crate::frame::Blobs;
 use crate::lent::Received;
-use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX};
+use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, PROVER_STACK_BYTES};
 use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Stage, Usage};
 use crate::problem::{Problem, clean_problem};
 
 pub(super) struct Prover {
-    backends: Backends,
-    limits: CircuitLimits,
+    backends: Arc<Backends>,
+    settings: Settings,
     circuits: Recent<Arc<CheckedCircuit>>,
-    /// Threads of the global pool.
-    threads: usize,
-    /// A smaller pool, for the last request that asked for fewer threads.
-    fewer: Option<ThreadPool>,
+    /// The threads of the last request. There is no global pool: with a process for each core, idle
+    /// threads would grow with the square of the cores.
+    pool: Option<Arc<ThreadPool>>,
+    key_makers: KeyMakers,
+    /// The circuit of the last proof, until its next proof has been prepared.
+    proved: Option<Arc<CheckedCircuit>>,
+}
+
+/// What the parent has set; see [`ProversConfig`](crate::ProversConfig).
+pub(super) struct Settings {
+    pub(super) threads: usize,
+    pub(super) limits: CircuitLimits,
+    pub(super) table_bytes: u64,
+    pub(super) shared_key_bytes: u64,
+    pub(super) verifies_only: bool,
 }
 
 /// The prover's activity when an error occurred.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum During {
+pub(super) enum During {
     Keygen,
     Proof,
     Verification,
 }
 
 impl Prover {
-    pub(super) fn new(
-        backends: Backends,
-        threads: u32,
-        limits: CircuitLimits,
-    ) -> Result<Self, String> {
-        let threads = usize::try_from(threads).unwrap_or(1).max(1);
-        ThreadPoolBuilder::new()
-            .num_threads(threads)
-            .build_global()
-            .map_err(|error| format!("the prover threads could not be started: {error}"))?;
-        Ok(Self {
-            backends,
-            limits,
+    pub(super) fn new(backends: Backends, settings: Settings) -> Self {
+        Self {
+            backends: Arc::new(backends),
+            settings,
             circuits: Recent::new(LOADED_CIRCUITS_MAX, LOADED_CIRCUITS_BYTES),
-            threads,
-            fewer: None,
-        })
+            pool: None,
+            key_makers: KeyMakers::default(),
+            proved: None,
+        }
     }
 
-    /// Creates a smaller thread pool if a request asks for fewer threads than the process has.
-    fn use_threads(&mut self, wanted: u32) -> Result<(), Reply> {
-        let wanted = usize::try_from(wanted).unwrap_or(usize::MAX);
-        if wanted == 0 || wanted >= self.threads {
-            self.fewer = None;
+    /// The threads that a request asks for, at most the process's number.
+    fn pool_for(&mut self, request: &Request) -> Result<Arc<ThreadPool>, Reply> {
+        let threads = match *request {
+            Request::Prepare { threads, .. } | Request::Prove { threads, .. } if threads > 0 => {
+                self.settings.threads.min(threads as usize)
+            }
+            _ => self.settings.threads,
+        };
+        let kept = self.pool.take();
+        let pool = match kept.filter(|pool| pool.current_num_threads() == threads) {
+            Some(pool) => pool,
+            None => Arc::new(thread_pool(threads)?),
+        };
+        Ok(Arc::clone(self.pool.insert(pool)))
+    }
+
+    /// In a verifier, answers that the circuit's key is pending until other threads have made it.
+    fn require_key(&mut self, circuit: &Arc<CheckedCircuit>) -> Result<(), Reply> {
+        if !self.settings.verifies_only {
             return Ok(());
         }
-        if self.fewer.as_ref().map(ThreadPool::current_num_threads) != Some(wanted) {
-            let pool = ThreadPoolBuilder::new().num_threads(wanted).build();
-            self.fewer = Some(pool.map_err(|error| Reply::Failed {
-                detail: format!("{wanted} prover threads could not be started: {error}"),
-            })?);
-        }
-        Ok(())
+        self.check_memory(circuit, false)?;
+        self.key_makers
+            .require(&self.backends, circuit, &self.settings)
     }
 
     /// Reports the work's peak memory, and the keys that are warm now, to the parent.
@@ -98,36 +113,32 @@ impl Prover {
     ) -> Result<(Reply, Blobs), Reply> {
         match *request {
             Request::Prepare {
-                circuit,
-                proving,
-                threads,
+                circuit, proving, ..
             } => {
                 let circuit = match <[Vec<u8>; 1]>::try_from(blobs) {
                     Ok([bytes]) => self.load(circuit, &bytes)?,
                     Err(_) => self.circuit(circuit)?,
                 };
                 self.check_memory(&circuit, proving)?;
-                self.use_threads(threads)?;
+                self.require_key(&circuit)?;
                 forget_peak();
-                let reply = match &self.fewer {
-                    Some(pool) => pool.install(|| self.prepare(&circuit, proving)),
-                    None => self.prepare(&circuit, proving),
-                };
+                let reply = self.prepare(&circuit, proving);
                 self.tell_usage(parent);
                 reply
             }
             Request::Prove {
                 circuit,
                 ref lent,
-                threads,
+                stock,
+                ..
             } => {
                 let circuit = self.circuit(circuit)?;
                 self.check_memory(&circuit, true)?;
-                self.use_threads(threads)?;
                 forget_peak();
                 let mut witness = receive(&circuit, lent.as_ref(), blobs)?;
-                let reply = self.prove(&circuit, &mut witness, parent);
+                let reply = self.prove(&circuit, &mut witness, stock, parent);
                 wipe_witness(&mut witness);
+                self.proved = (reply.is_ok() && !stock).then_some(circuit);
                 self.tell_usage(parent);
                 reply
             }
@@ -153,10 +164,12 @@ impl Prover {
             }
             Request::Verify { circuit } => {
                 let circuit = self.circuit(circuit)?;
+                self.require_key(&circuit)?;
                 self.verify(&circuit, &blobs)
             }
             Request::Contract { circuit } => {
                 let circuit = self.circuit(circuit)?;
+                self.require_key(&circuit)?;
                 self.contract(&circuit)
             }
             Request::GenerateParams { k_min, k_max } => {
@@ -192,7 +205,7 @@ impl Prover {
             return Ok(circuit);
         }
         let limits = aureole_ir::Limits {
-            k_max: self.limits.k_max,
+            k_max: self.settings.limits.k_max,
             ..aureole_ir::Limits::default()
         };
         let circuit = Circuit::decode(bytes).map_err(|error| malformed(&error))?;
@@ -215,8 +228,16 @@ impl Prover {
     fn check_cost(&self, circuit: &CheckedCircuit) -> Result<(), Reply> {
         let estimate = self.cost(circuit)?.memory;
         for (item, bytes, limit) in [
-            ("keys", estimate.key_bytes, self.limits.key_bytes_max),
-            ("a proof", estimate.prove_bytes, self.limits.prove_bytes_max),
+            (
+                "keys",
+                estimate.key_bytes,
+                self.settings.limits.key_bytes_max,
+            ),
+            (
+                "a proof",
+                estimate.prove_bytes,
+                self.settings.limits.prove_bytes_max,
+            ),
         ] {
             if bytes > limit {
                 let detail = format!(
@@ -237,10 +258,11 @@ impl Prover {
             true => ("parameters, keys and a proof", cost.memory.whole_bytes()),
             false => ("parameters and the verifying key", cost.verifying_bytes),
         };
-        let there = self.limits.memory_bytes;
+        let there = self.settings.limits.memory_bytes;
         if needed <= there {
             if proving {
-                self.backends.make_room(circuit, there - needed);
+                let free = (there - needed).saturating_sub(self.settings.table_bytes);
+                self.backends.make_room(circuit, free);
             }
             return Ok(());
         }
@@ -260,32 +282,16 @@ impl Prover {
             false => backend.verifying_key(circuit),
         };
         let facts = facts.map_err(refused)?;
-        let constraint_system = &circuit.circuit().constraint_system;
-        let gates: Vec<&str> = constraint_system
-            .gates
-            .iter()
-            .map(|gate| gate.name.as_str())
-            .collect();
-        let public_inputs: Vec<_> = circuit
-            .circuit()
-            .public_inputs
-            .iter()
-            .map(|input| json!({"name": input.name, "column": input.column, "rows": input.rows}))
-            .collect();
         let cost = self.cost(circuit)?;
-        let estimate = cost.memory;
-        let mut report = json!({
-            "circuit_digest": circuit.digest().to_string(),
-            "key_digest": facts.key_digest.to_string(),
-            "shape": circuit.shape(),
-            "gates": gates,
-            "public_inputs": public_inputs,
-            "lints": circuit.lints(),
-            "proof_bytes": facts.proof_bytes,
-            "estimate": estimate,
-        });
-        if proving && let Some(contract) = backend.contract(circuit).map_err(refused)? {
-            report["contract"] = json!(contract.cost);
+        let mut report = CircuitReport::new(circuit, &facts, cost.memory);
+        if proving {
+            let others_max = self
+                .settings
+                .shared_key_bytes
+                .saturating_sub(facts.memory_bytes);
+            self.backends.make_room(circuit, others_max);
+            let contract = backend.contract(circuit).map_err(refused)?;
+            report.contract = contract.map(|contract| contract.cost);
         }
         let too_long = |_| Reply::Failed {
             detail: format!("proofs of {} bytes are too long", facts.proof_bytes),
@@ -300,7 +306,7 @@ impl Prover {
             report,
             keygen_micros: micros(start.elapsed()),
             peak_bytes: peak_bytes(),
-            memory_bytes: estimate.whole_bytes(),
+            memory_bytes: cost.memory.whole_bytes(),
             work: cost.work,
         }))))
     }
@@ -309,6 +315,7 @@ impl Prover {
         &self,
         circuit: &CheckedCircuit,
         witness: &mut Witness<Received>,
+        stock: bool,
         parent: &mut Connection,
     ) -> Result<(Reply, Blobs), Reply> {
         parent.notify(&Reply::Stage(Stage::Check));
@@ -320,14 +327,14 @@ impl Prover {
             parent.notify(&Reply::Stage(Stage::Prove));
             // The backend drops the witness, which wipes its bytes, as soon as it has read the values.
             let mut job = ProofJob::new([JobWitness::owned(std::mem::take(witness))]);
-            job.pool = self.fewer.as_ref();
+            job.stock = stock;
             let proof = self.backend(circuit)?.create_proof(circuit, job);
             (
                 proof.map_err(|error| refusal(&error, During::Proof))?,
                 checked,
             )
         } else {
-            self.prove_in_phases(circuit, witness, parent)?
+            self.prove_in_phases(circuit, witness, stock, parent)?
         };
         let reply = Reply::Proved {
             check_micros: micros(checked),
@@ -343,6 +350,7 @@ impl Prover {
         &self,
         circuit: &CheckedCircuit,
         first: &Witness<Received>,
+        stock: bool,
         parent: &mut Connection,
     ) -> Result<(Proof, Duration), Reply> {
         let mut checked = Ok(Duration::ZERO);
@@ -365,7 +373,7 @@ impl Prover {
             Some(whole.unwrap_or_default())
         };
         let mut job = ProofJob::new([JobWitness::borrowed(first)]);
-        (job.second, job.pool) = (Box::new(second), self.fewer.as_ref());
+        (job.second, job.stock) = (Box::new(second), stock);
         let proof = self.backend(circuit)?.create_proof(circuit, job);
         let checked = checked?;
         let mut proof = proof.map_err(|error| refusal(&error, During::Proof))?;
@@ -414,8 +422,35 @@ impl Service for Prover {
         blobs: Blobs,
         parent: &mut Connection,
     ) -> (Reply, Blobs) {
-        self.answer(&request, blobs, parent).unwrap_or_else(plain)
+        let pool = self.pool_for(&request);
+        let answer = pool.and_then(|pool| pool.install(|| self.answer(&request, blobs, parent)));
+        answer.unwrap_or_else(plain)
     }
+
+    fn has_idle_work(&self) -> bool {
+        self.proved.is_some()
+    }
+
+    /// Prepares the next proof of the last circuit, if its keys are still in memory.
+    fn idle(&mut self) {
+        let warm = self.backends.warm();
+        let Some(circuit) = self.proved.take().filter(|it| warm.contains(&it.digest())) else {
+            return;
+        };
+        // After a failure the next proof does this work itself, and reports its own error.
+        if let Ok(backend) = self.backends.of(&circuit) {
+            let _ = backend.prepare(&circuit, self.pool.as_deref());
+        }
+    }
+}
+
+pub(super) fn thread_pool(threads: usize) -> Result<ThreadPool, Reply> {
+    let pool = ThreadPoolBuilder::new()
+        .num_threads(threads)
+        .stack_size(PROVER_STACK_BYTES);
+    pool.build().map_err(|error| Reply::Failed {
+        detail: format!("{threads} prover threads could not be started: {error}"),
+    })
 }
 
 fn malformed(error: &aureole_ir::DecodeError) -> Reply {
@@ -424,7 +459,7 @@ fn malformed(error: &aureole_ir::DecodeError) -> Reply {
 
 /// Converts an error to a reply that blames the circuit or the node. The message of a panic during
 /// a proof is hidden, because it may contain witness values.
-fn refusal(error: &Error, during: During) -> Reply {
+pub(super) fn refusal(error: &Error, during: During) -> Reply {
     match error {
         Error::Refused(refusal) => Reply::Refused(clean_problem(refusal.code, refusal)),
         Error::K { .. } => Reply::Refused(clean_problem("ir.k", error)),

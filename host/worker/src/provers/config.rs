@@ -3,10 +3,13 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use aureole_prover::{Options, ProverKind};
+
+use crate::limits::VERIFYING_KEYS_BYTES_MIN;
 use crate::message::{CircuitLimits, Setup};
 use crate::process::ChildCommand;
 
-/// The warm keys of all processes together may use the memory divided by this.
+/// The warm keys and tables of all processes together may use the memory divided by this.
 const KEYS_PART: u64 = 4;
 
 /// How proofs are made.
@@ -18,6 +21,11 @@ pub struct ProversConfig {
     pub size: u32,
     /// Threads of each process.
     pub threads: u32,
+    /// Whether an attempt gets an even share of the cores where its lease names fewer threads. The
+    /// scheduler names one thread while another proof has all cores, however soon that one ends.
+    pub shares_cores: bool,
+    /// The code that makes proofs.
+    pub prover: ProverKind,
     /// Folder of the public parameters.
     pub params_dir: PathBuf,
     /// Folder of a ceremony's parameters, which proofs for Ethereum are made with.
@@ -26,6 +34,15 @@ pub struct ProversConfig {
     pub setup: Setup,
     /// Bytes of proving keys that each process keeps warm.
     pub key_cache_bytes: u64,
+    /// A process keeps the keys of earlier circuits only within this many bytes, the current
+    /// circuit's included. So a key larger than a process's share of the memory stays warm alone.
+    pub shared_key_bytes: u64,
+    /// Bytes of proving keys in all idle processes together. Above it, the oldest idle process ends.
+    pub idle_key_bytes: u64,
+    /// Bytes of tables of fixed bases in each process.
+    pub table_bytes: u64,
+    /// See [`ProversConfig::for_verifying`].
+    pub verifies_only: bool,
     /// Address space of each process. Untouched pages use no memory.
     pub address_bytes: u64,
     /// The limits for a circuit.
@@ -50,11 +67,17 @@ impl ProversConfig {
             command,
             size: 1,
             threads,
+            shares_cores: false,
+            prover: ProverKind::default(),
             ceremony_dir: params_dir.join("bn254"),
             params_dir,
             setup: Setup::default(),
             // A k = 12 key of 10 columns takes 20 MB, a k = 14 key of 40 columns 330 MB.
             key_cache_bytes: 1 << 30,
+            shared_key_bytes: u64::MAX,
+            idle_key_bytes: u64::MAX,
+            table_bytes: Options::TABLE_BYTES,
+            verifies_only: false,
             // Keys, one proof at its estimated limit, and the allocator's arenas.
             address_bytes: 12 << 30,
             limits: CircuitLimits::default(),
@@ -65,15 +88,78 @@ impl ProversConfig {
         }
     }
 
-    /// Fits the settings to an amount of memory. All warm keys together take at most a quarter of
-    /// it, which leaves room for one proof in each process. A circuit that does not fit is left to
-    /// a larger worker ([`Error::TooSmall`]).
+    /// Makes these verifiers. Their key cache holds verifying keys, and they make a key while they
+    /// go on verifying the proofs of other circuits.
+    #[must_use]
+    pub const fn for_verifying(mut self) -> Self {
+        self.verifies_only = true;
+        self.table_bytes = 0;
+        self
+    }
+
+    /// The options of each process's backends.
+    pub(super) fn options(&self) -> Options {
+        let mut options = Options::new(self.key_cache_bytes);
+        options.prover = self.prover;
+        options.table_bytes = self.table_bytes;
+        if self.verifies_only {
+            let least = VERIFYING_KEYS_BYTES_MIN.min(self.limits.memory_bytes / 2);
+            options.verifying_cache_bytes = self.key_cache_bytes.max(least);
+        }
+        options
+    }
+
+    /// Fits the settings to an amount of memory. Warm keys and tables share a quarter of it, which
+    /// leaves room for the proofs; tables get at most half of a process's part. A circuit that does
+    /// not fit is left to a larger worker ([`Error::TooSmall`]).
     #[must_use]
     pub fn within(mut self, memory_bytes: u64) -> Self {
-        let each = memory_bytes / KEYS_PART / u64::from(self.size.max(1));
-        self.key_cache_bytes = self.key_cache_bytes.min(each);
+        let all = memory_bytes / KEYS_PART;
+        let each = all / u64::from(self.size.max(1));
+        self.table_bytes = self.table_bytes.min(each / 2);
+        self.shared_key_bytes = each - self.table_bytes;
+        self.key_cache_bytes = self.key_cache_bytes.min(all);
+        self.idle_key_bytes = all;
         self.limits.memory_bytes = memory_bytes;
         self.address_bytes = self.address_bytes.max(memory_bytes);
         self
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
+mod tests {
+    use super::*;
+
+    fn provers(size: u32, memory_bytes: u64) -> ProversConfig {
+        let one = ProversConfig::new(ChildCommand::current().unwrap(), "params".into(), 1);
+        ProversConfig { size, ..one }.within(memory_bytes)
+    }
+
+    #[test]
+    fn tables_and_keys_of_all_processes_share_a_quarter_of_the_memory() {
+        for (size, memory, tables) in [(3, 12 << 30, 256 << 20), (16, 8 << 30, 64 << 20)] {
+            let config = provers(size, memory);
+            assert_eq!(config.options().table_bytes, tables);
+            assert_eq!(
+                (tables + config.shared_key_bytes) * u64::from(size),
+                memory / 4
+            );
+        }
+    }
+
+    #[test]
+    fn the_largest_key_that_stays_warm_does_not_shrink_with_more_processes() {
+        let kept = |size| provers(size, 2 << 30).options().key_cache_bytes;
+        assert_eq!([kept(1), kept(16)], [512 << 20; 2]);
+    }
+
+    #[test]
+    fn a_verifier_has_its_whole_cache_for_verifying_keys_and_no_tables() {
+        let options = provers(1, 8 << 30).for_verifying().options();
+        assert_eq!(
+            (options.verifying_cache_bytes, options.table_bytes),
+            (1 << 30, 0)
+        );
     }
 }

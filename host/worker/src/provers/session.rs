@@ -7,6 +7,7 @@ use aureole_prover::{Contract, Values};
 use aureole_store::{BLOB_BYTES_MAX, Digest, Secret};
 
 use super::{Inner, Proved, VERIFICATION, Verdicts};
+use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
 use crate::message::{Key, Prepared, Reply, Request, Stage};
@@ -17,6 +18,7 @@ use crate::transit::Witnessed;
 use crate::unsatisfied::Unsatisfied;
 
 const PROOF: &str = "the proof";
+const KEYGEN: &str = "making the keys";
 
 /// One process, held for one circuit: its keys are made while the witness is computed elsewhere.
 #[derive(Debug)]
@@ -26,6 +28,8 @@ pub struct Session {
     circuit: Digest,
     /// Threads for the work; 0 is all of the process's.
     threads: u32,
+    /// Whether stock halo2 proves, whichever prover is configured.
+    stock: bool,
     second_phase: Option<SecondPhase>,
 }
 
@@ -38,6 +42,7 @@ impl Session {
             inner,
             circuit,
             threads: 0,
+            stock: false,
             second_phase: None,
         }
     }
@@ -53,6 +58,13 @@ impl Session {
     #[must_use]
     pub const fn with_threads(mut self, threads: u32) -> Self {
         self.threads = threads;
+        self
+    }
+
+    /// Proves with stock halo2 if `stock` is set, and otherwise with the configured prover.
+    #[must_use]
+    pub const fn with_stock(mut self, stock: bool) -> Self {
+        self.stock = stock;
         self
     }
 
@@ -88,6 +100,7 @@ impl Session {
             circuit: self.key(),
             lent: witness.loan(),
             threads: self.threads,
+            stock: self.stock,
         };
         let limit = self.inner.config.prove_timeout;
         let blobs = Vec::from_iter(witness.blob());
@@ -256,7 +269,7 @@ impl Session {
         circuit: &[&[u8]],
         proving: bool,
     ) -> Result<Prepared, Error> {
-        let during = "making the keys";
+        let during = KEYGEN;
         let key = self.key();
         let request = Request::Prepare {
             circuit: key,
@@ -280,6 +293,16 @@ impl Session {
                 Err(Error::NeedCircuit)
             }
             _ => Err(self.lease.unexpected(during)),
+        }
+    }
+
+    /// The error for a verifying key that takes too long. Only the end of the process stops its threads.
+    pub(super) fn keygen_timed_out(&mut self) -> Error {
+        self.lease.condemn();
+        Error::Timeout {
+            kind: Kind::Prover,
+            during: KEYGEN,
+            limit: self.inner.config.keygen_timeout,
         }
     }
 

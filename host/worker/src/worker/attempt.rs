@@ -1,10 +1,8 @@
 //! Runs one attempt. Dropping the future kills the child processes that work for it.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::internal::v1::{self, complete_request, lease};
-use aureole_prover::Values;
 use aureole_store::{DepotError, Digest, Secret, open_input};
 use bytes::Bytes;
 use tokio::time::{Instant, sleep_until};
@@ -19,32 +17,31 @@ use super::waits::Waits;
 use crate::error::Error;
 use crate::limits::{PARAMS_BYTES_MAX, REPORT_TIMEOUT, SEALED_BYTES_MAX};
 use crate::message::{Prepared, Stage};
-use crate::phase::SecondPhase;
+use crate::pipeline::{Pipeline, ProvedInput};
 use crate::problem::Problem;
-use crate::provers::Session;
 use crate::remote::may_pass;
 use crate::spans;
-use crate::transit::Transit;
 use crate::unsatisfied::Unsatisfied;
 
 type Timings = Vec<(Stage, Duration)>;
 
-/// Does the work that a lease names.
+/// Does the work that a lease names. With `stock`, a proof is made by stock halo2.
 pub(super) async fn run(
     context: &Context,
     key: &AttemptKey,
     work: lease::Work,
     threads: u32,
     ceremony: &[u8],
+    stock: bool,
 ) -> Result<Done, Error> {
-    if cfg!(feature = "evm") && !ceremony.is_empty() {
+    if aureole_prover::USES_CEREMONY && !ceremony.is_empty() {
         let ceremony = digest(ceremony)?;
         context.provers.fetch_ceremony(&ceremony).await?;
     }
     match work {
         lease::Work::InspectPlugin(work) => inspect(context, key, &work, threads).await,
         lease::Work::PrepareCircuit(work) => prepare(context, key, &work, threads).await,
-        lease::Work::Prove(work) => prove(context, key, work, threads).await,
+        lease::Work::Prove(work) => prove(context, key, work, threads, stock).await,
     }
 }
 
@@ -157,13 +154,14 @@ async fn make_keys(
         key_digest,
         k,
         proof_bytes,
-        mut report,
+        report,
         keygen_micros,
         peak_bytes,
         memory_bytes,
         work,
         ..
     } = prepared?;
+    let mut report = serde_json::json!(report);
     if let Some(report) = report.as_object_mut() {
         report.insert("regions".to_owned(), regions);
     }
@@ -203,64 +201,36 @@ async fn prove(
     key: &AttemptKey,
     work: v1::Prove,
     threads: u32,
+    stock: bool,
 ) -> Result<Done, Error> {
     let component = digest(&work.component)?;
     let circuit = digest(&work.circuit)?;
     let params = digest(&work.params)?;
     context.reporter.stage(key, Stage::Witness);
-    let (params, input, session) = tokio::join!(
+    let (params, input) = tokio::join!(
         context.depot.get(&params, PARAMS_BYTES_MAX),
         open(context, key, work),
-        context.provers.open(&circuit),
     );
-    let (params, input, session) = (params?, Arc::new(input?), session?);
-    let mut session = session
-        .with_threads(threads)
-        .with_second_phase(SecondPhase {
-            sandboxes: context.sandboxes.clone(),
-            component,
-            params: params.to_vec(),
-            input: Arc::clone(&input),
-        });
-
-    // Keys and witness are made at the same time. Both complete: a refused input must not kill a
-    // prover that is making keys for all tasks of the circuit.
-    let attempt = Span::current();
-    let witness = context
-        .sandboxes
-        .witness_for_prover(&component, &params, &input);
-    let (witness, keygen) = tokio::join!(
-        witness.instrument(spans::stage(&attempt, Stage::Witness)),
-        session
-            .warm()
-            .instrument(spans::stage(&attempt, Stage::Keygen))
-    );
-    drop(input);
-    let (witness, mut keygen) = (witness?, keygen?);
-    context.config.meters.looked("keys", keygen.is_zero());
-
-    // The prover reports when it moves from the check to the proof.
-    let mut stage_span = Span::none();
-    let on_stage = |stage| {
-        if stage == Stage::Prove {
-            // The check passed, so the witness is not needed for a failure report.
-            witness.value.forget();
-        }
-        context.reporter.stage(key, stage);
-        stage_span = spans::stage(&attempt, stage);
+    let (params, input) = (params?, input?);
+    let pipeline = Pipeline {
+        sandboxes: &context.sandboxes,
+        provers: &context.provers,
+        component,
+        params: &params,
+        circuit,
+        threads,
+        stock,
     };
-    let proving = session.prove(&witness.value, on_stage).await;
-    drop(stage_span);
-    let proved = match proving? {
+    let proving = pipeline.prove(input, |stage| context.reporter.stage(key, stage));
+    let ProvedInput {
+        proved,
+        witness,
+        warm,
+    } = match proving.await? {
         Ok(proved) => proved,
-        Err(unsatisfied) => {
-            let named = explain(context, &mut session, &component, &params, &witness.value).await;
-            return Err(refused(context, &named.unwrap_or(unsatisfied)).await);
-        }
+        Err(unsatisfied) => return Err(refused(context, &unsatisfied).await),
     };
-    drop(witness.value);
-    drop(session);
-    keygen += proved.keygen;
+    context.config.meters.looked("keys", warm);
     let (proof, public_inputs) = tokio::try_join!(
         keep(context, proved.proof.into()),
         keep(context, proved.public_inputs.into())
@@ -272,8 +242,8 @@ async fn prove(
     Ok(Done {
         result: complete_request::Result::Proved(result),
         timings: vec![
-            (Stage::Witness, witness.took),
-            (Stage::Keygen, keygen),
+            (Stage::Witness, witness),
+            (Stage::Keygen, proved.keygen),
             (Stage::Check, proved.check),
             (Stage::Prove, proved.prove),
         ],
@@ -322,30 +292,6 @@ async fn open(context: &Context, key: &AttemptKey, mut work: v1::Prove) -> Resul
     });
     input_key.zeroize();
     input
-}
-
-/// Reports a witness's failures by name. `None` if that fails too: the check has already given the
-/// gate and row.
-async fn explain(
-    context: &Context,
-    session: &mut Session,
-    component: &Digest,
-    params: &[u8],
-    witness: &Transit,
-) -> Option<Unsatisfied> {
-    let names = async {
-        let annotations = context.sandboxes.annotate(component, params).await?;
-        session
-            .diagnose(&annotations.value, witness, Values::Hidden)
-            .await
-    };
-    match names.await {
-        Ok(result) => result.err(),
-        Err(error) => {
-            tracing::debug!(%error, "an unsatisfied witness could not be explained by name");
-            None
-        }
-    }
 }
 
 /// Builds the refusal of an input, and stores its report in the depot. If storing fails, the input

@@ -83,8 +83,9 @@ impl Reporter {
         }
     }
 
-    /// Reports an attempt's result.
-    pub(super) async fn complete(&self, guard: &Guard, done: Done) {
+    /// Reports an attempt's result. Returns whether the leader asks for a proof by stock halo2, which
+    /// it may if the result is a proof of Aureole's own prover.
+    pub(super) async fn complete(&self, guard: &Guard, done: Done, own_prover: bool) -> bool {
         let key = guard.key();
         let parent = traceparent(&Span::current());
         let request = v1::CompleteRequest {
@@ -101,6 +102,7 @@ impl Reporter {
             result: Some(done.result),
             peak_memory_bytes: done.peak_bytes,
             threads: done.threads,
+            own_prover,
         };
         let answer = self
             .offer(Some(guard), COMPLETE_TIMEOUT, |mut leader| {
@@ -108,6 +110,9 @@ impl Reporter {
                 async move { leader.complete(request).await }
             })
             .await;
+        if own_prover && answer.as_ref().is_some_and(|reply| reply.prove_with_stock) {
+            return true;
+        }
         match answer.map(|reply| reply.refused) {
             Some(None) => tracing::info!(task = %key.task, attempt = key.attempt, "attempt done"),
             Some(Some(refused)) => tracing::warn!(
@@ -119,6 +124,7 @@ impl Reporter {
                     "the result could not be delivered to the coordinators")
             }
         }
+        false
     }
 
     /// Reports that an attempt has failed.

@@ -55,6 +55,8 @@ struct State {
     silent: AtomicBool,
     /// Whether Joins and Drains wait for their answer.
     held: watch::Sender<bool>,
+    /// Whether each completion is answered with a request for one by stock halo2.
+    wants_stock: AtomicBool,
     /// Threads that leases name.
     threads: AtomicU32,
     /// Who the members are, as heartbeats say.
@@ -104,6 +106,7 @@ impl Coordinators {
             namesakes: Mutex::default(),
             silent: AtomicBool::default(),
             held: watch::Sender::new(false),
+            wants_stock: AtomicBool::default(),
             threads: AtomicU32::default(),
             members: Mutex::default(),
             warm: watch::Sender::default(),
@@ -145,6 +148,11 @@ impl Coordinators {
     /// Answers heartbeats from now on with a lost attempt.
     pub fn lose(&self, attempt: v1::AttemptId) {
         self.state.lost.lock().unwrap().push(attempt);
+    }
+
+    /// Answers each completion from now on with a request for a proof by stock halo2.
+    pub fn want_stock(&self) {
+        self.state.wants_stock.store(true, Ordering::SeqCst);
     }
 
     /// Leases from now on with so many threads.
@@ -441,7 +449,10 @@ impl Workers for Service {
         let this = self.lead()?;
         this.take_report()?;
         this.hear(Said::Complete(request.into_inner()));
-        Ok(Response::new(v1::CompleteReply { refused: None }))
+        Ok(Response::new(v1::CompleteReply {
+            refused: None,
+            prove_with_stock: this.state.wants_stock.load(Ordering::SeqCst),
+        }))
     }
 
     async fn fail(

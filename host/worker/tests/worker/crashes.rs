@@ -193,7 +193,9 @@ fn a_child_without_a_parent_ends_soon_even_while_it_works() {
         &mut child,
         &format!(
             r#"{{"start":{{"memory_bytes":4294967296,"cpu_seconds":null,"nice":0,"role":
-            {{"prover":{{"params_dir":{0:?},"ceremony_dir":{0:?},"setup":"ceremony","threads":2,"key_cache_bytes":1000,"limits":
+            {{"prover":{{"params_dir":{0:?},"ceremony_dir":{0:?},"setup":"ceremony","threads":2,"verifies_only":false,
+            "options":{{"prover":"aureole","key_cache_bytes":1000,"verifying_cache_bytes":1000,"table_bytes":0}},
+            "shared_key_bytes":1000,"limits":
             {{"k_max":14,"key_bytes_max":0,"prove_bytes_max":0,"memory_bytes":0}}}}}}}}}}"#,
             dir.path()
         ),

@@ -13,9 +13,11 @@
 mod coordinators;
 mod crashes;
 mod fixture;
+mod keys;
 mod leaders;
 mod outage;
 mod plugins;
 mod proofs;
 mod prove_loop;
 mod scene;
+mod verifiers;

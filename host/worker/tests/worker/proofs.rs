@@ -14,8 +14,8 @@ async fn a_proof_made_in_one_process_is_verified_in_another() {
     let prepared = fixture.provers().prepare(&circuit()).await.unwrap();
     let digest = fixture.depot.put(circuit()).await.unwrap();
     assert_eq!(prepared.circuit_digest, digest.to_string());
-    assert_eq!(prepared.report["shape"]["k"], prepared.k);
-    assert_eq!(prepared.report["public_inputs"][0]["name"], "digest");
+    assert_eq!(prepared.report.shape.k, prepared.k);
+    assert_eq!(prepared.report.public_inputs[0].name, "digest");
 
     let mut stages = Vec::new();
     let on_stage = |stage| stages.push(stage);

@@ -315,3 +315,19 @@ async fn dropping_the_worker_ends_its_children() {
     fixture.gone("sandbox", &sandbox).await;
     fixture.gone("prover", &prover).await;
 }
+
+#[tokio::test]
+async fn a_refused_proof_of_the_own_prover_is_made_once_more_with_stock_in_the_same_attempt() {
+    let mut scene = Scene::new("stock", 1).await;
+    let inspected = scene.inspect().await;
+    scene.coordinators.want_stock();
+    scene.prove_more(1, "{}", &inspected).await;
+    let (first, second) = (
+        scene.heard.completion().await,
+        scene.heard.completion().await,
+    );
+    assert_eq!((first.own_prover, second.own_prover), (true, false));
+    assert_eq!(first.attempt, second.attempt);
+    assert_ne!(first.result, second.result);
+    eventually(|| scene.worker.running() == 0).await;
+}

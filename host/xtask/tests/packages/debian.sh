@@ -17,7 +17,7 @@ node prove merkle --input input.json -o proof
 aureole verify proof
 
 # An upgrade keeps the configuration, the key and the data, and starts the node again.
-sed -i 's/^slots = 1$/slots = 2/' /etc/aureole/node.toml
+sed -i 's/^slots = 0$/slots = 2/' /etc/aureole/node.toml
 cp "$key" before.key
 first=$(systemctl show --property MainPID --value aureole)
 dpkg --install aureole.deb
