@@ -5,15 +5,16 @@
 //! skipped, as RFC 8259 allows. A whole number is an integer however it is written (`5.0`, `5e0`), as JSON
 //! Schema has it. The result is a [`Value`]; [`typed`] converts it and names the path of a mismatch.
 
+mod number;
 mod shape;
 
 use std::{cell::RefCell, fmt};
 
 use serde::de::{DeserializeOwned, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
-use serde_json::{Map, Number, Value};
+use serde_json::{Map, Value};
 use serde_path_to_error::Segment;
 
-use self::shape::Shaped;
+use self::{number::Numbers, shape::Shaped};
 use crate::{
     Problem,
     codes::{Code, json},
@@ -27,9 +28,6 @@ pub const DEPTH_MAX: u32 = 64;
 /// largest size would grow sixteenfold; a million values are 32 MB and fifteen times what the largest
 /// Merkle input needs. Objects and lists take more.
 pub const VALUES_MAX: u32 = 1_000_000;
-
-/// From this magnitude on, neighbouring whole numbers share one f64.
-const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 
 /// Reads a document.
 ///
@@ -47,7 +45,11 @@ pub fn read(bytes: &[u8]) -> Result<Value, Problem> {
         Problem::new(json::ENCODING, place)
     })?;
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let state = ReadState::default();
+    let state = ReadState {
+        values: RefCell::default(),
+        numbers: RefCell::new(Numbers::of(text)),
+        fault: RefCell::default(),
+    };
     let mut reader = serde_json::Deserializer::from_str(text);
     let value = Strict {
         state: &state,
@@ -113,10 +115,10 @@ fn push_step(pointer: &mut String, step: &str) {
     pointer.push_str(&step.replace('~', "~0").replace('/', "~1"));
 }
 
-/// The number of values read so far in one document, and the first problem.
-#[derive(Default)]
-struct ReadState {
+/// The number of values read so far in one document, the digits of its numbers, and the first problem.
+struct ReadState<'t> {
     values: RefCell<u32>,
+    numbers: RefCell<Numbers<'t>>,
     fault: RefCell<Option<Problem>>,
 }
 
@@ -129,8 +131,8 @@ enum JsonPointer<'a> {
 
 /// Reads the value at one path.
 #[derive(Clone, Copy)]
-struct Strict<'a> {
-    state: &'a ReadState,
+struct Strict<'a, 't> {
+    state: &'a ReadState<'t>,
     place: &'a JsonPointer<'a>,
     depth: u32,
 }
@@ -153,7 +155,7 @@ impl JsonPointer<'_> {
 
 // === impl Strict ===
 
-impl Strict<'_> {
+impl Strict<'_, '_> {
     /// Records the first problem and returns an error that stops serde.
     fn refuse<E: serde::de::Error>(&self, code: Code, detail: String, at: &JsonPointer<'_>) -> E {
         let problem = Problem::new(code, detail).at(at.pointer());
@@ -180,7 +182,7 @@ impl Strict<'_> {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Strict<'_> {
+impl<'de> DeserializeSeed<'de> for Strict<'_, '_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
@@ -189,7 +191,7 @@ impl<'de> DeserializeSeed<'de> for Strict<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for Strict<'_> {
+impl<'de> Visitor<'de> for Strict<'_, '_> {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -205,30 +207,21 @@ impl<'de> Visitor<'de> for Strict<'_> {
     }
 
     fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
+        self.state.numbers.borrow_mut().skip();
         Ok(Value::Number(value.into()))
     }
 
     fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
+        self.state.numbers.borrow_mut().skip();
         Ok(Value::Number(value.into()))
     }
 
-    fn visit_f64<E: serde::de::Error>(self, value: f64) -> Result<Value, E> {
-        if value.abs() >= EXACT_MAX {
-            let detail = "the number would lose digits: write it as an integer or a decimal string";
-            return Err(self.refuse(json::NUMBER, detail.to_owned(), self.place));
-        }
-        #[allow(
-            clippy::cast_possible_truncation,
-            reason = "a whole number below 2^53 is exact in both"
-        )]
-        let number = match value.fract() == 0.0 {
-            true => Some(Number::from(value as i64)),
-            false => Number::from_f64(value),
-        };
-        // JSON has only finite numbers.
-        number
+    fn visit_f64<E: serde::de::Error>(self, _: f64) -> Result<Value, E> {
+        // The float is rounded already, so the number is read again from its digits.
+        let exact = number::exact(self.state.numbers.borrow_mut().take());
+        exact
             .map(Value::Number)
-            .ok_or_else(|| E::custom("the number is not finite"))
+            .map_err(|detail| self.refuse(json::NUMBER, detail.to_owned(), self.place))
     }
 
     fn visit_str<E>(self, value: &str) -> Result<Value, E> {

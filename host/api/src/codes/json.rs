@@ -17,8 +17,8 @@ codes! {
         "A document may have up to 1,000,000 values. Every number, string, array, object, true, false and null counts.",
         "Send less in one request.";
     NUMBER = "json.number", 422, "a number would lose digits",
-        "Integers must fit into 64 bits. A number with a point or an exponent must be smaller than 2^53.",
-        "Write the number as a decimal string.";
+        "Integers must fit into 64 bits. A number with a point or an exponent must be smaller than 2^53, and a fraction may have only as many digits as a 64-bit float holds.",
+        "Write the number as a decimal string, in quotes.";
     UNKNOWN_FIELD = "json.unknown_field", 422, "a field is unknown",
         "The object has a field that this request does not have.",
         "Remove the field or correct its spelling. The detail lists the known fields.";

@@ -111,6 +111,47 @@ fn a_number_that_would_lose_digits_is_refused_with_its_path() {
 }
 
 #[test]
+fn a_fraction_that_a_float_would_round_is_refused_with_its_path() {
+    for text in [
+        "99.999999999999999999",
+        "100.000000000000000001",
+        "-0.99999999999999999",
+        "4503599627370496.5",
+        "9.9999999999999999999e1",
+        "99999999999999999999e-18",
+        "0.5000000000000000000001",
+        "1e-400",
+        "1e-99999999999999999999",
+    ] {
+        let problem = refusal(&format!("{{\"value\":{text}}}"));
+        assert!(problem.is(json::NUMBER), "{text}");
+        assert_eq!(problem.path(), Some("/value"), "{text}");
+    }
+}
+
+#[test]
+fn a_float_is_taken_as_programs_print_it() {
+    for value in [0.1, -99.5, 0.1 + 0.2, 1e-7, 5e-324, 99.999_999_999_999_99] {
+        for text in [
+            format!("{value}"),
+            format!("{value:e}"),
+            format!("{value:.16e}"),
+        ] {
+            assert_eq!(read(text.as_bytes()).unwrap(), json!(value), "{text}");
+        }
+    }
+}
+
+#[test]
+fn each_number_is_judged_by_its_own_digits() {
+    let text = r#"{"1.5\"2": "3e4\\", "a": [true, -7, 2.0, false, 8, 0.25, "9"], "b": 1E2}"#;
+    let expected = json!({"1.5\"2": "3e4\\", "a": [true, -7, 2, false, 8, 0.25, "9"], "b": 100});
+    assert_eq!(read(text.as_bytes()).unwrap(), expected);
+    let problem = refusal(r#"["1.0", 1, 1.0, 1.00000000000000000001, 1.0]"#);
+    assert_eq!(problem.path(), Some("/3"));
+}
+
+#[test]
 fn whole_numbers_of_64_bits_keep_every_digit() {
     for text in [
         "9007199254740993",
@@ -129,6 +170,9 @@ fn a_whole_number_is_an_integer_however_it_is_written() {
         ("5e0", "5"),
         ("1.5E1", "15"),
         ("-0.0", "0"),
+        ("0e99999999999999999999", "0"),
+        ("100.000000000000000000", "100"),
+        ("0.000000000000000000000125e+24", "125"),
         ("9007199254740991.0", "9007199254740991"),
         ("0.5", "0.5"),
     ] {
