@@ -2,7 +2,7 @@
 //!
 //! Requests refuse unknown fields; answers may gain fields in a later version, so a reader skips
 //! what it does not know. Ids and digests are text here: the gateway parses them at its edge.
-//! Field elements are `0x` and 64 lower-case hex digits, big-endian.
+//! Field elements in answers are `0x` and 64 lower-case hex digits, big-endian.
 
 mod admin;
 mod batch;

@@ -51,10 +51,11 @@ const hints = (schema) => [
   schema.pattern && `Form: ${schema.pattern.slice(0, 120)}`,
 ].filter(Boolean).join(" ");
 
-// An example string for a pattern. It supports hexadecimal strings, which circuits usually take.
+// An example string for a pattern. It supports field elements and hexadecimal strings, which circuits usually take.
 const sample = (schema) => {
   if (Array.isArray(schema.examples) && schema.examples.length > 0) return schema.examples[0];
-  const digits = /^\^?0x\[[0-9a-fA-F-]+\]\{(\d+)(?:,\d+)?\}\$?$/.exec(schema.pattern ?? "");
+  const digits = /^\^\(0x\[[0-9a-fA-F-]+\]\{1,(\d+)\}\|/.exec(schema.pattern ?? "")
+    ?? /^\^?0x\[[0-9a-fA-F-]+\]\{(\d+)(?:,\d+)?\}\$?$/.exec(schema.pattern ?? "");
   if (!digits) return "";
   const count = Math.min(Number(digits[1]), 512);
   const random = crypto.getRandomValues(new Uint8Array(Math.ceil(count / 2)));

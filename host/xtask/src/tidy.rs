@@ -77,7 +77,10 @@ const ARROWS: [(&str, &[&str]); 32] = [
         ],
     ),
     ("host/verbs", &["ledger", "api"]),
-    ("host/gateway", &["ledger", "api", "telemetry", "verbs"]),
+    (
+        "host/gateway",
+        &["ir", "ledger", "api", "telemetry", "verbs"],
+    ),
     ("host/telemetry", &[]),
     ("host/oidc", &[]),
     ("host/webhooks", &["ledger"]),

@@ -7,6 +7,7 @@
 //! natively alike.
 
 mod annotations;
+mod calldata;
 mod circuit;
 mod codec;
 mod constraint_system;
@@ -15,12 +16,14 @@ pub mod flat;
 mod layout;
 mod limits;
 mod lints;
+mod notation;
 mod phases;
 mod refusal;
 mod validate;
 mod witness;
 
 pub use annotations::{Annotations, Region};
+pub use calldata::calldata;
 pub use circuit::{Backend, Circuit, CircuitDigest, PublicInput};
 pub use codec::DecodeError;
 pub use constraint_system::{
@@ -31,6 +34,7 @@ pub use field::{Field, FieldElement};
 pub use layout::{Copy, Fill, FixedCell, Layout, SelectorRow};
 pub use limits::Limits;
 pub use lints::Lint;
+pub use notation::{ELEMENT_PATTERN, NotationError, parse_element};
 pub use phases::Phases;
 pub use refusal::Refusal;
 pub use validate::{CheckedCircuit, Shape, unprintable};

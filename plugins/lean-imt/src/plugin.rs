@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{Plugin, Problem, PublicInput, bn254::Fr, field_element};
+use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, bn254::Fr, field_element};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,11 +34,12 @@ pub struct Params {
 #[serde(deny_unknown_fields)]
 #[schemars(title = "LeanIMT input")]
 pub struct Input {
-    /// The tree's leaves in order, at most 2^depth: each `0x` and 64 hex digits, below
+    /// The tree's leaves in order, at most 2^depth: each a string of decimal digits, or `0x` and up
+    /// to 64 hex digits, below
     /// 0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001.
     #[schemars(
         length(min = 1, max = 65_536),
-        inner(regex(pattern = "^0x[0-9a-fA-F]{64}$"))
+        inner(regex(pattern = ELEMENT_PATTERN))
     )]
     pub leaves: Vec<String>,
     /// Which leaf the proof is about, counted from 0; below the number of leaves.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use aureole_sdk::{
-    Plugin, Problem, PublicInput,
+    ELEMENT_PATTERN, Plugin, Problem, PublicInput,
     bn254::{Fr, poseidon},
     field_element,
 };
@@ -27,9 +27,10 @@ pub struct Params {}
 #[serde(deny_unknown_fields)]
 #[schemars(title = "Preimage input")]
 pub struct Input {
-    /// The private message: two field elements, each `0x` and 64 hex digits, below
+    /// The private message: two field elements, each a string of decimal digits, or `0x` and up to
+    /// 64 hex digits, below
     /// 0x30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000001.
-    #[schemars(inner(regex(pattern = "^0x[0-9a-fA-F]{64}$")))]
+    #[schemars(inner(regex(pattern = ELEMENT_PATTERN)))]
     pub message: [String; 2],
 }
 

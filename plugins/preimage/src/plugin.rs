@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{Plugin, Problem, PublicInput, field_element};
+use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, field_element};
 use pasta_curves::Fp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,10 +29,10 @@ pub struct Params {}
 #[serde(deny_unknown_fields)]
 #[schemars(title = "Preimage input")]
 pub struct Input {
-    /// The private message: two elements of the Pallas base field, each `0x` and 64 hex digits,
-    /// most significant first, and below the field's modulus
+    /// The private message: two elements of the Pallas base field, each a string of decimal
+    /// digits, or `0x` and up to 64 hex digits, and below the field's modulus
     /// 0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001.
-    #[schemars(inner(regex(pattern = "^0x[0-9a-fA-F]{64}$")))]
+    #[schemars(inner(regex(pattern = ELEMENT_PATTERN)))]
     pub message: [String; MESSAGE_ELEMENTS],
 }
 

@@ -67,14 +67,29 @@ fn the_message_is_all_that_a_prover_can_choose() {
 }
 
 #[test]
+fn an_element_means_the_same_in_decimal_and_in_short_hexadecimal() {
+    let (first, second) = (element(255), element(42));
+    let witness = |first: &str, second: &str| {
+        native::witness::<Preimage>("{}", &input(first, second)).unwrap()
+    };
+    assert_eq!(witness("255", "0x2A"), witness(&first, &second));
+}
+
+#[test]
 fn what_is_no_field_element_is_refused_at_its_place() {
     let modulus = "0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001";
-    let short = "0x1234567";
-    for bad in [short, "", &"0".repeat(66), &format!("0x{}", "g".repeat(64))] {
+    for (bad, cause) in [
+        ("", "must be a field element"),
+        ("0xg", "must be a field element"),
+        ("007", "leading zeros"),
+        (&"1".repeat(64), "64 digits without 0x"),
+    ] {
         let (path, message) = problem(&input(&element(1), bad));
         assert_eq!(path, "/message/1");
-        assert_eq!(message, "must be 0x and exactly 64 hex digits");
+        assert!(message.contains(cause), "{bad}: {message}");
     }
+    let decimal = "28948022309329048855892746252171976963363056481941560715954676764349967630337";
+    assert_eq!(problem(&input(decimal, "1")), problem(&input(modulus, "1")));
     let (path, message) = problem(&input(modulus, &element(1)));
     assert_eq!(path, "/message/0");
     assert_eq!(message, format!("must be below the modulus {modulus}"));
@@ -115,7 +130,7 @@ fn the_schemas_say_what_an_element_looks_like() {
     let schema: Value = serde_json::from_str(&description.input_schema).unwrap();
     assert_eq!(schema["additionalProperties"], false);
     let message = &schema["properties"]["message"];
-    assert_eq!(message["items"]["pattern"], "^0x[0-9a-fA-F]{64}$");
+    assert_eq!(message["items"]["pattern"], aureole_sdk::ELEMENT_PATTERN);
     assert_eq!(
         (&message["minItems"], &message["maxItems"]),
         (&json!(2), &json!(2))

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{Plugin, Problem, PublicInput, field_element};
+use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, field_element};
 use ff::PrimeField;
 use pasta_curves::Fp;
 use schemars::JsonSchema;
@@ -40,11 +40,11 @@ pub struct Input {
     pub lo: Whole,
     /// The upper bound; public.
     pub hi: Whole,
-    /// The private blinding of the commitment: a random element of the Pallas base field, `0x`
-    /// and 64 hex digits, most significant first, and below the field's modulus
+    /// The private blinding of the commitment: a random element of the Pallas base field, as a
+    /// string of decimal digits, or `0x` and up to 64 hex digits, and below the field's modulus
     /// 0x40000000000000000000000000000000224698fc094cf91b992d30ed00000001. Draw a fresh one from
     /// a secure source for each commitment, and keep it: it opens the commitment.
-    #[schemars(regex(pattern = "^0x[0-9a-fA-F]{64}$"))]
+    #[schemars(regex(pattern = ELEMENT_PATTERN))]
     pub blinding: String,
 }
 

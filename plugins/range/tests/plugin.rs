@@ -197,7 +197,7 @@ fn the_schemas_say_what_is_accepted() {
     assert_eq!(input["additionalProperties"], false);
     assert_eq!(
         input["properties"]["blinding"]["pattern"],
-        "^0x[0-9a-fA-F]{64}$"
+        aureole_sdk::ELEMENT_PATTERN
     );
     assert!(description.input_schema.contains("^(0|[1-9][0-9]{0,38})$"));
     assert_eq!(

@@ -38,14 +38,13 @@ impl CircuitField for bn254::Fr {
     };
 }
 
-/// Reads an element of an input: `0x` and 64 hex digits, below the modulus, so that each element has one text. `path`
-/// is its place in the input, such as `/leaves/3`.
+/// Reads an element of an input: decimal digits, or `0x` and 1 to 64 hex digits, below the modulus. `path` is its
+/// place in the input, such as `/leaves/3`. Give the string [`ELEMENT_PATTERN`](crate::ELEMENT_PATTERN) in the schema.
 ///
 /// # Errors
 /// What is wrong with it, at that place.
 pub fn field_element<F: CircuitField>(path: &str, text: &str) -> Result<F, Problem> {
-    let element = ir::FieldElement::from_hex(text)
-        .ok_or_else(|| Problem::new(path, "must be 0x and exactly 64 hex digits"))?;
+    let element = ir::parse_element(text).map_err(|error| Problem::new(path, error.to_string()))?;
     Option::from(F::from_repr(element.0))
         .ok_or_else(|| Problem::new(path, format!("must be below the modulus {}", F::MODULUS)))
 }

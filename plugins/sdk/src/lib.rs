@@ -23,6 +23,7 @@ mod plugin;
 pub mod record;
 
 pub use aureole_ir as ir;
+pub use aureole_ir::ELEMENT_PATTERN;
 pub use aureole_ir::PublicInput;
 pub use decimal::Decimal;
 pub use describe::Description;

@@ -14,8 +14,8 @@ codes! {
         "A name is missing or unknown, or has another number of elements than the circuit declares.",
         "GET /api/v1/circuits/{id} lists the names and their numbers of rows.";
     PUBLIC_INPUTS_ENCODING = "public_inputs.encoding", 422, "a public input is malformed",
-        "An element is written as 0x and 64 lower-case hexadecimal digits, big-endian.",
-        "Send the public inputs exactly as the task shows them.";
+        "An element is a string of decimal digits, or 0x and 1 to 64 hexadecimal digits. Without 0x, 64 digits and leading zeros are refused, because they could be hexadecimal.",
+        "Send the public inputs as the task shows them, or in one of these forms.";
     PUBLIC_INPUTS_NON_CANONICAL = "public_inputs.field_non_canonical", 422, "a public input is not below the field's modulus",
         "Only the canonical form of an element is accepted.",
         "Reduce the number by the modulus.";

@@ -23,8 +23,8 @@ pub(crate) const DIGEST: &str = "^[0-9a-f]{64}$";
 /// A reference to a plugin: a name, a name and a version, or a digest.
 pub(crate) const PLUGIN: &str = "^([0-9a-f]{64}|[a-z0-9-]{1,63}(@[0-9][A-Za-z0-9.+-]{0,63})?)$";
 
-/// A field element, big-endian.
-pub(crate) const ELEMENT: &str = "^0x[0-9a-f]{64}$";
+/// A field element, in hexadecimal with `0x` or in decimal.
+pub(crate) const ELEMENT: &str = "^(0x[0-9a-fA-F]{1,64}|0|[1-9][0-9]{0,62}|[1-9][0-9]{64,76})$";
 
 /// An instant of RFC 3339, in UTC or with an offset.
 pub(crate) const INSTANT: &str = "^[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]{1,9})?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$";

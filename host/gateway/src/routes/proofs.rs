@@ -7,6 +7,7 @@ use aureole_api::{
     codes::{proof, request},
     rest::{BATCH_PROOFS_MAX, PublicInputs, VerifyBatchReport, VerifyBatchRequest, VerifyRequest},
 };
+use aureole_ir::{NotationError, parse_element};
 use aureole_ledger::CircuitId;
 use aureole_verbs::{Claim, VerifyProof, VerifyProofs};
 use axum::{
@@ -106,10 +107,9 @@ fn elements(
     let each = given.iter().map(|(name, elements)| {
         let texts = elements.texts().iter().enumerate();
         let parsed = texts.map(|(index, text)| {
-            element(text).ok_or_else(|| {
-                let detail = "expected 0x and 64 lower-case hex digits";
+            element(text).map_err(|error| {
                 let name = name.replace('~', "~0").replace('/', "~1");
-                Problem::new(proof::PUBLIC_INPUTS_ENCODING, detail)
+                Problem::new(proof::PUBLIC_INPUTS_ENCODING, error.to_string())
                     .at(format!("{pointer}/public_inputs/{name}/{index}"))
             })
         });
@@ -118,13 +118,9 @@ fn elements(
     each.collect()
 }
 
-/// Accepts only the canonical form: lower-case digits, with all leading zeros.
-fn element(text: &str) -> Option<[u8; 32]> {
-    let digits = text.strip_prefix("0x")?;
-    if digits.bytes().any(|b| b.is_ascii_uppercase()) {
-        return None;
-    }
-    let mut bytes = [0; 32];
-    hex::decode_to_slice(digits, &mut bytes).ok()?;
-    Some(bytes)
+/// Reads an element into big-endian bytes.
+fn element(text: &str) -> Result<[u8; 32], NotationError> {
+    let mut bytes = parse_element(text)?.0;
+    bytes.reverse();
+    Ok(bytes)
 }

@@ -154,7 +154,7 @@ async fn what_is_malformed_in_a_batch_of_proofs_is_named_by_its_place() {
     assert_eq!(reply.code(), "proof.encoding");
     assert_eq!(reply.problem()["path"], "/proofs/1/proof");
     let mut batch = of_proofs(&[PROOF, PROOF]);
-    batch["proofs"][0]["public_inputs"]["root"] = "0x7".into();
+    batch["proofs"][0]["public_inputs"]["root"] = "007".into();
     let reply = server.post(PROOFS, batch.to_string()).await;
     assert_eq!(reply.code(), "public_inputs.encoding");
     assert_eq!(reply.problem()["path"], "/proofs/0/public_inputs/root/0");

@@ -63,22 +63,35 @@ async fn a_proof_in_another_base64_is_refused() {
 }
 
 #[tokio::test]
-async fn a_public_input_has_one_form() {
+async fn a_public_input_may_be_decimal_or_short_hexadecimal() {
+    let server = server().await;
+    let inputs = json!({"leaf": ["427", "0x1aB", format!("0x{:064x}", 427)]});
+    let reply = server.post(PATH, body(&inputs, "")).await;
+    assert_eq!(reply.status, 200);
+    let mut element = [0; 32];
+    element[30..].copy_from_slice(&[0x01, 0xab]);
+    let asked = server.house.0.borrow().verifications.clone();
+    assert_eq!(asked[0].public_inputs["leaf"], [element; 3]);
+    let document = include_str!("../../../api/openapi.json");
+    assert!(document.contains(aureole_ir::ELEMENT_PATTERN));
+}
+
+#[tokio::test]
+async fn a_public_input_in_another_form_is_refused() {
     let server = server().await;
     let good = format!("0x{}", "ab".repeat(32));
     for bad in [
         "",
         "0x",
-        "0xab",
+        "007",
         "ab",
         "-1",
         "0x0x",
         &good[2..],
-        &good[..65],
+        &"1".repeat(64),
         &good.to_uppercase(),
         &format!("{good}00"),
         &format!("0X{}", &good[2..]),
-        &format!("0x{}", "AB".repeat(32)),
         &format!(" {good}"),
         &format!("0x{}", "zz".repeat(32)),
     ] {
