@@ -3,9 +3,13 @@
 //! The schema comes from an untrusted plugin, so it may not refer to the network or to files, and
 //! its patterns run on a linear-time engine. An error message never contains the rejected value.
 
+mod first_error;
+mod words;
+
 use std::sync::Arc;
 
-use jsonschema::{PatternOptions, Validator, error::ValidationErrorKind};
+use aureole_ir::{ELEMENT_PATTERN, parse_element};
+use jsonschema::{PatternOptions, ValidationError, Validator, error::ValidationErrorKind};
 use serde_json::Value;
 
 /// Largest compiled size of one pattern; a schema of plain field patterns needs a hundredth.
@@ -14,8 +18,11 @@ const PATTERN_BYTES_MAX: usize = 1 << 20;
 /// A compiled schema.
 #[derive(Clone, Debug)]
 pub struct Schema {
+    /// The schema as the plugin wrote it. It alone decides whether a document is accepted.
     validator: Arc<Validator>,
-    /// The schema's JSON, for listing the allowed forms in an error message.
+    /// The schema rewritten to stop at the first error, if it compiles. It only explains a refusal.
+    explainer: Option<Arc<Validator>>,
+    /// The rewritten schema's JSON, for describing the allowed forms in an error message.
     source: Arc<Value>,
 }
 
@@ -37,65 +44,69 @@ impl Schema {
     /// # Errors
     /// Says what is wrong with the schema.
     pub fn compile(schema: &Value) -> Result<Self, String> {
-        let patterns = PatternOptions::regex()
-            .size_limit(PATTERN_BYTES_MAX)
-            .dfa_size_limit(PATTERN_BYTES_MAX);
-        jsonschema::options()
-            .with_pattern_options(patterns)
-            .build(schema)
-            .map(|validator| Self {
-                validator: Arc::new(validator),
-                source: Arc::new(schema.clone()),
-            })
-            .map_err(|error| error.to_string())
-    }
-
-    /// Checks a document.
-    pub fn check(&self, document: &Value) -> Result<(), Mismatch> {
-        let Some(error) = self.validator.iter_errors(document).next() else {
-            return Ok(());
+        let validator = validator(schema)?;
+        let source = first_error::rewritten(schema);
+        let explainer = match source == *schema {
+            true => Some(Arc::clone(&validator)),
+            false => self::validator(&source).ok(),
         };
-        let wanted = match error.kind() {
-            ValidationErrorKind::AnyOf { .. } | ValidationErrorKind::OneOfNotValid { .. } => {
-                self.alternatives(error.schema_path().as_str())
-            }
-            _ => None,
-        };
-        Err(Mismatch {
-            path: error.instance_path().to_string(),
-            message: wanted.unwrap_or_else(|| error.masked().to_string()),
+        Ok(Self {
+            validator,
+            explainer,
+            source: Arc::new(source),
         })
     }
 
-    /// Lists the allowed forms where the schema has alternatives.
-    fn alternatives(&self, path: &str) -> Option<String> {
-        let forms = self.source.pointer(path)?.as_array()?;
-        let forms: Vec<String> = forms.iter().map(|form| self.form(form)).collect();
-        Some(format!("expected {}", forms.join(", or ")))
+    /// Checks a document. The memory for a refusal does not grow with the number of wrong values.
+    pub fn check(&self, document: &Value) -> Result<(), Mismatch> {
+        if self.validator.is_valid(document) {
+            return Ok(());
+        }
+        let explainer = self.explainer.as_ref();
+        let Some(error) = explainer.and_then(|explainer| explainer.validate(document).err()) else {
+            return Err(Mismatch {
+                path: String::new(),
+                message: "the document does not match the plugin's schema".to_owned(),
+            });
+        };
+        let path = error.instance_path().to_string();
+        let message = self.in_words(&error, document.pointer(&path));
+        Err(Mismatch {
+            path,
+            message: message.unwrap_or_else(|| error.masked().to_string()),
+        })
     }
 
-    /// Describes one alternative in words.
-    fn form(&self, form: &Value) -> String {
-        let reference = form["$ref"].as_str().and_then(|at| at.strip_prefix('#'));
-        let form = reference
-            .and_then(|at| self.source.pointer(at))
-            .unwrap_or(form);
-        let kind = form["type"].as_str().unwrap_or_default();
-        let bounds = [("minimum", "from"), ("maximum", "to")].map(|(name, word)| {
-            let bound = form.get(name).filter(|bound| bound.is_number());
-            bound.map_or_else(String::new, |bound| format!(" {word} {bound}"))
-        });
-        match (kind, form["pattern"].as_str(), form["title"].as_str()) {
-            ("integer", ..) => format!("an integer{}", bounds.concat()),
-            ("number", ..) => format!("a number{}", bounds.concat()),
-            ("string", Some(pattern), _) => format!("a string of the form {pattern}"),
-            ("object" | "array", _, Some(title)) => format!("an {kind} ({title})"),
-            ("object" | "array", ..) => format!("an {kind}"),
-            ("null", ..) => "null".to_owned(),
-            ("", _, title) => title.unwrap_or("another form of its schema").to_owned(),
-            _ => format!("a {kind}"),
-        }
+    /// Says what is expected, where the validator's own message would not.
+    fn in_words(&self, error: &ValidationError<'_>, value: Option<&Value>) -> Option<String> {
+        let path = error.schema_path().as_str();
+        let form = |form| words::form(&self.source, form);
+        let expected = match error.kind() {
+            ValidationErrorKind::Pattern { pattern } if pattern == ELEMENT_PATTERN => {
+                return Some(parse_element(value?.as_str()?).err()?.to_string());
+            }
+            ValidationErrorKind::Pattern { pattern } => words::pattern(pattern),
+            ValidationErrorKind::Type { .. } => {
+                form(self.source.pointer(path.strip_suffix("/type")?)?)
+            }
+            ValidationErrorKind::FalseSchema => {
+                let forms = first_error::alternatives(&self.source, path)?;
+                let forms: Vec<String> = forms.iter().map(form).collect();
+                forms.join(", or ")
+            }
+            _ => return None,
+        };
+        Some(format!("expected {expected}"))
     }
+}
+
+fn validator(schema: &Value) -> Result<Arc<Validator>, String> {
+    let patterns = PatternOptions::regex()
+        .size_limit(PATTERN_BYTES_MAX)
+        .dfa_size_limit(PATTERN_BYTES_MAX);
+    let options = jsonschema::options().with_pattern_options(patterns);
+    let built = options.build(schema).map_err(|error| error.to_string());
+    built.map(Arc::new)
 }
 
 #[cfg(test)]
@@ -103,8 +114,94 @@ mod tests {
     //! A mismatch names the place and never the value.
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
-    use super::Schema;
-    use serde_json::json;
+    use super::{ELEMENT_PATTERN, Schema, ValidationErrorKind, parse_element};
+    use serde_json::{Value, json};
+
+    fn refusal(schema: &Value, document: &Value) -> String {
+        let schema = Schema::compile(schema).unwrap();
+        schema.check(document).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn no_refusal_collects_the_errors_of_all_values() {
+        let list = json!({"type": "array", "items": {"type": "string"}});
+        let either = json!({"anyOf": [list, {"type": "integer"}]});
+        let draft_4 = "http://json-schema.org/draft-04/schema#";
+        for schema in [
+            either.clone(),
+            json!({"oneOf": [list, {"type": "integer"}]}),
+            json!({"anyOf": [list]}),
+            json!({"allOf": [either]}),
+            json!({"$ref": "#/$defs/const", "$defs": {"const": either}}),
+            json!({"$schema": draft_4, "anyOf": [list, {"type": "integer"}]}),
+        ] {
+            let document = json!([1, 2, 3]);
+            let explainer = Schema::compile(&schema).unwrap().explainer.unwrap();
+            let error = explainer.validate(&document).unwrap_err();
+            // This kind of error holds no others.
+            let is_alone = matches!(error.kind(), ValidationErrorKind::FalseSchema);
+            assert!(is_alone, "{schema}: {error:?}");
+            assert!(refusal(&schema, &document).contains("expected an array"));
+        }
+    }
+
+    #[test]
+    fn a_mismatch_inside_an_optional_value_names_its_own_place() {
+        let list = json!({"type": "array", "items": {"type": "integer", "minimum": 0}});
+        let schema = json!({"properties": {"anyOf": {"anyOf": [list, {"type": "null"}]}}});
+        assert_eq!(
+            refusal(&schema, &json!({"anyOf": [1, "secret", "secret"]})),
+            "/anyOf/1: expected an integer from 0"
+        );
+    }
+
+    #[test]
+    fn a_schema_that_refers_into_an_alternative_still_decides() {
+        let schema = Schema::compile(&json!({"properties": {
+            "x": {"anyOf": [{"type": "integer"}, {"type": "string"}]},
+            "y": {"$ref": "#/properties/x/anyOf/0"},
+        }}))
+        .unwrap();
+        assert_eq!(schema.check(&json!({"x": "a", "y": 1})), Ok(()));
+        assert!(schema.check(&json!({"y": "a"})).is_err());
+    }
+
+    #[test]
+    fn a_usual_pattern_is_described_in_words() {
+        for (pattern, words) in [
+            ("^0x[0-9a-fA-F]{64}$", "of 0x and exactly 64 hex digits"),
+            ("^[0-9a-f]{2,8}$", "of 2 to 8 lower-case hex digits"),
+            (
+                "^(0|[1-9][0-9]{0,38})$",
+                "of up to 39 decimal digits without leading zeros",
+            ),
+            ("^a+$", "that matches the regular expression ^a+$"),
+        ] {
+            let schema = json!({"items": {"type": "string", "pattern": pattern}});
+            for wrong in [json!(["secret"]), json!([7])] {
+                let expected = format!("/0: expected a string {words}");
+                assert_eq!(refusal(&schema, &wrong), expected);
+            }
+        }
+    }
+
+    #[test]
+    fn the_schema_of_a_field_element_accepts_and_refuses_as_the_plugin_does() {
+        let schema = json!({"type": "string", "pattern": ELEMENT_PATTERN});
+        let schema = Schema::compile(&schema).unwrap();
+        for length in 0..80 {
+            for (prefix, digit) in [("", "0"), ("", "9"), ("", "a"), ("0", "1"), ("0x", "F")] {
+                let text = format!("{prefix}{}", digit.repeat(length));
+                let checked = schema.check(&json!(text));
+                let parsed = parse_element(&text).map(drop);
+                assert_eq!(
+                    checked.map_err(|mismatch| mismatch.message),
+                    parsed.map_err(|error| error.to_string()),
+                    "{text}"
+                );
+            }
+        }
+    }
 
     #[test]
     fn a_mismatch_names_the_place_and_hides_the_value() {
@@ -141,7 +238,7 @@ mod tests {
         for x in [json!("secret"), json!(-7), json!(null), json!("0x3")] {
             assert_eq!(
                 wanted(json!({ "x": x })),
-                "/x: expected an integer from 0 to 9, or a string of the form ^0x[0-9a-f]{4}$"
+                "/x: expected an integer from 0 to 9, or a string of 0x and exactly 4 lower-case hex digits"
             );
         }
         assert_eq!(
