@@ -3,6 +3,8 @@
 //! A blob is sent in chunks of [`CHUNK_BYTES`], after its length. The receiver counts the bytes and
 //! checks the digest; this module does not.
 
+use std::time::Duration;
+
 use bytes::{Bytes, BytesMut};
 use futures::{Stream, stream};
 use tonic::metadata::MetadataValue;
@@ -14,6 +16,10 @@ use crate::internal::v1::{BlobChunk, BlobHead, PutBlobRequest};
 /// a connection fairly with short calls.
 pub const CHUNK_BYTES: usize = 256 << 10;
 
+/// Bytes a second of the slowest upload that nodes and clients wait for: 64 kbit/s. Without a lower
+/// bound, a trickle of bytes could hold a gateway's memory for days.
+pub const SLOWEST_UPLOAD: u64 = 8 * 1024;
+
 /// The stable code of a refusal.
 const CODE: &str = "aureole-code";
 
@@ -24,6 +30,11 @@ pub struct Upload {
     pub digest: Vec<u8>,
     /// Its bytes, as many as were announced.
     pub bytes: Bytes,
+}
+
+/// How long this many bytes take at [`SLOWEST_UPLOAD`].
+pub const fn upload_time_max(bytes: u64) -> Duration {
+    Duration::from_millis(bytes.saturating_mul(1000) / SLOWEST_UPLOAD)
 }
 
 /// The messages that send a blob.

@@ -42,8 +42,9 @@ impl Builder {
         self
     }
 
-    /// The time for an answer, in addition to any wait. Default: 30 s. An event stream that is
-    /// silent for this time counts as broken; a node sends something at least every ten seconds.
+    /// How long a node may be silent, in addition to any wait. Default: 30 s. Slow uploads and
+    /// downloads do not count against it. An event stream that is silent for this time counts as
+    /// broken; a node sends something at least every ten seconds.
     pub const fn patience(mut self, patience: Duration) -> Self {
         self.patience = Some(patience);
         self

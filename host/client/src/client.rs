@@ -56,8 +56,8 @@ impl Client {
         self
     }
 
-    /// Returns the client with another timeout: the time for an answer, in addition to any wait.
-    /// The default is 30 s. An upload over a slow connection needs more.
+    /// Returns the client with another timeout: how long a node may be silent, in addition to any
+    /// wait. The default is 30 s. Slow uploads and downloads do not count against it.
     #[must_use]
     pub fn with_patience(mut self, patience: Duration) -> Self {
         self.http.set_patience(patience);

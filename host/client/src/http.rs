@@ -3,13 +3,14 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use aureole_api::{MEDIA_TYPE, Problem};
+use aureole_api::{MEDIA_TYPE, Problem, transfer::upload_time_max};
 use bytes::{Bytes, BytesMut};
-use reqwest::{Method, RequestBuilder, Response, StatusCode, Url, header};
+use reqwest::{Method, Request, RequestBuilder, Response, StatusCode, Url, header};
 use serde::{
     Serialize,
     de::{DeserializeOwned, IgnoredAny},
 };
+use tokio::time::timeout;
 
 use crate::{
     Error,
@@ -24,7 +25,7 @@ pub(crate) const ANSWER_MAX: u64 = 256 * 1024 * 1024;
 /// The time for establishing a connection.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
-/// The default time for an answer, in addition to any wait.
+/// The default time that a node may be silent, in addition to any wait.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// An HTTP client for one node.
@@ -78,6 +79,9 @@ impl Http {
             .tls_backend_preconfigured(tls(url.scheme() == "https", authorities)?)
             .redirect(reqwest::redirect::Policy::none())
             .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));
+        // The system ends a connection whose peer has taken no byte for this long.
+        #[cfg(target_os = "linux")]
+        let builder = builder.tcp_user_timeout(PATIENCE);
         // A proxy would look for the node on its own machine, and read the key.
         let builder = match is_loopback(base) {
             true => builder.no_proxy(),
@@ -165,18 +169,32 @@ impl Http {
     }
 
     /// Sends once, and reads the whole answer.
+    ///
+    /// Socket buffers and proxies take megabytes at once, so a body may still be moving long after
+    /// its last byte was written. The answer therefore gets the time that the body needs on the
+    /// slowest line. A connection that stalls meanwhile is ended by the system or by the node.
     pub(crate) async fn send_once(
         &self,
         request: RequestBuilder,
         wait: Duration,
     ) -> Result<Answer, Error> {
-        let limit = wait.saturating_add(self.patience);
-        let response = request
-            .timeout(limit)
-            .send()
-            .await
-            .map_err(|e| self.lost(e, limit))?;
-        self.read(response, limit).await
+        let request = request.build().map_err(|error| self.lost(error))?;
+        let limit = wait
+            .saturating_add(self.patience)
+            .saturating_add(upload_time_max(body_bytes(&request)));
+        let response = self.within(limit, self.inner.execute(request)).await?;
+        self.read(response).await
+    }
+
+    /// Waits for the next step of an exchange.
+    async fn within<T>(
+        &self,
+        limit: Duration,
+        step: impl Future<Output = reqwest::Result<T>>,
+    ) -> Result<T, Error> {
+        let done = timeout(limit, step).await;
+        let done = done.map_err(|_| self.silent(limit))?;
+        done.map_err(|error| self.lost(error))
     }
 
     /// Opens a streaming answer. Its headers must arrive within the timeout; its body may take any
@@ -186,30 +204,23 @@ impl Http {
         request: RequestBuilder,
         kind: &str,
     ) -> Result<Option<Response>, Error> {
-        let limit = self.patience;
-        let opened = async {
-            let response = request.send().await.map_err(|e| self.lost(e, limit))?;
-            let is_kind = response
-                .headers()
-                .get(header::CONTENT_TYPE)
-                .is_some_and(|found| found.as_bytes().starts_with(kind.as_bytes()));
-            if response.status() == StatusCode::OK && is_kind {
-                return Ok(Some(response));
-            }
-            let answer = self.read(response, limit).await?;
-            match answer.status {
-                StatusCode::NO_CONTENT => Ok(None),
-                _ => Err(answer.foreign(format!("expected {kind}"))),
-            }
-        };
-        let late = |_| Error::Timeout {
-            url: self.base.to_string(),
-            seconds: limit.as_secs(),
-        };
-        tokio::time::timeout(limit, opened).await.map_err(late)?
+        let response = self.within(self.patience, request.send()).await?;
+        let is_kind = response
+            .headers()
+            .get(header::CONTENT_TYPE)
+            .is_some_and(|found| found.as_bytes().starts_with(kind.as_bytes()));
+        if response.status() == StatusCode::OK && is_kind {
+            return Ok(Some(response));
+        }
+        let answer = self.read(response).await?;
+        match answer.status {
+            StatusCode::NO_CONTENT => Ok(None),
+            _ => Err(answer.foreign(format!("expected {kind}"))),
+        }
     }
 
-    async fn read(&self, mut response: Response, limit: Duration) -> Result<Answer, Error> {
+    /// Reads an answer's body, for as long as its bytes keep arriving.
+    async fn read(&self, mut response: Response) -> Result<Answer, Error> {
         let status = response.status();
         let refusal = response
             .headers()
@@ -224,7 +235,7 @@ impl Http {
         let retry_after = retry_after(response.headers());
         let tag = text(response.headers(), &header::ETAG);
         let mut bytes = BytesMut::new();
-        while let Some(chunk) = response.chunk().await.map_err(|e| self.lost(e, limit))? {
+        while let Some(chunk) = self.within(self.patience, response.chunk()).await? {
             if bytes.len().saturating_add(chunk.len()) as u64 > ANSWER_MAX {
                 return Err(Error::TooLarge { max: ANSWER_MAX });
             }
@@ -255,15 +266,19 @@ impl Http {
         Ok(answer)
     }
 
-    fn lost(&self, source: reqwest::Error, limit: Duration) -> Error {
-        let url = self.base.to_string();
+    fn lost(&self, source: reqwest::Error) -> Error {
         if source.is_timeout() && !source.is_connect() {
-            return Error::Timeout {
-                url,
-                seconds: limit.as_secs(),
-            };
+            return self.silent(PATIENCE);
         }
+        let url = self.base.to_string();
         Error::Connect { url, source }
+    }
+
+    fn silent(&self, limit: Duration) -> Error {
+        Error::Timeout {
+            url: self.base.to_string(),
+            seconds: limit.as_secs(),
+        }
     }
 
     /// Asks for a document.
@@ -306,6 +321,18 @@ pub fn is_loopback(url: &str) -> bool {
     let address = host.trim_start_matches('[').trim_end_matches(']');
     let address = address.parse::<IpAddr>();
     address.is_ok_and(|address| address.to_canonical().is_loopback())
+}
+
+/// The length of a request's body. A stream has it in a header.
+fn body_bytes(request: &Request) -> u64 {
+    let whole = request.body().and_then(reqwest::Body::as_bytes);
+    let declared = || {
+        text(request.headers(), &header::CONTENT_LENGTH)?
+            .parse()
+            .ok()
+    };
+    let bytes = whole.map(|bytes| bytes.len() as u64).or_else(declared);
+    bytes.unwrap_or(0)
 }
 
 /// The seconds of a `Retry-After`; its other form, a date, is nothing that a node sends.

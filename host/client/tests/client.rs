@@ -134,6 +134,62 @@ async fn a_node_that_does_not_answer_is_given_up_on() {
     assert!(error.is_transient());
 }
 
+/// How long the clients of a slow line let a node be silent.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// A server that reads a body of `length` bytes and writes `reply`, each in parts that together take
+/// longer than [`PATIENCE`]. It then keeps the connection open.
+async fn slow_line(length: usize, reply: String) -> Client {
+    const PARTS: usize = 15;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let client = Client::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+    tokio::spawn(async move {
+        let (mut stream, _) = listener.accept().await.unwrap();
+        let mut line = tokio::time::interval(PATIENCE / 10);
+        let mut part = vec![0; length / PARTS];
+        for _ in 0..PARTS {
+            line.tick().await;
+            stream.read_exact(&mut part).await.unwrap();
+        }
+        for part in reply.as_bytes().chunks(reply.len() / PARTS) {
+            line.tick().await;
+            stream.write_all(part).await.unwrap();
+        }
+        std::future::pending::<()>().await;
+    });
+    client.with_patience(PATIENCE)
+}
+
+#[tokio::test]
+async fn a_slow_line_is_waited_for_while_its_bytes_move_and_no_longer() {
+    let input = "x".repeat(100_000);
+    let request = serde_json::from_value(json!({"plugin": "merkle", "input": input})).unwrap();
+    let mut document = task(TaskState::Queued);
+    document["novel"] = "x".repeat(10_000).into();
+    let whole = json_answer(&document);
+    let problem = json!({"code": "plugin.unknown", "status": 404}).to_string();
+    let (moves, uploads, stops) = tokio::join!(
+        slow_line(input.len(), whole.clone()),
+        slow_line(
+            input.len(),
+            answer(404, "application/problem+json", &problem)
+        ),
+        slow_line(input.len(), whole[..whole.len() - 1].to_owned()),
+    );
+    let (moved, uploaded, stopped) = tokio::join!(
+        moves.submit(&request),
+        uploads.upload_plugin(input.into(), Duration::ZERO, |_, _| {}),
+        stops.submit(&request),
+    );
+    assert_eq!(moved.unwrap().id, TASK);
+    assert_eq!(uploaded.unwrap_err().code(), Some("plugin.unknown"));
+    let error = stopped.unwrap_err();
+    assert!(
+        matches!(error, Error::Timeout { seconds: 1, .. }),
+        "{error:?}"
+    );
+}
+
 #[tokio::test]
 async fn an_answer_of_something_else_is_foreign() {
     for reply in [

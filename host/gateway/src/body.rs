@@ -6,6 +6,7 @@ use aureole_api::{
     Problem,
     codes::{plugin, request},
     rest::{ComponentSignature, SIGNATURE_HEADER},
+    transfer::{SLOWEST_UPLOAD, upload_time_max},
 };
 use aureole_verbs::PutPlugin;
 use axum::{
@@ -181,8 +182,8 @@ fn signature(headers: &HeaderMap) -> Result<Option<ComponentSignature>, Problem>
     Ok(Some(read))
 }
 
-/// Streams at most `max` bytes of the body, with timeouts for each pause and for the whole. The
-/// stream ends after its first error.
+/// Streams at most `max` bytes of the body, with a timeout for each pause. A body that keeps moving
+/// at [`SLOWEST_UPLOAD`] or faster may take any time. The stream ends after its first error.
 fn chunks(
     shared: &Shared,
     body: Body,
@@ -195,6 +196,7 @@ fn chunks(
         let refuse = over();
         async move {
             let (mut body, seen) = state?;
+            let whole = whole.saturating_add(upload_time_max(seen));
             match next(&mut body, pause, whole, start).await {
                 Ok(None) => None,
                 Err(problem) => Some((Err(problem), None)),
@@ -220,7 +222,10 @@ async fn next(
         let left = whole.saturating_sub(start.elapsed());
         let frame = timeout(pause.min(left), body.frame()).await.map_err(|_| {
             let detail = if left <= pause {
-                format!("the body took longer than {} s", whole.as_secs_f32())
+                format!(
+                    "the body took longer than {} s, at under {SLOWEST_UPLOAD} bytes a second",
+                    whole.as_secs()
+                )
             } else {
                 format!("the body paused for longer than {} s", pause.as_secs_f32())
             };

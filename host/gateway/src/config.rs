@@ -32,7 +32,7 @@ pub struct Config {
     pub idle_timeout: Duration,
     /// How long a body may pause.
     pub body_pause_max: Duration,
-    /// How long a body may take in total.
+    /// How long a body may take, beyond the time that its bytes need at the slowest accepted rate.
     pub body_time_max: Duration,
     /// How long sending a finished response may take.
     pub flush_time_max: Duration,

@@ -75,7 +75,7 @@ pub const HEADERS_MAX: u32 = 64;
 /// How long a body may pause.
 pub const BODY_PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// How long a body may take in total: 8 MiB at about half a megabit per second.
+/// How long a body may take, beyond the time that its bytes need at the slowest accepted rate.
 pub const BODY_TIME_MAX: Duration = Duration::from_secs(120);
 
 /// How long sending a finished response may take before the connection is dropped.

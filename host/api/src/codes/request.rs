@@ -35,7 +35,7 @@ codes! {
         "The body is larger than the route's limit. The node stopped reading it and closed the connection.",
         "Send fewer bytes. The detail names the limit.";
     TIMEOUT = "request.timeout", 408, "the body did not arrive in time",
-        "The client paused for too long while it sent the body, or took too long in total.",
+        "The client paused for too long while it sent the body, or sent less than 8 KiB a second for more than two minutes.",
         "Send the request again over a faster connection.";
     BODY = "request.body", 400, "the body could not be read",
         "The body ended early, or its framing is malformed.",

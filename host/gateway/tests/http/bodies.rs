@@ -232,6 +232,31 @@ async fn a_body_that_pauses_or_drags_on_is_refused() {
 }
 
 #[tokio::test]
+async fn a_body_that_keeps_moving_may_take_longer_than_the_limit_for_a_trickle() {
+    let limit = Duration::from_millis(500);
+    let server = server_with(Config {
+        body_time_max: limit,
+        ..Config::default()
+    })
+    .await;
+    let mut stream = server.connect().await;
+    let (part, parts) = (" ".repeat(32 * 1024), 10);
+    let task = r#"{"plugin":"merkle","input":{}}"#;
+    let length = part.len() * parts + task.len();
+    let head = format!(
+        "POST {TASKS} HTTP/1.1\r\nhost: a\r\nconnection: close\r\n{AUTH}{JSON}content-length: {length}\r\n\r\n"
+    );
+    stream.write_all(head.as_bytes()).await.unwrap();
+    let mut line = tokio::time::interval(limit / 5);
+    for _ in 0..parts {
+        line.tick().await;
+        stream.write_all(part.as_bytes()).await.unwrap();
+    }
+    stream.write_all(task.as_bytes()).await.unwrap();
+    assert_eq!(last_reply(stream).await.status, 202);
+}
+
+#[tokio::test]
 async fn a_body_that_ends_early_leaves_nothing_behind() {
     let server = server().await;
     let mut stream = server.connect().await;
