@@ -19,7 +19,7 @@ mod receipts;
 mod task;
 mod webhook;
 
-pub(crate) use admin::{Admin, Key, KeyRole, Quotas, Tenant};
+pub(crate) use admin::{Admin, Key, KeyRole, Limit, QuotaChanges, Quotas, Tenant};
 pub(crate) use cluster::{Cluster, CoordinatorAccess, JoinToken, Role, Serve};
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
@@ -337,7 +337,7 @@ pub(crate) struct Verify {
     #[arg(long)]
     pub(crate) on_node: bool,
     /// The circuit on the node: its id (cir_...), or a plugin as NAME or NAME@VERSION [default: the
-    /// plugin that the bundle names]
+    /// plugin and the parameters that the bundle names]
     #[arg(long, requires = "on_node")]
     pub(crate) circuit: Option<String>,
 }

@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use aureole_api::rest::{Plugin, Task};
+use aureole_api::rest::{Plugin, Task, Tenant, TenantRequest};
 use reqwest::{Method, header};
 
 use crate::{
@@ -44,6 +44,30 @@ impl Client {
     /// Returns a plugin with its ETag, by name, name@version or digest.
     pub async fn plugin_tagged(&self, plugin: &str) -> Result<Tagged<Plugin>, Error> {
         self.tagged(&plugin_path(plugin)).await
+    }
+
+    /// Returns a tenant with its ETag.
+    pub async fn tenant_tagged(&self, tenant: &str) -> Result<Tagged<Tenant>, Error> {
+        self.tagged(&["admin", "tenants", tenant]).await
+    }
+
+    /// Changes a tenant, unless it has changed since.
+    ///
+    /// # Errors
+    /// As [`Client::cancel_if`].
+    pub async fn put_tenant_if(
+        &self,
+        tenant: &str,
+        change: &TenantRequest,
+        tag: &EntityTag,
+    ) -> Result<Tenant, Error> {
+        let request = self
+            .http
+            .request(Method::PUT, &path(&["admin", "tenants", tenant]))
+            .header(header::IF_MATCH, &tag.0)
+            .json(change);
+        let answer = self.http.send(request, Duration::ZERO, Twice::Differs);
+        answer.await?.document()
     }
 
     /// Cancels a task, unless it has changed since.

@@ -14,7 +14,8 @@ pub(crate) enum Admin {
     /// Create, list and revoke API keys
     #[command(subcommand)]
     Key(Key),
-    /// Set a tenant's quotas; a quota that is not given becomes unlimited
+    /// Replace all of a tenant's quotas: a quota that is not given becomes unlimited. `admin tenant
+    /// set` changes single ones
     Quota {
         /// The tenant
         tenant: String,
@@ -55,13 +56,15 @@ pub(crate) enum Tenant {
         /// The tenant
         tenant: String,
     },
-    /// Create a tenant with the default quotas, or change one
+    /// Create a tenant with the default quotas, or change one; what is not given stays
     Set {
         /// The tenant's name: 1 to 63 of a-z 0-9 -
         tenant: String,
         /// Its share of the workers when several tenants have queued tasks; the default is 100
         #[arg(long, value_name = "N")]
         weight: Option<u32>,
+        #[command(flatten)]
+        quotas: QuotaChanges,
     },
     /// Suspend a tenant: its keys are refused, but its queued tasks still run
     Suspend {
@@ -91,6 +94,27 @@ pub(crate) struct Quotas {
     #[arg(long, value_name = "BYTES")]
     pub(crate) stored_bytes: Option<u64>,
 }
+
+/// The quotas to change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Args)]
+pub(crate) struct QuotaChanges {
+    /// Quota of unfinished tasks, or `unlimited`
+    #[arg(long, value_name = "N", value_parser = limit)]
+    pub(crate) live_tasks: Option<Limit>,
+    /// Quota of the total bytes of the inputs of unfinished tasks, or `unlimited`
+    #[arg(long, value_name = "BYTES", value_parser = limit)]
+    pub(crate) queued_bytes: Option<Limit>,
+    /// Quota of core-seconds in each hour, or `unlimited`
+    #[arg(long, value_name = "SECONDS", value_parser = limit)]
+    pub(crate) core_seconds: Option<Limit>,
+    /// Quota of the total bytes of plugins, or `unlimited`
+    #[arg(long, value_name = "BYTES", value_parser = limit)]
+    pub(crate) stored_bytes: Option<Limit>,
+}
+
+/// The value of a quota; `None` is unlimited.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Limit(pub(crate) Option<u64>);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Key {
@@ -133,4 +157,12 @@ pub(crate) enum KeyRole {
     Submitter,
     /// Reads its tenant's resources and history.
     Auditor,
+}
+
+fn limit(text: &str) -> Result<Limit, &'static str> {
+    match (text, text.parse()) {
+        ("unlimited", _) => Ok(Limit(None)),
+        (_, Ok(limit)) => Ok(Limit(Some(limit))),
+        (_, Err(_)) => Err("expected a whole number, or `unlimited`"),
+    }
 }

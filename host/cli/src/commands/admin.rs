@@ -1,14 +1,16 @@
 //! `aureole admin`: tenants, keys, quotas, usage and administrative acts.
 
+mod quotas;
+
 use std::time::SystemTime;
 
 use anyhow::Context as _;
-use aureole_client::rest::{self, KeyRequest, Role, TenantRequest, Timestamp};
+use aureole_client::rest::{KeyRequest, Role, TenantRequest, Timestamp};
 use aureole_node::ApiKey;
 use serde_json::json;
 
 use super::{Context, reverify};
-use crate::arguments::{Admin, Key, KeyRole, Quotas, Tenant};
+use crate::arguments::{Admin, Key, KeyRole, Tenant};
 use crate::print;
 
 /// Runs the verb.
@@ -16,13 +18,7 @@ pub(crate) async fn run(context: &Context, verb: Admin) -> anyhow::Result<()> {
     match verb {
         Admin::Tenant(verb) => tenant(context, verb).await,
         Admin::Key(verb) => key(context, verb).await,
-        Admin::Quota { tenant, quotas } => {
-            let change = TenantRequest {
-                quotas: Some(limits(quotas)),
-                ..TenantRequest::default()
-            };
-            put(context, &tenant, &change).await
-        }
+        Admin::Quota { tenant, quotas } => quotas::replace(context, &tenant, quotas).await,
         Admin::Usage { tenant } => {
             let usage = context.client()?.usage(&tenant).await?;
             print::result(context.output, &usage, print::usage)
@@ -63,12 +59,13 @@ async fn tenant(context: &Context, verb: Tenant) -> anyhow::Result<()> {
             let tenant = context.client()?.tenant(&tenant).await?;
             print::result(context.output, &tenant, print::tenant)
         }
-        Tenant::Set { tenant, weight } => {
-            let change = TenantRequest {
-                weight,
-                ..TenantRequest::default()
-            };
-            put(context, &tenant, &change).await
+        Tenant::Set {
+            tenant,
+            weight,
+            quotas,
+        } => {
+            let tenant = quotas::set(context, &tenant, weight, quotas).await?;
+            print::result(context.output, &tenant, print::tenant)
         }
         Tenant::Suspend { tenant } => put(context, &tenant, &suspended(true)).await,
         Tenant::Resume { tenant } => put(context, &tenant, &suspended(false)).await,
@@ -118,21 +115,6 @@ async fn key(context: &Context, verb: Key) -> anyhow::Result<()> {
             let key = client.revoke_key(&key).await?;
             print::result(context.output, &key, print::key)
         }
-    }
-}
-
-fn limits(quotas: Quotas) -> rest::Quotas {
-    let Quotas {
-        live_tasks,
-        queued_bytes,
-        core_seconds,
-        stored_bytes,
-    } = quotas;
-    rest::Quotas {
-        live_tasks,
-        queued_bytes,
-        core_seconds,
-        stored_bytes,
     }
 }
 
