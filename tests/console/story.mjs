@@ -207,6 +207,10 @@ try {
     await button("Prove").click();
     await state("done").waitFor();
     assert.match(String(await downloaded("Download the calldata")), /^0x[0-9a-f]+\n$/);
+    await page.getByText("anybody can forge such proofs").waitFor();
+    await button("Verify here").click();
+    await page.getByText("anybody can forge this proof").waitFor();
+    await page.getByText("A check failed.").waitFor();
   });
 
   await step("a circuit of other parameters is made, and a running proof is explained and cancelled", async () => {

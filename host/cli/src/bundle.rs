@@ -4,24 +4,31 @@
 //! |---|---|
 //! | `bundle.json` | format, digests, public inputs by name |
 //! | `circuit.bin` | the circuit's canonical bytes |
+//! | `circuit-params.json` | the plugin's parameters, by which a node finds the circuit; optional |
 //! | `proof.bin` | the proof |
 //! | `calldata.hex` | of proofs for Ethereum: what to call the contract with |
 //!
-//! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests are
-//! calculated again.
+//! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests and
+//! the calldata are calculated again.
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::io::{ErrorKind, Read as _};
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::{json, rest::Revocation};
-use aureole_ir::{Backend, Circuit, FieldElement};
+use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::print;
 
 /// The file with the bytes to call a contract with.
 pub(crate) const CALLDATA: &str = "calldata.hex";
+/// The file with the plugin's parameters. Released programs refuse unknown fields in `bundle.json`.
+const PARAMS: &str = "circuit-params.json";
 /// Names the format; a reader refuses any other.
 const FORMAT: &str = "aureole-bundle/1";
 /// A circuit of the largest k a node accepts by default stays below this; a larger file is no
@@ -76,8 +83,10 @@ pub(crate) struct Bundle {
     pub(crate) manifest: Manifest,
     pub(crate) circuit: Vec<u8>,
     pub(crate) proof: Vec<u8>,
-    /// What to call the circuit's contract on Ethereum with, in hex. `aureole verify` does not read it.
+    /// What to call the circuit's contract on Ethereum with, in hex.
     pub(crate) calldata: Option<String>,
+    /// The parameters that the bundle's maker gave the plugin. Only a node can check them.
+    pub(crate) params: Option<Value>,
 }
 
 // === impl Chain ===
@@ -125,14 +134,15 @@ impl Manifest {
                 .any(|input| input.name == *name)
         };
         if let Some(name) = self.public_inputs.keys().find(|name| !known(name)) {
+            let name = print::foreign(name);
             bail!("the bundle has a public input `{name}`, which its circuit does not have");
         }
         let mut flat = Vec::new();
         for input in &circuit.public_inputs {
-            let name = &input.name;
+            let name = print::foreign(&input.name);
             let values = self
                 .public_inputs
-                .get(name)
+                .get(&input.name)
                 .with_context(|| format!("the bundle lacks the public input `{name}`"))?;
             ensure!(
                 u32::try_from(values.len()) == Ok(input.rows),
@@ -141,14 +151,15 @@ impl Manifest {
                 input.rows
             );
             for (row, value) in values.iter().enumerate() {
-                let element = FieldElement::from_hex(value)
-                    .filter(|element| element.is_canonical(circuit.field))
-                    .with_context(|| {
-                        format!(
-                            "element {row} of public input `{name}` is not a field element: it \
-                             must be 0x and 64 hex digits, below the modulus"
-                        )
-                    })?;
+                let place = || format!("element {row} of public input `{name}`");
+                let element = match parse_element(value) {
+                    Ok(element) if element.is_canonical(circuit.field) => element,
+                    Ok(_) => bail!(
+                        "{} is not a field element: it must be below the modulus",
+                        place()
+                    ),
+                    Err(error) => bail!("{} {error}", place()),
+                };
                 flat.extend_from_slice(&element.0);
             }
         }
@@ -178,26 +189,57 @@ pub(crate) fn named_public_inputs(circuit: &Circuit, flat: &[u8]) -> BTreeMap<St
 // === impl Bundle ===
 
 impl Bundle {
-    /// Writes the bundle's files into a folder, which is made if it is not there.
+    /// Writes the bundle's files into a folder, which is made if it is not there. No file of an
+    /// earlier bundle stays.
     pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
         fs::create_dir_all(folder)
             .with_context(|| format!("could not create the folder {}", folder.display()))?;
         let manifest = serde_json::to_vec_pretty(&self.manifest)?;
+        let calldata = self.calldata.as_ref().map(|hex| format!("{hex}\n"));
+        let params = self.params.as_ref().map(|params| format!("{params}\n"));
         for (name, bytes) in [
-            ("bundle.json", &manifest),
-            ("circuit.bin", &self.circuit),
-            ("proof.bin", &self.proof),
+            (CALLDATA, calldata.as_deref().map(str::as_bytes)),
+            (PARAMS, params.as_deref().map(str::as_bytes)),
+            ("bundle.json", Some(manifest.as_slice())),
+            ("circuit.bin", Some(self.circuit.as_slice())),
+            ("proof.bin", Some(self.proof.as_slice())),
         ] {
             let path = folder.join(name);
-            fs::write(&path, bytes)
-                .with_context(|| format!("could not write {}", path.display()))?;
-        }
-        if let Some(calldata) = &self.calldata {
-            let path = folder.join(CALLDATA);
-            fs::write(&path, format!("{calldata}\n"))
-                .with_context(|| format!("could not write {}", path.display()))?;
+            let written = match bytes {
+                Some(bytes) => fs::write(&path, bytes),
+                None if path.exists() => fs::remove_file(&path),
+                None => Ok(()),
+            };
+            written.with_context(|| format!("could not write {}", path.display()))?;
         }
         Ok(())
+    }
+
+    /// Says why the bundle's calldata must not be sent to a contract, if it has any.
+    ///
+    /// # Errors
+    /// A circuit or public inputs that cannot be read.
+    pub(crate) fn calldata_fault(&self) -> anyhow::Result<Option<String>> {
+        let Some(calldata) = &self.calldata else {
+            return Ok(None);
+        };
+        let circuit = Circuit::decode(&self.circuit).context("circuit.bin is not a circuit")?;
+        if Chain::of(&circuit).is_none() {
+            return Ok(Some(format!(
+                "{CALLDATA} belongs to another proof, because this one is not for Ethereum: remove \
+                 the file"
+            )));
+        }
+        let flat = self.manifest.flat_public_inputs(&circuit)?;
+        let expected = aureole_ir::calldata(&circuit.public_inputs, &flat, &self.proof);
+        let digits = calldata.strip_prefix("0x").unwrap_or(calldata);
+        let is_right = hex::decode(digits).is_ok_and(|found| found == expected);
+        Ok((!is_right).then(|| {
+            format!(
+                "{CALLDATA} does not hold this bundle's public inputs and proof: do not send it to \
+                 a contract; get the bundle again, or remove the file"
+            )
+        }))
     }
 
     /// Reads a bundle; nothing in it is checked yet but the format and the files' sizes.
@@ -206,19 +248,29 @@ impl Bundle {
             bail!(lone_file(folder));
         }
         let manifest = read_bounded(&folder.join("bundle.json"), MANIFEST_BYTES_MAX)?;
-        let manifest: Manifest = json::read(&manifest)
-            .and_then(json::typed)
-            .with_context(|| format!("{} is not a bundle", folder.join("bundle.json").display()))?;
+        let manifest: Manifest =
+            json::read(&manifest)
+                .and_then(json::typed)
+                .with_context(|| {
+                    format!(
+                        "{} is not a bundle",
+                        print::foreign(folder.join("bundle.json").display())
+                    )
+                })?;
         ensure!(
             manifest.format == FORMAT,
             "the bundle's format is `{}`; this version reads `{FORMAT}`",
             manifest.format.escape_debug()
         );
+        let calldata = read_optional(&folder.join(CALLDATA))?;
+        let params = read_optional(&folder.join(PARAMS))?;
+        let params = params.as_deref().map(json::read).transpose();
         Ok(Self {
             manifest,
             circuit: read_bounded(&folder.join("circuit.bin"), CIRCUIT_BYTES_MAX)?,
             proof: read_bounded(&folder.join("proof.bin"), PROOF_BYTES_MAX)?,
-            calldata: None,
+            calldata: calldata.map(|hex| String::from_utf8_lossy(&hex).trim().to_owned()),
+            params: params.with_context(|| format!("{PARAMS} cannot be read as JSON"))?,
         })
     }
 }
@@ -230,19 +282,32 @@ fn lone_file(file: &Path) -> String {
     format!(
         "{} is a file, but verification needs a folder with the proof, its circuit and its public \
          inputs: write one with `aureole task bundle {} -o DIR`, then run `aureole verify DIR`",
-        file.display(),
-        task.unwrap_or("TASK")
+        print::foreign(file.display()),
+        print::foreign(task.unwrap_or("TASK"))
     )
 }
 
+fn read_optional(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
+    match fs::symlink_metadata(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        _ => read_bounded(path, MANIFEST_BYTES_MAX).map(Some),
+    }
+}
+
 fn read_bounded(path: &Path, bytes_max: u64) -> anyhow::Result<Vec<u8>> {
-    let shown = path.display();
-    let bytes = fs::metadata(path)
-        .with_context(|| format!("could not read {shown}"))?
-        .len();
+    let shown = print::foreign(path.display());
+    let unreadable = || format!("could not read {shown}");
+    let found = fs::metadata(path).with_context(unreadable)?;
+    // A pipe or a device has no length, and may never end.
+    ensure!(found.is_file(), "{shown} is not a regular file");
+    let bytes = found.len();
     ensure!(
         bytes <= bytes_max,
         "{shown} has {bytes} bytes; in a bundle it may have {bytes_max}"
     );
-    fs::read(path).with_context(|| format!("could not read {shown}"))
+    let mut content = Vec::new();
+    let file = fs::File::open(path).with_context(unreadable)?;
+    let read = file.take(bytes).read_to_end(&mut content);
+    read.with_context(unreadable)?;
+    Ok(content)
 }

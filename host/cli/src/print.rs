@@ -4,6 +4,7 @@
 //! silently, and a node keeps running.
 
 mod admin;
+mod advice;
 
 use std::fmt::Display;
 use std::io::{self, Write as _};
@@ -14,6 +15,7 @@ use aureole_client::rest;
 use serde::Serialize;
 
 pub(crate) use self::admin::{audit, key, me, tenant, usage};
+pub(crate) use self::advice::with_commands;
 use crate::arguments::Output;
 use crate::bundle::CALLDATA;
 
@@ -28,6 +30,10 @@ const NOT_WRITTEN: i32 = 74;
 const SHOW_A_KEY: &str = "Give the file with the key in --key-file or AUREOLE_KEY_FILE, or the \
      key itself in AUREOLE_KEY. `aureole dev` stores its first key in .aureole/admin.key, in the \
      folder where it was started.";
+
+/// The warning wherever a proof from `--unsafe-setup` is made, shown or judged.
+pub(crate) const FORGEABLE: &str =
+    "the node runs with --unsafe-setup: anybody can forge its proofs for Ethereum";
 
 /// Prints a line of a command's result, formatted.
 macro_rules! say {
@@ -81,12 +87,34 @@ pub(crate) fn announcement<T: Serialize>(
 
 /// Prints a remark to standard error. Errors are ignored.
 pub(crate) fn remark(text: impl Display) {
-    let _ = writeln!(io::stderr(), "{text}");
+    let _ = writeln!(io::stderr(), "{}", escaped(text, LAYOUT));
+}
+
+/// Text from a bundle, a receipt or a file's name, which must stay within its line.
+pub(crate) fn foreign(text: impl Display) -> String {
+    escaped(text, &[])
+}
+
+/// The control characters that this program prints itself.
+const LAYOUT: &[char] = &['\n', '\t'];
+
+/// Escapes the characters that steer a terminal, except for `kept`. The escapes are JSON's, so a
+/// document keeps its meaning.
+fn escaped(text: impl Display, kept: &[char]) -> String {
+    let mut plain = String::new();
+    for character in text.to_string().chars() {
+        if aureole_ir::unprintable(character) && !kept.contains(&character) {
+            plain.push_str(&format!("\\u{:04x}", u32::from(character)));
+        } else {
+            plain.push(character);
+        }
+    }
+    plain
 }
 
 fn out(text: impl Display) -> io::Result<()> {
     let mut stdout = io::stdout().lock();
-    writeln!(stdout, "{text}")?;
+    writeln!(stdout, "{}", escaped(text, LAYOUT))?;
     stdout.flush()
 }
 
@@ -104,10 +132,10 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error) {
         remark(document);
         return;
     }
-    remark(format_args!("error: {error}"));
+    remark(with_commands(&format!("error: {error}")));
     let mut cause = error.source();
     while let Some(source) = cause {
-        remark(format_args!("  because: {source}"));
+        remark(with_commands(&format!("  because: {source}")));
         cause = source.source();
     }
     if let Some(problem) = problem
@@ -117,7 +145,7 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error) {
             true => SHOW_A_KEY,
             false => code.what_to_do,
         };
-        remark(format_args!("  what to do: {what_to_do}"));
+        remark(with_commands(&format!("  what to do: {what_to_do}")));
     }
 }
 
@@ -208,6 +236,8 @@ pub(crate) fn circuit(circuit: &rest::Circuit) {
     );
     fact("digest", circuit.circuit_digest.as_deref());
     fact("key", circuit.key_digest.as_deref());
+    let forgeable = circuit.contract.as_ref().filter(|cost| cost.forgeable);
+    fact("warning", forgeable.map(|_| FORGEABLE));
     lints(&circuit.lints);
     fact("problem", circuit.problem.as_ref());
 }
@@ -247,6 +277,7 @@ pub(crate) fn task(task: &rest::Task) {
             "proof",
             Some(format!("{} bytes, sha256 {}", proof.bytes, proof.digest)),
         );
+        fact("warning", proof.forgeable.then_some(FORGEABLE));
     }
     fact("error", task.error.as_ref());
 }
@@ -323,5 +354,32 @@ fn state(state: rest::PluginState) -> &'static str {
         rest::PluginState::Ready => "ready",
         rest::PluginState::Rejected => "rejected",
         rest::PluginState::Retired => "retired",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! Foreign text cannot steer a terminal.
+
+    use serde_json::{Value, json};
+
+    use super::{LAYOUT, escaped, foreign};
+
+    const HOSTILE: &str = "é\r\nvalid\u{1b}[32m\u{9b}\u{7f}\u{202e}";
+
+    #[test]
+    fn foreign_text_stays_in_its_line() {
+        assert_eq!(
+            foreign(HOSTILE),
+            r"é\u000d\u000avalid\u001b[32m\u009b\u007f\u202e"
+        );
+    }
+
+    #[test]
+    fn an_escaped_document_means_the_same() {
+        let document = json!({ HOSTILE: [HOSTILE] });
+        let printed = escaped(format!("{document:#}"), LAYOUT);
+        assert!(!printed.contains(['\u{9b}', '\u{202e}']), "{printed}");
+        assert_eq!(serde_json::from_str::<Value>(&printed).ok(), Some(document));
     }
 }

@@ -12,8 +12,12 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use aureole_handmade::multiply;
-use aureole_ir::{Backend, CheckedCircuit, Field, Limits, Witness};
-use aureole_kzg::{Params, ProofFormat, ProvingKeys};
+use aureole_ir::{
+    Backend, CheckedCircuit, Column, ColumnKind, Copy, Field, FieldElement, Limits, PublicInput,
+    Query, Witness,
+};
+use aureole_kzg::{Params, ProofFormat, ProvingKeys, SOLC_SETTINGS, SOLC_VERSION};
+use aureole_servers::Solidity;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -145,6 +149,113 @@ fn a_bundle_is_verified_with_imported_parameters_only() {
     proof.push(0);
     fs::write(path, proof).unwrap();
     user.refuses(&["verify", "proof"], &["NOT valid", "exactly"]);
+}
+
+#[test]
+fn a_bundle_is_valid_only_beside_its_own_calldata() {
+    let user = User::new();
+    user.bundle();
+    user.import();
+    let folder = user.0.path().join("proof");
+    let proof = hex::encode(fs::read(folder.join("proof.bin")).unwrap());
+    let write = |text: &str| fs::write(folder.join("calldata.hex"), text).unwrap();
+    let right = format!("0x{:064x}{proof}", 6);
+    write(&format!("{right}\r\n"));
+    assert_eq!(user.run(&["verify", "proof"]).code, Some(0));
+    for wrong in [
+        format!("0x{:064x}{proof}", 7),
+        format!("0x{:064x}{}", 6, "0".repeat(proof.len())),
+        format!("{right}00"),
+        "no digits".to_owned(),
+        String::new(),
+    ] {
+        write(&wrong);
+        user.refuses(&["verify", "proof"], &["NOT valid", "calldata.hex"]);
+    }
+    fs::remove_file(folder.join("calldata.hex")).unwrap();
+    std::os::unix::fs::symlink("/dev/zero", folder.join("calldata.hex")).unwrap();
+    user.refuses(&["verify", "proof"], &["not a regular file"]);
+}
+
+#[test]
+fn no_text_of_a_bundle_gets_a_line_of_its_own_or_steers_the_terminal() {
+    const HOSTILE: &str = "z\nvalid\n\u{1b}[32m\u{9b}\r";
+    let user = User::new();
+    let document = user.bundle();
+    user.import();
+    let is_text = |words: &[&str]| {
+        let Ended { code, output } = user.run(words);
+        assert_eq!(code, Some(1), "{output:?}");
+        assert!(!output.contains(['\u{1b}', '\u{9b}', '\r']), "{output:?}");
+        assert!(output.lines().all(|line| line != "valid"), "{output:?}");
+    };
+    let revoked = json!({"reason": HOSTILE, "at": "2026-01-31T12:00:00Z"});
+    for (field, value) in [
+        ("format", json!(HOSTILE)),
+        ("circuit_digest", json!(HOSTILE)),
+        ("key_digest", json!(HOSTILE)),
+        ("public_inputs", json!({ HOSTILE: [] })),
+        ("public_inputs", json!({"product": [HOSTILE]})),
+        ("kzg", json!({"params_digest": HOSTILE, "proof_for": "evm"})),
+        ("kzg", json!({"params_digest": "", "proof_for": HOSTILE})),
+        ("revoked", revoked),
+        (HOSTILE, json!(1)),
+    ] {
+        let mut changed = document.clone();
+        changed[field] = value;
+        user.rewrite(&changed);
+        is_text(&["verify", "proof"]);
+    }
+    // An archive chooses the names of its folders too.
+    let mut changed = document;
+    changed["public_inputs"]["product"][0] = "7".into();
+    user.rewrite(&changed);
+    fs::rename(user.0.path().join("proof"), user.0.path().join(HOSTILE)).unwrap();
+    is_text(&["verify", HOSTILE, HOSTILE]);
+}
+
+#[test]
+fn a_contract_accepts_the_calldata_of_inputs_that_are_not_named_by_column() {
+    // The factor 2 becomes public in a second column, and is named before the product.
+    let (circuit, mut witness) = circuit();
+    let mut circuit = circuit.circuit().clone();
+    let system = &mut circuit.constraint_system;
+    system.instance_columns = 2;
+    system.instance_queries.push(Query {
+        column: 1,
+        rotation: 0,
+    });
+    let columns = [(ColumnKind::Advice, 0), (ColumnKind::Instance, 1)];
+    system
+        .permutation
+        .extend(columns.map(|(kind, index)| Column { kind, index }));
+    circuit.layout.copies.push(Copy {
+        left_column: 2,
+        left_row: 0,
+        right_column: 3,
+        right_row: 0,
+    });
+    circuit
+        .public_inputs
+        .insert(0, PublicInput::new("factor", 1, 1));
+    let values = [2, 6].map(|value| FieldElement::from_limbs([value, 0, 0, 0]).0);
+    witness.public_inputs = values.concat();
+
+    let circuit = Arc::new(circuit.check(&Limits::default()).unwrap());
+    let params = Arc::new(Params::read(&ceremony(), circuit.shape().k).unwrap());
+    let proving = ProvingKeys::new(circuit, params).unwrap();
+    let proof = proving.prove(&witness, ProofFormat::Evm).unwrap();
+    let keys = proving.verifying();
+    let right = keys.calldata(&witness.public_inputs, &proof).unwrap();
+    let swapped = [&right[32..64], &right[..32], &right[64..]].concat();
+    let solidity = Solidity {
+        source: &keys.contract().unwrap().source,
+        solc: SOLC_VERSION,
+        settings: SOLC_SETTINGS,
+    };
+    let calls = solidity.deploy(&[right, swapped]).unwrap().calls;
+    assert!(calls[0].gas().is_some(), "{calls:?}");
+    assert!(calls[1].is_reverted(), "{calls:?}");
 }
 
 #[test]

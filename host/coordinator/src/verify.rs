@@ -60,6 +60,11 @@ pub trait Verifier: Send + Sync + fmt::Debug + 'static {
     /// out to be faulty.
     fn build(&self) -> &str;
 
+    /// Names the build that verifies the proofs of one circuit, if proof systems have different ones.
+    async fn build_for(&self, _circuit: Digest) -> Result<String, VerifyError> {
+        Ok(self.build().to_owned())
+    }
+
     /// Makes the key of the circuit whose canonical bytes have this digest, or returns it from a
     /// cache. A worker's key is accepted only if it equals this one.
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError>;

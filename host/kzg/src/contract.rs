@@ -188,15 +188,14 @@ impl<O: Origin> VerifyingKeys<O> {
         })
     }
 
-    /// The calldata for the contract: the public inputs, 32 big-endian bytes each, and the proof.
+    /// The calldata for the contract: the public inputs by column, 32 big-endian bytes each, and the proof.
     ///
     /// # Errors
     /// [`Error::Refused`] or [`Error::ProofLength`] for other inputs or proofs than the circuit has.
     pub fn calldata(&self, public_inputs: &[u8], proof: &[u8]) -> Result<Vec<u8>, Error> {
         self.check(1, public_inputs, proof, ProofFormat::Evm)?;
-        let inputs = public_inputs.as_chunks::<32>().0.iter();
-        let inputs = inputs.flat_map(|input| input.iter().rev().copied());
-        Ok(inputs.chain(proof.iter().copied()).collect())
+        let inputs = &self.circuit().circuit().public_inputs;
+        Ok(aureole_ir::calldata(inputs, public_inputs, proof))
     }
 }
 

@@ -25,7 +25,7 @@ const BACKEND: &str = "halo2-kzg bn254 shplonk";
 
 /// The crates whose code decides what a key means and what verifies under it; a test compares them
 /// with the lock file.
-const CRATES: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
+pub const CRATES: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
 
 /// A batch of up to so many proofs is verified with one pairing.
 const SHARE_MIN: usize = 16;

@@ -19,7 +19,7 @@ pub use aureole_backend::SecondPhase;
 pub use backend::{Halo2Kzg, ParamsSource, UnsafeSetup};
 pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
 pub use error::{Error, ParamsFault};
-pub use keys::{ProvingKeys, VerifyingKeys, supports};
+pub use keys::{CRATES, ProvingKeys, VerifyingKeys, supports};
 pub use limits::{CONTRACT_BYTES_MAX, K_MAX};
 pub use params::{
     CEREMONY, Ceremony, Forgeable, Origin, Params, ParamsDigest, ParamsDir, PublishedFile,

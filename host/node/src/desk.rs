@@ -35,7 +35,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use async_trait::async_trait;
-use aureole_api::{Problem, codes};
+use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::blobs::{KeyRing, KeysError, Upkeep};
 use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, ProposeError};
@@ -268,11 +268,23 @@ fn refused(refusal: &Refusal) -> Problem {
 
 /// Converts a problem stored in the ledger into the API's form.
 fn api_problem(problem: &aureole_ledger::Problem) -> Problem {
-    let shown = Problem::named(&problem.code, &problem.detail);
+    let dated = with_date(problem);
+    let shown = Problem::named(&problem.code, dated.as_ref().unwrap_or(&problem.detail));
     match &problem.path {
         Some(path) => shown.at(path),
         None => shown,
     }
+}
+
+/// The detail of a missed deadline with a date in place of milliseconds. The ledger's text cannot
+/// change, because members of different versions must store the same state.
+fn with_date(problem: &aureole_ledger::Problem) -> Option<String> {
+    if problem.code != aureole_ledger::codes::DEADLINE {
+        return None;
+    }
+    let (text, millis) = problem.detail.strip_suffix(" ms")?.rsplit_once(' ')?;
+    let date = rest::Timestamp::from_millis(millis.parse().ok()?);
+    Some(format!("{text} {date}"))
 }
 
 /// Logs a failure of the depot or the archive in full. The caller learns only its class: full disk,
@@ -308,6 +320,17 @@ fn no_history(unknown: &UnusableArchive) -> Problem {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missed_deadline_is_shown_as_a_date() {
+        let detail = "the task was still queued when its deadline passed at 1769860800000 ms";
+        let shown = |code| api_problem(&aureole_ledger::Problem::new(code, detail));
+        assert_eq!(
+            shown(aureole_ledger::codes::DEADLINE).detail(),
+            "the task was still queued when its deadline passed at 2026-01-31T12:00:00.000Z"
+        );
+        assert_eq!(shown(codes::plugin::TRAP.code).detail(), detail);
+    }
 
     #[test]
     fn what_waits_for_an_upgrade_is_told_apart_from_a_cluster_without_a_leader() {

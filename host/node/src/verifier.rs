@@ -1,16 +1,24 @@
 //! Verifies proofs in child processes that never prove, so that no process checks its own proof.
 
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
 use aureole_ledger::Digest;
-use aureole_prover::CRATES;
 use aureole_worker::{Contract, Provers};
+
+/// The program, as receipts name it.
+const PROGRAM: &str = concat!("aureole ", env!("CARGO_PKG_VERSION"));
+
+/// Circuits whose build is remembered, at about 150 bytes each. A full cache is cleared.
+const BUILDS_MAX: usize = 4096;
 
 /// Verifies in child processes of its own.
 #[derive(Debug)]
 pub(crate) struct ChildVerifier {
     provers: Provers,
-    build: String,
+    builds: Mutex<BTreeMap<Digest, String>>,
 }
 
 // === impl ChildVerifier ===
@@ -20,8 +28,12 @@ impl ChildVerifier {
     pub(crate) fn new(provers: Provers) -> Self {
         Self {
             provers,
-            build: format!("aureole {}, {CRATES}", env!("CARGO_PKG_VERSION")),
+            builds: Mutex::default(),
         }
+    }
+
+    fn builds(&self) -> MutexGuard<'_, BTreeMap<Digest, String>> {
+        self.builds.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Writes the contract that verifies a circuit's proofs on Ethereum.
@@ -45,7 +57,24 @@ fn verdict(verdict: aureole_prover::Verdict) -> Verdict {
 #[async_trait]
 impl Verifier for ChildVerifier {
     fn build(&self) -> &str {
-        &self.build
+        PROGRAM
+    }
+
+    async fn build_for(&self, circuit: Digest) -> Result<String, VerifyError> {
+        if let Some(build) = self.builds().get(&circuit) {
+            return Ok(build.clone());
+        }
+        let crates = self.provers.crates(&circuit).await;
+        let crates = crates.map_err(|error| VerifyError {
+            reason: error.to_string(),
+        })?;
+        let build = format!("{}, {crates}", self.build());
+        let mut builds = self.builds();
+        if builds.len() >= BUILDS_MAX {
+            builds.clear();
+        }
+        builds.insert(circuit, build.clone());
+        Ok(build)
     }
 
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {

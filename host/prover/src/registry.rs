@@ -118,6 +118,20 @@ impl Backends {
     }
 }
 
+/// Names the crates of a proof system with their versions, and says if its proofs can be forged.
+#[must_use]
+pub fn crates(backend: &aureole_ir::Backend, setup: Setup) -> String {
+    match (backend, setup) {
+        #[cfg(feature = "evm")]
+        (aureole_ir::Backend::Halo2Kzg { .. }, Setup::Ceremony) => aureole_kzg::CRATES.to_owned(),
+        #[cfg(feature = "evm")]
+        (aureole_ir::Backend::Halo2Kzg { .. }, Setup::Unsafe) => {
+            format!("{}, unsafe setup (forgeable)", aureole_kzg::CRATES)
+        }
+        _ => aureole_ipa::CRATES.to_owned(),
+    }
+}
+
 /// The k and digest of the largest parameters in a ceremony's folder. They are for circuits of 2^k rows. A build
 /// without `evm` finds none.
 ///

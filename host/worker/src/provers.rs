@@ -5,6 +5,7 @@
 //! its own [`Provers`], so the process that made a proof never verifies it.
 
 mod config;
+mod crates;
 mod session;
 
 use std::sync::Arc;

@@ -36,6 +36,10 @@ fn compare<'a>(place: &mut Vec<&'a str>, old: &'a Value, new: &Value, lost: &mut
                 if name == "title" && new.is_string() && all.contains_key("code") {
                     continue;
                 }
+                // Releases wrote a missed deadline in milliseconds. The task's `deadline` is compared.
+                if name == "detail" && all.get("code").is_some_and(|code| code == "task.deadline") {
+                    continue;
+                }
                 place.push(name);
                 compare(place, old, new, lost);
                 place.pop();

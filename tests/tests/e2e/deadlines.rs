@@ -42,6 +42,12 @@ async fn a_task_that_misses_its_deadline_fails_by_name_however_often_it_is_sent(
     let first = submit(&node, deadline, "order-1")?;
     assert_eq!(first.status, 504, "{:?}", first.json());
     assert_eq!(first.json()?["code"], "task.deadline");
+    let problem = first.json()?;
+    let detail = problem["detail"].as_str().unwrap_or_default();
+    assert!(
+        detail.ends_with(&format!("passed at {deadline}")),
+        "{detail}"
+    );
     // By now it has passed: the same submission still means the same task.
     let again = submit(&node, deadline, "order-1")?;
     assert_eq!(again.json()?["code"], "task.deadline");

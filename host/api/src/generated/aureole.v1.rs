@@ -40,6 +40,7 @@ pub struct Lint {
     pub detail: ::prost::alloc::string::String,
 }
 /// The field elements of one public input. Each is `0x` and 64 hex digits, big-endian.
+/// Requests may also have fewer digits, or decimal digits.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Elements {
     #[prost(string, repeated, tag = "1")]
@@ -1664,6 +1665,9 @@ pub struct Verdict {
     /// Whether the proof itself is valid, regardless of a revoked key. Older nodes leave this out.
     #[prost(bool, optional, tag = "4")]
     pub verifies: ::core::option::Option<bool>,
+    /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof.
+    #[prost(bool, tag = "5")]
+    pub forgeable: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct VerifyProofsReply {
@@ -2320,6 +2324,9 @@ pub struct Proof {
     /// The public inputs and the proof as the circuit's contract on Ethereum takes them: `0x` and hex digits.
     #[prost(string, optional, tag = "3")]
     pub calldata: ::core::option::Option<::prost::alloc::string::String>,
+    /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof.
+    #[prost(bool, tag = "4")]
+    pub forgeable: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Explanation {

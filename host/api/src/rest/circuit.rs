@@ -69,7 +69,7 @@ pub struct Circuit {
     /// The names of its gates.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gates: Vec<String>,
-    /// Its public inputs in the order of their columns.
+    /// Its public inputs in the plugin's order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub public_inputs: Vec<PublicInput>,
     /// Its named regions in the order of their rows: the 64 names with the most rows.

@@ -12,6 +12,7 @@ use super::form;
 pub type PublicInputs = BTreeMap<String, Elements>;
 
 /// The field elements of one public input. A single element is written without brackets.
+/// Answers have `0x` and 64 lower-case hex digits. Requests may also have fewer digits, or decimal digits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(untagged)]
@@ -43,6 +44,9 @@ pub struct ProofRecord {
     /// Missing in lists, and for circuits without a contract.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calldata: Option<String>,
+    /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub forgeable: bool,
 }
 
 /// A request to verify a proof.
@@ -76,6 +80,9 @@ pub struct Verdict {
     /// Set if the circuit's key is revoked. Then the proof is not valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub revoked: Option<Revocation>,
+    /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub forgeable: bool,
 }
 
 // === impl Verdict ===

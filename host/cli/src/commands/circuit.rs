@@ -48,6 +48,15 @@ pub(super) async fn ready(
     circuit: &str,
     params: Option<&Path>,
 ) -> anyhow::Result<View> {
+    ready_for(context, circuit, params.map(read_json).transpose()?).await
+}
+
+/// As [`ready`], with parameters that are read already.
+pub(super) async fn ready_for(
+    context: &Context,
+    circuit: &str,
+    params: Option<serde_json::Value>,
+) -> anyhow::Result<View> {
     let client = context.client()?;
     let spinner = progress::spinner(context.output, "preparing the circuit");
     let shown = if circuit.starts_with("cir_") {
@@ -60,8 +69,8 @@ pub(super) async fn ready(
         let request = CircuitRequest {
             plugin: circuit
                 .parse()
-                .with_context(|| format!("`{circuit}` names no plugin"))?,
-            params: params.map(read_json).transpose()?,
+                .with_context(|| format!("`{}` names no plugin", print::foreign(circuit)))?,
+            params,
         };
         client.put_circuit(&request, PREPARATION_WAIT).await?.0
     };

@@ -41,6 +41,7 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
     // Without a worker here no plugin could be inspected before the node is ready.
     let wanted = !options.no_plugins && config.is(NodeRole::Worker);
     mark_for_first_party(&config, wanted)?;
+    let forgeable = config.unsafe_setup;
     let ended = serve::node(context, config, |url| {
         let url = url.unwrap_or_default();
         print::announce(format_args!("aureole is ready at {url}"));
@@ -60,6 +61,9 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
         print::announce("  its plugins:      aureole plugin list");
         print::announce("  upload a plugin:  aureole plugin upload FILE.wasm");
         print::announce("  stop:             Ctrl-C");
+        if forgeable {
+            print::announce(format_args!("warning: {}", print::FORGEABLE));
+        }
     })
     .await;
     serve::close(told).await?;

@@ -118,6 +118,7 @@ pub(super) async fn prove(
             circuit,
             proof,
             calldata: Some(format!("0x{}", hex::encode(&calldata))),
+            params: serde_json::from_slice(&recorded.params).ok(),
         }
         .write(folder)?;
     }
@@ -142,15 +143,18 @@ pub(super) fn verify(
     proof: &[u8],
     accept: impl FnOnce(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<Option<String>> {
-    let params = params_for(circuit)?;
-    let known = params.digest().to_string();
-    if known != made_with.params_digest {
+    let params = params_for(circuit);
+    let is_known = |params: &Arc<Params>| params.digest().to_string() == made_with.params_digest;
+    if !params.as_ref().is_ok_and(is_known) {
+        supports(circuit)?;
         let forgeable = Params::make_forgeable(circuit.shape().k)?.digest();
         ensure!(
             forgeable.to_string() != made_with.params_digest,
             "the node that made the proof was started with `--unsafe-setup`: anybody can forge such proofs"
         );
     }
+    let params = params?;
+    let known = params.digest().to_string();
     ensure!(
         known == made_with.params_digest,
         "the proof was made with the parameters {}, but those of the known ceremony are {known}",

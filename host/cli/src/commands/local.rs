@@ -122,6 +122,7 @@ pub(crate) async fn run(
             circuit: circuit_bytes,
             proof: proved.proof,
             calldata: None,
+            params: serde_json::from_slice(&params).ok(),
         }
         .write(folder)?;
     }

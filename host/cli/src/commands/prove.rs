@@ -104,6 +104,7 @@ pub(super) async fn download(
         circuit: downloaded.circuit_bytes.to_vec(),
         proof: downloaded.proof.to_vec(),
         calldata: downloaded.task.proof.and_then(|proof| proof.calldata),
+        params: Some(downloaded.circuit.params),
     };
     bundle.write(folder)
 }

@@ -145,10 +145,13 @@ fn verify(
             print::line(format_args!("  proof      {}", leaf.proof));
             if let Some(opening) = &receipt.opening {
                 print::line(format_args!("  inputs     {}", opening.public_inputs));
-                print::line(format_args!("  verifier   {}", opening.verifier));
+                print::line(format_args!(
+                    "  verifier   {}",
+                    print::foreign(&opening.verifier)
+                ));
             }
         }
-        Err(error) => print::line(format_args!("NOT valid: {error:#}")),
+        Err(error) => print::line(print::foreign(format_args!("NOT valid: {error:#}"))),
     })?;
     Ok(code(held.is_ok()))
 }
@@ -179,7 +182,11 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
     let circuit =
         aureole_ir::Circuit::decode(&bundle.circuit).context("circuit.bin is not a circuit")?;
     let inputs = Digest::of(&bundle.manifest.flat_public_inputs(&circuit)?).to_string();
-    same("public inputs", inputs, &opening.public_inputs)
+    same("public inputs", inputs, &opening.public_inputs)?;
+    match bundle.calldata_fault()? {
+        Some(fault) => bail!(fault),
+        None => Ok(()),
+    }
 }
 
 async fn walk(
@@ -230,7 +237,7 @@ async fn walk(
             "consistent: {} leaves in {} tiles, root {}; continues a checkpoint of {}",
             report.head.size, report.tiles, report.head.root, report.earlier
         )),
-        Err(error) => print::line(format_args!("NOT consistent: {error:#}")),
+        Err(error) => print::line(print::foreign(format_args!("NOT consistent: {error:#}"))),
     })?;
     Ok(code(found.is_ok()))
 }
@@ -277,7 +284,7 @@ async fn consistency(
             "consistent: the log of {} leaves continues the one of {}",
             new.size, old.size
         )),
-        Err(error) => print::line(format_args!("NOT consistent: {error}")),
+        Err(error) => print::line(print::foreign(format_args!("NOT consistent: {error}"))),
     })?;
     Ok(code(held.is_ok()))
 }
@@ -305,7 +312,7 @@ async fn inclusion(context: &Context, file: &Path, keys: &[String]) -> anyhow::R
             "included: the receipt's leaf is leaf {index} of {}",
             head.size
         )),
-        Err(error) => print::line(format_args!("NOT included: {error}")),
+        Err(error) => print::line(print::foreign(format_args!("NOT included: {error}"))),
     })?;
     Ok(code(held.is_ok()))
 }

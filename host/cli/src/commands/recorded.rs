@@ -26,7 +26,7 @@ pub(crate) struct Recorded {
     pub(crate) bytes: Vec<u8>,
     pub(crate) annotations: Annotations,
     component: Digest,
-    params: Vec<u8>,
+    pub(crate) params: Vec<u8>,
 }
 
 // === impl Recorded ===

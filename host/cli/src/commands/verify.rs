@@ -17,7 +17,7 @@ use super::Context;
 #[cfg(feature = "evm")]
 use super::evm;
 use crate::arguments::Verify;
-use crate::bundle::Bundle;
+use crate::bundle::{Bundle, named_public_inputs};
 use crate::workbench::params_dir;
 use crate::{print, progress};
 
@@ -27,6 +27,9 @@ struct BundleVerdict {
     valid: bool,
     revoked: Option<Revocation>,
     reason: Option<String>,
+    /// Whether anybody could have made the proof. Without a node, such a proof is refused.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    forgeable: bool,
     /// As the node knows it. Here there is no node, and the proof says nothing of a name.
     plugin: Option<String>,
     /// What the bundle calls its plugin. This name is not checked.
@@ -52,7 +55,7 @@ pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<E
             // Which one it is goes without saying while there is one.
             match options.bundles.len() {
                 1 => judged,
-                _ => judged.with_context(|| dir.display().to_string()),
+                _ => judged.with_context(|| print::foreign(dir.display())),
             }
         });
         judged.collect::<anyhow::Result<_>>()?
@@ -80,23 +83,28 @@ fn show(context: &Context, options: &Verify, judged: &[BundleVerdict]) -> anyhow
 
 fn in_full(judged: &BundleVerdict) {
     if !judged.valid {
-        let reason = judged.reason.as_deref().unwrap_or_default();
+        let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
         print::line(format_args!("NOT valid: {reason}"));
         return;
     }
     print::line("valid");
+    if judged.forgeable {
+        print::line(format_args!("  warning    {}", print::FORGEABLE));
+    }
     print::line(format_args!("  key        {}", judged.key_digest));
     for (name, values) in &judged.public_inputs {
-        print::line(format_args!("  public     {name} = {}", values.join(", ")));
+        let line = format!("  public     {name} = {}", values.join(", "));
+        print::line(print::foreign(line));
     }
 }
 
 fn in_short(dir: &Path, judged: &BundleVerdict) {
-    let dir = dir.display();
+    let dir = print::foreign(dir.display());
     match judged.valid {
+        true if judged.forgeable => print::line(format_args!("valid  {dir}: {}", print::FORGEABLE)),
         true => print::line(format_args!("valid  {dir}")),
         false => {
-            let reason = judged.reason.as_deref().unwrap_or_default();
+            let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
             print::line(format_args!("NOT valid  {dir}: {reason}"));
         }
     }
@@ -122,7 +130,7 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
     let circuit = circuit
         .check(&limits)
         .context("the bundle's circuit is refused")?;
-    let manifest = bundle.manifest;
+    let manifest = &bundle.manifest;
     ensure!(
         circuit.digest().to_string() == manifest.circuit_digest,
         "circuit.bin has the digest {}, bundle.json says {}",
@@ -151,15 +159,18 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         ),
     };
     spinner.finish_and_clear();
-    let reason = fault.or_else(|| manifest.revoked.as_ref().map(revocation));
+    let reason = fault.or(bundle.calldata_fault()?);
+    let manifest = bundle.manifest;
+    let reason = reason.or_else(|| manifest.revoked.as_ref().map(revocation));
     Ok(BundleVerdict {
         valid: reason.is_none(),
         revoked: manifest.revoked,
         reason,
+        forgeable: false,
         plugin: None,
         claimed_plugin: manifest.plugin,
         key_digest: manifest.key_digest,
-        public_inputs: manifest.public_inputs,
+        public_inputs: named_public_inputs(circuit.circuit(), &public_inputs),
     })
 }
 

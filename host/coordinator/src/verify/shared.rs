@@ -48,9 +48,9 @@ impl SharedVerifier {
         }
     }
 
-    /// As [`Verifier::build`].
-    pub(crate) fn build(&self) -> &str {
-        self.verifier.build()
+    /// As [`Verifier::build_for`].
+    pub(crate) async fn build_for(&self, circuit: Digest) -> Result<String, VerifyError> {
+        self.verifier.build_for(circuit).await
     }
 
     /// As [`Verifier::key`].

@@ -111,13 +111,14 @@ impl Inner {
                 let started = Instant::now();
                 let checked = self.check_proof(&facts, proof, public_inputs);
                 let checked = checked.instrument(verify_span()).await;
-                checked.map(|()| Some(micros_since(started)))
+                checked.map(|acceptance| (Some(micros_since(started)), acceptance))
             }
             (Completion::Proved { .. }, None) => Err(invalid("its circuit is not known")),
-            (completion, _) => self.check_prepared(completion).await.map(|()| None),
+            (completion, _) => {
+                let checked = self.check_prepared(completion).await;
+                checked.map(|()| (None, Acceptance::none()))
+            }
         };
-        let checked =
-            checked.and_then(|micros| Ok((micros, self.acceptance(&reported.completion)?)));
         match checked {
             Ok((verify_micros, acceptance)) => {
                 let mut reported = reported;
@@ -245,10 +246,10 @@ impl Inner {
     }
 
     /// Returns the verifier's build and a new salt, for the proof's leaf in the log of proofs.
-    fn acceptance(&self, completion: &Completion) -> Result<Acceptance, Problem> {
-        let Completion::Proved { .. } = completion else {
-            return Ok(Acceptance::none());
-        };
+    async fn acceptance(&self, circuit: Digest) -> Result<Acceptance, Problem> {
+        let verifier = self.verifier.build_for(circuit).await;
+        let verifier =
+            verifier.map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))?;
         let mut salt = [0; 32];
         getrandom::fill(&mut salt).map_err(|error| {
             Problem::new(
@@ -257,7 +258,7 @@ impl Inner {
             )
         })?;
         Ok(Acceptance {
-            verifier: self.verifier.build().to_owned(),
+            verifier,
             salt: Salt::from_bytes(salt),
         })
     }
@@ -268,7 +269,7 @@ impl Inner {
         facts: &CircuitFacts,
         proof: &Digest,
         public_inputs: &Digest,
-    ) -> Result<(), Problem> {
+    ) -> Result<Acceptance, Problem> {
         let expected = u64::from(facts.proof_bytes);
         let proof = match self.depot.get(proof, expected).await {
             Err(DepotError::TooLarge { .. }) => {
@@ -295,7 +296,7 @@ impl Inner {
             .await
             .map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))?;
         match verdict {
-            Verdict::Valid => Ok(()),
+            Verdict::Valid => self.acceptance(facts.circuit_digest).await,
             Verdict::Invalid { reason } => Err(invalid(&reason)),
         }
     }

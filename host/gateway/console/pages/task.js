@@ -80,6 +80,7 @@ const downloads = (task, context) => {
 };
 
 const proofSection = (task, context) => section("Proof",
+  task.proof.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this proof was made with --unsafe-setup, and anybody can forge such proofs.")),
   facts(["Size", bytes(task.proof.bytes)], ["SHA-256", h("code", {}, task.proof.digest)],
     ["In the log", task.receipt ? [`leaf ${number(task.receipt.leaf)}, `, link("the log", "receipts")] : "not yet"]),
   downloads(task, context), verification(task, context), h("h3", {}, "Public inputs"), publicInputs(task));

@@ -16,7 +16,9 @@ const ofProof = async (task, signal) => {
   }, {
     name: "The proof is valid for the circuit's key and these public inputs, and the key is not revoked.",
     ok: verdict.valid, note: verdict.reason ?? (verdict.revoked ? `The key is revoked: ${verdict.revoked.reason}` : undefined),
-  }];
+  }, ...(verdict.forgeable ? [{
+    name: "The key was made with a ceremony's parameters.", ok: false, note: "It was made with --unsafe-setup: anybody can forge this proof.",
+  }] : [])];
 };
 
 const ofReceipt = async (task, signal) => {

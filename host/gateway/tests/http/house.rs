@@ -274,6 +274,7 @@ pub(crate) fn done(task: Task) -> Task {
         url: format!("/api/v1/tasks/{}/proof", task.id),
         base64: None,
         calldata: None,
+        forgeable: false,
     };
     Task {
         state: TaskState::Done,
@@ -739,6 +740,7 @@ impl Perform<VerifyProof> for FakePlatform {
             verifies: Some(valid),
             reason: (!valid).then(|| "it does not verify".to_owned()),
             revoked: None,
+            forgeable: false,
         })
     }
 }
@@ -753,6 +755,7 @@ impl Perform<VerifyProofs> for FakePlatform {
                 verifies: Some(valid),
                 reason: (!valid).then(|| "it does not verify".to_owned()),
                 revoked: None,
+                forgeable: false,
             }
         });
         Ok(verdicts.collect())

@@ -1,7 +1,7 @@
 //! Proofs for Ethereum: a circuit's verifier contract, and the calldata for a proof.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ir::Field;
+use aureole_ir::{Field, PublicInput, parse_element};
 use aureole_ledger::CircuitId;
 use aureole_ledger::commands;
 use aureole_verbs::{Caller, Gateway, GetContract, KeepParams};
@@ -65,31 +65,46 @@ impl Handle<KeepParams, Gateway> for Desk {
 }
 
 impl Desk {
-    /// Returns the calldata that verifies a task's proof, if its circuit has a contract.
-    pub(super) async fn calldata(
+    /// Adds the calldata to a task's proof, and marks a forgeable one, if its circuit has a contract.
+    pub(super) async fn add_for_ethereum(
         &self,
-        task: &rest::Task,
-        proof: &[u8],
-    ) -> Result<Option<String>, Problem> {
+        task: &mut rest::Task,
+        bytes: &[u8],
+    ) -> Result<(), Problem> {
         let circuit = task.circuit.as_ref();
         let circuit: Option<CircuitId> = circuit.and_then(|circuit| circuit.parse().ok());
-        let (Some(report), Some(named)) = (self.report(circuit).await?, &task.public_inputs) else {
-            return Ok(None);
+        let report = self.report(circuit).await?;
+        let (Some(report), Some(named), Some(proof)) =
+            (report, &task.public_inputs, &mut task.proof)
+        else {
+            return Ok(());
         };
-        if part::<rest::ContractCost>(&report, "contract")?.is_none() {
-            return Ok(None);
-        }
+        let Some(contract) = part::<rest::ContractCost>(&report, "contract")? else {
+            return Ok(());
+        };
         let inputs: Vec<rest::PublicInput> = part(&report, "public_inputs")?.unwrap_or_default();
-        let mut calldata = String::from("0x");
-        for input in &inputs {
-            // Elements are already in the chain's format: 32 bytes, big-endian.
-            let elements = named.get(&input.name).map(rest::Elements::texts);
-            let digits = elements.into_iter().flatten();
-            calldata.extend(digits.map(|element| element.trim_start_matches("0x")));
+        let inputs: Vec<PublicInput> = inputs
+            .into_iter()
+            .map(|input| PublicInput::new(input.name, input.column, input.rows))
+            .collect();
+        let mut flat = Vec::new();
+        let elements = inputs.iter().filter_map(|input| named.get(&input.name));
+        for text in elements.flat_map(rest::Elements::texts) {
+            let element = parse_element(text)
+                .map_err(|error| storage(&error, "a task's public inputs are damaged"))?;
+            flat.extend(element.0);
         }
-        calldata.push_str(&hex::encode(proof));
-        Ok(Some(calldata))
+        let calldata = aureole_ir::calldata(&inputs, &flat, bytes);
+        proof.calldata = Some(format!("0x{}", hex::encode(calldata)));
+        // A task that an older version archived has no mark yet.
+        proof.forgeable = contract.forgeable;
+        Ok(())
     }
+}
+
+/// Whether a circuit's keys were made with the parameters of `--unsafe-setup`.
+pub(super) fn is_forgeable(circuit: &rest::Circuit) -> bool {
+    circuit.contract.as_ref().is_some_and(|cost| cost.forgeable)
 }
 
 /// Returns the field of a circuit's public inputs.

@@ -255,7 +255,10 @@ impl Desk {
                 ),
                 // A component has no name until it has been inspected.
                 false => match self.inspecting(caller) {
-                    0 => format!("there is no plugin `{reference}`; upload it with POST /api/v1/plugins"),
+                    0 => match self.similar_plugin(caller, reference) {
+                        Some(similar) => format!("there is no plugin `{reference}`; did you mean `{similar}`?"),
+                        None => format!("there is no plugin `{reference}`; upload it with POST /api/v1/plugins"),
+                    },
                     many => format!(
                         "there is no plugin `{reference}` yet; {many} that you uploaded are still being inspected: \
                          try again when GET /api/v1/plugins shows them as ready"
@@ -263,6 +266,34 @@ impl Desk {
                 },
             };
             Problem::new(codes::plugin::UNKNOWN, detail)
+        })
+    }
+
+    /// The ready plugin that a mistyped name or version most likely means, among those that the caller sees.
+    fn similar_plugin(&self, caller: &Caller, reference: &rest::PluginRef) -> Option<String> {
+        let rest::PluginRef::Name { name, version } = reference else {
+            return None;
+        };
+        // One slip in a short name, two in a long one. Swapped letters count as one.
+        let slips_max = if name.len() < 8 { 1 } else { 2 };
+        self.coordinator.read(|state| {
+            let names = state
+                .plugins()
+                .filter(|plugin| plugin.state == PluginState::Ready && sees(caller, plugin))
+                .filter_map(|plugin| Some(plugin.facts.as_ref()?.name.as_str()))
+                .filter(|known| known.len().abs_diff(name.len()) <= slips_max);
+            let (_, nearest) = names
+                .map(|known| (strsim::osa_distance(known, name), known))
+                .filter(|(slips, _)| *slips <= slips_max)
+                .min()?;
+            let facts = state
+                .latest_plugin(&caller.tenant, nearest)?
+                .facts
+                .as_ref()?;
+            Some(match version {
+                Some(_) => format!("{nearest}@{}", facts.version),
+                None => nearest.to_owned(),
+            })
         })
     }
 

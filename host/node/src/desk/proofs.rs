@@ -9,7 +9,8 @@ use aureole_ledger::Digest;
 use aureole_verbs::{Blob, Caller, GetProof, VerifyProof};
 use bytes::Bytes;
 
-use super::{Desk, Handle, contracts::field, storage};
+use super::contracts::{field, is_forgeable};
+use super::{Desk, Handle, storage};
 
 /// Proofs are a few kilobytes; a circuit with a thousand columns stays below this.
 const PROOF_BYTES_MAX: u64 = 1 << 20;
@@ -65,12 +66,12 @@ impl Handle<VerifyProof> for Desk {
         let revoked = self.revocation_of(&facts.key_digest);
         let expected = facts.proof_bytes as usize;
         if proof.len() != expected {
-            return Ok(wrong_length(proof.len(), expected, revoked));
+            return Ok(wrong_length(&view, proof.len(), expected, revoked));
         }
         self.verifications
             .one(&caller.tenant, facts.circuit_digest, flat, proof)
             .await
-            .map(|found| verdict(found, revoked))
+            .map(|found| verdict(&view, found, revoked))
     }
 }
 
@@ -85,6 +86,7 @@ impl Desk {
 
 /// The verdict on a proof that has the wrong length for its circuit.
 pub(super) fn wrong_length(
+    circuit: &rest::Circuit,
     found: usize,
     expected: usize,
     revoked: Option<rest::Revocation>,
@@ -96,12 +98,17 @@ pub(super) fn wrong_length(
         verifies: Some(false),
         reason: Some(reason),
         revoked,
+        forgeable: is_forgeable(circuit),
     }
 }
 
 /// Converts the verifier's verdict into the API's form. Under a revoked key, even a proof that
 /// verifies is invalid.
-pub(super) fn verdict(found: Verdict, revoked: Option<rest::Revocation>) -> rest::Verdict {
+pub(super) fn verdict(
+    circuit: &rest::Circuit,
+    found: Verdict,
+    revoked: Option<rest::Revocation>,
+) -> rest::Verdict {
     let verifies = found == Verdict::Valid;
     let reason = match found {
         Verdict::Valid => revoked.as_ref().map(|revoked| {
@@ -115,6 +122,7 @@ pub(super) fn verdict(found: Verdict, revoked: Option<rest::Revocation>) -> rest
         verifies: Some(verifies),
         reason,
         revoked,
+        forgeable: is_forgeable(circuit),
     }
 }
 

@@ -416,10 +416,7 @@ impl Desk {
                 .map_err(|error| storage(&error, "a stored proof digest is malformed"))?;
             let bytes = self.proof_blob(&digest).await?;
             proof.base64 = Some(base64::engine::general_purpose::STANDARD.encode(&bytes));
-            let calldata = self.calldata(&view, &bytes).await?;
-            if let Some(proof) = &mut view.proof {
-                proof.calldata = calldata;
-            }
+            self.add_for_ethereum(&mut view, &bytes).await?;
         }
         Ok(view)
     }

@@ -121,7 +121,7 @@ impl Handle<VerifyProofs> for Desk {
             let flat = flat(&view, &claim.public_inputs).map_err(with_index)?;
             let found = claim.proof.len();
             let is_known = found != expected;
-            verdicts.push(is_known.then(|| wrong_length(found, expected, revoked.clone())));
+            verdicts.push(is_known.then(|| wrong_length(&view, found, expected, revoked.clone())));
             if found == expected {
                 claims.push(Claim {
                     public_inputs: flat,
@@ -133,7 +133,7 @@ impl Handle<VerifyProofs> for Desk {
             .verifications
             .many(&caller.tenant, facts.circuit_digest, claims);
         let found = found.await?.into_iter();
-        let found = found.map(|found| verdict(found, revoked.clone()));
+        let found = found.map(|found| verdict(&view, found, revoked.clone()));
         Ok(merged(verdicts, found))
     }
 }

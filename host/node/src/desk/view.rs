@@ -206,12 +206,15 @@ impl Desk {
         ) = (record.completion(), &circuit)
             && let CircuitState::Ready(facts) = &circuit.state
         {
+            let report = self.documents.get(&facts.report).await?;
+            let contract: Option<rest::ContractCost> = part(&report, "contract")?;
             view.proof = Some(rest::ProofRecord {
                 digest: proof.to_string(),
                 bytes: facts.proof_bytes.into(),
                 url: format!("/api/v1/tasks/{}/proof", record.id),
                 base64: None,
                 calldata: None,
+                forgeable: contract.is_some_and(|cost| cost.forgeable),
             });
             view.public_inputs = Some(self.public_inputs(&facts.report, public_inputs).await?);
             view.receipt = record.accepted.map(|accepted| rest::TaskReceipt {

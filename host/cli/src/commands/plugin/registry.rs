@@ -101,7 +101,21 @@ pub(super) async fn share(
     plugin: &str,
     sharing: &Sharing,
 ) -> anyhow::Result<()> {
-    let plugin = context.client()?.share_plugin(plugin, sharing).await?;
+    let client = context.client()?;
+    // If the plugin cannot be read, the change itself says why.
+    let before = client.plugin(plugin, Duration::ZERO).await.ok();
+    let plugin = client.share_plugin(plugin, sharing).await?;
+    if let (Some(Sharing::Shared { with: mut lost }), Sharing::Shared { with }) =
+        (before.and_then(|before| before.sharing), sharing)
+    {
+        lost.retain(|tenant| !with.contains(tenant));
+        if !lost.is_empty() {
+            print::remark(format_args!(
+                "warning: --with replaces the list, so the plugin is no longer shared with {}",
+                lost.join(", ")
+            ));
+        }
+    }
     print::result(context.output, &plugin, |plugin| {
         let whom = match &plugin.sharing {
             Some(Sharing::Public) => "public".to_owned(),

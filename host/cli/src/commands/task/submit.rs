@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::rest::{BATCH_TASKS_MAX, BatchItem, BatchReport, TaskRequest};
-use aureole_client::{Client, json};
+use aureole_client::{Client, Error, Problem, json};
 
 use crate::arguments::Submit;
 use crate::commands::{Context, prove, read_json};
@@ -81,16 +81,48 @@ async fn submit_file(
             Ok(report) => items.extend(lines.into_iter().zip(report.items)),
             // What was accepted before is told all the same.
             Err(error) => {
-                let first = lines.first().copied().unwrap_or_default();
-                failure = Some(
-                    anyhow::Error::new(error)
-                        .context(format!("the lines from {first} on were not sent")),
-                );
+                failure = Some(refusal(error, &lines));
                 break;
             }
         }
     }
     show(context, items, failure)
+}
+
+/// The error of a batch with these lines. It names the line, if the node names a task.
+fn refusal(error: Error, lines: &[usize]) -> anyhow::Error {
+    let of_line = error.problem().and_then(|problem| {
+        let (index, path) = in_batch(problem)?;
+        let detail = format!("line {}: {}", lines.get(index)?, problem.detail());
+        Some(at(Problem::named(problem.code(), detail), &path))
+    });
+    let first = lines.first().copied().unwrap_or_default();
+    let error = of_line.map_or_else(|| anyhow::Error::new(error), anyhow::Error::new);
+    error.context(format!("the lines from {first} on were not submitted"))
+}
+
+/// Splits a path such as `/tasks/19/priority` into the task's index and the path within the task.
+fn in_batch(problem: &Problem) -> Option<(usize, String)> {
+    let rest = problem.path()?.strip_prefix("/tasks/")?;
+    let (index, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    Some((index.parse().ok()?, path.to_owned()))
+}
+
+fn at(problem: Problem, path: &str) -> Problem {
+    match path {
+        "" => problem,
+        path => problem.at(path),
+    }
+}
+
+/// A refused task's problem for people. Its index in the batch means nothing in the file.
+fn of_line(line: usize, problem: &Problem) -> String {
+    let shown = match in_batch(problem) {
+        Some((_, path)) if path.is_empty() => format!("{}: {}", problem.code(), problem.detail()),
+        Some((_, path)) => problem.clone().at(path).to_string(),
+        None => problem.to_string(),
+    };
+    print::with_commands(&format!("line {line}: {shown}"))
 }
 
 fn show(
@@ -105,7 +137,7 @@ fn show(
         for (line, item) in lines.iter().zip(&report.items) {
             match (&item.task, &item.problem) {
                 (Some(task), _) => print::line(&task.id),
-                (None, Some(problem)) => print::remark(format_args!("line {line}: {problem}")),
+                (None, Some(problem)) => print::remark(of_line(*line, problem)),
                 (None, None) => print::remark(format_args!("line {line}: status {}", item.status)),
             }
         }
@@ -124,6 +156,17 @@ fn read(text: &str) -> anyhow::Result<Vec<Line>> {
     let parsed = lines.map(|(index, line)| {
         let number = index + 1;
         let task = json::read(line.as_bytes()).and_then(json::typed);
+        let task =
+            task.map_err(
+                |problem| match problem.detail().split_once(" at line 1 column ") {
+                    // The parser saw this line alone.
+                    Some((what, column)) => Problem::named(
+                        problem.code(),
+                        format!("{what} at line {number} column {column}"),
+                    ),
+                    None => problem,
+                },
+            );
         let task = task.with_context(|| format!("line {number} is not a task"))?;
         Ok(Line {
             number,
@@ -190,6 +233,7 @@ mod tests {
             let refused = read(&text).err().map(|error| format!("{error:#}"));
             let said = refused.unwrap_or_default();
             assert!(said.contains("line 2"), "{bad}: {said}");
+            assert!(!said.contains("line 1"), "{bad}: {said}");
         }
     }
 }

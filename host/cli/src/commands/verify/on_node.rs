@@ -1,9 +1,9 @@
 //! Verifies bundles on a node, with the node's own keys.
 //!
 //! A bundle names its circuit by digest, a node by id. So the node's circuit is looked up by the
-//! bundle's plugin name or by `--circuit`. Its bytes must equal those in the bundle.
+//! bundle's plugin name and parameters, or by `--circuit`. Its bytes must equal those in the bundle.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map::Entry};
 
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
@@ -30,43 +30,48 @@ pub(super) async fn judge(
     bundles: Vec<Bundle>,
 ) -> anyhow::Result<Vec<BundleVerdict>> {
     let client = context.client()?;
-    let mut circuits: BTreeMap<String, Circuit> = BTreeMap::new();
+    let mut circuits: BTreeMap<(String, Option<String>), Circuit> = BTreeMap::new();
     let (mut claims, mut known) = (Claims::new(), Vec::new());
     for (place, bundle) in bundles.into_iter().enumerate() {
-        let manifest = bundle.manifest;
-        ensure!(
-            manifest.kzg.is_none(),
-            "the bundle of {} has a proof for Ethereum, which nodes cannot verify: leave out \
-             --on-node",
-            manifest.plugin.escape_debug()
-        );
+        let manifest = &bundle.manifest;
         let name = options.circuit.as_deref().unwrap_or(&manifest.plugin);
-        if !circuits.contains_key(name) {
-            let found = circuit::ready(context, name, None).await?;
-            circuits.insert(name.to_owned(), found);
-        }
-        let circuit = circuits.get(name).context("the circuit was just found")?;
-        check_circuit(circuit, name, &manifest, &bundle.circuit)?;
+        // A circuit's id includes its parameters.
+        let params = bundle.params.as_ref().filter(|_| !name.starts_with("cir_"));
+        let circuit = match circuits.entry((name.to_owned(), params.map(ToString::to_string))) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => {
+                new.insert(circuit::ready_for(context, name, params.cloned()).await?)
+            }
+        };
+        check_circuit(circuit, name, manifest, &bundle.circuit)?;
         check_key(&manifest.key_digest, options.key.as_deref())?;
+        let calldata_fault = bundle.calldata_fault()?;
         let claim = ProofClaim {
-            public_inputs: public_inputs(&manifest),
+            public_inputs: public_inputs(manifest),
             proof: BASE64_STANDARD.encode(&bundle.proof),
         };
         let of_circuit = claims.entry(circuit.id.clone()).or_default();
         of_circuit.push((place, claim));
-        known.push((circuit.plugin.clone(), manifest));
+        let forgeable = circuit.contract.as_ref().is_some_and(|cost| cost.forgeable);
+        known.push((
+            circuit.plugin.clone(),
+            forgeable,
+            bundle.manifest,
+            calldata_fault,
+        ));
     }
     let spinner = progress::spinner(context.output, "verifying on the node");
     let verdicts = ask(&client, claims).await?;
     spinner.finish_and_clear();
     let judged = known.into_iter().enumerate();
-    let judged = judged.map(|(place, (plugin, manifest))| {
+    let judged = judged.map(|(place, (plugin, forgeable, manifest, calldata_fault))| {
         let verdict = verdicts.get(&place);
         let verdict = verdict.context("the node returned fewer verdicts than proofs were sent")?;
         Ok(BundleVerdict {
-            valid: verdict.valid,
+            valid: verdict.valid && calldata_fault.is_none(),
             revoked: verdict.revoked.clone(),
-            reason: verdict.reason.clone(),
+            reason: verdict.reason.clone().or(calldata_fault),
+            forgeable,
             plugin,
             claimed_plugin: manifest.plugin,
             key_digest: manifest.key_digest,
@@ -129,6 +134,14 @@ fn check_circuit(
         key == manifest.key_digest,
         "the node's key of the circuit is {key}, bundle.json says {}",
         manifest.key_digest.escape_debug()
+    );
+    let ceremony = circuit.contract.as_ref().map(|cost| &*cost.params_digest);
+    let claimed = manifest.kzg.as_ref().map(|kzg| &*kzg.params_digest);
+    ensure!(
+        ceremony == claimed,
+        "the node's key was made with the ceremony's parameters {}, bundle.json says {}",
+        ceremony.unwrap_or("none"),
+        claimed.unwrap_or("none").escape_debug()
     );
     Ok(())
 }
