@@ -154,7 +154,7 @@ export interface Circuit {
   problem?: Problem;
   /** The exact size of its proofs. */
   proof_bytes?: number;
-  /** Its public inputs in the order of their columns. */
+  /** Its public inputs in the plugin's order. */
   public_inputs?: PublicInput[];
   /** Its named regions in the order of their rows: the 64 names with the most rows. */
   regions?: NamedRegions[];
@@ -328,7 +328,10 @@ export interface DeliveryList {
  */
 export type DeliveryState = "pending" | "delivered" | "dead";
 
-/** The field elements of one public input. A single element is written without brackets. */
+/**
+ * The field elements of one public input. A single element is written without brackets. Answers have
+ * `0x` and 64 lower-case hex digits. Requests may also have fewer digits, or decimal digits.
+ */
 export type Elements = string | string[];
 
 /** The estimated cost of an attempt. */
@@ -654,6 +657,8 @@ export interface ProofRecord {
   calldata?: string;
   /** SHA-256 of the bytes. */
   digest: string;
+  /** Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof. */
+  forgeable?: boolean;
   /** The path of the bytes on this node. */
   url: string;
 }
@@ -1016,6 +1021,8 @@ export interface Usage {
 
 /** The result of a verification. */
 export interface Verdict {
+  /** Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof. */
+  forgeable?: boolean;
   /** Why it is not valid. */
   reason?: string;
   /** Set if the circuit's key is revoked. Then the proof is not valid. */

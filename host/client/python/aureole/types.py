@@ -186,7 +186,7 @@ class Circuit(Document):
     proof_bytes: int | None
     """The exact size of its proofs."""
     public_inputs: list[PublicInput]
-    """Its public inputs in the order of their columns."""
+    """Its public inputs in the plugin's order."""
     regions: list[NamedRegions]
     """Its named regions in the order of their rows: the 64 names with the most rows."""
     registered_at: str
@@ -661,6 +661,8 @@ class ProofRecord(Document):
     digits. Missing in lists, and for circuits without a contract."""
     digest: str
     """SHA-256 of the bytes."""
+    forgeable: bool | None
+    """Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof."""
     url: str
     """The path of the bytes on this node."""
 
@@ -1018,6 +1020,8 @@ class Usage(Document):
 class Verdict(Document):
     """The result of a verification."""
 
+    forgeable: bool | None
+    """Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof."""
     reason: str | None
     """Why it is not valid."""
     revoked: Revocation | None
