@@ -6,6 +6,7 @@ mod access;
 mod cluster;
 mod paths;
 mod services;
+mod signers;
 mod telemetry;
 mod webhooks;
 
@@ -23,8 +24,6 @@ pub use cluster::{Cluster, Founding, NodeRole, Tls};
 pub use services::{Archive, Cache, ServiceUrl, Span};
 pub use telemetry::{Log, LogFormat, Metrics, Traces};
 pub use webhooks::Webhooks;
-
-use crate::signers::Signers;
 
 /// The least space that lets the Raft log and a snapshot keep working for a while on a full disk.
 const RESERVE_BYTES_MIN: u64 = 16 << 20;
@@ -408,7 +407,7 @@ impl Config {
         let per_mille = self.traces.per_mille.into();
         within("traces.per_mille", per_mille, 0..=1000, "0 to 1000")?;
         self.traces.validate()?;
-        Signers::new(&self.plugins)?;
+        self.plugins.signers()?;
         Ok(self)
     }
 

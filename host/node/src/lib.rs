@@ -12,15 +12,10 @@
 mod archivist;
 mod config;
 mod descriptors;
-mod desk;
-mod documents;
 mod enrol;
 mod first_key;
 mod first_party;
-mod health;
-mod history;
 mod hot;
-mod ids;
 mod init;
 mod link;
 mod log_key;
@@ -28,18 +23,20 @@ mod memory;
 mod metrics;
 pub mod migrations;
 mod node;
+mod open_history;
 mod operator;
-mod post;
 mod rates;
 mod relay;
-mod schema;
-mod secret;
-mod signers;
+#[cfg(test)]
+#[path = "../../desk/src/single.rs"]
+mod single;
 pub mod telemetry;
-pub mod tls;
 mod upkeep;
-mod verifier;
 
+use aureole_desk::{self as desk, health, history, post, secret, verifier};
+
+pub use aureole_authority as tls;
+pub use aureole_desk::{Mismatch, Schema};
 pub use aureole_gateway::{ApiKey, KeyHash};
 pub use config::{
     Access, Archive, Cache, Cluster, Config, ConfigError, Depot, Founding, Http, Limits, Log,
@@ -57,4 +54,3 @@ pub use operator::{
     ArchiveReport, ClusterReport, Collection, MemberCollection, MemberReport, Operator,
     OperatorError,
 };
-pub use schema::{Mismatch, Schema};

@@ -36,7 +36,6 @@ use aureole_gateway::Platform;
 use aureole_verbs::{Asker, Caller, Gateway, KeepParams, KeyHash, Perform, Verb};
 
 pub(crate) use auth_cache::AuthCache;
-pub(crate) use probe::LeaderReport;
 pub(crate) use service::DeskService;
 pub(crate) use tokens::Tokens;
 
@@ -232,7 +231,8 @@ impl Platform for Relay {
 
     async fn health(&self) -> rest::Health {
         let leader_report = self.leader_report().await;
-        health::of(self.local(), &leader_report, self.task_cache.state().await).await
+        let local = self.local().map(|local| (&local.desk, local.member));
+        health::of(local, &leader_report, self.task_cache.state().await).await
     }
 }
 

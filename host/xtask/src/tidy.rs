@@ -36,7 +36,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 32] = [
+const ARROWS: [(&str, &[&str]); 34] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -84,6 +84,25 @@ const ARROWS: [(&str, &[&str]); 32] = [
     ("host/telemetry", &[]),
     ("host/oidc", &[]),
     ("host/webhooks", &["ledger"]),
+    ("host/authority", &["coordinator", "gateway"]),
+    (
+        "host/desk",
+        &[
+            "api",
+            "authority",
+            "coordinator",
+            "ir",
+            "ledger",
+            "prover",
+            "receipts",
+            "runtime",
+            "store",
+            "telemetry",
+            "verbs",
+            "webhooks",
+            "worker",
+        ],
+    ),
     ("host/client", &["api"]),
     ("host/top", &["client"]),
     ("tests/servers", &[]),

@@ -124,6 +124,7 @@ mod tests {
 
     use super::*;
     use crate::config::Config;
+    use crate::open_history::open_history;
 
     #[tokio::test]
     async fn a_clusters_time_that_is_ahead_of_the_databases_removes_nothing() {
@@ -134,7 +135,7 @@ mod tests {
             folder.path()
         );
         let config: Config = toml::from_str(&text).unwrap();
-        let history = History::open(&config.validate().unwrap(), None)
+        let history = open_history(&config.validate().unwrap(), None)
             .await
             .unwrap();
         let place = ArchivePlace::File(folder.path().join("archive.sqlite"));

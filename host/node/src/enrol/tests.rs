@@ -8,12 +8,7 @@ use std::time::Duration;
 
 use aureole_api::internal::v1::SignRequest;
 use aureole_api::internal::v1::enrol_client::EnrolClient;
-use aureole_coordinator::blobs::{KeyRing, Links};
-use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
 use aureole_ledger::Act;
-use aureole_store::{Depot, InputVault, SharedBlobs};
-use aureole_worker::{ChildCommand, Provers, ProversConfig};
-use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -23,40 +18,12 @@ use tonic::{Code, Status};
 
 use super::{EnrolError, EnrolService, Signer, enrol, needs_enrolment};
 use crate::config::{Config, NodeRole};
+pub(crate) use crate::single::SingleCoordinator;
 use crate::tls::{Authority, Identity, Role, TokenError, Transport, enrolment_endpoint, explain};
-use crate::verifier::ChildVerifier;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
-/// A single coordinator and its folder.
-pub(crate) struct SingleCoordinator {
-    pub(crate) coordinator: Coordinator,
-    _folder: TempDir,
-}
-
 impl SingleCoordinator {
-    pub(crate) async fn new() -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        let place = |name: &str| folder.path().join(name);
-        let depot: SharedBlobs = Depot::open(&place("depot")).unwrap().into();
-        let vault = InputVault::open(&place("vault")).unwrap();
-        let links = Arc::new(Links::new(Arc::new(DialNothing)));
-        // No child is started before there is a proof to verify.
-        let children = ProversConfig::new(ChildCommand::current().unwrap(), place("params"), 1);
-        let coordinator = Coordinator::start(
-            aureole_coordinator::Config::new(1, place("raft")),
-            depot.clone(),
-            Arc::new(ChildVerifier::new(Provers::new(children, depot))),
-            Arc::new(KeyRing::new(vault, links)),
-            Arc::new(SystemClock::default()),
-            Arc::new(DialNothing),
-        );
-        Self {
-            coordinator: coordinator.await.unwrap(),
-            _folder: folder,
-        }
-    }
-
     /// A signer for an authority that records in this coordinator's trail.
     fn signs(&self, authority: &Authority) -> Option<Signer> {
         let (certificate, key) = (authority.certificate_pem(), authority.key_pem());

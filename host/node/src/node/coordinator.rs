@@ -35,10 +35,10 @@ use crate::history::{ArchiveRoots, History};
 use crate::link::Link;
 use crate::log_key;
 use crate::metrics::MemberSource;
+use crate::open_history::open_history;
 use crate::post::{self, LedgerOutbox};
 use crate::relay::{DeskService, Local};
 use crate::secret::Secret;
-use crate::signers::Signers;
 use crate::tls::{Authority, Guard, Role, Transport};
 use crate::upkeep::UpkeepService;
 use crate::verifier::ChildVerifier;
@@ -97,7 +97,7 @@ impl Member {
         let replicated = Replicated::new(depot, links.clone());
         let blobs: SharedBlobs = Arc::new(replicated.clone());
         let keys = KeyRing::new(InputVault::open(&data("vault"))?, links.clone());
-        let history = History::open(config, cache).await?;
+        let history = open_history(config, cache).await?;
         let verifier_config = ProversConfig {
             size: 1,
             threads: cores(),
@@ -192,7 +192,7 @@ impl Member {
             self.verifications.clone(),
             self.checkpoint_signer.clone(),
             secret(config)?,
-            Signers::new(&config.plugins)?,
+            config.plugins.signers()?,
             checker,
         );
         let mut background = vec![];

@@ -7,6 +7,7 @@ use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::Mutex;
 
 use super::Relay;
+use crate::health::LeaderReport;
 
 /// How long a result is reused, so that the probes of several load balancers cause one request a
 /// second.
@@ -14,10 +15,6 @@ const ASK_EVERY: Duration = Duration::from_secs(1);
 
 /// Timeout of one probe of the leader. Load balancers usually wait 5 s.
 const TIMEOUT: Duration = Duration::from_secs(2);
-
-/// How long the leader's last answer counts. Requests wait through one election, so that should not
-/// take a gateway out of service. A second election after it should.
-const AGE_MAX: Duration = Duration::from_secs(5);
 
 /// Caches the leader's last answer.
 #[derive(Debug, Default)]
@@ -30,24 +27,6 @@ struct ProbeState {
     asked: Option<Instant>,
     answered: Option<Instant>,
     checks: Vec<Check>,
-}
-
-/// The leader's last answer and its age.
-#[derive(Clone, Debug)]
-pub(crate) struct LeaderReport {
-    /// The answer's age. `None` if no leader has answered yet.
-    pub(crate) age: Option<Duration>,
-    /// The leader's health checks in that answer.
-    pub(crate) checks: Vec<Check>,
-}
-
-// === impl LeaderReport ===
-
-impl LeaderReport {
-    /// Whether a leader answered recently.
-    pub(crate) fn is_recent(&self) -> bool {
-        self.age.is_some_and(|age| age <= AGE_MAX)
-    }
 }
 
 // === impl Relay ===

@@ -45,10 +45,9 @@ use crate::config::Config;
 use crate::desk::check::Checker;
 use crate::desk::verdicts::Verifications;
 use crate::desk::{Desk, Stores};
-use crate::history::History;
 use crate::hot::TaskCache;
+use crate::open_history::open_history;
 use crate::secret::Secret;
-use crate::signers::Signers;
 use crate::tls::Transport;
 use crate::verifier::ChildVerifier;
 
@@ -380,7 +379,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         disk,
         upkeep: watch::channel(Upkeep::default()).1,
         keys,
-        history: History::open(&config, None).await.unwrap(),
+        history: open_history(&config, None).await.unwrap(),
     };
     let signer = SignerKey::from_seed("tests", &[7; 32]).unwrap();
     let sandboxes = SandboxesConfig::new(command, place("code"));
@@ -391,7 +390,7 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         Verifications::new(verifier),
         CheckpointSigner::new(coordinator.clone(), signer).unwrap(),
         Secret::open(&place("secret")).unwrap(),
-        Signers::new(&config.plugins).unwrap(),
+        config.plugins.signers().unwrap(),
         Checker::new(sandboxes, provers),
     );
     let local = Local {

@@ -21,7 +21,7 @@ const OWNERS: [(&str, &[&str]); 25] = [
     ("ratatui", &["host/top"]),
     ("prost", &["host/api"]),
     ("prost-reflect", &["host/gateway"]),
-    ("jsonschema", &["host/node"]),
+    ("jsonschema", &["host/desk"]),
     ("chacha20poly1305", &["host/store"]),
     ("mimalloc", &["host/cli", "tests"]),
     ("prometheus", &["host/telemetry"]),

@@ -15,7 +15,8 @@ use aureole_store::{ActFilter, ArchiveError, SharedArchive};
 
 /// Why the configured archive cannot be used as the cluster's.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum UnusableArchive {
+#[expect(missing_docs, reason = "the messages explain the fields")]
+pub enum UnusableArchive {
     /// The query failed.
     #[error(transparent)]
     Archive(#[from] ArchiveError),
@@ -43,7 +44,7 @@ pub(crate) enum UnusableArchive {
 
 /// The archive as a root for garbage collection: the blobs that it refers to are kept.
 #[derive(Debug)]
-pub(crate) struct ArchiveRoots {
+pub struct ArchiveRoots {
     pub(crate) archive: Option<SharedArchive>,
     pub(crate) coordinator: Coordinator,
 }
@@ -51,13 +52,13 @@ pub(crate) struct ArchiveRoots {
 /// The roots if an operator accepts the configured archive. Blobs that only the previous archive
 /// refers to are not kept.
 #[derive(Debug)]
-pub(crate) struct AcceptedRoots(pub(crate) Option<SharedArchive>);
+pub struct AcceptedRoots(pub Option<SharedArchive>);
 
 /// Checks that an archive is the cluster's, and returns its mark.
 ///
 /// # Errors
 /// [`UnusableArchive`] if it is the wrong one or cannot be queried.
-pub(crate) async fn recognise(
+pub async fn recognise(
     coordinator: &Coordinator,
     archive: &SharedArchive,
 ) -> Result<ArchiveMark, UnusableArchive> {
@@ -87,7 +88,7 @@ pub(crate) async fn recognise(
 }
 
 /// For a coordinator without an archive: returns the error to report if the ledger records one.
-pub(crate) fn missing(coordinator: &Coordinator) -> Option<UnusableArchive> {
+pub fn missing(coordinator: &Coordinator) -> Option<UnusableArchive> {
     let ArchiveMark { archive, .. } = coordinator.read(State::archive)?;
     Some(UnusableArchive::Missing { known: archive })
 }
@@ -113,7 +114,7 @@ fn compare(known: ArchiveMark, found: ArchiveMark) -> Result<(), UnusableArchive
 impl ArchiveRoots {
     /// Takes the coordinator, whose ledger records the cluster's archive, and the configured
     /// archive.
-    pub(crate) fn shared(coordinator: &Coordinator, archive: Option<&SharedArchive>) -> Arc<Self> {
+    pub fn shared(coordinator: &Coordinator, archive: Option<&SharedArchive>) -> Arc<Self> {
         Arc::new(Self {
             archive: archive.cloned(),
             coordinator: coordinator.clone(),
@@ -159,7 +160,7 @@ mod tests {
     use aureole_store::{ArchivePlace, ArchivedAct, open_archive};
 
     use super::*;
-    use crate::enrol::tests::SingleCoordinator;
+    use crate::single::SingleCoordinator;
 
     #[tokio::test]
     async fn what_is_collected_is_told_by_the_archive_that_the_ledger_knows_and_by_no_other() {

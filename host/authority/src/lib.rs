@@ -33,9 +33,9 @@ pub use role::{Name, Role};
 pub use token::{TOKEN_TTL_MAX, Token, TokenError};
 pub use transport::{Transport, TransportError};
 
-pub(crate) use files::{read, write_private, write_public};
-pub(crate) use request::KeyRequest;
-pub(crate) use transport::{enrolment_endpoint, is_loopback};
+pub use files::{read, write_private, write_public};
+pub use request::KeyRequest;
+pub use transport::{enrolment_endpoint, is_loopback};
 
 /// The server name in every coordinator's certificate, and in no other. TLS proves only that the
 /// peer is a coordinator of this cluster. Members are distinguished by address and id.

@@ -156,7 +156,7 @@ impl Token {
     }
 
     /// Checks that the token is for this role, which saves a request that would fail.
-    pub(crate) fn is_for(&self, expected: Role) -> Result<(), TokenError> {
+    pub fn is_for(&self, expected: Role) -> Result<(), TokenError> {
         let found = self.role()?;
         if found != expected {
             return Err(TokenError::OtherRole { found, expected });
@@ -165,7 +165,7 @@ impl Token {
     }
 
     /// Checks that the token belongs to this cluster.
-    pub(crate) fn is_of(&self, cluster: &str) -> Result<(), TokenError> {
+    pub fn is_of(&self, cluster: &str) -> Result<(), TokenError> {
         if self.cluster() == cluster {
             return Ok(());
         }
@@ -253,7 +253,7 @@ impl Authority {
     ///
     /// # Errors
     /// [`TokenError`] says why it is refused.
-    pub(crate) fn accept(&self, token: &Token) -> Result<Role, TokenError> {
+    pub fn accept(&self, token: &Token) -> Result<Role, TokenError> {
         token.is_of(self.cluster())?;
         let (statement, seal) = parts(&token.text).ok_or(TokenError::Malformed)?;
         let sealed = self.sealer(&statement).verify_slice(&seal);
@@ -302,7 +302,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{TOKEN_TTL_MAX, Token, TokenError, URL_SAFE_NO_PAD};
-    use crate::tls::{Authority, Role};
+    use crate::{Authority, Role};
     use base64::Engine as _;
     use std::time::Duration;
 

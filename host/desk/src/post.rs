@@ -18,7 +18,7 @@ use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 use tokio_util::sync::CancellationToken;
 
-use crate::desk::{Desk, Parts};
+use crate::{Desk, Parts};
 
 /// Separates the ids of events from every other use of SHA-256 here.
 const EVENT_DOMAIN: &[u8] = b"aureole webhook event v1";
@@ -39,7 +39,8 @@ const EVENT_FIELDS: [&str; 10] = [
 ];
 
 /// Gives the courier the ledger's pending events, and records the results.
-pub(crate) struct LedgerOutbox {
+#[derive(Debug)]
+pub struct LedgerOutbox {
     coordinator: Coordinator,
     /// Weak, to avoid a cycle: the desk holds the courier, which holds this outbox.
     desk: Weak<Parts>,
@@ -48,7 +49,8 @@ pub(crate) struct LedgerOutbox {
 // === impl LedgerOutbox ===
 
 impl LedgerOutbox {
-    pub(crate) fn new(coordinator: Coordinator, desk: &Desk) -> Self {
+    /// An outbox for the desk's events.
+    pub fn new(coordinator: Coordinator, desk: &Desk) -> Self {
         Self {
             coordinator,
             desk: desk.downgrade(),
@@ -148,7 +150,7 @@ impl Outbox for LedgerOutbox {
 }
 
 /// Delivers events until `stop` is cancelled.
-pub(crate) async fn run(coordinator: Coordinator, courier: Courier, stop: CancellationToken) {
+pub async fn run(coordinator: Coordinator, courier: Courier, stop: CancellationToken) {
     let delivering = courier.run(stop.clone());
     let queued = || coordinator.read(aureole_ledger::State::queued_events);
     let hinting = hint(coordinator.subscribe(), queued, || courier.wake());
@@ -240,7 +242,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::enrol::tests::SingleCoordinator;
+    use crate::single::SingleCoordinator;
     use serde_json::json;
     use tokio::sync::{broadcast, mpsc};
 

@@ -151,7 +151,7 @@ fn tls_identity(identity: &Identity) -> tonic::transport::Identity {
 }
 
 /// The endpoint of a coordinator in a token's cluster, for a process that has no certificate yet.
-pub(crate) fn enrolment_endpoint(address: &str, token: &Token) -> Result<Endpoint, TransportError> {
+pub fn enrolment_endpoint(address: &str, token: &Token) -> Result<Endpoint, TransportError> {
     let tls = ClientTlsConfig::new()
         .ca_certificate(Certificate::from_pem(token.authority()))
         .domain_name(COORDINATOR_NAME);
@@ -175,7 +175,7 @@ pub(crate) fn endpoint(scheme: &str, address: &str) -> Result<Endpoint, Transpor
 }
 
 /// Whether an address is on the loopback interface; `None` if it is invalid.
-pub(crate) fn is_loopback(address: &str) -> Option<bool> {
+pub fn is_loopback(address: &str) -> Option<bool> {
     let (host, _) = split(address)?;
     if host == "localhost" {
         return Some(true);

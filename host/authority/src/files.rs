@@ -34,7 +34,7 @@ pub enum FileError {
 }
 
 /// Reads a small text file.
-pub(crate) fn read(path: &Path) -> Result<String, FileError> {
+pub fn read(path: &Path) -> Result<String, FileError> {
     let failed = |source| FileError::Io {
         action: "read",
         path: path.to_owned(),
@@ -51,12 +51,12 @@ pub(crate) fn read(path: &Path) -> Result<String, FileError> {
 }
 
 /// Writes or replaces a file that only its owner may read.
-pub(crate) fn write_private(path: &Path, text: &[u8]) -> Result<(), FileError> {
+pub fn write_private(path: &Path, text: &[u8]) -> Result<(), FileError> {
     write(path, text, 0o600)
 }
 
 /// Writes or replaces a world-readable file.
-pub(crate) fn write_public(path: &Path, text: &[u8]) -> Result<(), FileError> {
+pub fn write_public(path: &Path, text: &[u8]) -> Result<(), FileError> {
     write(path, text, 0o644)
 }
 

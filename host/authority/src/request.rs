@@ -8,7 +8,8 @@ use super::identity::{der_of, is_of_key};
 use super::{AuthorityError, Identity, Name, Role, Token};
 
 /// A key that has no certificate yet.
-pub(crate) struct KeyRequest {
+#[expect(missing_debug_implementations, reason = "it holds a private key")]
+pub struct KeyRequest {
     key: KeyPair,
     der: Vec<u8>,
 }
@@ -17,7 +18,7 @@ pub(crate) struct KeyRequest {
 
 impl KeyRequest {
     /// Makes a key and a request that proves that this process has it.
-    pub(crate) fn new() -> Result<Self, AuthorityError> {
+    pub fn new() -> Result<Self, AuthorityError> {
         let key = KeyPair::generate().map_err(failed("make a key"))?;
         let request = CertificateParams::default().serialize_request(&key);
         let der = request
@@ -28,13 +29,13 @@ impl KeyRequest {
     }
 
     /// The request, DER.
-    pub(crate) fn der(&self) -> &[u8] {
+    pub fn der(&self) -> &[u8] {
         &self.der
     }
 
     /// Builds the identity from the signed certificate. `None` if it is for another key, name or
     /// role.
-    pub(crate) fn identity(
+    pub fn identity(
         self,
         token: &Token,
         role: Role,
@@ -58,7 +59,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::KeyRequest;
-    use crate::tls::{Authority, Role};
+    use crate::{Authority, Role};
     use std::time::Duration;
 
     #[test]

@@ -204,19 +204,19 @@ impl Handle<RevokeApiKey> for Desk {
 
 impl Desk {
     /// The caller that an API key identifies; `None` if the key is unknown, revoked or expired.
-    pub(crate) fn holder(&self, key: &KeyHash) -> Option<Caller> {
+    pub fn holder(&self, key: &KeyHash) -> Option<Caller> {
         let now = self.coordinator.now();
         self.coordinator.read(|state| holder(state, key, now))
     }
 
     /// Whether the local ledger has a key with this id. A lagging member may not have it yet.
-    pub(crate) fn knows(&self, key: &KeyHash) -> bool {
+    pub fn knows(&self, key: &KeyHash) -> bool {
         self.coordinator.read(|state| state.key(&key.id).is_some())
     }
 
     /// Checks a caller again: its key may have been revoked, or its tenant suspended, since it was
     /// authenticated.
-    pub(crate) fn recheck_caller(&self, caller: &Caller) -> Result<(), Problem> {
+    pub fn recheck_caller(&self, caller: &Caller) -> Result<(), Problem> {
         let now = self.coordinator.now();
         let known = self.coordinator.read(|state| {
             let key = match &caller.credential {
@@ -346,7 +346,7 @@ pub(super) fn key_view(key: &KeyRecord) -> rest::Key {
 }
 
 /// Converts an entry of the audit trail into the API's form.
-pub(crate) fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
+pub fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
     let (subject, detail) = match &entry.act {
         Act::TenantPut {
             weight,

@@ -17,9 +17,8 @@ use aureole_store::{Depot, Space};
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
 
-use crate::desk::{Desk, Handle};
 use crate::history::{UnusableArchive, missing, recognise};
-use crate::relay::{LeaderReport, Local};
+use crate::{Desk, Handle};
 
 /// A leader commits commands.
 const LEDGER: &str = "ledger";
@@ -47,18 +46,39 @@ const CACHE: &str = "cache";
 /// How long the archive may take to answer: a health probe waits two seconds.
 const ARCHIVE_TIMEOUT: Duration = Duration::from_millis(500);
 
+/// How long the leader's last answer counts. Requests wait through one election, so that should not
+/// take a gateway out of service. A second election after it should.
+const AGE_MAX: Duration = Duration::from_secs(5);
+
+/// The leader's last answer and its age.
+#[derive(Clone, Debug)]
+pub struct LeaderReport {
+    /// The answer's age. `None` if no leader has answered yet.
+    pub age: Option<Duration>,
+    /// The leader's health checks in that answer.
+    pub checks: Vec<Check>,
+}
+
+// === impl LeaderReport ===
+
+impl LeaderReport {
+    /// Whether a leader answered recently.
+    pub fn is_recent(&self) -> bool {
+        self.age.is_some_and(|age| age <= AGE_MAX)
+    }
+}
+
 /// The health of a process that serves the API. A gateway without a coordinator reports the disk
-/// checks of the leader.
-pub(crate) async fn of(
-    local: Option<&Local>,
+/// checks of the leader. `local` is this process's desk and its id as a member.
+pub async fn of(
+    local: Option<(&Desk, u64)>,
     heard: &LeaderReport,
     cache: Option<Result<(), String>>,
 ) -> Health {
-    let mut checks = vec![ledger(local, heard)];
+    let mut checks = vec![ledger(local.map(|(desk, _)| &desk.coordinator), heard)];
     let mut of_leader = heard.checks.clone();
-    if let Some(local) = local {
+    if let Some((desk, _)) = local {
         of_leader.retain(|check| ![DEPOT, BLOBS, RECEIPTS].contains(&check.name.as_str()));
-        let desk = &local.desk;
         checks.extend(of_disk(&desk.disk, &desk.upkeep, &desk.coordinator).await);
     }
     checks.extend(of_leader);
@@ -74,13 +94,13 @@ pub(crate) async fn of(
     Health {
         ready: decisive.all(|check| check.ok),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        node: local.map(|local| local.member.to_string()),
+        node: local.map(|(_, member)| member.to_string()),
         checks,
     }
 }
 
 /// Whether a coordinator without a gateway knows a leader, which may be itself.
-pub(crate) fn member(coordinator: &Coordinator) -> Check {
+pub fn member(coordinator: &Coordinator) -> Check {
     match coordinator.leader().now() {
         Some(_) => check(LEDGER, true, "has a leader".to_owned()),
         None => check(LEDGER, false, "has no leader".to_owned()),
@@ -88,7 +108,7 @@ pub(crate) fn member(coordinator: &Coordinator) -> Check {
 }
 
 /// Whether a worker has a leader that gives it tasks.
-pub(crate) fn worker(joined: bool) -> Check {
+pub fn worker(joined: bool) -> Check {
     match joined {
         true => check(JOINED, true, "takes tasks from the leader".to_owned()),
         false => check(
@@ -110,7 +130,7 @@ impl Handle<GetChecks, Gateway> for Desk {
 }
 
 /// The checks of a coordinator's own disk, with or without a gateway.
-pub(crate) async fn of_disk(
+pub async fn of_disk(
     disk: &Depot,
     upkeep: &watch::Receiver<Upkeep>,
     coordinator: &Coordinator,
@@ -205,8 +225,7 @@ fn buffer(finished: u64, room: u64, nearly_full: bool) -> Check {
     check(ARCHIVE_BUFFER, !nearly_full, figures)
 }
 
-fn ledger(local: Option<&Local>, heard: &LeaderReport) -> Check {
-    let member = local.map(|local| &local.coordinator);
+fn ledger(member: Option<&Coordinator>, heard: &LeaderReport) -> Check {
     if member.is_some_and(|member| member.leader().now().is_none()) {
         return check(LEDGER, false, "has no leader".to_owned());
     }
@@ -315,7 +334,7 @@ mod tests {
     use aureole_ledger::{ArchiveId, ArchiveMark, Distrust};
 
     use super::*;
-    use crate::enrol::tests::SingleCoordinator;
+    use crate::single::SingleCoordinator;
 
     #[test]
     fn a_member_that_does_not_answer_is_named_and_one_alone_is_not_counted() {

@@ -5,11 +5,18 @@ use aureole_api::{Problem, codes};
 use aureole_ledger::{Digest, Signer};
 use ed25519_dalek::{Signature, VerifyingKey};
 
-use crate::config::{ConfigError, Plugins};
+/// Why a policy for signatures is invalid.
+#[derive(Debug)]
+pub enum PolicyError {
+    /// This trusted signer is not a valid key.
+    Signer(String),
+    /// Signatures are required, but no signer is trusted.
+    NoSigners,
+}
 
 /// A node's policy for signatures on components.
 #[derive(Clone, Debug)]
-pub(crate) struct Signers {
+pub struct Signers {
     /// If empty, any valid signature is accepted.
     trusted: Vec<VerifyingKey>,
     required: bool,
@@ -21,26 +28,16 @@ impl Signers {
     /// Reads the configuration.
     ///
     /// # Errors
-    /// [`ConfigError::Signer`] if an entry is not a valid key. [`ConfigError::NoSigners`] if
+    /// [`PolicyError::Signer`] if an entry is not a valid key. [`PolicyError::NoSigners`] if
     /// signatures are required but no signer is trusted.
-    pub(crate) fn new(plugins: &Plugins) -> Result<Self, ConfigError> {
-        let key = |value: &String| {
-            read_key(value).ok_or_else(|| ConfigError::Signer {
-                value: value.clone(),
-            })
-        };
-        let trusted: Vec<_> = plugins
-            .trusted_signers
-            .iter()
-            .map(key)
-            .collect::<Result<_, _>>()?;
-        if plugins.require_signature && trusted.is_empty() {
-            return Err(ConfigError::NoSigners);
+    pub fn new(trusted: &[String], required: bool) -> Result<Self, PolicyError> {
+        let key =
+            |value: &String| read_key(value).ok_or_else(|| PolicyError::Signer(value.clone()));
+        let trusted: Vec<_> = trusted.iter().map(key).collect::<Result<_, _>>()?;
+        if required && trusted.is_empty() {
+            return Err(PolicyError::NoSigners);
         }
-        Ok(Self {
-            trusted,
-            required: plugins.require_signature,
-        })
+        Ok(Self { trusted, required })
     }
 
     /// Checks that a component may be registered, and returns its signer.
@@ -110,12 +107,8 @@ mod tests {
     }
 
     fn signers(trusted: &[u8], require_signature: bool) -> Signers {
-        let trusted_signers = trusted.iter().map(|seed| text(*seed)).collect();
-        Signers::new(&Plugins {
-            trusted_signers,
-            require_signature,
-        })
-        .unwrap()
+        let trusted: Vec<_> = trusted.iter().map(|seed| text(*seed)).collect();
+        Signers::new(&trusted, require_signature).unwrap()
     }
 
     fn code(refused: Result<Option<Signer>, Problem>) -> String {

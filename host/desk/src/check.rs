@@ -28,7 +28,7 @@ const PARAMS_BYTES_MAX: u64 = 1 << 20;
 
 /// Runs checks in the worker's child processes.
 #[derive(Clone, Debug)]
-pub(crate) struct Checker {
+pub struct Checker {
     sandboxes: Sandboxes,
     provers: Provers,
     permits: Arc<Permits>,
@@ -46,7 +46,8 @@ struct Job {
 // === impl Checker ===
 
 impl Checker {
-    pub(crate) fn new(sandboxes: Sandboxes, provers: Provers) -> Self {
+    /// Takes the worker's pools of child processes.
+    pub fn new(sandboxes: Sandboxes, provers: Provers) -> Self {
         Self {
             sandboxes,
             provers,

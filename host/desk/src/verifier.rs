@@ -16,7 +16,7 @@ const BUILDS_MAX: usize = 4096;
 
 /// Verifies in child processes of its own.
 #[derive(Debug)]
-pub(crate) struct ChildVerifier {
+pub struct ChildVerifier {
     provers: Provers,
     builds: Mutex<BTreeMap<Digest, String>>,
 }
@@ -25,7 +25,7 @@ pub(crate) struct ChildVerifier {
 
 impl ChildVerifier {
     /// `provers` must not be shared with a worker.
-    pub(crate) fn new(provers: Provers) -> Self {
+    pub fn new(provers: Provers) -> Self {
         Self {
             provers,
             builds: Mutex::default(),

@@ -15,7 +15,7 @@ use super::{Desk, Handle, blocking, intake::Incoming, storage};
 use crate::ids;
 
 /// Largest component. The runtime's pre-scan has the same limit.
-pub(crate) const COMPONENT_BYTES_MAX: u64 = 8 << 20;
+pub const COMPONENT_BYTES_MAX: u64 = 8 << 20;
 
 // === impl Desk ===
 

@@ -86,7 +86,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::Guard;
-    use crate::tls::{Name, Role};
+    use crate::{Name, Role};
     use tonic::Code;
 
     fn verdict(caller: Option<Name>) -> Result<Name, Code> {

@@ -28,7 +28,7 @@ const VERIFICATIONS_MAX: usize = 16;
 /// Verifies callers' proofs. It has its own child process, so these requests never delay the
 /// completion of a task.
 #[derive(Clone, Debug)]
-pub(crate) struct Verifications {
+pub struct Verifications {
     verifier: Arc<ChildVerifier>,
     permits: Arc<Permits>,
 }
@@ -37,7 +37,7 @@ pub(crate) struct Verifications {
 
 impl Verifications {
     /// `verifier` must not be shared with anything else.
-    pub(crate) fn new(verifier: ChildVerifier) -> Self {
+    pub fn new(verifier: ChildVerifier) -> Self {
         Self {
             verifier: Arc::new(verifier),
             permits: Permits::new("verifications", VERIFICATIONS_MAX),

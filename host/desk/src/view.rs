@@ -160,7 +160,7 @@ impl Desk {
     }
 
     /// Builds a task's document. It never contains the input.
-    pub(crate) async fn task_view(&self, record: &TaskRecord) -> Result<rest::Task, Problem> {
+    pub async fn task_view(&self, record: &TaskRecord) -> Result<rest::Task, Problem> {
         let circuit = match record.kind {
             TaskKind::InspectPlugin { .. } => None,
             TaskKind::PrepareCircuit { circuit } | TaskKind::Prove { circuit, .. } => self

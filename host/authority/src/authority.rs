@@ -129,7 +129,7 @@ impl Authority {
     }
 
     /// The authority's key, which gives full control of the cluster.
-    pub(crate) fn key_pem(&self) -> zeroize::Zeroizing<String> {
+    pub fn key_pem(&self) -> zeroize::Zeroizing<String> {
         zeroize::Zeroizing::new(self.issuer.key().serialize_pem())
     }
 
@@ -143,7 +143,7 @@ impl Authority {
     ///
     /// # Errors
     /// [`AuthorityError::Name`], [`AuthorityError::Certificate`].
-    pub(crate) fn answer(
+    pub fn answer(
         &self,
         role: Role,
         process: &str,
@@ -185,7 +185,8 @@ impl Authority {
         self.issue_for(role, process, lifetime(role))
     }
 
-    pub(crate) fn issue_for(
+    /// As [`Authority::issue`], for a certificate with this lifetime.
+    pub fn issue_for(
         &self,
         role: Role,
         process: &str,
@@ -275,7 +276,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Authority, AuthorityError};
-    use crate::tls::{Name, Role};
+    use crate::{Name, Role};
 
     #[test]
     fn an_authority_reads_back_as_the_same_cluster() {
@@ -296,7 +297,7 @@ mod tests {
         let authority = Authority::new().unwrap();
         for role in [Role::Coordinator, Role::Worker, Role::Gateway, Role::Admin] {
             let identity = authority.issue(role, "p1").unwrap();
-            let der = crate::tls::identity::der_of(identity.certificate()).unwrap();
+            let der = crate::identity::der_of(identity.certificate()).unwrap();
             assert_eq!(Name::of_certificate(&der).as_ref(), Some(identity.name()));
             let bears = String::from_utf8_lossy(&der).contains(super::COORDINATOR_NAME);
             assert_eq!(bears, role == Role::Coordinator, "{role}");

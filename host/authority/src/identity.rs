@@ -140,17 +140,17 @@ impl Identity {
     }
 
     /// Whether the folder lacks a process certificate.
-    pub(crate) fn is_absent(folder: &Path) -> bool {
+    pub fn is_absent(folder: &Path) -> bool {
         !folder.join(CERTIFICATE).exists()
     }
 
     /// The cluster of the authority in a folder, if there is one.
-    pub(crate) fn cluster_in(folder: &Path) -> Option<String> {
+    pub fn cluster_in(folder: &Path) -> Option<String> {
         cluster_of(&read(&folder.join(AUTHORITY)).ok()?)
     }
 
     /// When its certificate expires, in seconds since 1970.
-    pub(crate) fn expires_at(&self) -> Option<u64> {
+    pub fn expires_at(&self) -> Option<u64> {
         let (_, until) = validity_of(&self.certificate)?;
         u64::try_from(until).ok()
     }
@@ -265,7 +265,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
     use super::{Identity, IdentityError};
-    use crate::tls::{Authority, Role, write_public};
+    use crate::{Authority, Role, write_public};
     use std::os::unix::fs::PermissionsExt as _;
     use std::time::Duration;
 

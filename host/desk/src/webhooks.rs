@@ -210,7 +210,7 @@ impl Handle<ReplayDelivery> for Desk {
 
 impl Desk {
     /// Gives the desk its courier. Without one, webhooks are off.
-    pub(crate) fn deliver_by(&self, courier: Courier) {
+    pub fn deliver_by(&self, courier: Courier) {
         // Set once, when the desk opens.
         drop(self.courier.set(courier));
     }

@@ -4,14 +4,13 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use aureole_authority::{FileError, write_private};
 use aureole_ledger::Digest;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
-use crate::tls::{FileError, write_private};
-
 /// 32 random bytes, made at the first start and kept in a file that only the node's user reads.
-pub(crate) struct Secret([u8; 32]);
+pub struct Secret([u8; 32]);
 
 // === impl Secret ===
 
@@ -20,7 +19,7 @@ impl Secret {
     ///
     /// # Errors
     /// If the file cannot be read or written, or has the wrong length.
-    pub(crate) fn open(path: &Path) -> io::Result<Self> {
+    pub fn open(path: &Path) -> io::Result<Self> {
         match Self::read(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Self::create(path),
             read => read,
@@ -31,7 +30,7 @@ impl Secret {
     ///
     /// # Errors
     /// If the file cannot be read or has the wrong length.
-    pub(crate) fn read(path: &Path) -> io::Result<Self> {
+    pub fn read(path: &Path) -> io::Result<Self> {
         fs::read(path)?
             .try_into()
             .map(Self)

@@ -3,30 +3,42 @@
 //! It checks what it can without running a plugin, stores bytes durably, proposes commands and
 //! returns their results. It leaves the ledger's decisions to the ledger.
 
-pub(crate) mod admin;
+pub mod admin;
 mod change;
-pub(crate) mod check;
+pub mod check;
 mod circuits;
 mod contracts;
+mod documents;
 mod explain;
+pub mod health;
+pub mod history;
 mod idempotency;
+mod ids;
 mod intake;
 mod named_key;
 mod overview;
 mod permits;
 mod plugins;
+pub mod post;
 mod proofs;
 mod receipts;
+mod schema;
+pub mod secret;
+pub mod signers;
+#[cfg(test)]
+mod single;
 mod target;
 mod tasks;
-pub(crate) mod verdicts;
+pub mod verdicts;
+pub mod verifier;
 mod verifying_keys;
 mod view;
 mod watch;
 mod webhooks;
 mod workers;
 
-pub(crate) use plugins::COMPONENT_BYTES_MAX;
+pub use plugins::COMPONENT_BYTES_MAX;
+pub use schema::{Mismatch, Schema};
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -46,7 +58,6 @@ use aureole_webhooks::Courier;
 
 use crate::documents::Documents;
 use crate::history::{History, UnusableArchive};
-use crate::schema::Schema;
 use crate::secret::Secret;
 use crate::signers::Signers;
 
@@ -56,29 +67,36 @@ const SCHEMAS_KEPT_MAX: usize = 200;
 
 /// Carries out the gateway's verbs. A node has one desk, and clones share it.
 #[derive(Clone)]
-pub(crate) struct Desk(Arc<Parts>);
+pub struct Desk(Arc<Parts>);
 
 /// The desk's handler for one verb. [`Perform`] calls it and boxes the future, as trait objects
 /// require.
 ///
 /// With `async_trait` here, rustc would prove again for every function that the whole desk is
 /// `Send`.
-pub(crate) trait Handle<V: Verb<By>, By: Asker = Caller> {
+pub trait Handle<V: Verb<By>, By: Asker = Caller> {
+    /// Carries out the verb.
     fn handle(&self, by: &By, verb: V) -> impl Future<Output = Result<V::Answer, Problem>> + Send;
 }
 
 /// The state that all clones of a desk share.
-pub(crate) struct Parts {
+#[expect(
+    missing_debug_implementations,
+    reason = "it is only seen through `Desk`"
+)]
+pub struct Parts {
     pub(crate) depot: SharedBlobs,
     pub(crate) keys: KeyRing,
-    pub(crate) history: History,
-    pub(crate) coordinator: Coordinator,
+    /// The archive of finished tasks.
+    pub history: History,
+    /// This member's coordinator.
+    pub coordinator: Coordinator,
     verifications: verdicts::Verifications,
     checkpoint_signer: CheckpointSigner,
     /// The depot on this member's own disk.
-    pub(crate) disk: Depot,
+    pub disk: Depot,
     /// What upkeep has found on that disk.
-    pub(crate) upkeep: tokio::sync::watch::Receiver<Upkeep>,
+    pub upkeep: tokio::sync::watch::Receiver<Upkeep>,
     secret: Secret,
     signers: Signers,
     checker: check::Checker,
@@ -95,12 +113,18 @@ pub(crate) struct Parts {
 }
 
 /// The stores that a desk reads and writes.
-pub(crate) struct Stores {
-    pub(crate) depot: SharedBlobs,
-    pub(crate) disk: Depot,
-    pub(crate) upkeep: tokio::sync::watch::Receiver<Upkeep>,
-    pub(crate) keys: KeyRing,
-    pub(crate) history: History,
+#[derive(Debug)]
+pub struct Stores {
+    /// The cluster's blobs.
+    pub depot: SharedBlobs,
+    /// The depot on this member's own disk.
+    pub disk: Depot,
+    /// What upkeep has found on that disk.
+    pub upkeep: tokio::sync::watch::Receiver<Upkeep>,
+    /// The keys of sealed inputs.
+    pub keys: KeyRing,
+    /// The archive of finished tasks.
+    pub history: History,
 }
 
 #[async_trait]
@@ -116,7 +140,8 @@ where
 // === impl Desk ===
 
 impl Desk {
-    pub(crate) fn new(
+    /// Makes a desk of its parts.
+    pub fn new(
         stores: Stores,
         coordinator: Coordinator,
         verifications: verdicts::Verifications,

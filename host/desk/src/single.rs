@@ -1,0 +1,42 @@
+//! A group of one coordinator, for tests. The node's tests include this file too.
+#![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+use std::sync::Arc;
+
+use aureole_coordinator::blobs::{KeyRing, Links};
+use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
+use aureole_store::{Depot, InputVault, SharedBlobs};
+use aureole_worker::{ChildCommand, Provers, ProversConfig};
+use tempfile::TempDir;
+
+use crate::verifier::ChildVerifier;
+
+/// A single coordinator and its folder.
+pub(crate) struct SingleCoordinator {
+    pub(crate) coordinator: Coordinator,
+    _folder: TempDir,
+}
+
+impl SingleCoordinator {
+    pub(crate) async fn new() -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let place = |name: &str| folder.path().join(name);
+        let depot: SharedBlobs = Depot::open(&place("depot")).unwrap().into();
+        let vault = InputVault::open(&place("vault")).unwrap();
+        let links = Arc::new(Links::new(Arc::new(DialNothing)));
+        // No child is started before there is a proof to verify.
+        let children = ProversConfig::new(ChildCommand::current().unwrap(), place("params"), 1);
+        let coordinator = Coordinator::start(
+            aureole_coordinator::Config::new(1, place("raft")),
+            depot.clone(),
+            Arc::new(ChildVerifier::new(Provers::new(children, depot))),
+            Arc::new(KeyRing::new(vault, links)),
+            Arc::new(SystemClock::default()),
+            Arc::new(DialNothing),
+        );
+        Self {
+            coordinator: coordinator.await.unwrap(),
+            _folder: folder,
+        }
+    }
+}
