@@ -1,0 +1,279 @@
+//! A column of field elements: the values of a polynomial, or its coefficients.
+
+use std::fmt;
+
+use rayon::prelude::*;
+
+use crate::{
+    Arithmetic, Field, Integer, Wiped,
+    lanes::{LANES, Lanes, Vector, each_lane},
+};
+
+/// Vectors that one thread takes at a time: enough to outweigh an inversion or a hand-over.
+pub(crate) const JOB: usize = 256;
+
+/// Field elements, a multiple of eight. They are wiped when the column is dropped.
+///
+/// Columns that meet in an operation must have the same length and arithmetic.
+#[derive(Clone)]
+pub struct Column<F> {
+    pub(crate) lanes: Lanes<F>,
+    pub(crate) vectors: Wiped<Vector>,
+}
+
+impl<F: Field> Column<F> {
+    /// Bytes that one element takes.
+    pub const ELEMENT_BYTES: usize = size_of::<Vector>() / LANES;
+
+    /// So many zeros.
+    #[must_use]
+    pub fn zeros(arithmetic: Arithmetic, rows: usize) -> Self {
+        Self {
+            lanes: Lanes::new(arithmetic),
+            vectors: Wiped(vec![Vector::default(); rows / LANES]),
+        }
+    }
+
+    /// The elements, followed by zeros.
+    #[must_use]
+    pub fn from_elements(arithmetic: Arithmetic, rows: usize, elements: &[F]) -> Self {
+        let mut column = Self::zeros(arithmetic, rows);
+        column.write(0, elements);
+        column
+    }
+
+    /// `given` integers below the prime, followed by zeros.
+    pub fn from_integers(
+        arithmetic: Arithmetic,
+        rows: usize,
+        given: usize,
+        integer: impl Fn(usize) -> Integer + Sync,
+    ) -> Self {
+        let mut column = Self::zeros(arithmetic, rows);
+        let lanes = column.lanes;
+        let vectors = column.vectors[..given.div_ceil(LANES)]
+            .par_iter_mut()
+            .with_min_len(JOB);
+        vectors.enumerate().for_each(|(index, vector)| {
+            let given = |row: usize| if row < given { integer(row) } else { [0; 4] };
+            *vector = lanes.load_integers(&each_lane(|lane| given(LANES * index + lane)));
+        });
+        column
+    }
+
+    /// `first`, `first * ratio` and so on.
+    #[must_use]
+    pub fn geometric(arithmetic: Arithmetic, rows: usize, first: F, ratio: F) -> Self {
+        let mut column = Self::zeros(arithmetic, rows);
+        let lanes = column.lanes;
+        let step = lanes.splat(ratio.power(LANES));
+        column
+            .vectors
+            .par_chunks_mut(JOB)
+            .enumerate()
+            .for_each(|(job, vectors)| {
+                let mut next = lanes.geometric(first * ratio.power(job * JOB * LANES), ratio);
+                for vector in vectors {
+                    *vector = next;
+                    lanes.mul(&mut next, vector, &step);
+                }
+            });
+        column
+    }
+
+    /// The sum of the columns, each times its weight. There must be at least one.
+    #[must_use]
+    pub fn combination(terms: &[(F, &Self)]) -> Self {
+        let lanes = terms[0].1.lanes;
+        let mut sum = Self::zeros(lanes.arithmetic, terms[0].1.rows());
+        let weights: Vec<Vector> = terms
+            .iter()
+            .map(|(weight, _)| lanes.splat(*weight))
+            .collect();
+        sum.vectors
+            .par_chunks_mut(JOB)
+            .enumerate()
+            .for_each(|(job, sums)| {
+                let mut product = Vector::default();
+                for (terms, weights) in terms.chunks(2).zip(weights.chunks(2)) {
+                    for (index, sum) in (job * JOB..).zip(sums.iter_mut()) {
+                        let first = &terms[0].1.vectors[index];
+                        match terms.get(1) {
+                            Some((_, second)) => {
+                                lanes.mul_pair(
+                                    &mut product,
+                                    first,
+                                    &weights[0],
+                                    &second.vectors[index],
+                                    &weights[1],
+                                );
+                            }
+                            None => lanes.mul(&mut product, first, &weights[0]),
+                        }
+                        lanes.add_assign(sum, &product);
+                    }
+                }
+            });
+        sum
+    }
+
+    /// The number of elements.
+    #[must_use]
+    pub fn rows(&self) -> usize {
+        self.vectors.len() * LANES
+    }
+
+    /// The arithmetic that it is computed with.
+    #[must_use]
+    pub fn arithmetic(&self) -> Arithmetic {
+        self.lanes.arithmetic
+    }
+
+    /// One element.
+    #[must_use]
+    pub fn get(&self, row: usize) -> F {
+        self.lanes.elements(&self.vectors[row / LANES])[row % LANES]
+    }
+
+    /// Overwrites the rows from `first_row` on.
+    pub fn write(&mut self, first_row: usize, elements: &[F]) {
+        let (lanes, skipped) = (self.lanes, first_row % LANES);
+        let vectors =
+            &mut self.vectors[first_row / LANES..(first_row + elements.len()).div_ceil(LANES)];
+        vectors
+            .par_iter_mut()
+            .with_min_len(JOB)
+            .enumerate()
+            .for_each(|(index, vector)| {
+                let from = (LANES * index).checked_sub(skipped);
+                *vector = match from.and_then(|from| elements[from..].first_chunk()) {
+                    Some(whole) => lanes.load_elements(whole),
+                    None => {
+                        let old = lanes.elements(vector);
+                        let new = |lane: usize| {
+                            elements.get((LANES * index + lane).checked_sub(skipped)?)
+                        };
+                        lanes.load_elements(&each_lane(|lane| *new(lane).unwrap_or(&old[lane])))
+                    }
+                };
+            });
+    }
+
+    /// All elements.
+    #[must_use]
+    pub fn elements(&self) -> Wiped<F> {
+        self.each(|vector| self.lanes.elements(vector))
+    }
+
+    /// All elements as integers below the prime.
+    #[must_use]
+    pub fn integers(&self) -> Wiped<Integer> {
+        self.each(|vector| self.lanes.integers(vector))
+    }
+
+    fn each<T: Copy + Default + Send>(
+        &self,
+        lanes: impl Fn(&Vector) -> [T; LANES] + Sync + Send,
+    ) -> Wiped<T> {
+        let all: Vec<_> = self
+            .vectors
+            .par_iter()
+            .with_min_len(JOB)
+            .map(lanes)
+            .collect();
+        Wiped(all.into_flattened())
+    }
+
+    /// Multiplies row i by `first * ratio^i`.
+    pub fn scale(&mut self, first: F, ratio: F) {
+        let lanes = self.lanes;
+        let step = lanes.splat(ratio.power(LANES));
+        self.vectors
+            .par_chunks_mut(JOB)
+            .enumerate()
+            .for_each(|(job, vectors)| {
+                let mut factor = lanes.geometric(first * ratio.power(job * JOB * LANES), ratio);
+                for vector in vectors {
+                    lanes.mul_assign(vector, &factor);
+                    if ratio != F::ONE {
+                        lanes.mul_assign(&mut factor, &step);
+                    }
+                }
+            });
+    }
+
+    /// Divides row by row, with few inversions. Returns `None` if a divisor is zero.
+    #[must_use]
+    pub fn divided(mut self, divisors: &Self) -> Option<Self> {
+        let lanes = self.lanes;
+        let jobs = self
+            .vectors
+            .par_chunks_mut(JOB)
+            .zip(divisors.vectors.par_chunks(JOB));
+        jobs.try_for_each(|(values, divisors)| {
+            let mut product = lanes.splat(F::ONE);
+            for (value, divisor) in values.iter_mut().zip(divisors) {
+                lanes.mul_assign(value, &product);
+                lanes.mul_assign(&mut product, divisor);
+            }
+            let mut inverse = lanes.inverse(&product)?;
+            for (value, divisor) in values.iter_mut().zip(divisors).rev() {
+                lanes.mul_assign(value, &inverse);
+                lanes.mul_assign(&mut inverse, divisor);
+            }
+            Some(())
+        })?;
+        Some(self)
+    }
+
+    /// Replaces each row by the product of the rows before it.
+    pub fn accumulate_product(&mut self) {
+        let mut product = F::ONE;
+        for vector in self.vectors.iter_mut() {
+            let mut elements = self.lanes.elements(vector);
+            for element in &mut elements {
+                (*element, product) = (product, product * *element);
+            }
+            *vector = self.lanes.load_elements(&elements);
+        }
+    }
+
+    /// The value at `x` of the polynomial with these coefficients.
+    #[must_use]
+    pub fn evaluate(&self, x: F) -> F {
+        // Horner's rule in x^8, two vectors a step.
+        let (lanes, step) = (self.lanes, x.power(LANES));
+        let (one_step, two_steps) = (lanes.splat(step), lanes.splat(step.squared()));
+        let (pairs, last) = self.vectors.as_chunks();
+        let (mut sum, mut product) = (last.first().copied().unwrap_or_default(), Vector::default());
+        for [low, high] in pairs.iter().rev() {
+            lanes.mul_pair(&mut product, &sum, &two_steps, high, &one_step);
+            lanes.add(&mut sum, &product, low);
+        }
+        lanes
+            .elements(&sum)
+            .iter()
+            .rev()
+            .fold(F::ZERO, |value, lane| value * x + *lane)
+    }
+
+    /// Divides the polynomial with these coefficients by `X - root` for each root. Remainders are dropped.
+    #[must_use]
+    pub fn without_roots(&self, roots: &[F]) -> Self {
+        let mut coefficients = self.elements();
+        let mut carries = vec![F::ZERO; roots.len()];
+        for coefficient in coefficients.iter_mut().rev() {
+            for (carry, root) in carries.iter_mut().zip(roots) {
+                (*coefficient, *carry) = (*carry, *carry * *root + *coefficient);
+            }
+        }
+        Self::from_elements(self.arithmetic(), self.rows(), &coefficients)
+    }
+}
+
+impl<F> fmt::Debug for Column<F> {
+    /// Shows no value.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Column({} rows)", self.vectors.len() * LANES)
+    }
+}

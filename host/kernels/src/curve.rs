@@ -1,0 +1,144 @@
+//! Curves of the form y^2 = x^3 + b and prime order, and sums of multiples of their points.
+
+mod bases;
+mod batch;
+mod fold;
+mod multiexp;
+mod runs;
+
+use std::{fmt::Debug, ops::Add};
+
+pub use self::bases::{Bases, TablePlan};
+use crate::{
+    Field, ScalarField,
+    field::{bit_length, bits_from},
+};
+
+/// A curve's two fields. The formulas do not need b.
+pub trait Curve: Copy + Debug + Send + Sync + 'static {
+    /// The field of coordinates.
+    type Base: Field;
+    /// The field of multipliers.
+    type Scalar: ScalarField;
+}
+
+/// The curve whose scalars are the base field of Pallas.
+#[derive(Clone, Copy, Debug)]
+pub struct Vesta;
+
+impl Curve for Vesta {
+    type Base = pasta_curves::Fq;
+    type Scalar = pasta_curves::Fp;
+}
+
+/// The first group of BN254.
+#[cfg(feature = "bn254")]
+#[derive(Clone, Copy, Debug)]
+pub struct Bn254;
+
+#[cfg(feature = "bn254")]
+impl Curve for Bn254 {
+    type Base = halo2curves_axiom::bn256::Fq;
+    type Scalar = halo2curves_axiom::bn256::Fr;
+}
+
+/// A point other than the identity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Affine<F> {
+    /// The first coordinate.
+    pub x: F,
+    /// The second coordinate.
+    pub y: F,
+}
+
+/// The point (x / z^2, y / z^3), or the identity if z is zero. The default is the identity.
+///
+/// The formulas are dbl-2009-l and add-1998-cmo-2 of the Explicit-Formulas Database.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Jacobian<F> {
+    x: F,
+    y: F,
+    z: F,
+}
+
+impl<F: Field> From<Affine<F>> for Jacobian<F> {
+    fn from(Affine { x, y }: Affine<F>) -> Self {
+        Self { x, y, z: F::ONE }
+    }
+}
+
+impl<F: Field> Jacobian<F> {
+    /// The coordinates, unless it is the identity.
+    #[must_use]
+    pub fn affine(self) -> Option<Affine<F>> {
+        let inverse = self.z.inverse()?;
+        let squared = inverse.squared();
+        Some(Affine {
+            x: self.x * squared,
+            y: self.y * squared * inverse,
+        })
+    }
+
+    /// Twice the point.
+    #[must_use]
+    pub fn doubled(self) -> Self {
+        if self.z == F::ZERO {
+            return self;
+        }
+        let twice = |value: F| value + value;
+        let (a, b) = (self.x.squared(), self.y.squared());
+        let (c, d, e) = (b.squared(), twice(twice(self.x * b)), twice(a) + a);
+        let x = e.squared() - twice(d);
+        Self {
+            x,
+            y: e * (d - x) - twice(twice(twice(c))),
+            z: twice(self.y * self.z),
+        }
+    }
+
+    /// The point times a scalar.
+    #[must_use]
+    pub fn times(self, scalar: impl Field) -> Self {
+        let scalar = scalar.integer();
+        (0..bit_length(&scalar))
+            .rev()
+            .fold(Self::default(), |sum, bit| {
+                match bits_from(&scalar, bit) & 1 {
+                    0 => sum.doubled(),
+                    _ => sum.doubled() + self,
+                }
+            })
+    }
+
+    /// The coordinates in the scale of another point's z.
+    fn scaled(self, z: F) -> (F, F) {
+        if z == F::ONE {
+            return (self.x, self.y);
+        }
+        let squared = z.squared();
+        (self.x * squared, self.y * squared * z)
+    }
+}
+
+impl<F: Field> Add for Jacobian<F> {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        if self.z == F::ZERO || other.z == F::ZERO {
+            return if self.z == F::ZERO { other } else { self };
+        }
+        let ((x1, y1), (x2, y2)) = (self.scaled(other.z), other.scaled(self.z));
+        let (h, r) = (x2 - x1, y2 - y1);
+        if h == F::ZERO && r == F::ZERO {
+            return self.doubled();
+        }
+        let hh = h.squared();
+        let (hhh, v) = (h * hh, x1 * hh);
+        let x = r.squared() - hhh - v - v;
+        Self {
+            x,
+            y: r * (v - x) - y1 * hhh,
+            z: self.z * other.z * h,
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! The points that commitments are sums of, and tables of their multiples.
+
+use std::fmt;
+
+use rayon::prelude::*;
+
+use super::{
+    Affine, Curve,
+    batch::{Adder, Point, Points},
+    multiexp::{WINDOW_BITS_MAX, windows},
+};
+use crate::{
+    Arithmetic,
+    lanes::{LANES, Lanes},
+};
+
+/// Points that one thread doubles together.
+const JOB_POINTS: usize = 1024;
+
+/// Points to multiply scalars with. A table has further copies of them, each multiplied by a power of two.
+pub struct Bases<C: Curve> {
+    pub(super) lanes: Lanes<C::Base>,
+    pub(super) count: usize,
+    /// Copy after copy.
+    pub(super) points: Vec<Point>,
+    pub(super) table: Option<TablePlan>,
+}
+
+/// The shape of a table. Each copy serves some windows of a scalar, and all copies share their buckets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TablePlan {
+    pub(super) window_bits: usize,
+    pub(super) windows_per_copy: usize,
+    copies: usize,
+    count: usize,
+}
+
+// === impl TablePlan ===
+
+impl TablePlan {
+    /// The fastest table of so many points within a budget of bytes, if one saves at least a twentieth.
+    #[must_use]
+    pub fn within(count: usize, bytes: u64) -> Option<Self> {
+        let best = |copies_max: usize| {
+            let plans = (2..=WINDOW_BITS_MAX).map(|window_bits| {
+                let windows_per_copy = windows(254, window_bits).div_ceil(copies_max.max(1));
+                let copies = windows(254, window_bits).div_ceil(windows_per_copy);
+                Self {
+                    window_bits,
+                    windows_per_copy,
+                    copies,
+                    count,
+                }
+            });
+            plans.min_by_key(Self::additions)
+        };
+        let copies_max = bytes / (count.max(1) * size_of::<Point>()) as u64;
+        let without = best(1)?.additions();
+        best(usize::try_from(copies_max).unwrap_or(usize::MAX))
+            .filter(|plan| 20 * plan.additions() <= 19 * without)
+    }
+
+    /// Bytes of the table.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        (self.copies * self.count * size_of::<Point>()) as u64
+    }
+
+    /// The cost of one multiexponentiation: an addition for each digit, and about one and a half for each bucket.
+    fn additions(&self) -> usize {
+        self.count * windows(254, self.window_bits)
+            + self.windows_per_copy * (3 << self.window_bits) / 4
+    }
+
+    /// A copy is the one before it times two to this power.
+    pub(super) fn stride_bits(&self) -> usize {
+        self.window_bits * self.windows_per_copy
+    }
+}
+
+// === impl Bases ===
+
+impl<C: Curve> Bases<C> {
+    /// Bytes that one point takes, without a table.
+    pub const POINT_BYTES: usize = size_of::<Point>();
+
+    /// Takes points of the curve.
+    #[must_use]
+    pub fn new(arithmetic: Arithmetic, points: &[Affine<C::Base>]) -> Self {
+        let lanes = Lanes::new(arithmetic);
+        Self::plain(lanes, Point::pack_all(lanes, points))
+    }
+
+    pub(super) fn plain(lanes: Lanes<C::Base>, points: Vec<Point>) -> Self {
+        Self {
+            lanes,
+            count: points.len(),
+            points,
+            table: None,
+        }
+    }
+
+    /// The number of points.
+    #[must_use]
+    pub fn count(&self) -> usize {
+        self.count
+    }
+
+    /// The arithmetic that it is computed with.
+    #[must_use]
+    pub fn arithmetic(&self) -> Arithmetic {
+        self.lanes.arithmetic
+    }
+
+    /// Whether there is a table of multiples.
+    #[must_use]
+    pub fn has_table(&self) -> bool {
+        self.table.is_some()
+    }
+
+    /// The same points with a table, if a useful one fits the budget. That takes as long as a dozen
+    /// multiexponentiations.
+    #[must_use]
+    pub fn with_table(&self, bytes: u64) -> Option<Self> {
+        let (lanes, plan) = (self.lanes, TablePlan::within(self.count, bytes)?);
+        let mut points = vec![Point::default(); plan.copies * self.count];
+        let mut jobs: Vec<Vec<&mut [Point]>> = (0..self.count.div_ceil(JOB_POINTS))
+            .map(|_| Vec::new())
+            .collect();
+        for copy in points.chunks_mut(self.count) {
+            jobs.iter_mut()
+                .zip(copy.chunks_mut(JOB_POINTS))
+                .for_each(|(job, range)| job.push(range));
+        }
+        jobs.into_par_iter()
+            .zip(self.points[..self.count].par_chunks(JOB_POINTS))
+            .try_for_each(|(copies, first)| {
+                let mut multiples: Vec<Points> = first
+                    .chunks(LANES)
+                    .map(|eight| Points::of(lanes, eight))
+                    .collect();
+                let mut adder = Adder::new(lanes, multiples.len());
+                for (index, copy) in copies.into_iter().enumerate() {
+                    let doublings = if index == 0 { 0 } else { plan.stride_bits() };
+                    (0..doublings).try_for_each(|_| adder.double(&mut multiples))?;
+                    for (out, eight) in copy.chunks_mut(LANES).zip(&multiples) {
+                        out.copy_from_slice(&eight.pack(lanes)[..out.len()]);
+                    }
+                }
+                Some(())
+            })?;
+        Some(Self {
+            lanes,
+            count: self.count,
+            points,
+            table: Some(plan),
+        })
+    }
+}
+
+impl<C: Curve> fmt::Debug for Bases<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Bases({} points, table: {:?})", self.count, self.table)
+    }
+}

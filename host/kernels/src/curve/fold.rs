@@ -1,0 +1,131 @@
+//! Folds the generators of an inner product argument for several rounds at once.
+//!
+//! Every folded point is the same combination of other points. So one addition chain is found for the weights, by
+//! the method of Bos and Coster, and all points follow it in step.
+
+use std::collections::BinaryHeap;
+
+use rayon::prelude::*;
+
+use super::{
+    Bases, Curve,
+    batch::{Adder, Point, Points},
+};
+use crate::{
+    Field, Integer,
+    field::{bit_length, bits_from, subtract},
+    lanes::LANES,
+};
+
+/// Folded points that one thread makes together.
+const JOB_POINTS: usize = 512;
+
+/// A step of an addition chain, on numbered points.
+#[derive(Clone, Copy)]
+enum Step {
+    Add {
+        to: usize,
+        from: usize,
+    },
+    Double(usize),
+    /// Adds the point to the result.
+    Output(usize),
+}
+
+impl<C: Curve> Bases<C> {
+    /// Cuts the points into one part of `length` for each weight, and adds the parts, each times its weight.
+    /// The points after the last part follow unchanged.
+    ///
+    /// Returns `None` if all weights are zero, or the points have a relation that the chain meets.
+    #[must_use]
+    pub fn folded(&self, weights: &[C::Scalar], length: usize) -> Option<Self> {
+        // With a table, a weight is cut into one short multiplier for each copy.
+        let stride = self.table.map_or(256, |plan| plan.stride_bits());
+        let (mut starts, mut multipliers) = (Vec::new(), Vec::new());
+        for copy in 0..self.points.len() / self.count {
+            for (part, weight) in weights.iter().enumerate() {
+                starts.push(copy * self.count + part * length);
+                multipliers.push(bit_range(&weight.integer(), copy * stride, stride));
+            }
+        }
+        let chain = addition_chain(&multipliers);
+
+        let mut points = vec![Point::default(); length];
+        points
+            .par_chunks_mut(JOB_POINTS)
+            .enumerate()
+            .try_for_each(|(job, out)| {
+                let part = |start: &usize| {
+                    let points = self.points[start + job * JOB_POINTS..][..out.len()].chunks(LANES);
+                    points.map(|eight| Points::of(self.lanes, eight)).collect()
+                };
+                let sums = self.follow(&chain, starts.iter().map(part).collect())?;
+                for (out, eight) in out.chunks_mut(LANES).zip(sums) {
+                    out.copy_from_slice(&eight.pack(self.lanes)[..out.len()]);
+                }
+                Some(())
+            })?;
+        points.extend(&self.points[weights.len() * length..self.count]);
+        Some(Self::plain(self.lanes, points))
+    }
+
+    fn follow(&self, chain: &[Step], mut parts: Vec<Vec<Points>>) -> Option<Vec<Points>> {
+        let mut adder = Adder::new(self.lanes, parts.first()?.len());
+        let mut result: Option<Vec<Points>> = None;
+        for step in chain {
+            match (*step, &mut result) {
+                (Step::Add { to, from }, _) => {
+                    let [to, from] = parts.get_disjoint_mut([to, from]).ok()?;
+                    adder.add(to, |index, addend| *addend = from[index])?;
+                }
+                (Step::Double(part), _) => adder.double(&mut parts[part])?,
+                (Step::Output(part), Some(result)) => {
+                    adder.add(result, |index, addend| *addend = parts[part][index])?
+                }
+                (Step::Output(part), None) => result = Some(parts[part].clone()),
+            }
+        }
+        result
+    }
+}
+
+/// `count` bits of an integer, from bit `from` on.
+fn bit_range(integer: &Integer, from: usize, count: usize) -> Integer {
+    [0, 64, 128, 192].map(|bit| {
+        let above = u64::MAX.unbounded_shl(count.saturating_sub(bit) as u32);
+        bits_from(integer, from + bit) & !above
+    })
+}
+
+/// The steps that compute the sum of each point times its multiplier.
+///
+/// For the two largest multipliers, `a P + b Q = (a - b) P + b (P + Q)`. One that is far ahead is halved instead.
+fn addition_chain(multipliers: &[Integer]) -> Vec<Step> {
+    // With the most significant word first, arrays compare as numbers do.
+    let flip = |[a, b, c, d]: Integer| [d, c, b, a];
+    let mut heap: BinaryHeap<_> = multipliers
+        .iter()
+        .copied()
+        .map(flip)
+        .zip(0..)
+        .filter(|(a, _)| *a != [0; 4])
+        .collect();
+    let mut chain = Vec::new();
+    while let Some((largest, from)) = heap.pop() {
+        let largest = flip(largest);
+        let rest = match heap.peek() {
+            Some((second, to)) if bit_length(&largest) <= bit_length(&flip(*second)) + 1 => {
+                chain.push(Step::Add { to: *to, from });
+                subtract(largest, flip(*second)).0
+            }
+            _ => {
+                let half = bit_range(&largest, 1, 256);
+                chain.extend((largest[0] % 2 == 1).then_some(Step::Output(from)));
+                chain.extend((half != [0; 4]).then_some(Step::Double(from)));
+                half
+            }
+        };
+        heap.extend((rest != [0; 4]).then_some((flip(rest), from)));
+    }
+    chain
+}

@@ -1,0 +1,185 @@
+//! Sums many lists of points at once. A multiexponentiation is three such steps.
+
+use std::ops::Range;
+
+use rayon::prelude::*;
+
+use super::{
+    Affine, Jacobian,
+    batch::{Adder, Point, Points},
+};
+use crate::{
+    Field, Wiped,
+    lanes::{LANES, Lanes, each_lane, prefetch},
+};
+
+/// Vectors of additions that share an inversion. With their state they fit a second-level cache.
+const BATCH: usize = 128;
+
+/// The longest piece that is summed in one lane.
+const PIECE_MAX: usize = 64;
+
+/// How many vectors ahead points are fetched into the cache.
+const AHEAD: usize = 2;
+
+/// Lists of points, one after another.
+#[derive(Default)]
+pub(super) struct Runs {
+    /// Twice a point's index, plus one if the point is negated. No point is the identity.
+    pub(super) entries: Wiped<u32>,
+    /// Where each run ends.
+    pub(super) ends: Vec<u32>,
+}
+
+/// Eight pieces of runs that have the same length, by where they start.
+#[derive(Clone, Copy, Default)]
+struct Group {
+    length: usize,
+    starts: [u32; LANES],
+}
+
+impl Runs {
+    /// Adds a run of the points at these indices, without the identities among them.
+    pub(super) fn push(&mut self, points: &[Point], indices: impl Iterator<Item = usize>) {
+        let present = indices.filter(|index| !points[*index].is_identity());
+        self.entries.extend(present.map(|index| 2 * index as u32));
+        self.ends.push(self.entries.len() as u32);
+    }
+
+    fn ranges(&self) -> impl Iterator<Item = Range<usize>> {
+        let starts = [0].iter().chain(&self.ends);
+        starts
+            .zip(&self.ends)
+            .map(|(start, end)| *start as usize..*end as usize)
+    }
+
+    /// The sum of each run.
+    ///
+    /// Each lane adds up one piece of a run, point after point. Runs are cut so that there are enough pieces to fill
+    /// a batch. If any run was cut, the sums of the pieces are summed in the same way.
+    pub(super) fn sum<F: Field>(&self, lanes: Lanes<F>, points: &[Point]) -> Vec<Point> {
+        let longest = (self.entries.len() / (BATCH * LANES)).clamp(2, PIECE_MAX);
+        let pieces = |run: Range<usize>| {
+            run.clone()
+                .step_by(longest)
+                .map(move |at| (at, longest.min(run.end - at)))
+        };
+
+        // Pieces are sorted by length, the longest first, and each length begins a new group.
+        let mut next = [0_usize; PIECE_MAX + 1];
+        self.ranges()
+            .flat_map(pieces)
+            .for_each(|(_, length)| next[length] += 1);
+        let mut groups = Vec::new();
+        for length in (1..=longest).rev() {
+            let count = std::mem::replace(&mut next[length], groups.len() * LANES);
+            groups.resize(
+                groups.len() + count.div_ceil(LANES),
+                Group {
+                    length,
+                    ..Group::default()
+                },
+            );
+        }
+        let mut places = Vec::with_capacity(groups.len() * LANES);
+        for (start, length) in self.ranges().flat_map(pieces) {
+            // The last piece of a length also fills the lanes that remain.
+            groups[next[length] / LANES].starts[next[length] % LANES..].fill(start as u32);
+            places.push(next[length]);
+            next[length] += 1;
+        }
+
+        let mut sums = vec![[Point::default(); LANES]; groups.len()];
+        let batch = groups.len().div_ceil((groups.len() / BATCH).max(1)).max(1);
+        sums.par_chunks_mut(batch)
+            .zip(groups.par_chunks(batch))
+            .for_each(|(sums, groups)| {
+                if self.sum_together(lanes, points, groups, sums).is_none() {
+                    self.sum_apart(lanes, points, groups, sums);
+                }
+            });
+
+        let (sums, mut places) = (sums.as_flattened(), places.into_iter());
+        if self.ranges().all(|run| run.len() <= longest) {
+            let place = |run: Range<usize>| if run.is_empty() { None } else { places.next() };
+            return self
+                .ranges()
+                .map(place)
+                .map(|place| place.map_or_else(Point::default, |place| sums[place]))
+                .collect();
+        }
+        let mut of_pieces = Self::default();
+        for run in self.ranges() {
+            of_pieces.push(sums, places.by_ref().take(run.len().div_ceil(longest)));
+        }
+        of_pieces.sum(lanes, sums)
+    }
+
+    /// Sums the pieces with shared inversions. That fails if two summands have the same x.
+    fn sum_together<F: Field>(
+        &self,
+        lanes: Lanes<F>,
+        points: &[Point],
+        groups: &[Group],
+        out: &mut [[Point; LANES]],
+    ) -> Option<()> {
+        let entries = |group: &Group, step: usize| {
+            each_lane(|lane| self.entries[group.starts[lane] as usize + step])
+        };
+        let fetch = |groups: &[Group], step: usize, index: usize, to: &mut Points| {
+            if let Some(later) = groups.get(index + AHEAD) {
+                entries(later, step)
+                    .iter()
+                    .for_each(|entry| prefetch(&points[*entry as usize / 2]));
+            }
+            let entries = entries(&groups[index], step);
+            to.unpack(lanes, each_lane(|lane| &points[entries[lane] as usize / 2]));
+            lanes.negate_lanes(&mut to.y, &entries);
+        };
+        let mut sums = vec![Points::default(); groups.len()];
+        sums.iter_mut()
+            .enumerate()
+            .for_each(|(index, sum)| fetch(groups, 0, index, sum));
+        let unfinished = |step: usize| groups.partition_point(|group| group.length > step);
+        let mut adder = Adder::new(lanes, unfinished(1));
+        for step in 1..groups[0].length {
+            let groups = &groups[..unfinished(step)];
+            adder.add(&mut sums[..groups.len()], |index, to| {
+                fetch(groups, step, index, to)
+            })?;
+        }
+        out.iter_mut()
+            .zip(&sums)
+            .for_each(|(out, sum)| *out = sum.pack(lanes));
+        Some(())
+    }
+
+    /// Sums the pieces with formulas that hold for all points.
+    #[cold]
+    fn sum_apart<F: Field>(
+        &self,
+        lanes: Lanes<F>,
+        points: &[Point],
+        groups: &[Group],
+        out: &mut [[Point; LANES]],
+    ) {
+        let point = |entry: &u32| {
+            let Affine { x, y } = Point::unpack_all(lanes, &[points[*entry as usize / 2]])[0]?;
+            Some(Jacobian::from(Affine {
+                x,
+                y: if entry % 2 == 1 { -y } else { y },
+            }))
+        };
+        for (out, group) in out.iter_mut().zip(groups) {
+            *out = each_lane(|lane| {
+                let entries = &self.entries[group.starts[lane] as usize..][..group.length];
+                let sum = entries
+                    .iter()
+                    .filter_map(point)
+                    .fold(Jacobian::default(), |sum, point| sum + point);
+                sum.affine()
+                    .map_or_else(Point::default, |sum| Point::pack_all(lanes, &[sum])[0])
+            });
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! Transforms between a polynomial's coefficients and its values on a domain or a coset of it.
+//!
+//! A transform of n = 8 m points is split as in Bailey's four-step FFT. The first pass makes m transforms of eight
+//! points, and multiplies each result by a weight. That leaves eight transforms of m points, one in each lane, with
+//! the same twiddles. A coset's shift and the division by n are part of the weights.
+
+use std::{array::from_fn, fmt};
+
+use rayon::prelude::*;
+
+use crate::{
+    Arithmetic, Column, Field, ScalarField,
+    column::JOB,
+    lanes::{LANES, Lanes, Packed, Vector},
+    powers,
+};
+
+/// The first pass takes eight whole vectors. Smaller polynomials are evaluated point by point.
+const ROWS_MIN: usize = LANES * LANES;
+
+/// The 2^k-th roots of unity, with the twiddles of both directions.
+pub struct Domain<F> {
+    k: u32,
+    forward: Twiddles<F>,
+    inverse: Twiddles<F>,
+    to_coefficients: Weights<F>,
+}
+
+/// The points `shift * omega^i`.
+pub struct Coset<'a, F> {
+    domain: &'a Domain<F>,
+    weights: Weights<F>,
+}
+
+/// What a transform needs of its root of unity.
+struct Twiddles<F> {
+    lanes: Lanes<F>,
+    root: F,
+    /// The first four powers of the eighth root.
+    eighths: [Vector; 4],
+    /// Powers of the m-th root, in bit-reversed order.
+    reversed: Vec<Packed>,
+}
+
+/// The factors of the first pass, for a transform that multiplies input i by `scale * shift^i`.
+struct Weights<F> {
+    scale: F,
+    shift: F,
+    /// `shift^(m s)` for each eighth s of the input.
+    before: [Vector; LANES],
+    /// `scale * (shift * root^l)^i` for result l of transform i.
+    after: [Column<F>; LANES],
+}
+
+// === impl Domain ===
+
+impl<F: ScalarField> Domain<F> {
+    /// The domain of 2^k rows, at least eight.
+    #[must_use]
+    pub fn new(arithmetic: Arithmetic, k: u32) -> Self {
+        let (lanes, rows, omega) = (Lanes::new(arithmetic), 1 << k, F::root_of_unity(k));
+        let inverse = Twiddles::new(lanes, rows, omega.power(rows - 1));
+        let scale = F::from(rows as u64).inverse().unwrap_or(F::ZERO);
+        Self {
+            k,
+            forward: Twiddles::new(lanes, rows, omega),
+            to_coefficients: Weights::new(&inverse, rows, scale, F::ONE),
+            inverse,
+        }
+    }
+
+    /// 2^k.
+    #[must_use]
+    pub fn rows(&self) -> usize {
+        1 << self.k
+    }
+
+    /// The root of unity that steps from one row to the next.
+    #[must_use]
+    pub fn omega(&self) -> F {
+        self.forward.root
+    }
+
+    /// The arithmetic of its columns.
+    #[must_use]
+    pub fn arithmetic(&self) -> Arithmetic {
+        self.forward.lanes.arithmetic
+    }
+
+    /// The coefficients of the polynomial with these values on the domain.
+    #[must_use]
+    pub fn interpolate(&self, values: &Column<F>) -> Column<F> {
+        self.inverse.transform(&self.to_coefficients, values)
+    }
+
+    /// Prepares the evaluation on a coset, at a fifth of the cost of one.
+    #[must_use]
+    pub fn coset(&self, shift: F) -> Coset<'_, F> {
+        Coset {
+            domain: self,
+            weights: Weights::new(&self.forward, self.rows(), F::ONE, shift),
+        }
+    }
+}
+
+// === impl Coset ===
+
+impl<F: ScalarField> Coset<'_, F> {
+    /// The values on the coset of the polynomial with these coefficients.
+    #[must_use]
+    pub fn evaluate(&self, coefficients: &Column<F>) -> Column<F> {
+        self.domain.forward.transform(&self.weights, coefficients)
+    }
+
+    /// The points themselves.
+    #[must_use]
+    pub fn points(&self) -> Column<F> {
+        let domain = self.domain;
+        Column::geometric(
+            domain.arithmetic(),
+            domain.rows(),
+            self.weights.shift,
+            domain.omega(),
+        )
+    }
+
+    /// The reverse of [`Coset::evaluate`].
+    #[must_use]
+    pub fn interpolate(&self, values: &Column<F>) -> Column<F> {
+        let mut coefficients = self.domain.interpolate(values);
+        coefficients.scale(F::ONE, self.weights.shift.inverse().unwrap_or(F::ZERO));
+        coefficients
+    }
+}
+
+// === impl Weights ===
+
+impl<F: Field> Weights<F> {
+    fn new(twiddles: &Twiddles<F>, rows: usize, scale: F, shift: F) -> Self {
+        let (lanes, m) = (twiddles.lanes, rows / LANES);
+        Self {
+            scale,
+            shift,
+            before: from_fn(|eighth| lanes.splat(shift.power(m * eighth))),
+            after: from_fn(|l| {
+                Column::geometric(lanes.arithmetic, m, scale, shift * twiddles.root.power(l))
+            }),
+        }
+    }
+}
+
+// === impl Twiddles ===
+
+/// `index` with its bits reversed, among `count` indices.
+fn reversed(index: usize, count: usize) -> usize {
+    index
+        .reverse_bits()
+        .unbounded_shr(usize::BITS - count.ilog2())
+}
+
+impl<F: Field> Twiddles<F> {
+    fn new(lanes: Lanes<F>, rows: usize, root: F) -> Self {
+        let count = (rows / LANES / 2).max(1);
+        let powers = Column::geometric(
+            lanes.arithmetic,
+            count.max(LANES),
+            F::ONE,
+            root.power(LANES),
+        );
+        let powers: Vec<Packed> = powers
+            .vectors
+            .iter()
+            .flat_map(|vector| lanes.pack(vector))
+            .collect();
+        Self {
+            lanes,
+            root,
+            eighths: from_fn(|power| lanes.splat(root.power(rows / LANES * power))),
+            reversed: (0..count)
+                .map(|index| powers[reversed(index, count)])
+                .collect(),
+        }
+    }
+
+    fn transform(&self, weights: &Weights<F>, input: &Column<F>) -> Column<F> {
+        let (arithmetic, rows) = (self.lanes.arithmetic, input.rows());
+        if rows < ROWS_MIN {
+            let value = |point: F| weights.scale * input.evaluate(weights.shift * point);
+            let values: Vec<F> = powers(self.root).take(rows).map(value).collect();
+            return Column::from_elements(arithmetic, rows, &values);
+        }
+        let mut output = Column::zeros(arithmetic, rows);
+        let groups = rows / ROWS_MIN;
+
+        // Transform i goes to the vector with the reversed index. So the eight of a group go to the same place in
+        // each eighth of the output, and a job owns one range of each eighth.
+        let job_groups = groups.min(JOB / LANES);
+        let mut jobs: Vec<Vec<&mut [Vector]>> =
+            (0..groups / job_groups).map(|_| Vec::new()).collect();
+        for (index, range) in output.vectors.chunks_mut(job_groups).enumerate() {
+            jobs[index % (groups / job_groups)].push(range);
+        }
+        jobs.into_par_iter().enumerate().for_each(|(job, ranges)| {
+            let mut results = [Vector::default(); LANES];
+            let Ok([a, b, c, d, e, f, g, h]) = <[_; LANES]>::try_from(ranges) else {
+                return;
+            };
+            for at in 0..job_groups {
+                self.first_pass(
+                    &mut results,
+                    weights,
+                    &input.vectors,
+                    reversed(job * job_groups + at, groups),
+                );
+                let places = &mut [
+                    &mut a[at], &mut e[at], &mut c[at], &mut g[at], &mut b[at], &mut f[at],
+                    &mut d[at], &mut h[at],
+                ];
+                self.lanes.transpose(places, &results);
+            }
+        });
+        self.second_pass(&mut output.vectors, 0);
+        output
+    }
+
+    /// The weighted transforms of eight points whose first point is in vector `group`.
+    fn first_pass(
+        &self,
+        out: &mut [Vector; LANES],
+        weights: &Weights<F>,
+        input: &[Vector],
+        group: usize,
+    ) {
+        let (lanes, stride) = (self.lanes, input.len() / LANES);
+        for (eighth, before) in weights.before.iter().enumerate() {
+            let (from, to) = (
+                &input[eighth * stride + group],
+                &mut out[reversed(eighth, LANES)],
+            );
+            if eighth == 0 || weights.shift == F::ONE {
+                *to = *from;
+            } else {
+                lanes.mul(to, from, before);
+            }
+        }
+        for size in [2, 4, 8] {
+            for (block, vectors) in out.chunks_mut(size).enumerate() {
+                self.butterflies(
+                    vectors,
+                    (block > 0).then(|| &self.eighths[reversed(block, 4)]),
+                );
+            }
+        }
+        for (result, after) in out.iter_mut().zip(&weights.after) {
+            lanes.mul_assign(result, &after.vectors[group]);
+        }
+    }
+
+    /// The transforms in the lanes, from bit-reversed to natural order. Depth first, so that it stays in the cache.
+    fn second_pass(&self, vectors: &mut [Vector], block: usize) {
+        let length = vectors.len();
+        let (low, high) = vectors.split_at_mut(length / 2);
+        if length > JOB {
+            rayon::join(
+                || self.second_pass(low, 2 * block),
+                || self.second_pass(high, 2 * block + 1),
+            );
+        } else if length > 2 {
+            self.second_pass(low, 2 * block);
+            self.second_pass(high, 2 * block + 1);
+        }
+        let mut twiddle = Vector::default();
+        self.lanes
+            .unpack(&mut twiddle, [&self.reversed[block]; LANES]);
+        self.butterflies(vectors, (block > 0).then_some(&twiddle));
+    }
+
+    /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.
+    fn butterflies(&self, vectors: &mut [Vector], twiddle: Option<&Vector>) {
+        let (low, high) = vectors.split_at_mut(vectors.len() / 2);
+        let (lanes, mut difference) = (self.lanes, Vector::default());
+        for (a, b) in low.iter_mut().zip(high) {
+            if let Some(twiddle) = twiddle {
+                lanes.sub_factor(&mut difference, a, b);
+                lanes.add_assign(a, b);
+                lanes.mul(b, &difference, twiddle);
+            } else {
+                lanes.sub(&mut difference, a, b);
+                lanes.add_assign(a, b);
+                *b = difference;
+            }
+        }
+    }
+}
+
+impl<F> fmt::Debug for Domain<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Domain(k = {})", self.k)
+    }
+}
+
+impl<F: Field> fmt::Debug for Coset<'_, F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Coset({:?} of {:?})", self.weights.shift, self.domain)
+    }
+}

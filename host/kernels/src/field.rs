@@ -1,0 +1,226 @@
+//! One interface to the fields of `pasta_curves` and `halo2curves-axiom`, which use different versions of `ff`.
+
+use std::{
+    fmt::Debug,
+    iter,
+    ops::{Add, AddAssign, Mul, MulAssign, Neg, Sub},
+};
+
+/// A number below 2^256, least significant word first.
+pub type Integer = [u64; 4];
+
+/// A prime field below 2^255, whose library keeps elements in Montgomery form.
+pub trait Field:
+    Copy
+    + Debug
+    + Default
+    + Eq
+    + From<u64>
+    + Add<Output = Self>
+    + Sub<Output = Self>
+    + Mul<Output = Self>
+    + Neg<Output = Self>
+    + AddAssign
+    + MulAssign
+    + Send
+    + Sync
+    + 'static
+{
+    /// The prime.
+    const PRIME: Integer;
+    /// Zero.
+    const ZERO: Self;
+    /// One.
+    const ONE: Self;
+
+    /// The element times 2^256, modulo the prime.
+    fn montgomery(self) -> Integer;
+
+    /// The reverse of [`Field::montgomery`]. The integer must be below the prime.
+    fn from_montgomery(integer: Integer) -> Self;
+
+    /// Reduces 512 little-endian bits, as the library does for a random element.
+    fn from_wide(bytes: &[u8; 64]) -> Self;
+
+    /// The square.
+    #[must_use]
+    fn squared(self) -> Self;
+
+    /// The inverse, unless the element is zero.
+    fn inverse(self) -> Option<Self>;
+
+    /// The element as an integer below the prime.
+    fn integer(self) -> Integer {
+        (self * Self::from_montgomery([1, 0, 0, 0])).montgomery()
+    }
+
+    /// The element for an integer below the prime.
+    fn from_integer(integer: Integer) -> Self {
+        Self::from_montgomery(integer)
+            * Self::from_montgomery(const { power_of_two(512, Self::PRIME) })
+    }
+
+    /// The element to a power.
+    #[must_use]
+    fn power(self, exponent: usize) -> Self {
+        let bits = (0..usize::BITS - exponent.leading_zeros()).rev();
+        bits.fold(Self::ONE, |power, bit| match exponent >> bit & 1 {
+            0 => power.squared(),
+            _ => power.squared() * self,
+        })
+    }
+}
+
+/// A field that circuits are written over.
+pub trait ScalarField: Field {
+    /// Generates the subgroup of odd order. halo2 tells the columns of a permutation apart by its powers.
+    const DELTA: Self;
+
+    /// halo2's generator of the domain of 2^k rows.
+    fn root_of_unity(k: u32) -> Self;
+}
+
+/// One, `base`, its square, and so on.
+pub fn powers<F: Field>(base: F) -> impl Iterator<Item = F> {
+    iter::successors(Some(F::ONE), move |power| Some(*power * base))
+}
+
+/// Reads 32 little-endian bytes.
+#[must_use]
+#[inline]
+pub fn integer_from_bytes(bytes: &[u8; 32]) -> Integer {
+    let words = bytes.as_chunks().0;
+    let word = |index: usize| u64::from_le_bytes(words[index]);
+    [word(0), word(1), word(2), word(3)]
+}
+
+/// `a - b` modulo 2^256, and whether `b` is the larger.
+#[inline]
+pub(crate) const fn subtract(a: Integer, b: Integer) -> (Integer, bool) {
+    let (mut difference, mut borrow, mut word) = ([0; 4], false, 0);
+    while word < 4 {
+        let (value, first) = a[word].overflowing_sub(b[word]);
+        let (value, second) = value.overflowing_sub(borrow as u64);
+        (difference[word], borrow) = (value, first | second);
+        word += 1;
+    }
+    (difference, borrow)
+}
+
+/// The 64 bits from bit `from` on. Bits above the 256th are zero.
+#[inline]
+pub(crate) const fn bits_from(integer: &Integer, from: usize) -> u64 {
+    let word = from / 64;
+    let low = if word < 4 { integer[word] } else { 0 };
+    let high = if word < 3 { integer[word + 1] } else { 0 };
+    (((high as u128) << 64 | low as u128) >> (from % 64)) as u64
+}
+
+/// The position of the highest bit that is set, counted from one.
+#[inline]
+pub(crate) fn bit_length(integer: &Integer) -> usize {
+    let highest = integer.iter().rposition(|word| *word != 0);
+    highest.map_or(0, |word| {
+        64 * word + 64 - integer[word].leading_zeros() as usize
+    })
+}
+
+/// 2^`exponent` modulo a prime below 2^255.
+pub(crate) const fn power_of_two(mut exponent: u32, prime: Integer) -> Integer {
+    let mut power = [1, 0, 0, 0];
+    while exponent > 0 {
+        let [a, b, c, d] = power;
+        power = [a << 1, b << 1 | a >> 63, c << 1 | b >> 63, d << 1 | c >> 63];
+        if let (reduced, false) = subtract(power, prime) {
+            power = reduced;
+        }
+        exponent -= 1;
+    }
+    power
+}
+
+/// Reads `0x` and 64 hex digits, the form in which `ff` names a modulus.
+const fn integer_from_hex(text: &str) -> Integer {
+    let (digits, mut integer, mut place) = (text.as_bytes(), [0; 4], 0);
+    while place < 64 {
+        let digit = match digits[digits.len() - 1 - place] {
+            digit @ b'0'..=b'9' => digit - b'0',
+            letter => letter - b'a' + 10,
+        };
+        integer[place / 16] |= (digit as u64) << (4 * (place % 16));
+        place += 1;
+    }
+    integer
+}
+
+macro_rules! field {
+    ($field:ty, $($ff:ident)::+, $inverse:expr) => {
+        #[allow(unsafe_code, reason = "the libraries do not show an element's words")]
+        impl Field for $field {
+            const PRIME: Integer = integer_from_hex(<Self as $($ff)::+::PrimeField>::MODULUS);
+            const ZERO: Self = <Self as $($ff)::+::Field>::ZERO;
+            const ONE: Self = <Self as $($ff)::+::Field>::ONE;
+
+            #[inline]
+            fn montgomery(self) -> Integer {
+                // SAFETY: the type is a struct of four words and nothing else. A test compares their meaning.
+                unsafe { std::mem::transmute::<Self, Integer>(self) }
+            }
+
+            #[inline]
+            fn from_montgomery(integer: Integer) -> Self {
+                // SAFETY: as above, and any four words are a valid value of the struct.
+                unsafe { std::mem::transmute::<Integer, Self>(integer) }
+            }
+
+            fn from_wide(bytes: &[u8; 64]) -> Self {
+                $($ff)::+::FromUniformBytes::from_uniform_bytes(bytes)
+            }
+
+            #[inline]
+            fn squared(self) -> Self {
+                $($ff)::+::Field::square(&self)
+            }
+
+            fn inverse(self) -> Option<Self> {
+                $inverse(&self).into()
+            }
+        }
+    };
+}
+
+macro_rules! scalar_field {
+    ($field:ty, $($ff:ident)::+) => {
+        impl ScalarField for $field {
+            const DELTA: Self = <Self as $($ff)::+::PrimeField>::DELTA;
+
+            fn root_of_unity(k: u32) -> Self {
+                let largest = <Self as $($ff)::+::PrimeField>::ROOT_OF_UNITY;
+                (k..<Self as $($ff)::+::PrimeField>::S).fold(largest, |root, _| root.squared())
+            }
+        }
+    };
+}
+
+field!(
+    pasta_curves::Fp,
+    ff,
+    pasta_curves::arithmetic::VartimeField::invert_vartime
+);
+field!(
+    pasta_curves::Fq,
+    ff,
+    pasta_curves::arithmetic::VartimeField::invert_vartime
+);
+scalar_field!(pasta_curves::Fp, ff);
+
+#[cfg(feature = "bn254")]
+mod bn254 {
+    use halo2curves_axiom::{bn256, ff};
+
+    use super::{Field, Integer, ScalarField, integer_from_hex};
+
+    field!(bn256::Fr, ff, ff::Field::invert);
+    field!(bn256::Fq, ff, ff::Field::invert);
+    scalar_field!(bn256::Fr, ff);
+}

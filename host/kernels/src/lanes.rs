@@ -1,0 +1,182 @@
+//! Arithmetic on eight field elements at a time, and the choice of the instructions for it.
+
+#[cfg(target_arch = "x86_64")]
+mod avx2;
+mod scalar;
+#[cfg(test)]
+mod tests;
+
+use std::marker::PhantomData;
+
+use crate::{Field, Integer};
+
+/// Field elements in a [`Vector`].
+pub(crate) const LANES: usize = 8;
+
+/// The instructions that the kernels compute with. A value exists only if this processor has them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Arithmetic {
+    avx2: bool,
+}
+
+/// Eight field elements, in the form of the arithmetic that wrote them. The default is eight zeros.
+#[derive(Clone, Copy, Default)]
+#[repr(C, align(32))]
+pub(crate) struct Vector([Integer; 9]);
+
+/// One lane of a [`Vector`], for tables that are read in any order. A value may have two packed forms.
+pub(crate) type Packed = [u64; 4];
+
+/// The operations on vectors of one field.
+///
+/// The result of [`Lanes::add_factor`] and [`Lanes::sub_factor`] is not reduced. It may only be multiplied, and only
+/// by a vector that is reduced.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Lanes<F> {
+    pub(crate) arithmetic: Arithmetic,
+    field: PhantomData<F>,
+}
+
+// === impl Arithmetic ===
+
+impl Arithmetic {
+    /// The arithmetic of the curves' libraries, one element after another.
+    pub const SCALAR: Self = Self { avx2: false };
+
+    /// The fastest arithmetic of this processor.
+    #[must_use]
+    pub fn fastest() -> Self {
+        #[cfg(target_arch = "x86_64")]
+        let avx2 = std::arch::is_x86_feature_detected!("avx2");
+        #[cfg(not(target_arch = "x86_64"))]
+        let avx2 = false;
+        Self { avx2 }
+    }
+
+    /// Every arithmetic of this processor.
+    #[must_use]
+    pub fn all() -> Vec<Self> {
+        let mut all = vec![Self::SCALAR, Self::fastest()];
+        all.dedup();
+        all
+    }
+
+    /// `avx2` or `scalar`.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        if self.avx2 { "avx2" } else { "scalar" }
+    }
+}
+
+// === impl Lanes ===
+
+/// Defines methods that call the function of the same name in `avx2` or in `scalar`.
+macro_rules! dispatch {
+    ($($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*) $(-> $result:ty)?;)*) => {$(
+        $(#[$doc])*
+        #[inline]
+        #[allow(unsafe_code, reason = "AVX2 is detected at run time")]
+        pub(crate) fn $name(self, $($argument: $type),*) $(-> $result)? {
+            #[cfg(target_arch = "x86_64")]
+            if self.arithmetic.avx2 {
+                // SAFETY: only `Arithmetic::fastest` sets the flag, after it has asked the processor.
+                return unsafe { avx2::Avx2::<F>::$name($($argument),*) };
+            }
+            scalar::Scalar::<F>::$name($($argument),*)
+        }
+    )*};
+}
+
+impl<F: Field> Lanes<F> {
+    pub(crate) fn new(arithmetic: Arithmetic) -> Self {
+        Self {
+            arithmetic,
+            field: PhantomData,
+        }
+    }
+
+    dispatch! {
+        fn mul(out: &mut Vector, a: &Vector, b: &Vector);
+        fn mul_assign(a: &mut Vector, b: &Vector);
+        fn square(out: &mut Vector, a: &Vector);
+        /// `a b + c d`, which is cheaper than two multiplications. All four must be reduced.
+        fn mul_pair(out: &mut Vector, a: &Vector, b: &Vector, c: &Vector, d: &Vector);
+        fn add(out: &mut Vector, a: &Vector, b: &Vector);
+        fn add_assign(a: &mut Vector, b: &Vector);
+        fn add_factor(out: &mut Vector, a: &Vector, b: &Vector);
+        fn sub(out: &mut Vector, a: &Vector, b: &Vector);
+        fn sub_assign(a: &mut Vector, b: &Vector);
+        fn sub_factor(out: &mut Vector, a: &Vector, b: &Vector);
+        /// Negates the lanes whose flag is odd.
+        fn negate_lanes(a: &mut Vector, flags: &[u32; LANES]);
+        /// The lanes of `a` from lane `by` on, followed by the first lanes of `b`.
+        fn shift(out: &mut Vector, a: &Vector, b: &Vector, by: usize);
+        /// Lane `j` of `out[i]` becomes lane `i` of `rows[j]`.
+        fn transpose(out: &mut [&mut Vector; LANES], rows: &[Vector; LANES]);
+        fn unpack(out: &mut Vector, lanes: [&Packed; LANES]);
+        fn pack(a: &Vector) -> [Packed; LANES];
+        fn load_elements(elements: &[F; LANES]) -> Vector;
+        fn elements(a: &Vector) -> [F; LANES];
+        /// The integers must be below the prime.
+        fn load_integers(integers: &[Integer; LANES]) -> Vector;
+        fn integers(a: &Vector) -> [Integer; LANES];
+    }
+
+    /// The same element in each lane.
+    pub(crate) fn splat(self, element: F) -> Vector {
+        self.load_elements(&[element; LANES])
+    }
+
+    /// `first`, `first * ratio` and so on.
+    pub(crate) fn geometric(self, first: F, ratio: F) -> Vector {
+        let mut elements = [first; LANES];
+        for lane in 1..LANES {
+            elements[lane] = elements[lane - 1] * ratio;
+        }
+        self.load_elements(&elements)
+    }
+
+    /// The inverses, with one inversion in the field, unless a lane is zero.
+    pub(crate) fn inverse(self, a: &Vector) -> Option<Vector> {
+        let elements = self.elements(a);
+        let mut inverses = [F::ONE; LANES];
+        for lane in 1..LANES {
+            inverses[lane] = inverses[lane - 1] * elements[lane - 1];
+        }
+        let mut rest = (inverses[LANES - 1] * elements[LANES - 1]).inverse()?;
+        for (inverse, element) in inverses.iter_mut().zip(elements).rev() {
+            *inverse *= rest;
+            rest *= element;
+        }
+        Some(self.load_elements(&inverses))
+    }
+}
+
+/// A value for each lane, in order. Unlike `array::from_fn` and `map`, this is inlined reliably.
+#[inline(always)]
+pub(crate) fn each_lane<T>(mut value: impl FnMut(usize) -> T) -> [T; LANES] {
+    [
+        value(0),
+        value(1),
+        value(2),
+        value(3),
+        value(4),
+        value(5),
+        value(6),
+        value(7),
+    ]
+}
+
+/// Asks the processor to load a value into its cache.
+#[inline]
+#[allow(unsafe_code, reason = "there is no safe prefetch")]
+pub(crate) fn prefetch<T>(value: &T) {
+    #[cfg(target_arch = "x86_64")]
+    // SAFETY: every x86-64 processor has the instruction, and it changes no memory.
+    unsafe {
+        use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
+        _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(value).cast());
+    }
+    #[cfg(not(target_arch = "x86_64"))]
+    let _ = value;
+}

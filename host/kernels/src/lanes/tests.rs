@@ -1,0 +1,118 @@
+//! Every arithmetic agrees with the field's library, also at the edges and after long chains of operations.
+
+#![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
+
+use std::array::from_fn;
+
+use super::*;
+use crate::powers;
+
+/// Elements whose vector form has extreme limbs, and ordinary ones.
+fn elements<F: Field>() -> Vec<F> {
+    let two = F::from(2);
+    let (half, unit) = (two.inverse().unwrap(), two.power(261).inverse().unwrap());
+    let mut edges = vec![F::ZERO, F::ONE, half, half + F::ONE];
+    edges.extend((1..9).flat_map(|limb| [two.power(29 * limb), two.power(29 * limb) - F::ONE]));
+    let edges = edges
+        .into_iter()
+        .flat_map(|edge| [edge, -edge, edge * unit, -edge * unit]);
+    edges
+        .chain(powers(F::from(0x9e37_79b9_7f4a_7c15)).take(80))
+        .collect()
+}
+
+fn agrees<F: Field>() {
+    let all = elements::<F>();
+    for lanes in Arithmetic::all().into_iter().map(Lanes::<F>::new) {
+        let mut pool: Vec<([F; LANES], Vector)> = Vec::new();
+        let mut seed = 1_usize;
+        let mut below = |limit: usize| {
+            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            (seed >> 33) % limit
+        };
+        for step in 0..40_000 {
+            if pool.len() < 6 || step % 16 == 0 {
+                let fresh: [F; LANES] = from_fn(|_| all[below(all.len())]);
+                assert_eq!(
+                    lanes.integers(&lanes.load_elements(&fresh)),
+                    fresh.map(F::integer)
+                );
+                pool.insert(0, (fresh, lanes.load_integers(&fresh.map(F::integer))));
+                pool.truncate(6);
+                continue;
+            }
+            let [(a, va), (b, vb), (c, vc), (d, vd)] = from_fn(|_| pool[below(6)]);
+            let (mut out, mut factor, by) = (va, Vector::default(), below(LANES));
+            let expected: &dyn Fn(usize) -> F = match below(11) {
+                0 => {
+                    lanes.mul_assign(&mut out, &vb);
+                    &|i| a[i] * b[i]
+                }
+                1 => {
+                    lanes.square(&mut out, &va);
+                    &|i| a[i] * a[i]
+                }
+                2 => {
+                    lanes.mul_pair(&mut out, &va, &vb, &vc, &vd);
+                    &|i| a[i] * b[i] + c[i] * d[i]
+                }
+                3 => {
+                    lanes.add(&mut out, &va, &vb);
+                    &|i| a[i] + b[i]
+                }
+                4 => {
+                    lanes.add_assign(&mut out, &va);
+                    &|i| a[i] + a[i]
+                }
+                5 => {
+                    lanes.sub_assign(&mut out, &vb);
+                    &|i| a[i] - b[i]
+                }
+                6 => {
+                    lanes.add_factor(&mut factor, &va, &vb);
+                    lanes.mul(&mut out, &factor, &vc);
+                    &|i| (a[i] + b[i]) * c[i]
+                }
+                7 => {
+                    lanes.sub_factor(&mut factor, &va, &vb);
+                    lanes.mul(&mut out, &vc, &factor);
+                    &|i| (a[i] - b[i]) * c[i]
+                }
+                8 => {
+                    lanes.negate_lanes(&mut out, &from_fn(|i| (i + by) as u32));
+                    &|i| [a[i], -a[i]][(i + by) % 2]
+                }
+                9 => {
+                    lanes.shift(&mut out, &va, &vb, by);
+                    &|i| [a, b].as_flattened()[i + by]
+                }
+                _ => {
+                    lanes.unpack(&mut out, lanes.pack(&va).each_ref());
+                    &|i| a[i]
+                }
+            };
+            let expected = from_fn(expected);
+            assert_eq!(lanes.elements(&out), expected, "{lanes:?}, step {step}");
+            pool[below(6)] = (expected, out);
+        }
+    }
+}
+
+#[test]
+fn the_fields_of_pasta_agree_with_their_library() {
+    agrees::<pasta_curves::Fp>();
+    agrees::<pasta_curves::Fq>();
+    assert_eq!(pasta_curves::Fp::from(7).integer(), [7, 0, 0, 0]);
+    assert_eq!(pasta_curves::Fq::from_integer([7, 0, 0, 0]), 7.into());
+}
+
+#[cfg(feature = "bn254")]
+#[test]
+fn the_fields_of_bn254_agree_with_their_library() {
+    use halo2curves_axiom::bn256::{Fq, Fr};
+
+    agrees::<Fr>();
+    agrees::<Fq>();
+    assert_eq!(Fr::from(7).integer(), [7, 0, 0, 0]);
+    assert_eq!(Fq::from_integer([7, 0, 0, 0]), 7.into());
+}

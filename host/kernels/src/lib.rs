@@ -1,0 +1,26 @@
+//! The arithmetic of a prover: columns of field elements, FFTs, compiled gates and multiexponentiations.
+//!
+//! Every kernel works on eight field elements at a time. [`Arithmetic`] chooses at run time how: with AVX2, or
+//! with the scalar arithmetic of the curve's library. Both give the same results. All `unsafe` code of the prover
+//! is in this crate, in `field.rs`, `lanes.rs` and `lanes/`.
+//!
+//! The kernels run on the rayon pool that they are called in. Their time depends on the values.
+
+mod column;
+mod curve;
+mod fft;
+mod field;
+mod lanes;
+mod program;
+mod wiped;
+
+pub use column::Column;
+pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta};
+pub use fft::{Coset, Domain};
+pub use field::{Field, Integer, ScalarField, integer_from_bytes, powers};
+pub use lanes::Arithmetic;
+pub use program::{Node, Program, ProgramBuilder};
+pub use wiped::Wiped;
+
+#[cfg(feature = "bn254")]
+pub use curve::Bn254;

@@ -1,0 +1,202 @@
+//! Expressions over columns, compiled once and evaluated on every row.
+
+mod builder;
+
+use std::fmt;
+
+use rayon::prelude::*;
+
+use self::builder::Expression;
+pub use self::builder::{Node, ProgramBuilder};
+use crate::{
+    Column, Field, Wiped,
+    lanes::{LANES, Lanes, Vector},
+};
+
+/// Vectors that an instruction works on before the next one is read.
+const BATCH: usize = 4;
+
+/// Batches that one thread takes at a time, with one set of registers.
+const JOB_BATCHES: usize = 8;
+
+/// Straight-line code that computes some columns from others.
+pub struct Program<F> {
+    /// The expressions that are the same on every row, each after its operands.
+    uniform: Vec<Expression<F>>,
+    /// Which of them instructions read.
+    constants: Vec<usize>,
+    instructions: Vec<Instruction>,
+    registers: usize,
+    outputs: Vec<Operand>,
+    columns: Vec<usize>,
+}
+
+#[derive(Clone, Copy)]
+enum Operand {
+    Register(u32),
+    Column(u32),
+    Constant(u32),
+}
+
+#[derive(Clone, Copy)]
+enum Operation {
+    Rotate {
+        column: usize,
+        rotation: i32,
+    },
+    Add([Operand; 2]),
+    Sub([Operand; 2]),
+    /// A sum or difference that is only multiplied, and so needs no reduction.
+    AddFactor([Operand; 2]),
+    SubFactor([Operand; 2]),
+    Mul([Operand; 2]),
+    Square(Operand),
+    MulPair([Operand; 4]),
+}
+
+/// An operation, and the register for its result. That register is none of its operands.
+struct Instruction {
+    operation: Operation,
+    register: usize,
+}
+
+/// What instructions read.
+struct Machine<'a, F> {
+    lanes: Lanes<F>,
+    columns: &'a [&'a [Vector]],
+    constants: &'a [Vector],
+    registers: Vec<Wiped<Vector>>,
+    /// The first vector of the batch.
+    at: usize,
+}
+
+// === impl Program ===
+
+impl<F: Field> Program<F> {
+    /// The columns that it reads, ascending.
+    #[must_use]
+    pub fn columns(&self) -> &[usize] {
+        &self.columns
+    }
+
+    /// Computes the outputs. `column` returns each of [`Program::columns`]; `like` has their length and arithmetic.
+    pub fn run<'a>(
+        &self,
+        like: &Column<F>,
+        parameters: &[F],
+        column: impl Fn(usize) -> &'a Column<F>,
+    ) -> Vec<Column<F>> {
+        let mut columns = vec![&[][..]; self.columns.last().map_or(0, |last| last + 1)];
+        for index in &self.columns {
+            columns[*index] = &column(*index).vectors;
+        }
+        self.run_on(like.lanes, like.vectors.len(), parameters, &columns)
+    }
+
+    fn run_on(
+        &self,
+        lanes: Lanes<F>,
+        length: usize,
+        parameters: &[F],
+        columns: &[&[Vector]],
+    ) -> Vec<Column<F>> {
+        let mut values: Vec<F> = Vec::with_capacity(self.uniform.len());
+        for expression in &self.uniform {
+            values.push(expression.uniform_value(&values, parameters));
+        }
+        let constants: Vec<Vector> = self
+            .constants
+            .iter()
+            .map(|index| lanes.splat(values[*index]))
+            .collect();
+
+        let batch = BATCH.min(length);
+        let zeros = |_| Column::zeros(lanes.arithmetic, length * LANES);
+        let mut outputs: Vec<Column<F>> = self.outputs.iter().map(zeros).collect();
+        let mut jobs: Vec<Vec<&mut [Vector]>> = (0..length.div_ceil(batch * JOB_BATCHES))
+            .map(|_| Vec::new())
+            .collect();
+        for output in &mut outputs {
+            for (job, range) in jobs
+                .iter_mut()
+                .zip(output.vectors.chunks_mut(batch * JOB_BATCHES))
+            {
+                job.push(range);
+            }
+        }
+        let machine = || Machine {
+            lanes,
+            columns,
+            constants: &constants,
+            registers: vec![Wiped(vec![Vector::default(); batch]); self.registers],
+            at: 0,
+        };
+        jobs.into_par_iter()
+            .enumerate()
+            .for_each_init(machine, |machine, (job, mut ranges)| {
+                for start in (0..length.min(batch * JOB_BATCHES)).step_by(batch) {
+                    machine.at = job * batch * JOB_BATCHES + start;
+                    self.instructions
+                        .iter()
+                        .for_each(|instruction| machine.execute(instruction));
+                    for (range, output) in ranges.iter_mut().zip(&self.outputs) {
+                        for index in 0..batch {
+                            range[start + index] = *machine.read(*output, index);
+                        }
+                    }
+                }
+            });
+        outputs
+    }
+}
+
+impl<F> fmt::Debug for Program<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "Program({} instructions, {} registers)",
+            self.instructions.len(),
+            self.registers
+        )
+    }
+}
+
+// === impl Machine ===
+
+impl<F: Field> Machine<'_, F> {
+    #[inline]
+    fn read(&self, operand: Operand, index: usize) -> &Vector {
+        match operand {
+            Operand::Register(register) => &self.registers[register as usize][index],
+            Operand::Column(column) => &self.columns[column as usize][self.at + index],
+            Operand::Constant(constant) => &self.constants[constant as usize],
+        }
+    }
+
+    fn execute(&mut self, instruction: &Instruction) {
+        let mut results = std::mem::take(&mut self.registers[instruction.register].0);
+        let lanes = self.lanes;
+        for (index, out) in results.iter_mut().enumerate() {
+            let read = |operand| self.read(operand, index);
+            match instruction.operation {
+                Operation::Rotate { column, rotation } => {
+                    // Lengths are powers of two, so a mask wraps a row around.
+                    let column = self.columns[column];
+                    let row = (LANES * (self.at + index)).wrapping_add_signed(rotation as isize);
+                    let vector = |next: usize| &column[(row / LANES + next) & (column.len() - 1)];
+                    lanes.shift(out, vector(0), vector(1), row % LANES);
+                }
+                Operation::Add([a, b]) => lanes.add(out, read(a), read(b)),
+                Operation::Sub([a, b]) => lanes.sub(out, read(a), read(b)),
+                Operation::AddFactor([a, b]) => lanes.add_factor(out, read(a), read(b)),
+                Operation::SubFactor([a, b]) => lanes.sub_factor(out, read(a), read(b)),
+                Operation::Mul([a, b]) => lanes.mul(out, read(a), read(b)),
+                Operation::Square(a) => lanes.square(out, read(a)),
+                Operation::MulPair([a, b, c, d]) => {
+                    lanes.mul_pair(out, read(a), read(b), read(c), read(d))
+                }
+            }
+        }
+        self.registers[instruction.register].0 = results;
+    }
+}

@@ -1,0 +1,333 @@
+//! Builds expressions without repeats, and compiles them to instructions.
+
+use std::{collections::HashMap, fmt};
+
+use super::{Instruction, Operand, Operation, Program};
+use crate::{Field, Integer};
+
+/// An expression of a [`ProgramBuilder`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct Node(usize);
+
+/// Collects expressions. Equal ones become one node, and trivial ones such as `1 * a` get no node.
+pub struct ProgramBuilder<F> {
+    expressions: Vec<Expression<F>>,
+    /// For each node, whether it is the same on every row.
+    uniform: Vec<bool>,
+    known: HashMap<Expression<Integer>, Node>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Expression<C> {
+    Constant(C),
+    Parameter(usize),
+    Cell { column: usize, rotation: i32 },
+    Add(Node, Node),
+    Sub(Node, Node),
+    Mul(Node, Node),
+}
+
+const ZERO: Node = Node(0);
+const ONE: Node = Node(1);
+
+// === impl Expression ===
+
+impl<C: Copy> Expression<C> {
+    fn operands(self) -> Vec<Node> {
+        match self {
+            Self::Add(a, b) | Self::Sub(a, b) | Self::Mul(a, b) => vec![a, b],
+            Self::Constant(_) | Self::Parameter(_) | Self::Cell { .. } => Vec::new(),
+        }
+    }
+
+    fn map<D>(self, constant: impl Fn(C) -> D, node: impl Fn(Node) -> Node) -> Expression<D> {
+        match self {
+            Self::Constant(value) => Expression::Constant(constant(value)),
+            Self::Parameter(index) => Expression::Parameter(index),
+            Self::Cell { column, rotation } => Expression::Cell { column, rotation },
+            Self::Add(a, b) => Expression::Add(node(a), node(b)),
+            Self::Sub(a, b) => Expression::Sub(node(a), node(b)),
+            Self::Mul(a, b) => Expression::Mul(node(a), node(b)),
+        }
+    }
+}
+
+impl<F: Field> Expression<F> {
+    /// The value of an expression that reads no column.
+    pub(super) fn uniform_value(&self, values: &[F], parameters: &[F]) -> F {
+        match *self {
+            Self::Constant(value) => value,
+            Self::Parameter(index) => parameters[index],
+            Self::Cell { .. } => F::ZERO,
+            Self::Add(a, b) => values[a.0] + values[b.0],
+            Self::Sub(a, b) => values[a.0] - values[b.0],
+            Self::Mul(a, b) => values[a.0] * values[b.0],
+        }
+    }
+}
+
+// === impl ProgramBuilder ===
+
+impl<F: Field> Default for ProgramBuilder<F> {
+    fn default() -> Self {
+        let mut builder = Self {
+            expressions: Vec::new(),
+            uniform: Vec::new(),
+            known: HashMap::new(),
+        };
+        builder.constant(F::ZERO);
+        builder.constant(F::ONE);
+        builder
+    }
+}
+
+impl<F: Field> ProgramBuilder<F> {
+    /// A constant.
+    pub fn constant(&mut self, value: F) -> Node {
+        self.node(Expression::Constant(value))
+    }
+
+    /// A value that each run is given, such as a challenge.
+    pub fn parameter(&mut self, index: usize) -> Node {
+        self.node(Expression::Parameter(index))
+    }
+
+    /// A column's value, `rotation` rows further down.
+    pub fn cell(&mut self, column: usize, rotation: i32) -> Node {
+        self.node(Expression::Cell { column, rotation })
+    }
+
+    /// `a + b`.
+    pub fn add(&mut self, a: Node, b: Node) -> Node {
+        match (self.expressions[a.0], self.expressions[b.0]) {
+            _ if a == ZERO => b,
+            _ if b == ZERO => a,
+            (_, Expression::Sub(ZERO, b)) => self.sub(a, b),
+            (Expression::Sub(ZERO, a), _) => self.sub(b, a),
+            _ => self.node(Expression::Add(a.min(b), a.max(b))),
+        }
+    }
+
+    /// `a - b`.
+    pub fn sub(&mut self, a: Node, b: Node) -> Node {
+        match self.expressions[b.0] {
+            _ if b == ZERO => a,
+            Expression::Sub(ZERO, b) => self.add(a, b),
+            _ => self.node(Expression::Sub(a, b)),
+        }
+    }
+
+    /// `-a`.
+    pub fn neg(&mut self, a: Node) -> Node {
+        self.sub(ZERO, a)
+    }
+
+    /// `a * b`.
+    pub fn mul(&mut self, a: Node, b: Node) -> Node {
+        for (factor, other) in [(a, b), (b, a)] {
+            match self.expressions[factor.0] {
+                _ if factor == ZERO => return ZERO,
+                _ if factor == ONE => return other,
+                Expression::Constant(value) if value == -F::ONE => return self.neg(other),
+                Expression::Constant(value) if value == F::from(2) => {
+                    return self.add(other, other);
+                }
+                _ => {}
+            }
+        }
+        self.node(Expression::Mul(a.min(b), a.max(b)))
+    }
+
+    fn node(&mut self, expression: Expression<F>) -> Node {
+        let key = expression.map(F::montgomery, |node| node);
+        *self.known.entry(key).or_insert_with(|| {
+            let is_cell = matches!(expression, Expression::Cell { .. });
+            self.uniform.push(
+                !is_cell
+                    && expression
+                        .operands()
+                        .iter()
+                        .all(|node| self.uniform[node.0]),
+            );
+            self.expressions.push(expression);
+            Node(self.expressions.len() - 1)
+        })
+    }
+
+    /// The program that computes these nodes, in the order in which the nodes were made.
+    #[must_use]
+    pub fn compile(&self, outputs: &[Node]) -> Program<F> {
+        let mut compiler = Compiler::new(self, outputs);
+        let mut uniform_index = vec![ZERO; self.expressions.len()];
+        for (index, expression) in self.expressions.iter().enumerate() {
+            if compiler.uses[index] == 0 || compiler.forms[index] == Form::InPair {
+                continue;
+            }
+            if self.uniform[index] {
+                let uniform = &mut compiler.program.uniform;
+                uniform_index[index] = Node(uniform.len());
+                compiler.places[index] = Place::Uniform(uniform.len());
+                uniform.push(expression.map(|value| value, |node| uniform_index[node.0]));
+            } else {
+                compiler.emit(Node(index));
+            }
+        }
+        compiler.program.outputs = outputs.iter().map(|node| compiler.operand(*node)).collect();
+        compiler.program.columns.sort_unstable();
+        compiler.program.columns.dedup();
+        compiler.program
+    }
+}
+
+impl<F> fmt::Debug for ProgramBuilder<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "ProgramBuilder({} nodes)", self.expressions.len())
+    }
+}
+
+// === impl Compiler ===
+
+struct Compiler<'a, F> {
+    expressions: &'a [Expression<F>],
+    /// For each node, how many operands and outputs have yet to read it.
+    uses: Vec<usize>,
+    forms: Vec<Form>,
+    places: Vec<Place>,
+    free_registers: Vec<u32>,
+    program: Program<F>,
+}
+
+/// How a node is computed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    Plain,
+    /// A sum or difference that is left unreduced for its only multiplication.
+    Factor,
+    /// A product that is computed together with another one, by their sum.
+    InPair,
+}
+
+/// Where a node's value is.
+#[derive(Clone, Copy)]
+enum Place {
+    /// Among the uniform values, and not yet a constant of an instruction.
+    Uniform(usize),
+    At(Operand),
+}
+
+impl<'a, F: Field> Compiler<'a, F> {
+    fn new(builder: &'a ProgramBuilder<F>, outputs: &[Node]) -> Self {
+        let expressions = builder.expressions.as_slice();
+        let mut uses = vec![0; expressions.len()];
+        outputs.iter().for_each(|node| uses[node.0] += 1);
+        for (index, expression) in expressions.iter().enumerate().rev() {
+            if uses[index] > 0 {
+                expression
+                    .operands()
+                    .iter()
+                    .for_each(|node| uses[node.0] += 1);
+            }
+        }
+
+        let mut forms = vec![Form::Plain; expressions.len()];
+        let used_once = |node: Node| {
+            (uses[node.0] == 1 && !builder.uniform[node.0]).then(|| expressions[node.0])
+        };
+        let is_product = |node| matches!(used_once(node), Some(Expression::Mul(..)));
+        let is_sum = |node| match used_once(node) {
+            Some(Expression::Add(a, b)) => !(is_product(a) && is_product(b)),
+            other => matches!(other, Some(Expression::Sub(..))),
+        };
+        for index in (0..expressions.len())
+            .rev()
+            .filter(|index| uses[*index] > 0)
+        {
+            match expressions[index] {
+                Expression::Add(a, b) if is_product(a) && is_product(b) => {
+                    (forms[a.0], forms[b.0]) = (Form::InPair, Form::InPair);
+                }
+                Expression::Mul(a, b) if forms[index] == Form::Plain => {
+                    if let Some(sum) = [a, b].into_iter().find(|node| is_sum(*node)) {
+                        forms[sum.0] = Form::Factor;
+                    }
+                }
+                _ => {}
+            }
+        }
+        Self {
+            expressions,
+            uses,
+            forms,
+            places: vec![Place::Uniform(0); expressions.len()],
+            free_registers: Vec::new(),
+            program: Program {
+                uniform: Vec::new(),
+                constants: Vec::new(),
+                instructions: Vec::new(),
+                registers: 0,
+                outputs: Vec::new(),
+                columns: Vec::new(),
+            },
+        }
+    }
+
+    fn emit(&mut self, node: Node) {
+        let expression = self.expressions[node.0];
+        if let Expression::Cell { column, rotation } = expression {
+            self.program.columns.push(column);
+            if rotation == 0 {
+                self.places[node.0] = Place::At(Operand::Column(column as u32));
+                return;
+            }
+        }
+        // The register is chosen before the operands give theirs back.
+        let register = self.free_registers.pop().unwrap_or_else(|| {
+            self.program.registers += 1;
+            self.program.registers as u32 - 1
+        });
+        let is_factor = self.forms[node.0] == Form::Factor;
+        let operation = match expression {
+            Expression::Cell { column, rotation } => Operation::Rotate { column, rotation },
+            Expression::Add(a, b) if self.forms[a.0] == Form::InPair => {
+                let factors = [a, b].map(|product| self.expressions[product.0].operands());
+                Operation::MulPair(
+                    [(0, 0), (0, 1), (1, 0), (1, 1)].map(|(i, j)| self.operand(factors[i][j])),
+                )
+            }
+            Expression::Add(a, b) if is_factor => Operation::AddFactor(self.pair(a, b)),
+            Expression::Sub(a, b) if is_factor => Operation::SubFactor(self.pair(a, b)),
+            Expression::Add(a, b) => Operation::Add(self.pair(a, b)),
+            Expression::Sub(a, b) => Operation::Sub(self.pair(a, b)),
+            Expression::Mul(a, b) if a == b => Operation::Square(self.pair(a, b)[0]),
+            Expression::Mul(a, b) => Operation::Mul(self.pair(a, b)),
+            Expression::Constant(_) | Expression::Parameter(_) => return,
+        };
+        self.places[node.0] = Place::At(Operand::Register(register));
+        let register = register as usize;
+        self.program.instructions.push(Instruction {
+            operation,
+            register,
+        });
+    }
+
+    fn pair(&mut self, a: Node, b: Node) -> [Operand; 2] {
+        [self.operand(a), self.operand(b)]
+    }
+
+    /// Counts one use of a node. After the last, its register is free.
+    fn operand(&mut self, node: Node) -> Operand {
+        let operand = match self.places[node.0] {
+            Place::At(operand) => operand,
+            Place::Uniform(index) => {
+                self.program.constants.push(index);
+                Operand::Constant(self.program.constants.len() as u32 - 1)
+            }
+        };
+        self.places[node.0] = Place::At(operand);
+        self.uses[node.0] -= 1;
+        if let (Operand::Register(register), 0) = (operand, self.uses[node.0]) {
+            self.free_registers.push(register);
+        }
+        operand
+    }
+}

@@ -1,0 +1,223 @@
+//! Each kernel, in each arithmetic, gives what the curves' libraries and the definitions give.
+
+#![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
+
+use aureole_kernels::{
+    Affine, Arithmetic, Bases, Column, Curve, Domain, Field, Jacobian, ProgramBuilder, ScalarField,
+    Vesta, powers,
+};
+
+type Operation<F> = fn((&F, &F)) -> F;
+
+/// Values without a pattern.
+fn values<F: Field>(seed: u64, count: usize) -> Vec<F> {
+    let next = |value: &F| Some(value.squared() + F::from(seed));
+    std::iter::successors(Some(F::from(seed + 2)), next)
+        .skip(12)
+        .take(count)
+        .collect()
+}
+
+fn value_at<F: Field>(coefficients: &[F], x: F) -> F {
+    coefficients
+        .iter()
+        .rev()
+        .fold(F::ZERO, |sum, coefficient| sum * x + *coefficient)
+}
+
+fn transforms_evaluate_and_interpolate<F: ScalarField>(arithmetic: Arithmetic) {
+    for k in (3..=9).chain([13]) {
+        let domain = Domain::<F>::new(arithmetic, k);
+        let coefficients = values(k.into(), 1 << k);
+        let column = Column::from_elements(arithmetic, 1 << k, &coefficients);
+        for shift in [F::ONE, F::DELTA] {
+            let coset = domain.coset(shift);
+            let evaluated = coset.evaluate(&column);
+            for row in (0..1 << k).step_by(1 + (1 << k) / 50) {
+                let point = shift * domain.omega().power(row);
+                assert_eq!(
+                    evaluated.get(row),
+                    value_at(&coefficients, point),
+                    "k = {k}, row {row}"
+                );
+                assert_eq!(column.evaluate(point), evaluated.get(row));
+            }
+            assert_eq!(coset.points().get(7), shift * domain.omega().power(7));
+            assert_eq!(*coset.interpolate(&evaluated).elements(), coefficients);
+        }
+    }
+}
+
+fn columns_divide_accumulate_and_combine<F: Field>(arithmetic: Arithmetic) {
+    let rows = 4096;
+    let [a, b] = [1, 2].map(|seed| values::<F>(seed, rows));
+    let [column_a, mut column_b] =
+        [&a, &b].map(|values| Column::from_elements(arithmetic, rows, values));
+    let mut ratios = column_a.clone().divided(&column_b).unwrap();
+    assert!((0..rows).all(|row| ratios.get(row) * b[row] == a[row]));
+    let product = ratios.elements()[..100]
+        .iter()
+        .fold(F::ONE, |product, ratio| product * *ratio);
+    ratios.accumulate_product();
+    assert_eq!(ratios.get(100), product);
+
+    let sum = Column::combination(&[(a[0], &column_a), (a[1], &column_b), (a[2], &column_a)]);
+    assert_eq!(sum.get(3000), (a[0] + a[2]) * a[3000] + a[1] * b[3000]);
+    let (root, x) = (b[0], b[1]);
+    let remainder = column_a.evaluate(x) - column_a.without_roots(&[root]).evaluate(x) * (x - root);
+    assert_eq!(remainder, column_a.evaluate(root));
+
+    column_b.write(5, &[F::ZERO; 13]);
+    assert_eq!(
+        [4, 5, 17, 18].map(|row| column_b.get(row)),
+        [b[4], F::ZERO, F::ZERO, b[18]]
+    );
+    assert!(column_a.divided(&column_b).is_none());
+}
+
+fn programs_compute_their_expressions<F: Field>(arithmetic: Arithmetic) {
+    for (seed, rows) in (0..60).zip([8, 16, 2048].into_iter().cycle()) {
+        let inputs = [1, 2].map(|column| values::<F>(seed + column, rows));
+        let mut builder = ProgramBuilder::default();
+        let constants = [F::ZERO, F::ONE, -F::ONE, F::from(2), F::from(7)];
+        let mut nodes: Vec<_> = constants
+            .map(|value| (builder.constant(value), vec![value; rows]))
+            .into();
+        nodes.push((builder.parameter(0), vec![inputs[0][0]; rows]));
+        for (column, rotation) in [(0, 0), (1, 0), (0, 1), (1, -11), (0, 8)] {
+            let value =
+                |row: usize| inputs[column][row.wrapping_add_signed(rotation as isize) % rows];
+            nodes.push((
+                builder.cell(column, rotation),
+                (0..rows).map(value).collect(),
+            ));
+        }
+        for choice in values::<F>(seed, 50).into_iter().map(F::integer) {
+            let [(a, left), (b, right)] =
+                [0, 1].map(|word| &nodes[choice[word] as usize % nodes.len()]);
+            let (node, operation): (_, Operation<F>) = match choice[2] % 5 {
+                0 | 1 => (builder.add(*a, *b), |(a, b)| *a + *b),
+                2 => (builder.sub(*a, *b), |(a, b)| *a - *b),
+                _ => (builder.mul(*a, *b), |(a, b)| *a * *b),
+            };
+            nodes.push((node, left.iter().zip(right).map(operation).collect()));
+        }
+        let (outputs, expected): (Vec<_>, Vec<_>) = nodes.into_iter().rev().step_by(7).unzip();
+        let columns = inputs
+            .each_ref()
+            .map(|values| Column::from_elements(arithmetic, rows, values));
+        let found = builder
+            .compile(&outputs)
+            .run(&columns[0], &[inputs[0][0]], |index| &columns[index]);
+        for (found, expected) in found.iter().zip(expected) {
+            assert_eq!(*found.elements(), expected, "seed {seed}");
+        }
+    }
+}
+
+/// `multiple` is the library's product of the generator and a scalar.
+fn multiexps_and_folds_agree_with_the_library<C: Curve>(
+    arithmetic: Arithmetic,
+    multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>>,
+) {
+    let count = 514;
+    let (zero, one, random) = (
+        C::Scalar::ZERO,
+        C::Scalar::ONE,
+        values::<C::Scalar>(5, count),
+    );
+    let half = C::Scalar::from(2).inverse().unwrap();
+    let cycle = |values: &[C::Scalar]| {
+        values
+            .iter()
+            .copied()
+            .cycle()
+            .take(count)
+            .collect::<Vec<_>>()
+    };
+    let witnesses = [
+        random.clone(),
+        cycle(&[zero]),
+        cycle(&[one]),
+        cycle(&[zero, one, -one, half, -half, 1000.into()]),
+        cycle(&random[..7]),
+        powers(2.into()).take(count).collect(),
+    ];
+    let unrelated = values::<C::Scalar>(6, count);
+    for logarithms in [unrelated.clone(), cycle(&[one, one, -one, 2.into()])] {
+        let points: Vec<_> = logarithms
+            .iter()
+            .map(|logarithm| multiple(*logarithm).unwrap())
+            .collect();
+        assert_eq!(
+            Jacobian::from(points[0]).times(half).affine(),
+            multiple(logarithms[0] * half)
+        );
+        let plain = Bases::<C>::new(arithmetic, &points);
+        let tables =
+            [4 * 64 * count as u64, u64::MAX].map(|bytes| plain.with_table(bytes).unwrap());
+        for bases in tables.iter().chain([&plain]) {
+            for scalars in witnesses
+                .iter()
+                .flat_map(|scalars| [&scalars[..], &scalars[..1], &scalars[..9]])
+            {
+                let sum = scalars
+                    .iter()
+                    .zip(&logarithms)
+                    .fold(zero, |sum, (a, b)| sum + *a * *b);
+                let found =
+                    bases.multiexp(scalars.iter().map(|scalar| scalar.integer()).enumerate());
+                assert_eq!(found.affine(), multiple(sum), "{bases:?}");
+            }
+            if logarithms == unrelated {
+                let weights = [one, random[0], random[1], random[2]];
+                let folded = bases.folded(&weights, 128).unwrap();
+                let point = |index| {
+                    folded
+                        .multiexp([(index, [1, 0, 0, 0])].into_iter())
+                        .affine()
+                };
+                let sum = (0..4).fold(zero, |sum, part| {
+                    sum + weights[part] * logarithms[128 * part + 77]
+                });
+                assert_eq!([point(77), point(129)], [multiple(sum), Some(points[513])]);
+            }
+        }
+    }
+}
+
+fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>>) {
+    for arithmetic in Arithmetic::all() {
+        transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);
+        columns_divide_accumulate_and_combine::<C::Scalar>(arithmetic);
+        programs_compute_their_expressions::<C::Scalar>(arithmetic);
+        multiexps_and_folds_agree_with_the_library::<C>(arithmetic, &multiple);
+    }
+}
+
+#[test]
+fn the_kernels_are_right_for_vesta() {
+    use group::{Curve as _, Group as _};
+    use pasta_curves::arithmetic::CurveAffine as _;
+
+    all_kernels::<Vesta>(|scalar| {
+        let point = (pasta_curves::Eq::generator() * scalar)
+            .to_affine()
+            .coordinates();
+        point.into_option().map(|point| Affine {
+            x: *point.x(),
+            y: *point.y(),
+        })
+    });
+}
+
+#[cfg(feature = "bn254")]
+#[test]
+fn the_kernels_are_right_for_bn254() {
+    use halo2curves_axiom::bn256::{Fq, G1, G1Affine};
+
+    all_kernels::<aureole_kernels::Bn254>(|scalar| {
+        let G1Affine { x, y } = (G1::generator() * scalar).into();
+        (y != Fq::ZERO).then_some(Affine { x, y })
+    });
+}
