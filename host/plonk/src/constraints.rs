@@ -1,0 +1,382 @@
+//! Compiles a circuit's gates, lookups and permutation to programs over columns.
+
+use std::collections::BTreeMap;
+
+use aureole_ir::{
+    CheckedCircuit, ConstraintSystem, Expression, FieldElement, NodeIndex, Phases, Query,
+};
+use aureole_kernels::{Node, Program, ProgramBuilder, ScalarField};
+
+use crate::{Selectors, slots::Slots};
+
+/// The places of the protocol's challenges among a program's parameters. The circuit's own challenges follow.
+pub(crate) const THETA: usize = 0;
+pub(crate) const BETA: usize = 1;
+pub(crate) const GAMMA: usize = 2;
+pub(crate) const Y: usize = 3;
+pub(crate) const CIRCUIT_CHALLENGES: usize = 4;
+
+/// All that a proof computes row by row.
+#[derive(Debug)]
+pub(crate) struct Programs<F> {
+    /// For each lookup, its input and its table, each compressed to one column.
+    pub(crate) lookups: Vec<Program<F>>,
+    /// For each product, in the order of slots, the numerator and the denominator of its factors.
+    pub(crate) products: Vec<Program<F>>,
+    /// All constraints, combined by powers of y.
+    pub(crate) constraints: Program<F>,
+    /// How many they are.
+    pub(crate) constraint_count: usize,
+}
+
+struct Compiler<'a, F> {
+    circuit: &'a CheckedCircuit,
+    system: &'a ConstraintSystem,
+    selectors: &'a Selectors,
+    slots: &'a Slots,
+    builder: ProgramBuilder<F>,
+    built: Vec<Option<Node>>,
+}
+
+/// A constraint as `switch * body`. Constraints with the same switch are added first, and multiplied by it once.
+#[derive(Clone, Copy)]
+enum Constraint {
+    /// One of the circuit's. Its body is built when its switch's turn comes, which keeps few values alive.
+    Gate(NodeIndex),
+    Body(Node),
+}
+
+impl<F: ScalarField> Programs<F> {
+    pub(crate) fn new(circuit: &CheckedCircuit, selectors: &Selectors, slots: &Slots) -> Self {
+        let system = &circuit.circuit().constraint_system;
+        let compiler = || Compiler {
+            circuit,
+            system,
+            selectors,
+            slots,
+            builder: ProgramBuilder::default(),
+            built: vec![None; system.expressions.len()],
+        };
+        let compile = |outputs: &dyn Fn(&mut Compiler<'_, F>) -> [Node; 2]| {
+            let mut compiler = compiler();
+            let outputs = outputs(&mut compiler);
+            compiler.builder.compile(&outputs)
+        };
+        let (sets, lookups) = (0..slots.permutation_products.len(), 0..system.lookups.len());
+        let of_sets = sets.map(|set| compile(&|compiler| compiler.permutation_factors(set)));
+        let of_lookups = lookups
+            .clone()
+            .map(|lookup| compile(&|compiler| compiler.lookup_factors(lookup)));
+        let (constraints, constraint_count) = compiler().all_constraints();
+        Self {
+            products: of_sets.chain(of_lookups).collect(),
+            lookups: lookups
+                .map(|lookup| compile(&|compiler| compiler.compressed(lookup)))
+                .collect(),
+            constraints,
+            constraint_count,
+        }
+    }
+}
+
+impl<F: ScalarField> Compiler<'_, F> {
+    fn all_constraints(mut self) -> (Program<F>, usize) {
+        let system = self.system;
+        let mut constraints = Vec::new();
+        for constraint in system.gates.iter().flat_map(|gate| &gate.constraints) {
+            let switch = match self.switch(constraint.expression) {
+                Some(switch) => self.expression(switch),
+                None => self.builder.constant(F::ONE),
+            };
+            constraints.push((switch, Constraint::Gate(constraint.expression)));
+        }
+        self.permutation_constraints(&mut constraints);
+        (0..system.lookups.len())
+            .for_each(|lookup| self.lookup_constraints(lookup, &mut constraints));
+
+        // The verifier folds the constraints by Horner's rule, so the last one has the weight one.
+        let (count, y) = (constraints.len(), self.builder.parameter(Y));
+        let mut by_switch: BTreeMap<Node, Vec<(Node, Constraint)>> = BTreeMap::new();
+        let mut weight = self.builder.constant(F::ONE);
+        for (switch, constraint) in constraints.into_iter().rev() {
+            by_switch
+                .entry(switch)
+                .or_default()
+                .push((weight, constraint));
+            weight = self.builder.mul(weight, y);
+        }
+        let groups: Vec<_> = by_switch.into_iter().collect();
+        let sum = self.sum_of_products(&groups, |this, (switch, constraints)| {
+            let sum =
+                this.sum_of_products(
+                    constraints,
+                    |this, (weight, constraint)| match *constraint {
+                        Constraint::Gate(root) => (*weight, this.without_switch(root)),
+                        Constraint::Body(body) => (*weight, body),
+                    },
+                );
+            (*switch, sum)
+        });
+        (self.builder.compile(&[sum]), count)
+    }
+
+    /// Adds the products in pairs, because a pair shares a reduction.
+    fn sum_of_products<T>(
+        &mut self,
+        terms: &[T],
+        factors: impl Fn(&mut Self, &T) -> (Node, Node),
+    ) -> Node {
+        let zero = self.builder.constant(F::ZERO);
+        terms.chunks(2).fold(zero, |sum, pair| {
+            let pair = pair.iter().fold(zero, |pair, term| {
+                let (a, b) = factors(self, term);
+                let product = self.builder.mul(a, b);
+                self.builder.add(pair, product)
+            });
+            self.builder.add(sum, pair)
+        })
+    }
+
+    /// A selector or fixed column that is a factor of the expression.
+    fn switch(&self, node: NodeIndex) -> Option<NodeIndex> {
+        match self.system.expressions[node as usize] {
+            Expression::Selector(_) | Expression::Fixed(_) => Some(node),
+            Expression::Product(a, b) => self.switch(a).or_else(|| self.switch(b)),
+            _ => None,
+        }
+    }
+
+    /// The expression without the factor that [`Compiler::switch`] finds.
+    fn without_switch(&mut self, node: NodeIndex) -> Node {
+        match self.system.expressions[node as usize] {
+            _ if self.switch(node).is_none() => self.expression(node),
+            Expression::Product(a, b) => {
+                let (with, other) = if self.switch(a).is_some() {
+                    (a, b)
+                } else {
+                    (b, a)
+                };
+                let (rest, other) = (self.without_switch(with), self.expression(other));
+                self.builder.mul(rest, other)
+            }
+            _ => self.builder.constant(F::ONE),
+        }
+    }
+
+    /// The circuit's check bounds the depth of this recursion.
+    fn expression(&mut self, index: NodeIndex) -> Node {
+        if let Some(node) = self.built[index as usize] {
+            return node;
+        }
+        let (system, slots) = (self.system, self.slots);
+        let mut query = |first: usize, query: Query| {
+            self.builder
+                .cell(first + query.column as usize, query.rotation)
+        };
+        let node = match system.expressions[index as usize] {
+            Expression::Fixed(index) => {
+                query(slots.fixed.start, system.fixed_queries[index as usize])
+            }
+            Expression::Advice(index) => {
+                query(slots.advice.start, system.advice_queries[index as usize])
+            }
+            Expression::Instance(index) => query(
+                slots.instance.start,
+                system.instance_queries[index as usize],
+            ),
+            Expression::Constant(value) => self.constant(value),
+            Expression::Selector(selector) => self.selector(selector),
+            Expression::Negated(a) => {
+                let a = self.expression(a);
+                self.builder.neg(a)
+            }
+            Expression::Sum(a, b) => {
+                let (a, b) = (self.expression(a), self.expression(b));
+                self.builder.add(a, b)
+            }
+            Expression::Product(a, b) => {
+                let (a, b) = (self.expression(a), self.expression(b));
+                self.builder.mul(a, b)
+            }
+            Expression::Scaled(a, factor) => {
+                let (a, factor) = (
+                    self.expression(a),
+                    self.builder.constant(F::from_integer(factor.to_limbs())),
+                );
+                self.builder.mul(a, factor)
+            }
+        };
+        self.built[index as usize] = Some(node);
+        node
+    }
+
+    fn constant(&mut self, value: FieldElement) -> Node {
+        let challenge = Phases::placeholder_of(&value).map(usize::from);
+        match challenge.filter(|index| *index < self.circuit.circuit().phases().challenges().len())
+        {
+            Some(challenge) => self.builder.parameter(CIRCUIT_CHALLENGES + challenge),
+            None => self.builder.constant(F::from_integer(value.to_limbs())),
+        }
+    }
+
+    /// The factors below the selector's root times those above it: selectors of one column share both products.
+    fn selector(&mut self, selector: u32) -> Node {
+        let (place, builder) = (self.selectors.get(selector), &mut self.builder);
+        let q = builder.cell(self.system.fixed_columns as usize + place.column, 0);
+        let one = builder.constant(F::ONE);
+        let mut times_root = |product: Node, root: u64| {
+            let root = builder.constant(F::from(root));
+            let factor = builder.sub(root, q);
+            builder.mul(product, factor)
+        };
+        let below = (1..place.root).fold(q, &mut times_root);
+        let above = (place.root + 1..=place.sharers).rev().fold(one, times_root);
+        builder.mul(below, above)
+    }
+
+    /// Over the columns of one set: the products of `value + beta * identity + gamma` and of
+    /// `value + beta * sigma + gamma`.
+    fn permutation_factors(&mut self, set: usize) -> [Node; 2] {
+        let (slots, builder) = (self.slots, &mut self.builder);
+        let [beta, gamma] = [BETA, GAMMA].map(|challenge| builder.parameter(challenge));
+        let mut products = [builder.constant(F::ONE); 2];
+        for (index, column) in self
+            .system
+            .permutation
+            .iter()
+            .enumerate()
+            .skip(set * slots.set_size)
+            .take(slots.set_size)
+        {
+            let (value, delta) = (
+                builder.cell(slots.of(*column), 0),
+                builder.constant(F::DELTA.power(index)),
+            );
+            let shifted = builder.add(value, gamma);
+            let labels = [
+                (builder.mul(beta, delta), slots.x),
+                (beta, slots.sigma.start + index),
+            ];
+            for (product, (weight, label)) in products.iter_mut().zip(labels) {
+                let label = builder.cell(label, 0);
+                let weighted = builder.mul(weight, label);
+                let factor = builder.add(shifted, weighted);
+                *product = builder.mul(*product, factor);
+            }
+        }
+        products
+    }
+
+    /// A lookup's inputs and its table's columns, each folded with theta.
+    fn compressed(&mut self, lookup: usize) -> [Node; 2] {
+        let lookup = &self.system.lookups[lookup];
+        let inputs: Vec<Node> = lookup
+            .inputs
+            .iter()
+            .map(|input| self.expression(*input))
+            .collect();
+        let builder = &mut self.builder;
+        let table = lookup
+            .table
+            .iter()
+            .map(|column| builder.cell(*column as usize, 0))
+            .collect();
+        let (zero, theta) = (builder.constant(F::ZERO), builder.parameter(THETA));
+        [inputs, table].map(|parts| {
+            parts.into_iter().fold(zero, |sum, part| {
+                let shifted = builder.mul(sum, theta);
+                builder.add(shifted, part)
+            })
+        })
+    }
+
+    /// `(input + beta) * (table + gamma)`, of the compressed columns and of the permuted ones.
+    fn lookup_factors(&mut self, lookup: usize) -> [Node; 2] {
+        let ([input, table, _], compressed) = (self.slots.lookup(lookup), self.compressed(lookup));
+        let builder = &mut self.builder;
+        let [beta, gamma] = [BETA, GAMMA].map(|challenge| builder.parameter(challenge));
+        [compressed, [builder.cell(input, 0), builder.cell(table, 0)]].map(|[input, table]| {
+            let (input, table) = (builder.add(input, beta), builder.add(table, gamma));
+            builder.mul(input, table)
+        })
+    }
+
+    /// A constraint on the rows where an indicator is one.
+    fn on(&mut self, indicator: usize, body: Node) -> (Node, Constraint) {
+        (self.builder.cell(indicator, 0), Constraint::Body(body))
+    }
+
+    fn starts_at_one(&mut self, product: usize) -> (Node, Constraint) {
+        let (one, z) = (self.builder.constant(F::ONE), self.builder.cell(product, 0));
+        let body = self.builder.sub(one, z);
+        self.on(self.slots.first_row, body)
+    }
+
+    fn ends_at_zero_or_one(&mut self, product: usize) -> (Node, Constraint) {
+        let z = self.builder.cell(product, 0);
+        let squared = self.builder.mul(z, z);
+        let body = self.builder.sub(squared, z);
+        self.on(self.slots.last_row, body)
+    }
+
+    fn steps_by(
+        &mut self,
+        product: usize,
+        [numerator, denominator]: [Node; 2],
+    ) -> (Node, Constraint) {
+        let builder = &mut self.builder;
+        let (z, next) = (builder.cell(product, 0), builder.cell(product, 1));
+        // A product of its own keeps the negation, so that both products share a reduction.
+        let negated = builder.neg(z);
+        let (after, before) = (
+            builder.mul(next, denominator),
+            builder.mul(negated, numerator),
+        );
+        let body = builder.add(after, before);
+        self.on(self.slots.usable_rows, body)
+    }
+
+    fn permutation_constraints(&mut self, constraints: &mut Vec<(Node, Constraint)>) {
+        let products = self.slots.permutation_products.clone();
+        if products.is_empty() {
+            return;
+        }
+        constraints.extend([
+            self.starts_at_one(products.start),
+            self.ends_at_zero_or_one(products.end - 1),
+        ]);
+        let to_last_row = -self.circuit.shape().blinding_factors.cast_signed() - 1;
+        for product in products.clone().skip(1) {
+            let (start, previous_end) = (
+                self.builder.cell(product, 0),
+                self.builder.cell(product - 1, to_last_row),
+            );
+            let body = self.builder.sub(start, previous_end);
+            constraints.push(self.on(self.slots.first_row, body));
+        }
+        for (set, product) in products.enumerate() {
+            let factors = self.permutation_factors(set);
+            constraints.push(self.steps_by(product, factors));
+        }
+    }
+
+    fn lookup_constraints(&mut self, lookup: usize, constraints: &mut Vec<(Node, Constraint)>) {
+        let ([input, table, product], factors) =
+            (self.slots.lookup(lookup), self.lookup_factors(lookup));
+        let builder = &mut self.builder;
+        let (previous, input, table) = (
+            builder.cell(input, -1),
+            builder.cell(input, 0),
+            builder.cell(table, 0),
+        );
+        let (from_table, from_previous) = (builder.sub(input, table), builder.sub(input, previous));
+        let is_either = builder.mul(from_table, from_previous);
+        constraints.extend([
+            self.starts_at_one(product),
+            self.ends_at_zero_or_one(product),
+            self.steps_by(product, factors),
+            self.on(self.slots.first_row, from_table),
+            self.on(self.slots.usable_rows, is_either),
+        ]);
+    }
+}

@@ -1,0 +1,163 @@
+//! The points of the public parameters, their tables, and commitments with them.
+
+use std::{
+    fmt,
+    sync::{Arc, Mutex, PoisonError, Weak},
+};
+
+use aureole_kernels::{Affine, Arithmetic, Bases, Column, Curve, Field, TablePlan};
+
+use crate::{Point, Scalar, Scheme, budget::Reservation};
+
+/// The points that polynomials of 2^k rows are committed with, in both bases.
+#[derive(Debug)]
+pub struct Generators<C: Curve> {
+    for_coefficients: Bases<C>,
+    for_values: Bases<C>,
+    /// Keys own the tables, so that they go with the last key that uses them.
+    tables: Mutex<Weak<Tables<C>>>,
+}
+
+/// Tables of both bases, as far as a budget allowed.
+#[derive(Debug)]
+pub(crate) struct Tables<C: Curve> {
+    for_coefficients: Option<Bases<C>>,
+    for_values: Option<Bases<C>>,
+    _reserved: Reservation,
+}
+
+/// Commits to polynomials, with tables where there are any.
+pub struct Committer<'a, S: Scheme> {
+    for_coefficients: &'a Bases<S::Curve>,
+    for_values: &'a Bases<S::Curve>,
+}
+
+/// The bytes of the two tables within a budget. The coefficients' table comes first: its scalars are never small.
+fn table_bytes(points: usize, budget: u64) -> [u64; 2] {
+    let within = |budget| TablePlan::within(points, budget).map_or(0, |plan| plan.bytes());
+    [within(budget), within(budget - within(budget))]
+}
+
+// === impl Generators ===
+
+impl<C: Curve> Generators<C> {
+    /// Each list has a point for each row. The scheme's further points follow them, the one for blinds first.
+    #[must_use]
+    pub fn new(
+        arithmetic: Arithmetic,
+        for_coefficients: &[Affine<C::Base>],
+        for_values: &[Affine<C::Base>],
+    ) -> Self {
+        Self {
+            for_coefficients: Bases::new(arithmetic, for_coefficients),
+            for_values: Bases::new(arithmetic, for_values),
+            tables: Mutex::default(),
+        }
+    }
+
+    /// The arithmetic of the keys and proofs that are made with them.
+    #[must_use]
+    pub fn arithmetic(&self) -> Arithmetic {
+        self.for_values.arithmetic()
+    }
+
+    /// The generators for coefficients, without a table.
+    #[must_use]
+    pub fn for_coefficients(&self) -> &Bases<C> {
+        &self.for_coefficients
+    }
+
+    /// The tables that another key has, or new ones. No lock is held while they are made, because the thread may take
+    /// other work from its pool meanwhile.
+    pub(crate) fn tables(&self, budget: u64) -> Arc<Tables<C>> {
+        let shared = || self.tables.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(tables) = shared().upgrade() {
+            return tables;
+        }
+        // Half of the budget stays for the keys' own tables.
+        let points = self.for_coefficients.count();
+        let reserved = Reservation::new(budget, |left| {
+            table_bytes(points, left.min(budget / 2)).iter().sum()
+        });
+        let [first, second] = table_bytes(points, reserved.bytes());
+        let tables = Arc::new(Tables {
+            for_coefficients: self.for_coefficients.with_table(first),
+            for_values: self.for_values.with_table(second),
+            _reserved: reserved,
+        });
+        *shared() = Arc::downgrade(&tables);
+        tables
+    }
+}
+
+// === impl Committer ===
+
+impl<'a, S: Scheme> Committer<'a, S> {
+    pub(crate) fn new(
+        generators: &'a Generators<S::Curve>,
+        tables: Option<&'a Tables<S::Curve>>,
+    ) -> Self {
+        let [coefficients, values] = tables.map_or([&None; 2], |tables| {
+            [&tables.for_coefficients, &tables.for_values]
+        });
+        Self {
+            for_coefficients: coefficients
+                .as_ref()
+                .unwrap_or(&generators.for_coefficients),
+            for_values: values.as_ref().unwrap_or(&generators.for_values),
+        }
+    }
+
+    /// The generators for coefficients, followed by the scheme's further points.
+    #[must_use]
+    pub fn generators(self) -> &'a Bases<S::Curve> {
+        self.for_coefficients
+    }
+
+    /// 2^k.
+    #[must_use]
+    pub fn rows(self) -> usize {
+        1 << self.for_values.count().ilog2()
+    }
+
+    /// Commits to the polynomial with these coefficients.
+    #[must_use]
+    pub fn coefficients(self, coefficients: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
+        Self::commit(self.for_coefficients, coefficients, blind)
+    }
+
+    /// Commits to the polynomial with these values on the domain.
+    pub(crate) fn values(self, values: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
+        Self::commit(self.for_values, values, blind)
+    }
+
+    /// Commits to the polynomial with one coefficient.
+    #[must_use]
+    pub fn monomial(self, power: usize, coefficient: Scalar<S>, blind: Scalar<S>) -> Point<S> {
+        let blind = S::BLINDS_COMMITMENTS.then(|| (self.rows(), blind.integer()));
+        self.for_coefficients
+            .multiexp([(power, coefficient.integer())].into_iter().chain(blind))
+    }
+
+    fn commit(bases: &Bases<S::Curve>, column: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
+        let blind = S::BLINDS_COMMITMENTS.then(|| blind.integer());
+        bases.multiexp(column.integers().iter().copied().chain(blind).enumerate())
+    }
+}
+
+impl<S: Scheme> Clone for Committer<'_, S> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<S: Scheme> Copy for Committer<'_, S> {}
+
+impl<S: Scheme> fmt::Debug for Committer<'_, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Committer")
+            .field(self.for_coefficients)
+            .field(self.for_values)
+            .finish()
+    }
+}

@@ -1,0 +1,295 @@
+//! The proving key: all that proofs of one circuit share.
+
+use std::{
+    fmt,
+    sync::{
+        Arc, Mutex, OnceLock, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+use aureole_ir::{CheckedCircuit, Phases, Shape};
+use aureole_kernels::{
+    Affine, Arithmetic, Column, Curve, Domain, Field, Integer, ScalarField, powers,
+};
+use rayon::prelude::*;
+
+use crate::{
+    Committer, Error, Generators, Mask, OsRandomness, Point, Scalar, Scheme, Selectors,
+    budget::Reservation, constraints::Programs, generators::Tables, openings::Queries, permutation,
+    quotient, selectors, slots::Slots,
+};
+
+/// A circuit's fixed polynomials and compiled constraints.
+///
+/// From its second proof on, or after [`ProvingKey::prepare`], it also has tables, within a budget that
+/// all keys of the process share: multiples
+/// of the generators, and the fixed polynomials' values on the quotient's cosets.
+pub struct ProvingKey<S: Scheme> {
+    pub(crate) shape: Shape,
+    pub(crate) phases: Phases,
+    pub(crate) slots: Slots,
+    pub(crate) queries: Queries,
+    pub(crate) domain: Domain<Scalar<S>>,
+    pub(crate) programs: Programs<Scalar<S>>,
+    /// By slot, the values on the domain that lookups and products read. The other columns are empty.
+    pub(crate) values: Vec<Column<Scalar<S>>>,
+    /// By slot, without X.
+    pub(crate) coefficients: Vec<Column<Scalar<S>>>,
+    generators: Arc<Generators<S::Curve>>,
+    table_budget: u64,
+    tables: OnceLock<KeyTables<S::Curve>>,
+    has_proved: AtomicBool,
+    masks: Mutex<Vec<Mask<S::Curve>>>,
+}
+
+struct KeyTables<C: Curve> {
+    generators: Arc<Tables<C>>,
+    /// For the first cosets, the values of the first slots.
+    cosets: Vec<Vec<Column<C::Scalar>>>,
+    _reserved: Reservation,
+}
+
+/// The commitments of a verifying key. `None` is the point at infinity.
+#[derive(Debug)]
+pub struct KeyCommitments<C: Curve> {
+    /// To the fixed columns, followed by those that selectors became.
+    pub fixed: Vec<Option<Affine<C::Base>>>,
+    /// To the permutation's columns.
+    pub permutation: Vec<Option<Affine<C::Base>>>,
+}
+
+impl<S: Scheme> ProvingKey<S> {
+    /// Makes the key of a circuit over the scheme's field, with generators for its number of rows.
+    #[must_use]
+    pub fn new(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: u64,
+    ) -> (Self, KeyCommitments<S::Curve>) {
+        let (shape, selectors) = (circuit.shape().clone(), Selectors::new(circuit));
+        let slots = Slots::new(&shape, selectors.columns());
+        let domain = Domain::new(generators.arithmetic(), shape.k);
+        let programs = Programs::new(circuit, &selectors, &slots);
+
+        let (mut values, commitments) =
+            committed_columns::<S>(circuit, &selectors, &domain, &generators);
+        let (rows, usable) = (domain.rows(), shape.rows_usable as usize);
+        for ones in [0..1, usable..usable + 1, 0..usable] {
+            let indicator = |row| [u64::from(ones.contains(&row)), 0, 0, 0];
+            values.push(Column::from_integers(
+                domain.arithmetic(),
+                rows,
+                ones.end,
+                indicator,
+            ));
+        }
+        let mut is_read = vec![false; slots.lookup_products.end];
+        let row_programs = programs.lookups.iter().chain(&programs.products);
+        row_programs
+            .flat_map(|program| program.columns())
+            .for_each(|slot| is_read[*slot] = true);
+        let interpolate = |(values, is_read): (&mut Column<_>, &bool)| {
+            let coefficients = domain.interpolate(values);
+            if !is_read {
+                *values = Column::zeros(domain.arithmetic(), 0);
+            }
+            coefficients
+        };
+        let coefficients = values
+            .par_iter_mut()
+            .zip(&is_read)
+            .map(interpolate)
+            .collect();
+        values.push(Column::geometric(
+            domain.arithmetic(),
+            rows,
+            Field::ONE,
+            domain.omega(),
+        ));
+
+        let key = Self {
+            phases: circuit.circuit().phases(),
+            queries: Queries::new::<S>(circuit, &slots),
+            shape,
+            slots,
+            domain,
+            programs,
+            values,
+            coefficients,
+            generators,
+            table_budget,
+            tables: OnceLock::new(),
+            has_proved: AtomicBool::new(false),
+            masks: Mutex::default(),
+        };
+        (key, commitments)
+    }
+
+    /// The arithmetic that its proofs are computed with.
+    #[must_use]
+    pub fn arithmetic(&self) -> Arithmetic {
+        self.generators.arithmetic()
+    }
+
+    /// Does the part of the next proof's work that needs no witness: makes the tables, and the masks for one proof.
+    ///
+    /// # Errors
+    /// [`Error::Randomness`].
+    pub fn prepare(&self) -> Result<(), Error> {
+        self.make_tables();
+        let masks = || self.masks.lock().unwrap_or_else(PoisonError::into_inner);
+        let missing = (1 + S::OPENING_MASKS).saturating_sub(masks().len());
+        for _ in 0..missing {
+            let mask = Mask::new(self.committer(), &mut OsRandomness)?;
+            masks().push(mask);
+        }
+        Ok(())
+    }
+
+    /// Makes the tables, unless it has them.
+    fn make_tables(&self) {
+        // Not `get_or_init`: while it waits for its pool, this thread may take up another proof of this key.
+        if self.tables.get().is_some() {
+            return;
+        }
+        let (generators, shifts) = (
+            self.generators.tables(self.table_budget),
+            quotient::shifts(&self.shape),
+        );
+        let column = (self.domain.rows() * Column::<Scalar<S>>::ELEMENT_BYTES) as u64;
+        let all = (shifts.len() * self.coefficients.len()) as u64;
+        let reserved =
+            Reservation::new(self.table_budget, |left| (left / column).min(all) * column);
+        let mut room = (reserved.bytes() / column) as usize;
+        let cosets = shifts.into_iter().map_while(|shift| {
+            let columns = self.coefficients.get(..room).unwrap_or(&self.coefficients);
+            room -= columns.len();
+            let coset = (!columns.is_empty()).then(|| self.domain.coset(shift))?;
+            Some(
+                columns
+                    .par_iter()
+                    .map(|column| coset.evaluate(column))
+                    .collect(),
+            )
+        });
+        let cosets = cosets.collect();
+        let _ = self.tables.set(KeyTables {
+            generators,
+            cosets,
+            _reserved: reserved,
+        });
+    }
+
+    /// Begins a proof: returns the masks that were made ahead. A single proof does not repay tables, a second does.
+    pub(crate) fn begin(&self) -> Vec<Mask<S::Curve>> {
+        if self.has_proved.swap(true, Ordering::Relaxed) {
+            self.make_tables();
+        }
+        std::mem::take(&mut self.masks.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub(crate) fn committer(&self) -> Committer<'_, S> {
+        Committer::new(
+            &self.generators,
+            self.tables.get().map(|tables| &*tables.generators),
+        )
+    }
+
+    /// The values on a coset that are kept, by slot.
+    pub(crate) fn kept_on_coset(&self, coset: usize) -> &[Column<Scalar<S>>] {
+        self.tables
+            .get()
+            .and_then(|tables| tables.cosets.get(coset))
+            .map_or(&[], Vec::as_slice)
+    }
+}
+
+/// The values of the fixed and the permutation's columns, and their commitments.
+fn committed_columns<S: Scheme>(
+    circuit: &CheckedCircuit,
+    selectors: &Selectors,
+    domain: &Domain<Scalar<S>>,
+    generators: &Generators<S::Curve>,
+) -> (Vec<Column<Scalar<S>>>, KeyCommitments<S::Curve>) {
+    let (arithmetic, rows, committer) = (
+        domain.arithmetic(),
+        domain.rows(),
+        Committer::<S>::new(generators, None),
+    );
+    let columns = 0..circuit.shape().fixed_columns as usize + selectors.columns();
+    let (mut values, fixed): (Vec<_>, Vec<_>) = (columns.into_par_iter())
+        .map(|column| {
+            let integers = fixed_column(circuit, selectors, column);
+            let values = Column::from_integers(arithmetic, rows, rows, |row| integers[row]);
+            let commitment = committer.values(&values, Field::ONE);
+            (values, commitment.affine())
+        })
+        .unzip();
+
+    // The cell in row r of column c has the label delta^c * omega^r, and sigma has the label of its successor.
+    let successors = permutation::successors(circuit);
+    let omegas = Column::geometric(arithmetic, rows, Field::ONE, domain.omega()).elements();
+    let deltas: Vec<_> = powers(Scalar::<S>::DELTA)
+        .take(successors.len() / rows)
+        .collect();
+    let (sigmas, permutation): (Vec<_>, Vec<_>) = (successors.par_chunks(rows).zip(&deltas))
+        .map(|(successors, delta)| {
+            let labels: Vec<_> = successors
+                .iter()
+                .map(|cell| deltas[cell / rows] * omegas[cell % rows])
+                .collect();
+            let sigma = Column::from_elements(arithmetic, rows, &labels);
+            // A cell without a copy keeps its own label, so sigma less delta^c * X is zero there.
+            let identity = Column::geometric(arithmetic, rows, *delta, domain.omega());
+            let moved =
+                Column::combination(&[(Field::ONE, &sigma), (-Scalar::<S>::ONE, &identity)]);
+            let commitment: Point<S> =
+                committer.values(&moved, Field::ZERO) + committer.monomial(1, *delta, Field::ONE);
+            (sigma, commitment.affine())
+        })
+        .unzip();
+    values.extend(sigmas);
+    (values, KeyCommitments { fixed, permutation })
+}
+
+/// One of the circuit's fixed columns, or after those one that selectors became.
+fn fixed_column(circuit: &CheckedCircuit, selectors: &Selectors, column: usize) -> Vec<Integer> {
+    let (shape, layout) = (circuit.shape(), &circuit.circuit().layout);
+    let mut values = vec![[0; 4]; shape.rows as usize];
+    for fill in layout
+        .fixed_fills
+        .iter()
+        .filter(|fill| fill.column as usize == column)
+    {
+        let usable = values[..shape.rows_usable as usize].iter_mut();
+        usable
+            .skip(fill.from_row as usize)
+            .for_each(|value| *value = fill.value.to_limbs());
+    }
+    let from = |column: usize| {
+        layout
+            .fixed_cells
+            .partition_point(|cell| (cell.column as usize) < column)
+    };
+    for cell in &layout.fixed_cells[from(column)..from(column + 1)] {
+        values[cell.row as usize] = cell.value.to_limbs();
+    }
+    for selector in 0..shape.selectors {
+        let place = selectors.get(selector);
+        if shape.fixed_columns as usize + place.column == column {
+            let rows = selectors::rows_of(circuit, selector as usize).iter();
+            rows.for_each(|on| values[on.row as usize] = [place.root, 0, 0, 0]);
+        }
+    }
+    values
+}
+
+impl<S: Scheme> fmt::Debug for ProvingKey<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ProvingKey")
+            .field("domain", &self.domain)
+            .field("constraints", &self.programs.constraints)
+            .finish_non_exhaustive()
+    }
+}

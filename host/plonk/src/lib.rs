@@ -1,0 +1,33 @@
+//! halo2's prover, straight from a recorded circuit, for any commitment scheme.
+//!
+//! The protocol is that of the halo2 book's chapter "Proving system". This crate commits to the columns, builds the
+//! lookup and permutation arguments and the quotient, and writes the evaluations. A [`Scheme`] then opens them.
+//!
+//! Stock halo2 verifies the proofs. Blinding values are drawn in the order in which `halo2_proofs` draws them, so
+//! the same randomness gives the same proof.
+
+mod assignment;
+mod budget;
+mod constraints;
+mod cost;
+mod error;
+mod generators;
+mod key;
+mod lookup;
+mod openings;
+mod permutation;
+mod prove;
+mod quotient;
+mod scheme;
+mod selectors;
+mod slots;
+
+pub use assignment::Assignment;
+pub use cost::Footprint;
+pub use error::Error;
+pub use generators::{Committer, Generators};
+pub use key::{KeyCommitments, ProvingKey};
+pub use openings::{PointSet, Polynomial};
+pub use prove::SecondPhase;
+pub use scheme::{Mask, OsRandomness, Point, Prover, Randomness, Scalar, Scheme, Transcript};
+pub use selectors::{SelectorColumn, Selectors};

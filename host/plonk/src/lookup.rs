@@ -1,0 +1,40 @@
+//! The permuted columns of halo2's lookup argument.
+
+use aureole_kernels::{Column, Field, Wiped};
+use rayon::prelude::*;
+
+/// The input sorted, and the table ordered so that it has each input value on the row where that value begins.
+/// The table's other values fill the other rows, from the last row up, as halo2 does it.
+///
+/// Returns `None` if an input is not in the table. Rows after the usable ones are zero.
+pub(crate) fn permuted<F: Field>(
+    input: &Column<F>,
+    table: &Column<F>,
+    usable: usize,
+) -> Option<[Column<F>; 2]> {
+    let sorted = |column: &Column<F>| {
+        let mut values = column.integers();
+        values[..usable].par_sort_unstable_by_key(|[a, b, c, d]| [*d, *c, *b, *a]);
+        values
+    };
+    let (inputs, entries) = rayon::join(|| sorted(input), || sorted(table));
+    let (inputs, entries) = (&inputs[..usable], &entries[..usable]);
+
+    let mut beside = Wiped(inputs.to_vec());
+    let is_repeat = |row: &usize| *row > 0 && inputs[*row] == inputs[row - 1];
+    let mut wanted = (0..usable)
+        .filter(|row| !is_repeat(row))
+        .map(|row| inputs[row])
+        .peekable();
+    let mut free_rows = (0..usable).rev().filter(is_repeat);
+    for entry in entries {
+        if wanted.next_if_eq(entry).is_none() {
+            // If an input is missing, more entries are left over than there are rows for them.
+            beside[free_rows.next()?] = *entry;
+        }
+    }
+    let column = |values: &[_]| {
+        Column::from_integers(input.arithmetic(), input.rows(), usable, |row| values[row])
+    };
+    Some([column(inputs), column(&beside)])
+}

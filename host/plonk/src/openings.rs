@@ -1,0 +1,214 @@
+//! Which polynomial is evaluated where. The verifier fixes two orders: that of the evaluations in the proof, and that
+//! in which the opening argument combines the polynomials.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use aureole_ir::{CheckedCircuit, Query};
+use aureole_kernels::{Column, Field};
+use rayon::prelude::*;
+
+use crate::{Error, Prover, ProvingKey, Scalar, Scheme, slots::Slots};
+
+/// A committed polynomial.
+#[derive(Debug)]
+pub struct Polynomial<F> {
+    /// Its coefficients.
+    pub coefficients: Column<F>,
+    /// The blind of its commitment.
+    pub blind: F,
+}
+
+/// Polynomials that are opened at the same points.
+#[derive(Debug)]
+pub struct PointSet<'a, F> {
+    /// The points.
+    pub points: Vec<F>,
+    /// The coefficients of each polynomial, and the blind of its commitment.
+    pub polynomials: Vec<(&'a Column<F>, F)>,
+}
+
+/// Slots and rotations.
+type List = Vec<(usize, i32)>;
+
+/// A circuit's queries, each list in the order of its evaluations.
+#[derive(Debug)]
+pub(crate) struct Queries {
+    instance: List,
+    advice: List,
+    fixed: List,
+    sigma: List,
+    permutation: List,
+    lookups: List,
+}
+
+/// Whose polynomial a slot names.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Owner {
+    Witness(usize),
+    Key,
+    Quotient,
+    Mask,
+}
+
+/// All polynomials of a proof.
+pub(crate) struct Polynomials<'a, S: Scheme> {
+    pub(crate) key: &'a ProvingKey<S>,
+    pub(crate) witnesses: &'a [Vec<Polynomial<Scalar<S>>>],
+    /// The quotient's pieces, combined for the point of evaluation.
+    pub(crate) quotient: &'a Polynomial<Scalar<S>>,
+    pub(crate) mask: &'a Polynomial<Scalar<S>>,
+}
+
+impl Queries {
+    pub(crate) fn new<S: Scheme>(circuit: &CheckedCircuit, slots: &Slots) -> Self {
+        let system = &circuit.circuit().constraint_system;
+        let list = |first: usize, queries: &[Query]| -> List {
+            queries
+                .iter()
+                .map(|query| (first + query.column as usize, query.rotation))
+                .collect()
+        };
+        let of_selectors = slots
+            .fixed
+            .clone()
+            .skip(system.fixed_columns as usize)
+            .map(|slot| (slot, 0));
+        let (products, to_last_row) = (
+            &slots.permutation_products,
+            -circuit.shape().blinding_factors.cast_signed() - 1,
+        );
+        let of_product = |slot| {
+            [(slot, 0), (slot, 1), (slot, to_last_row)]
+                .into_iter()
+                .take(2 + usize::from(slot + 1 < products.end))
+        };
+        let of_lookup = |[input, table, product]: [usize; 3]| {
+            [
+                (product, 0),
+                (product, 1),
+                (input, 0),
+                (input, -1),
+                (table, 0),
+            ]
+        };
+        Self {
+            instance: list(
+                slots.instance.start,
+                if S::OPENS_INSTANCE {
+                    &system.instance_queries
+                } else {
+                    &[]
+                },
+            ),
+            advice: list(slots.advice.start, &system.advice_queries),
+            fixed: list(slots.fixed.start, &system.fixed_queries)
+                .into_iter()
+                .chain(of_selectors)
+                .collect(),
+            sigma: slots.sigma.clone().map(|slot| (slot, 0)).collect(),
+            permutation: products.clone().flat_map(of_product).collect(),
+            lookups: (0..system.lookups.len())
+                .flat_map(|lookup| of_lookup(slots.lookup(lookup)))
+                .collect(),
+        }
+    }
+}
+
+impl<'a, S: Scheme> Polynomials<'a, S> {
+    /// Writes the evaluations at `x` and its rotations, and has the scheme prove them.
+    pub(crate) fn open(&self, prover: &mut Prover<'_, S>, x: Scalar<S>) -> Result<(), Error> {
+        let (queries, rows) = (&self.key.queries, self.key.domain.rows());
+        let row = |rotation: i32| rotation.rem_euclid(rows as i32) as usize;
+        let point = |row: usize| x * self.key.domain.omega().power(row);
+        let witnesses = || (0..self.witnesses.len()).map(Owner::Witness);
+        let at_x = vec![(0, 0)];
+
+        let each_witness = |list| witnesses().map(move |owner| (owner, list));
+        let written = (each_witness(&queries.instance).chain(each_witness(&queries.advice)))
+            .chain([
+                (Owner::Key, &queries.fixed),
+                (Owner::Mask, &at_x),
+                (Owner::Key, &queries.sigma),
+            ])
+            .chain(each_witness(&queries.permutation).chain(each_witness(&queries.lookups)));
+        let written: Vec<_> = written
+            .flat_map(|(owner, list)| list.iter().map(move |query| (owner, *query)))
+            .collect();
+        let evaluate =
+            |(owner, (slot, rotation))| self.get(owner, slot).0.evaluate(point(row(rotation)));
+        for value in written.into_par_iter().map(evaluate).collect::<Vec<_>>() {
+            prover.transcript.write_scalar(value)?;
+        }
+
+        // Polynomials, and then sets of points, stand in the order in which they first appear.
+        let of_witness = [
+            &queries.instance,
+            &queries.advice,
+            &queries.permutation,
+            &queries.lookups,
+        ];
+        let opened = (witnesses().flat_map(|owner| of_witness.map(|list| (owner, list)))).chain([
+            (Owner::Key, &queries.fixed),
+            (Owner::Key, &queries.sigma),
+            (Owner::Quotient, &at_x),
+            (Owner::Mask, &at_x),
+        ]);
+        let (mut order, mut rows_of) = (Vec::new(), BTreeMap::<_, BTreeSet<usize>>::new());
+        for (owner, list) in opened {
+            for (slot, rotation) in list {
+                let rows = rows_of.entry((owner, *slot)).or_insert_with(|| {
+                    order.push((owner, *slot));
+                    BTreeSet::new()
+                });
+                rows.insert(row(*rotation));
+            }
+        }
+        let (mut sets, mut set_of) = (Vec::new(), BTreeMap::new());
+        for (owner, slot) in order {
+            let rows = &rows_of[&(owner, slot)];
+            let set = *set_of.entry(rows).or_insert_with(|| {
+                sets.push(PointSet {
+                    points: rows.iter().copied().map(point).collect(),
+                    polynomials: Vec::new(),
+                });
+                sets.len() - 1
+            });
+            sets[set].polynomials.push(self.get(owner, slot));
+        }
+        S::open(prover, &sets)
+    }
+
+    fn get(&self, owner: Owner, slot: usize) -> (&'a Column<Scalar<S>>, Scalar<S>) {
+        let polynomial = match owner {
+            Owner::Key => return (&self.key.coefficients[slot], Field::ONE),
+            Owner::Witness(witness) => &self.witnesses[witness][slot - self.key.slots.witness()],
+            Owner::Quotient => self.quotient,
+            Owner::Mask => self.mask,
+        };
+        (&polynomial.coefficients, polynomial.blind)
+    }
+}
+
+impl<F: Field> Polynomial<F> {
+    /// The sum of polynomials, each times its weight. There must be at least one.
+    pub fn combination<'a>(terms: impl IntoIterator<Item = (F, (&'a Column<F>, F))>) -> Self {
+        let mut blind = F::ZERO;
+        let terms = terms
+            .into_iter()
+            .map(|(weight, (coefficients, own_blind))| {
+                blind += weight * own_blind;
+                (weight, coefficients)
+            });
+        let coefficients = Column::combination(&terms.collect::<Vec<_>>());
+        Self {
+            coefficients,
+            blind,
+        }
+    }
+
+    /// The coefficients and the blind.
+    #[must_use]
+    pub fn parts(&self) -> (&Column<F>, F) {
+        (&self.coefficients, self.blind)
+    }
+}

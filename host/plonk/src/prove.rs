@@ -1,0 +1,315 @@
+//! The rounds of a proof, up to the opening argument.
+
+use std::ops::Range;
+
+use aureole_ir::{FieldElement, Phases};
+use aureole_kernels::{Column, Field, Program, powers};
+use rayon::prelude::*;
+
+use crate::{
+    Assignment, Error, Polynomial, Prover, ProvingKey, Randomness, Scalar, Scheme, Transcript,
+    constraints::{BETA, CIRCUIT_CHALLENGES, GAMMA, THETA, Y},
+    lookup,
+    openings::Polynomials,
+    quotient,
+};
+
+/// Gets the challenges that were drawn after the first phase, and returns the columns of the second for each witness.
+/// It is called once for a circuit with challenges or a second phase. Without a second phase its columns are ignored.
+pub type SecondPhase<'a, F> =
+    &'a mut dyn FnMut(&[FieldElement]) -> Result<Vec<Assignment<F>>, Error>;
+
+/// A witness's polynomials as values on the domain, with their blinds, in the order of slots.
+type Columns<F> = Vec<(Column<F>, F)>;
+
+struct Rounds<'a, S: Scheme> {
+    key: &'a ProvingKey<S>,
+    prover: Prover<'a, S>,
+    witnesses: Vec<Columns<Scalar<S>>>,
+    /// The parameters of the key's programs, as far as they are drawn.
+    challenges: Vec<Scalar<S>>,
+}
+
+impl<S: Scheme> ProvingKey<S> {
+    /// Writes one proof of all witnesses, on the rayon pool that the call is made in. The transcript has hashed the
+    /// verifying key. Witnesses are not checked: the proof of an unsatisfied one does not verify.
+    ///
+    /// # Errors
+    /// [`Error::Lookup`], those of `second`, and failures of the randomness or the transcript.
+    pub fn prove(
+        &self,
+        witnesses: Vec<Assignment<Scalar<S>>>,
+        second: SecondPhase<'_, Scalar<S>>,
+        transcript: &mut dyn Transcript<S::Curve>,
+        randomness: &mut dyn Randomness,
+    ) -> Result<(), Error> {
+        let masks = self.begin();
+        let mut rounds = Rounds {
+            key: self,
+            prover: Prover {
+                committer: self.committer(),
+                transcript,
+                randomness,
+                masks,
+            },
+            witnesses: Vec::new(),
+            challenges: vec![Field::ZERO; CIRCUIT_CHALLENGES + self.phases.challenges().len()],
+        };
+        rounds.take_witnesses(witnesses)?;
+        let drawn = rounds.commit_to_advice(0)?;
+        if self.phases != Phases::ONE {
+            let witnesses = second(&drawn)?;
+            if self.phases.has_second() {
+                rounds.take_second_phase(witnesses)?;
+                rounds.commit_to_advice(1)?;
+            }
+        }
+        rounds.commit_to_permuted_lookups()?;
+        rounds.commit_to_products()?;
+        rounds.commit_to_quotient_and_open()
+    }
+
+    /// Runs a program on the domain.
+    fn run(
+        &self,
+        program: &Program<Scalar<S>>,
+        witness: &Columns<Scalar<S>>,
+        challenges: &[Scalar<S>],
+    ) -> Vec<Column<Scalar<S>>> {
+        let column = |slot: usize| {
+            self.values
+                .get(slot)
+                .unwrap_or_else(|| &witness[slot - self.slots.witness()].0)
+        };
+        program.run(&self.values[self.slots.x], challenges, column)
+    }
+}
+
+impl<S: Scheme> Rounds<'_, S> {
+    /// Adds the instance columns to each witness's advice, and hashes them.
+    fn take_witnesses(&mut self, witnesses: Vec<Assignment<Scalar<S>>>) -> Result<(), Error> {
+        let (one, transcript) = (Scalar::<S>::ONE, &mut self.prover.transcript);
+        for Assignment { advice, instance } in witnesses {
+            let mut columns: Columns<_> = advice.into_iter().map(|column| (column, one)).collect();
+            for values in instance {
+                let column =
+                    Column::from_elements(self.key.arithmetic(), self.key.domain.rows(), &values);
+                if S::OPENS_INSTANCE {
+                    let commitment = self.prover.committer.values(&column, one);
+                    transcript.common_point(commitment.affine().unwrap_or_default())?;
+                } else {
+                    values
+                        .into_iter()
+                        .try_for_each(|value| transcript.common_scalar(value))?;
+                }
+                columns.push((column, one));
+            }
+            self.witnesses.push(columns);
+        }
+        Ok(())
+    }
+
+    fn take_second_phase(&mut self, second: Vec<Assignment<Scalar<S>>>) -> Result<(), Error> {
+        if second.len() != self.witnesses.len() {
+            return Err(Error::NoSecondPhase);
+        }
+        for (witness, second) in self.witnesses.iter_mut().zip(second) {
+            let columns = second.advice.into_iter().enumerate();
+            columns
+                .filter(|(index, _)| self.key.phases.of_column(*index) == 1)
+                .for_each(|(index, column)| witness[index].0 = column);
+        }
+        Ok(())
+    }
+
+    /// Blinds the advice columns of a phase and commits to them. Returns the challenges that follow the phase.
+    fn commit_to_advice(&mut self, phase: u8) -> Result<Vec<FieldElement>, Error> {
+        let (phases, usable) = (self.key.phases, self.key.shape.rows_usable as usize);
+        let slots = self.key.slots.advice.clone();
+        let slots: Vec<usize> = slots
+            .filter(|slot| phases.of_column(slot - self.key.slots.witness()) == phase)
+            .collect();
+        for witness in 0..self.witnesses.len() {
+            self.blind(witness, &slots, usable)?;
+        }
+        self.commit(&slots)?;
+
+        let mut drawn = Vec::new();
+        for (index, _) in phases
+            .challenges()
+            .into_iter()
+            .enumerate()
+            .filter(|(_, after)| *after == phase)
+        {
+            drawn.push(FieldElement::from_limbs(
+                self.draw(CIRCUIT_CHALLENGES + index).integer(),
+            ));
+        }
+        Ok(drawn)
+    }
+
+    fn commit_to_permuted_lookups(&mut self) -> Result<(), Error> {
+        self.draw(THETA);
+        let (key, usable) = (self.key, self.key.shape.rows_usable as usize);
+        self.extend_witnesses(&key.programs.lookups, |index, compressed| {
+            let permuted = lookup::permuted(&compressed[0], &compressed[1], usable);
+            permuted.map(Vec::from).ok_or(Error::Lookup(index))
+        })?;
+        let slots: Vec<usize> = key.slots.permuted.clone().collect();
+        for witness in 0..self.witnesses.len() {
+            slots
+                .chunks(2)
+                .try_for_each(|pair| self.blind(witness, pair, usable))?;
+        }
+        self.commit(&slots)
+    }
+
+    /// Commits to the running products of the permutation, and then to those of the lookups.
+    fn commit_to_products(&mut self) -> Result<(), Error> {
+        self.draw(BETA);
+        self.draw(GAMMA);
+        let (slots, last_row) = (&self.key.slots, self.key.shape.rows_usable as usize);
+        self.extend_witnesses(&self.key.programs.products, |_, mut factors| {
+            let numerators = factors.swap_remove(0);
+            let mut product = numerators
+                .divided(&factors[0])
+                .ok_or(Error::ZeroDenominator)?;
+            product.accumulate_product();
+            Ok(vec![product])
+        })?;
+        // Each set of the permutation goes on from where the one before it ended.
+        self.witnesses.par_iter_mut().for_each(|witness| {
+            for index in slots
+                .permutation_products
+                .clone()
+                .skip(1)
+                .map(|slot| slot - slots.witness())
+            {
+                let start = witness[index - 1].0.get(last_row);
+                witness[index].0.scale(start, Field::ONE);
+            }
+        });
+        [&slots.permutation_products, &slots.lookup_products]
+            .into_iter()
+            .try_for_each(|products: &Range<usize>| {
+                for witness in 0..self.witnesses.len() {
+                    products
+                        .clone()
+                        .try_for_each(|slot| self.blind(witness, &[slot], last_row + 1))?;
+                }
+                self.commit(&products.clone().collect::<Vec<_>>())
+            })
+    }
+
+    fn commit_to_quotient_and_open(mut self) -> Result<(), Error> {
+        let (key, committer) = (self.key, self.prover.committer);
+        let (mask, blind) = (self.prover.mask()?, self.prover.blind()?);
+        self.prover
+            .write(mask.commitment + committer.monomial(0, Field::ZERO, blind))?;
+        let mask = Polynomial {
+            coefficients: mask.coefficients,
+            blind,
+        };
+
+        self.draw(Y);
+        let Self {
+            mut prover,
+            witnesses,
+            challenges,
+            ..
+        } = self;
+        let interpolate = |(values, blind)| Polynomial {
+            coefficients: key.domain.interpolate(&values),
+            blind,
+        };
+        let witnesses = witnesses
+            .into_par_iter()
+            .map(|columns| columns.into_par_iter().map(interpolate).collect());
+        let witnesses: Vec<Vec<_>> = witnesses.collect();
+        let pieces = quotient::pieces(key, &witnesses, &challenges)?.into_iter();
+        let pieces = pieces.map(|coefficients| {
+            Ok(Polynomial {
+                coefficients,
+                blind: prover.blind()?,
+            })
+        });
+        let pieces: Vec<_> = pieces.collect::<Result<_, Error>>()?;
+        let commitments = pieces
+            .par_iter()
+            .map(|piece| committer.coefficients(&piece.coefficients, piece.blind));
+        commitments
+            .collect::<Vec<_>>()
+            .into_iter()
+            .try_for_each(|commitment| prover.write(commitment))?;
+
+        let x = prover.transcript.challenge();
+        let weights = powers(x.power(key.domain.rows()));
+        let quotient = Polynomial::combination(weights.zip(pieces.iter().map(Polynomial::parts)));
+        drop(pieces);
+        Polynomials {
+            key,
+            witnesses: &witnesses,
+            quotient: &quotient,
+            mask: &mask,
+        }
+        .open(&mut prover, x)
+    }
+
+    fn draw(&mut self, challenge: usize) -> Scalar<S> {
+        self.challenges[challenge] = self.prover.transcript.challenge();
+        self.challenges[challenge]
+    }
+
+    /// Runs each program on each witness, and appends the columns that `finish` makes of its outputs.
+    fn extend_witnesses(
+        &mut self,
+        programs: &[Program<Scalar<S>>],
+        finish: impl Fn(usize, Vec<Column<Scalar<S>>>) -> Result<Vec<Column<Scalar<S>>>, Error> + Sync,
+    ) -> Result<(), Error> {
+        let (key, challenges) = (self.key, &self.challenges);
+        self.witnesses.par_iter_mut().try_for_each(|witness| {
+            let made = programs.par_iter().enumerate();
+            let made =
+                made.map(|(index, program)| finish(index, key.run(program, witness, challenges)));
+            let made: Vec<_> = made.collect::<Result<_, _>>()?;
+            witness.extend(
+                made.into_iter()
+                    .flatten()
+                    .map(|column| (column, Field::ZERO)),
+            );
+            Ok(())
+        })
+    }
+
+    /// Fills the columns with random values from a row on, and then draws the blinds of their commitments.
+    fn blind(&mut self, witness: usize, slots: &[usize], from_row: usize) -> Result<(), Error> {
+        let (columns, first) = (&mut self.witnesses[witness], self.key.slots.witness());
+        for slot in slots {
+            columns[slot - first].0.write(
+                from_row,
+                &self.prover.random(self.key.domain.rows() - from_row)?,
+            );
+        }
+        for slot in slots {
+            columns[slot - first].1 = self.prover.blind()?;
+        }
+        Ok(())
+    }
+
+    /// Writes the commitments to these columns, witness after witness.
+    fn commit(&mut self, slots: &[usize]) -> Result<(), Error> {
+        let (committer, first) = (self.prover.committer, self.key.slots.witness());
+        let columns = self
+            .witnesses
+            .iter()
+            .flat_map(|witness| slots.iter().map(move |slot| &witness[slot - first]));
+        let commitments = columns
+            .collect::<Vec<_>>()
+            .into_par_iter()
+            .map(|(values, blind)| committer.values(values, *blind));
+        commitments
+            .collect::<Vec<_>>()
+            .into_iter()
+            .try_for_each(|commitment| self.prover.write(commitment))
+    }
+}

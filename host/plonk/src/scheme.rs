@@ -1,0 +1,169 @@
+//! What a commitment scheme gives the prover, and what it gets for its opening argument.
+
+use std::{fmt, io};
+
+use aureole_kernels::{Affine, Column, Curve, Field, Jacobian, Wiped};
+
+use crate::{Committer, Error, PointSet};
+
+/// The field of a scheme's polynomials.
+pub type Scalar<S> = <<S as Scheme>::Curve as Curve>::Scalar;
+
+/// A commitment of a scheme.
+pub type Point<S> = Jacobian<<<S as Scheme>::Curve as Curve>::Base>;
+
+/// Random bytes that are read at a time.
+const RANDOM_BYTES: usize = 1 << 14;
+
+/// A way to commit to polynomials and to open them.
+pub trait Scheme: Sized + 'static {
+    /// The curve of its commitments.
+    type Curve: Curve;
+
+    /// Whether a commitment includes a multiple of one more generator, which follows those of the rows. The multiple
+    /// is random for a private polynomial, and one for a public one.
+    const BLINDS_COMMITMENTS: bool;
+
+    /// Whether instance columns are committed to and opened. If not, the verifier evaluates them itself.
+    const OPENS_INSTANCE: bool;
+
+    /// How many [masks](Mask) the opening argument takes.
+    const OPENING_MASKS: usize;
+
+    /// Proves the evaluations that the transcript has.
+    ///
+    /// # Errors
+    /// Those of the prover's calls.
+    fn open(
+        prover: &mut Prover<'_, Self>,
+        sets: &[PointSet<'_, Scalar<Self>>],
+    ) -> Result<(), Error>;
+}
+
+/// The Fiat-Shamir transcript. What is *written* is part of the proof; what is *common* is only hashed.
+///
+/// The point at infinity is (0, 0). Without blinds it is the commitment to a piece that the quotient does not need.
+#[allow(
+    clippy::missing_errors_doc,
+    reason = "the errors are those of the library's transcript"
+)]
+pub trait Transcript<C: Curve> {
+    /// Hashes a point.
+    fn common_point(&mut self, point: Affine<C::Base>) -> io::Result<()>;
+    /// Hashes a scalar.
+    fn common_scalar(&mut self, scalar: C::Scalar) -> io::Result<()>;
+    /// Writes a point.
+    fn write_point(&mut self, point: Affine<C::Base>) -> io::Result<()>;
+    /// Writes a scalar.
+    fn write_scalar(&mut self, scalar: C::Scalar) -> io::Result<()>;
+    /// Draws a challenge.
+    fn challenge(&mut self) -> C::Scalar;
+}
+
+/// A source of blinding values. Anything but [`OsRandomness`] is for tests.
+pub trait Randomness {
+    /// Fills the bytes.
+    ///
+    /// # Errors
+    /// [`Error::Randomness`].
+    fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error>;
+}
+
+/// The operating system's generator. It has no seed and no state.
+#[derive(Clone, Copy, Debug)]
+pub struct OsRandomness;
+
+/// A polynomial with random coefficients, all 2^k of them, and its commitment without a blind.
+///
+/// It does not depend on the witness, so it can be made ahead. It is not `Clone`: each mask hides one proof.
+#[derive(Debug)]
+pub struct Mask<C: Curve> {
+    /// The coefficients.
+    pub coefficients: Column<C::Scalar>,
+    /// Their commitment.
+    pub commitment: Jacobian<C::Base>,
+}
+
+/// The state of one proof that all arguments share.
+pub struct Prover<'a, S: Scheme> {
+    /// Commits to polynomials.
+    pub committer: Committer<'a, S>,
+    /// The proof so far.
+    pub transcript: &'a mut dyn Transcript<S::Curve>,
+    pub(crate) randomness: &'a mut dyn Randomness,
+    /// Masks that were made ahead.
+    pub(crate) masks: Vec<Mask<S::Curve>>,
+}
+
+impl Randomness for OsRandomness {
+    fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
+        getrandom::fill(bytes).map_err(Error::Randomness)
+    }
+}
+
+/// Uniform field elements, of 64 bytes each.
+fn random<F: Field>(randomness: &mut dyn Randomness, count: usize) -> Result<Wiped<F>, Error> {
+    let mut elements = Wiped(Vec::with_capacity(count));
+    let mut buffer = Wiped(vec![0; RANDOM_BYTES.min(64 * count)]);
+    while elements.len() < count {
+        let bytes = &mut buffer[..RANDOM_BYTES.min(64 * (count - elements.len()))];
+        randomness.fill(bytes)?;
+        elements.extend(bytes.as_chunks().0.iter().map(F::from_wide));
+    }
+    Ok(elements)
+}
+
+impl<C: Curve> Mask<C> {
+    pub(crate) fn new<S>(
+        committer: Committer<'_, S>,
+        randomness: &mut dyn Randomness,
+    ) -> Result<Self, Error>
+    where
+        S: Scheme<Curve = C>,
+    {
+        let (arithmetic, rows) = (committer.generators().arithmetic(), committer.rows());
+        let coefficients = Column::from_elements(arithmetic, rows, &random(randomness, rows)?);
+        let commitment = committer.coefficients(&coefficients, Field::ZERO);
+        Ok(Self {
+            coefficients,
+            commitment,
+        })
+    }
+}
+
+#[allow(
+    clippy::missing_errors_doc,
+    reason = "all fail only if the randomness or the transcript does"
+)]
+impl<S: Scheme> Prover<'_, S> {
+    /// Random scalars.
+    pub(crate) fn random(&mut self, count: usize) -> Result<Wiped<Scalar<S>>, Error> {
+        random(self.randomness, count)
+    }
+
+    /// The blind of one commitment: random, or zero in a scheme without blinds.
+    pub fn blind(&mut self) -> Result<Scalar<S>, Error> {
+        let drawn = self.random(usize::from(S::BLINDS_COMMITMENTS))?;
+        Ok(drawn.first().copied().unwrap_or_default())
+    }
+
+    /// A mask that no other proof has.
+    pub fn mask(&mut self) -> Result<Mask<S::Curve>, Error> {
+        self.masks
+            .pop()
+            .map_or_else(|| Mask::new(self.committer, self.randomness), Ok)
+    }
+
+    /// Writes a commitment.
+    pub fn write(&mut self, commitment: Point<S>) -> Result<(), Error> {
+        Ok(self
+            .transcript
+            .write_point(commitment.affine().unwrap_or_default())?)
+    }
+}
+
+impl<S: Scheme> fmt::Debug for Prover<'_, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Prover").finish_non_exhaustive()
+    }
+}
