@@ -1,7 +1,7 @@
 //! [`Halo2Ipa`] as a [`Backend`].
 
 use aureole_backend::{
-    Backend, Contract, Cost, Proof, ProofJob, ProverKind, Verdict, WarmKeys, within, witness_count,
+    Backend, Contract, Cost, Proof, ProofJob, ThreadPool, Verdict, WarmKeys, within, witness_count,
 };
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
 
@@ -13,7 +13,7 @@ impl Backend for Halo2Ipa {
     }
 
     fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
-        cost(shape, witnesses)
+        cost(shape, witnesses, self.options().prover)
     }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
@@ -31,10 +31,13 @@ impl Backend for Halo2Ipa {
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
         supports(circuit.circuit())?;
         witness_count(circuit, job.witnesses.len())?;
-        let stock = job.stock || self.options().prover == ProverKind::Stock;
-        let witnesses = job.witnesses;
+        let (witnesses, stock) = (job.witnesses, job.stock);
         // The scope of `run` is opened inside, on the pool's own thread.
         within(job.pool, || self.prove_here(circuit, witnesses, stock))
+    }
+
+    fn prepare(&self, circuit: &CheckedCircuit, pool: Option<&ThreadPool>) -> Result<(), Error> {
+        within(pool, || self.proving(circuit)?.prepare())
     }
 
     fn verify_proofs(

@@ -4,10 +4,11 @@
 //! own, though halo2 usually combines several. `estimates_bound_what_is_measured` compares them
 //! with a process's real memory.
 
-use aureole_backend::{Cost, Estimate};
+use aureole_backend::{Cost, Estimate, ProverKind};
 use aureole_ir::Shape;
+use aureole_plonk::Footprint;
 
-use crate::speed::proof_work;
+use crate::speed::work;
 
 /// What a prover process has resident besides what its circuit's shape decides: pages of the program's
 /// code, stacks, the allocator's own. The peak that a worker tells is that of the whole process. Fitted to
@@ -33,20 +34,55 @@ const NODE_BYTES: u64 = 192;
 /// Nodes of a factor by which a selector is told from another that shares its column: `* (2 - q)`.
 const FACTOR_NODES: u64 = 5;
 
+/// Stock halo2 takes about so many times as long as our prover.
+const STOCK_SLOWER: u64 = 5;
+
 /// Column counts that decide a key's size.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Columns {
-    pub(crate) k: u32,
-    pub(crate) degree: u64,
+struct Columns {
+    k: u32,
+    degree: u64,
     /// Selectors' columns included.
-    pub(crate) fixed: u64,
-    pub(crate) permutation: u64,
+    fixed: u64,
+    permutation: u64,
 }
 
 /// Estimates memory and time for a proof of so many witnesses.
-pub(crate) fn cost(shape: &Shape, witnesses: u32) -> Cost {
+pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
+    let (memory, slower) = match prover {
+        ProverKind::Aureole => (own(shape, witnesses), 1),
+        ProverKind::Stock => (stock(shape, witnesses), STOCK_SLOWER),
+    };
+    Cost {
+        memory,
+        verifying_bytes: verifying_bytes(shape),
+        work: mul(slower, work(shape, witnesses)),
+    }
+}
+
+/// Estimates the memory that our prover needs for a circuit, without tables.
+#[must_use]
+pub fn estimate(shape: &Shape) -> Estimate {
+    own(shape, 1)
+}
+
+fn own(shape: &Shape, witnesses: u32) -> Estimate {
+    let footprint = Footprint::of(shape, witnesses);
+    Estimate {
+        params_bytes: footprint.generator_bytes,
+        key_bytes: footprint.key_bytes,
+        // The verifying key's text is written out once.
+        prove_bytes: sum(&[
+            footprint.proof_bytes.max(expression_bytes(shape)),
+            PROCESS_BYTES,
+        ]),
+    }
+}
+
+/// Estimates the memory that stock halo2 needs for a proof of so many witnesses.
+pub(crate) fn stock(shape: &Shape, witnesses: u32) -> Estimate {
     // Each witness has columns, products and lookups of its own; keys, quotient and opening are shared.
-    let mut memory = estimate(shape);
+    let mut memory = stock_of_one(shape);
     let further = u64::from(witnesses.saturating_sub(1));
     let shared = Shape {
         advice_columns: 0,
@@ -57,19 +93,12 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32) -> Cost {
     };
     let bytes = memory
         .prove_bytes
-        .saturating_sub(estimate(&shared).prove_bytes);
+        .saturating_sub(stock_of_one(&shared).prove_bytes);
     memory.prove_bytes = sum(&[memory.prove_bytes, mul(further, bytes)]);
-    let work = proof_work(shape);
-    Cost {
-        memory,
-        verifying_bytes: verifying_bytes(shape),
-        work: sum(&[work, mul(further, work.saturating_sub(proof_work(&shared)))]),
-    }
+    memory
 }
 
-/// Estimates a circuit's memory.
-#[must_use]
-pub fn estimate(shape: &Shape) -> Estimate {
+fn stock_of_one(shape: &Shape) -> Estimate {
     let columns = Columns::of(shape);
     let n = columns.rows();
     let e = columns.extended_rows();
@@ -160,7 +189,7 @@ impl Columns {
 
     /// A proving key: l_0, l_blind, l_last over the extended domain, and each fixed and
     /// permutation column as values, coefficients and coset.
-    pub(crate) fn key_bytes(self) -> u64 {
+    fn key_bytes(self) -> u64 {
         let each = sum(&[mul(2, self.rows()), self.extended_rows()]);
         let columns = self.fixed.saturating_add(self.permutation);
         mul(

@@ -1,28 +1,16 @@
 //! The halo2 backend: keeps keys in memory, makes proofs and verifies them.
 
-use std::{cell::Cell, collections::VecDeque, sync::Arc, time::Instant};
+use std::{sync::Arc, time::Instant};
 
 use aureole_backend::{
-    Backend as _, JobWitness, KeyCache, Options, OsRandomness, Proof, ProofJob, Timings, Verdict,
+    Backend as _, JobWitness, KeyCache, Options, Proof, ProofJob, ProverKind, Verdict,
 };
 use aureole_ir::{CheckedCircuit, Witness};
-use halo2_proofs::{
-    plonk::create_proof,
-    transcript::{Blake2bWrite, Challenge255},
-};
-use pasta_curves::Fp;
 use rayon::ThreadPool;
 
-use crate::{
-    Error, ParamsDir, ProvingKeys, VerifyingKeys, Vesta,
-    rebuild::{Job, Rebuilt, run},
-    values, verify,
-};
+use crate::{Error, ParamsDir, ProvingKeys, VerifyingKeys, verify};
 
-/// Stock `halo2_proofs` with the inner product argument over Vesta.
-///
-/// It proves over [`Vesta`], whose formulas are faster, and verifies over `pasta_curves`' own
-/// `EqAffine`: one group, one key, one proof.
+/// halo2 with the inner product argument over Vesta. Our prover makes the proofs, and stock `halo2_proofs` verifies.
 ///
 /// Keys cannot be stored: they are rebuilt from the circuit and kept by digest, within the
 /// budgets of its [`Options`].
@@ -81,7 +69,7 @@ impl Halo2Ipa {
         Ok(self.verifying.put(digest, keys, bytes))
     }
 
-    /// The circuit's proving key, about twice the verifying key's time if it is not warm.
+    /// The circuit's key for the configured prover, warm or new.
     ///
     /// # Errors
     /// As [`Halo2Ipa::verifying`].
@@ -90,8 +78,14 @@ impl Halo2Ipa {
         if let Some(keys) = self.proving.get(&digest) {
             return Ok(keys);
         }
-        let params = self.params.proving(circuit.circuit().k)?;
-        let keys = ProvingKeys::new(circuit, params)?;
+        let keys = match self.options.prover {
+            ProverKind::Aureole => ProvingKeys::new(
+                circuit,
+                self.params.proving(circuit.shape().k)?,
+                self.options.table_bytes,
+            )?,
+            ProverKind::Stock => self.stock_keys(circuit)?,
+        };
         let bytes = keys.memory_bytes();
         Ok(self.proving.put(digest, keys, bytes))
     }
@@ -121,58 +115,27 @@ impl Halo2Ipa {
         self.create_proof(circuit, job)
     }
 
-    /// Makes one proof of the witnesses, on the threads that it is called on. `_stock` asks for stock halo2, which
-    /// makes every proof here.
+    fn stock_keys(&self, circuit: &CheckedCircuit) -> Result<ProvingKeys, Error> {
+        ProvingKeys::stock(circuit, self.params.get(circuit.shape().k)?)
+    }
+
+    /// Makes one proof of the witnesses, on the threads that it is called on. If `stock` overrides the configured
+    /// prover, its key is made for this proof alone.
     pub(crate) fn prove_here(
         &self,
         circuit: &CheckedCircuit,
         witnesses: Vec<JobWitness<'_>>,
-        _stock: bool,
+        stock: bool,
     ) -> Result<Proof, Error> {
         let start = Instant::now();
-        let count = u32::try_from(witnesses.len()).unwrap_or(u32::MAX);
-        let mut advice = VecDeque::with_capacity(witnesses.len());
-        let mut instances: Vec<Vec<Vec<Fp>>> = Vec::with_capacity(witnesses.len());
-        for witness in witnesses {
-            let witness = witness.get();
-            circuit.check_witness(witness)?;
-            advice.push_back(values::advice(witness)?);
-            instances.push(values::instance(circuit.circuit(), &witness.public_inputs)?);
-        }
-        let after_values = Instant::now();
-        let keys = self.proving(circuit)?;
-        let after_keys = Instant::now();
-
-        let job = Job {
-            description: Arc::clone(&keys.description),
-            layout: None,
-            advice: Cell::new(advice),
+        let keys = match self.options.prover {
+            ProverKind::Aureole if stock => Arc::new(self.stock_keys(circuit)?),
+            _ => self.proving(circuit)?,
         };
-        let mut transcript = Blake2bWrite::<_, Vesta, Challenge255<_>>::init(Vec::new());
-        verify::with_slices(&instances, |instances| {
-            run("create_proof", job, || {
-                create_proof(
-                    &keys.params,
-                    &keys.key,
-                    &vec![Rebuilt; instances.len()],
-                    instances,
-                    OsRandomness::new(),
-                    &mut transcript,
-                )
-            })
-        })?;
-        let bytes = transcript.finalize();
-        let expected = keys.facts().proof_bytes_of(count);
-        let found = bytes.len().try_into().unwrap_or(u64::MAX);
-        if found != expected {
-            return Err(Error::ProofLength { expected, found });
-        }
-        let timings = Timings {
-            keys: after_keys.duration_since(after_values),
-            values: after_values.duration_since(start),
-            prove: after_keys.elapsed(),
-        };
-        Ok(Proof { bytes, timings })
+        let keys_took = start.elapsed();
+        let mut proof = keys.prove(circuit, witnesses, None)?;
+        proof.timings.keys = keys_took;
+        Ok(proof)
     }
 
     /// Verifies one proof against flat public inputs, 32 bytes each.

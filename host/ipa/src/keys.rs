@@ -1,4 +1,4 @@
-//! Keys and what identifies them.
+//! Verifying keys, and what identifies a key.
 
 use std::{
     cell::Cell,
@@ -8,15 +8,14 @@ use std::{
 
 use aureole_ir::{CheckedCircuit, CircuitDigest};
 use halo2_proofs::{
-    plonk::{ProvingKey, VerifyingKey, keygen_pk, keygen_vk},
+    plonk::{VerifyingKey, keygen_vk},
     poly::commitment::Params,
 };
-use pasta_curves::{EqAffine, Fp, arithmetic::CurveAffine};
+use pasta_curves::EqAffine;
 use sha2::{Digest, Sha256};
 
 use crate::{
-    Error, KeyDigest, KeyFacts, Vesta,
-    estimate::Columns,
+    Error, KeyDigest, KeyFacts, estimate,
     proof_length::{Compiled, proof_bytes, witness_bytes},
     rebuild::{Description, FixedLayout, Job, Rebuilt, run},
 };
@@ -41,17 +40,6 @@ pub struct VerifyingKeys {
     facts: KeyFacts,
 }
 
-/// A proving key, which holds its verifying key, with parameters and facts.
-///
-/// Over [`Vesta`], which is stock halo2's curve with faster formulas: the verifying key in it has the
-/// same text as [`VerifyingKeys`]', and so the same digest.
-pub struct ProvingKeys {
-    pub(crate) params: Arc<Params<Vesta>>,
-    pub(crate) key: ProvingKey<Vesta>,
-    pub(crate) description: Arc<Description>,
-    facts: KeyFacts,
-}
-
 /// Takes a pinned key's text without keeping more than its head.
 struct PinnedSink {
     hasher: Sha256,
@@ -69,7 +57,7 @@ impl VerifyingKeys {
     ) -> Result<Self, Error> {
         let description = Arc::new(Description::new(circuit.circuit())?);
         let key = verifying_key(circuit, &description, &params)?;
-        let facts = facts(circuit, &key)?;
+        let facts = facts(circuit, format_args!("{:?}", key.pinned()))?;
         Ok(Self { params, key, facts })
     }
 
@@ -118,83 +106,20 @@ impl fmt::Debug for VerifyingKeys {
     }
 }
 
-// === impl ProvingKeys ===
-
-impl ProvingKeys {
-    /// Runs stock `keygen_vk` and `keygen_pk` on the rebuilt circuit.
-    pub(crate) fn new(circuit: &CheckedCircuit, params: Arc<Params<Vesta>>) -> Result<Self, Error> {
-        let description = Arc::new(Description::new(circuit.circuit())?);
-        let key = verifying_key(circuit, &description, &params)?;
-        let facts = facts(circuit, &key)?;
-        let job = layout_job(circuit, &description)?;
-        let key = run("keygen_pk", job, || keygen_pk(&params, key, &Rebuilt))?;
-        Ok(Self {
-            params,
-            key,
-            description,
-            facts,
-        })
-    }
-
-    /// Identity of the key.
-    #[must_use]
-    pub fn key_digest(&self) -> KeyDigest {
-        self.facts.key_digest
-    }
-
-    /// Length of every proof under this key.
-    #[must_use]
-    pub fn proof_bytes(&self) -> u64 {
-        self.facts.proof_bytes
-    }
-
-    /// The facts of this key.
-    #[must_use]
-    pub fn facts(&self) -> KeyFacts {
-        self.facts
-    }
-
-    /// Bytes the key takes in memory, parameters not included.
-    #[must_use]
-    pub fn memory_bytes(&self) -> u64 {
-        self.facts.memory_bytes
-    }
-
-    /// The key itself, for code that calls halo2.
-    #[must_use]
-    pub fn halo2(&self) -> &ProvingKey<Vesta> {
-        &self.key
-    }
-
-    /// The parameters it was made with.
-    #[must_use]
-    pub fn params(&self) -> &Params<Vesta> {
-        &self.params
-    }
-}
-
-impl fmt::Debug for ProvingKeys {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ProvingKeys")
-            .field("facts", &self.facts)
-            .finish_non_exhaustive()
-    }
-}
-
 /// Runs stock `keygen_vk` on the rebuilt circuit.
-fn verifying_key<C>(
+pub(crate) fn verifying_key(
     circuit: &CheckedCircuit,
     description: &Arc<Description>,
-    params: &Params<C>,
-) -> Result<VerifyingKey<C>, Error>
-where
-    C: CurveAffine<ScalarExt = Fp>,
-{
+    params: &Params<EqAffine>,
+) -> Result<VerifyingKey<EqAffine>, Error> {
     let job = layout_job(circuit, description)?;
     run("keygen_vk", job, || keygen_vk(params, &Rebuilt))
 }
 
-fn layout_job(circuit: &CheckedCircuit, description: &Arc<Description>) -> Result<Job, Error> {
+pub(crate) fn layout_job(
+    circuit: &CheckedCircuit,
+    description: &Arc<Description>,
+) -> Result<Job, Error> {
     let layout = Some(FixedLayout::new(&circuit.circuit().layout)?);
     Ok(Job {
         description: Arc::clone(description),
@@ -203,35 +128,25 @@ fn layout_job(circuit: &CheckedCircuit, description: &Arc<Description>) -> Resul
     })
 }
 
-fn facts<C>(circuit: &CheckedCircuit, key: &VerifyingKey<C>) -> Result<KeyFacts, Error>
-where
-    C: CurveAffine<ScalarExt = Fp>,
-{
+/// The facts of the key with this text.
+pub(crate) fn facts(
+    circuit: &CheckedCircuit,
+    pinned: fmt::Arguments<'_>,
+) -> Result<KeyFacts, Error> {
     let mut sink = PinnedSink {
         hasher: Sha256::new(),
         head: String::new(),
         bytes: 0,
     };
     // The sink never refuses, so the only error would be of a `Debug` implementation in halo2.
-    write!(sink, "{:?}", key.pinned()).map_err(|_| Error::Pinned { field: "text" })?;
+    sink.write_fmt(pinned)
+        .map_err(|_| Error::Pinned { field: "text" })?;
     let fixed_columns = sink.number("num_fixed_columns: ")?;
     let pinned_bytes = sink.bytes;
 
     let k = circuit.circuit().k;
     let system = &circuit.circuit().constraint_system;
-    let quotient: u64 = key
-        .get_domain()
-        .get_quotient_poly_degree()
-        .try_into()
-        .unwrap_or(u64::MAX);
-    let degree = quotient.saturating_add(1);
-    let permutation = system.permutation.len().try_into().unwrap_or(u64::MAX);
-    let columns = Columns {
-        k,
-        degree,
-        fixed: fixed_columns,
-        permutation,
-    };
+    let degree = circuit.shape().degree.into();
     let pinned = sink.hasher.finalize().into();
     Ok(KeyFacts {
         key_digest: key_digest(k, circuit.digest(), pinned),
@@ -245,7 +160,7 @@ where
             },
         )?,
         witness_bytes: witness_bytes(system, degree),
-        memory_bytes: columns.key_bytes().saturating_add(pinned_bytes),
+        memory_bytes: estimate(circuit.shape()).key_bytes,
         verifying_bytes: pinned_bytes,
     })
 }

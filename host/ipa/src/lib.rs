@@ -6,7 +6,7 @@
 //! - The verifying key equals, byte for byte in its pinned form, the one that stock halo2 makes
 //!   of the author's own circuit, so proofs are exchangeable with native code.
 //! - Proofs and public inputs have one exact length, checked before anything is verified.
-//! - Blinding is the operating system's randomness; nothing here takes a seed.
+//! - Blinding is the operating system's randomness. Only tests give their own, to [`ProvingKeys::prove`].
 //! - A panic inside halo2 is an error, never an unwinding caller.
 //!
 //! It never opens a socket and touches no file but the public parameters in [`ParamsDir`].
@@ -17,21 +17,24 @@ mod halo2_ipa;
 mod keys;
 mod limits;
 mod mock;
+mod opening;
 mod params;
+mod pinned;
 mod processor;
 mod proof_length;
+mod proving;
 mod rebuild;
 mod speed;
+mod transcript;
 mod verify;
-mod vesta;
 
 use aureole_backend::{Error, KeyDigest, KeyFacts, values};
 pub use estimate::{estimate, verifying_bytes};
 pub use halo2_ipa::Halo2Ipa;
-pub use keys::{CRATES, KEY_DOMAIN, ProvingKeys, VerifyingKeys};
+pub use keys::{CRATES, KEY_DOMAIN, VerifyingKeys};
 pub use limits::{BATCH_MAX, K_MAX};
 pub use mock::mock;
 pub use params::ParamsDir;
 pub use processor::processor;
+pub use proving::ProvingKeys;
 pub use speed::{Speed, proof_work};
-pub use vesta::{Vesta, VestaPoint};

@@ -9,6 +9,7 @@
 //! calculating them. They need not be trusted, because each is checked against its point.
 
 mod digests;
+mod points;
 
 use std::{
     collections::BTreeMap,
@@ -22,17 +23,14 @@ use std::{
     },
 };
 
+use aureole_kernels::{Arithmetic, Vesta};
+use aureole_plonk::Generators;
 use halo2_proofs::poly::commitment::Params;
-use pasta_curves::{EqAffine, Fp, arithmetic::CurveAffine};
+use pasta_curves::EqAffine;
 use sha2::{Digest, Sha256};
 
 use self::digests::{K_MIN, known_digest};
-use crate::{
-    Error, Vesta,
-    limits::K_MAX,
-    rebuild,
-    vesta::ordinates::{self, Ordinates},
-};
+use crate::{Error, limits::K_MAX, rebuild};
 
 /// A directory of parameter files and the parameters read from it so far.
 ///
@@ -42,12 +40,13 @@ use crate::{
 #[derive(Debug)]
 pub struct ParamsDir {
     dir: PathBuf,
-    verifying: Loaded<EqAffine>,
-    proving: Loaded<Vesta>,
+    arithmetic: Arithmetic,
+    verifying: Loaded<Params<EqAffine>>,
+    proving: Loaded<Generators<Vesta>>,
 }
 
 /// Parameters in memory, by k.
-type Loaded<C> = Mutex<BTreeMap<u32, Arc<Params<C>>>>;
+type Loaded<T> = Mutex<BTreeMap<u32, Arc<T>>>;
 
 /// Distinguishes temporary files of one process.
 static TEMPORARY: AtomicU64 = AtomicU64::new(0);
@@ -64,9 +63,20 @@ impl ParamsDir {
         fs::create_dir_all(&dir).map_err(at("create", &dir))?;
         Ok(Self {
             dir,
+            arithmetic: Arithmetic::fastest(),
             verifying: Mutex::default(),
             proving: Mutex::default(),
         })
+    }
+
+    /// Has keys and proofs computed with another arithmetic than the processor's fastest.
+    #[must_use]
+    pub fn with_arithmetic(self, arithmetic: Arithmetic) -> Self {
+        Self {
+            arithmetic,
+            proving: Mutex::default(),
+            ..self
+        }
     }
 
     /// The parameters for 2^k rows: from memory, else from disk, else generated and written.
@@ -84,39 +94,37 @@ impl ParamsDir {
     ///
     /// # Errors
     /// As [`ParamsDir::get`].
-    pub fn proving(&self, k: u32) -> Result<Arc<Params<Vesta>>, Error> {
+    pub fn proving(&self, k: u32) -> Result<Arc<Generators<Vesta>>, Error> {
         self.load(k, &self.proving, |bytes| self.read_for_proving(k, bytes))
     }
 
     /// Reads the points with their second coordinates from beside the file, and writes those that were
     /// not there or wrong.
-    fn read_for_proving(&self, k: u32, bytes: &[u8]) -> io::Result<Params<Vesta>> {
+    fn read_for_proving(&self, k: u32, bytes: &[u8]) -> io::Result<Generators<Vesta>> {
         let path = self.ordinates(k);
         // Whatever keeps them from being read or written costs time alone.
         let known = match fs::metadata(&path) {
             Ok(metadata) if metadata.len() == ordinates_bytes(k) => fs::read(&path),
             _ => Ok(Vec::new()),
         };
-        let known = Ordinates::from_bytes(&known.unwrap_or_default());
-        let (params, ordinates) = ordinates::beside(known, || Params::read(&mut &*bytes));
-        if params.is_ok()
-            && ordinates.is_news()
-            && let Err(error) = self.write(&path, &ordinates.to_bytes())
+        let known = known.unwrap_or_default();
+        let read = points::read(self.arithmetic, bytes, &known);
+        let (generators, ordinates) =
+            read.ok_or_else(|| io::Error::other("a point is not on the curve"))?;
+        if ordinates != known
+            && let Err(error) = self.write(&path, &ordinates)
         {
             tracing::debug!(k, %error, "could not store the points' y coordinates");
         }
-        params
+        Ok(generators)
     }
 
-    fn load<C>(
+    fn load<T>(
         &self,
         k: u32,
-        kept: &Loaded<C>,
-        read: impl FnOnce(&[u8]) -> io::Result<Params<C>>,
-    ) -> Result<Arc<Params<C>>, Error>
-    where
-        C: CurveAffine<ScalarExt = Fp>,
-    {
+        kept: &Loaded<T>,
+        read: impl FnOnce(&[u8]) -> io::Result<T>,
+    ) -> Result<Arc<T>, Error> {
         if !(K_MIN..=K_MAX).contains(&k) {
             return Err(Error::K {
                 k,
@@ -221,9 +229,7 @@ impl ParamsDir {
     fn generate(&self, k: u32) -> Result<Vec<u8>, Error> {
         tracing::info!(k, "generating public parameters");
         let path = self.path(k);
-        let params = rebuild::guard("generating public parameters", || Params::<Vesta>::new(k))?;
-        let mut bytes = Vec::new();
-        params.write(&mut bytes).map_err(at("encode", &path))?;
+        let bytes = rebuild::guard("generating public parameters", || points::file(k))?;
         let found = hex::encode(Sha256::digest(&bytes));
         match known_digest(k) {
             Some(expected) => same(k, expected, &found)?,

@@ -9,17 +9,17 @@ use std::{
 
 use aureole_backend::{
     Backend, Contract, ContractCost, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
-    Options, Proof, ProofJob, ProverKind, Reason, ThreadPool, Timings, Verdict, WarmKeys, within,
+    Options, Proof, ProofJob, ProverKind, Reason, ThreadPool, Verdict, WarmKeys, within,
     witness_count,
 };
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape, Witness};
 
 use crate::{
     CONTRACT_ABI, CONTRACT_BYTES_MAX, Ceremony, Forgeable, Origin, Params, ParamsDir, ProofFormat,
-    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost, keys::columns,
+    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost,
 };
 
-/// Stock halo2-axiom with KZG over BN254. Its proofs are for contracts on Ethereum.
+/// KZG over BN254, for contracts on Ethereum. Our prover makes the proofs, and stock halo2-axiom verifies.
 ///
 /// `S` says where the public parameters come from: [`ParamsDir`] has those of a ceremony.
 #[derive(Debug)]
@@ -106,32 +106,41 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         self.create_proof(circuit, job)
     }
 
-    /// Makes one proof of the witnesses, on the threads that it is called on. `_stock` asks for stock halo2-axiom,
-    /// which makes every proof here.
+    /// Makes one proof of the witnesses, on the threads that it is called on. If `stock` overrides the configured
+    /// prover, its key is made for this proof alone.
     fn prove_here(
         &self,
         circuit: &CheckedCircuit,
         witnesses: Vec<JobWitness<'_>>,
         second: SecondPhase<'_>,
-        _stock: bool,
+        stock: bool,
     ) -> Result<Proof, Error> {
         let start = Instant::now();
-        let [witness] = <[_; 1]>::try_from(witnesses).map_err(|witnesses| Error::Witnesses {
-            count: witnesses.len() as u64,
-            reason: "stock halo2-axiom proves one witness at a time".to_owned(),
-        })?;
-        let columns = columns(circuit, witness.get())?;
-        drop(witness);
-        let after_values = Instant::now();
-        let proving = self.proving(circuit)?;
-        let after_keys = Instant::now();
-        let bytes = proving.prove_columns(columns, second, ProofFormat::Evm)?;
-        let timings = Timings {
-            keys: after_keys.duration_since(after_values),
-            values: after_values.duration_since(start),
-            prove: after_keys.elapsed(),
+        let keys = match self.options.prover {
+            ProverKind::Aureole if stock => Arc::new(self.new_keys(circuit, ProverKind::Stock)?),
+            _ => self.proving(circuit)?,
         };
-        Ok(Proof { bytes, timings })
+        let keys_took = start.elapsed();
+        let mut proof = keys.prove_all(witnesses, second, ProofFormat::Evm, None)?;
+        proof.timings.keys = keys_took;
+        Ok(proof)
+    }
+
+    fn new_keys(
+        &self,
+        circuit: &CheckedCircuit,
+        prover: ProverKind,
+    ) -> Result<ProvingKeys<S::Origin>, crate::Error> {
+        crate::supports(circuit)?;
+        let params = self.params.get(circuit.shape().k)?;
+        ProvingKeys::with_options(
+            Arc::new(circuit.clone()),
+            params,
+            Options {
+                prover,
+                ..self.options
+            },
+        )
     }
 
     fn verifying(
@@ -143,13 +152,9 @@ impl<S: ParamsSource> Halo2Kzg<S> {
             return Ok(keys);
         }
         crate::supports(circuit)?;
-        let keys = match self.proving.get(&digest) {
-            Some(proving) => proving.verifying(),
-            None => {
-                let params = self.params.get(circuit.shape().k)?;
-                VerifyingKeys::new(Arc::new(circuit.clone()), params)?
-            }
-        };
+        // Not the proving key's: stock halo2-axiom makes the key that judges our prover.
+        let params = self.params.get(circuit.shape().k)?;
+        let keys = VerifyingKeys::new(Arc::new(circuit.clone()), params)?;
         let bytes = cost::verifying_key_bytes(circuit.shape());
         Ok(self.verifying.put(digest, keys, bytes))
     }
@@ -162,9 +167,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         if let Some(keys) = self.proving.get(&digest) {
             return Ok(keys);
         }
-        crate::supports(circuit)?;
-        let params = self.params.get(circuit.shape().k)?;
-        let keys = ProvingKeys::new(Arc::new(circuit.clone()), params)?;
+        let keys = self.new_keys(circuit, self.options.prover)?;
         let bytes = cost::key_bytes(circuit.shape());
         Ok(self.proving.put(digest, keys, bytes))
     }
@@ -176,11 +179,11 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
-        cost::cost(shape, witnesses)
+        cost::cost(shape, witnesses, self.options.prover)
     }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
-        Ok(facts(&self.proving(circuit)?.verifying()))
+        Ok(facts(&self.proving(circuit)?.verifying))
     }
 
     fn verifying_key(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
@@ -194,11 +197,14 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
         crate::supports(circuit)?;
         witness_count(circuit, job.witnesses.len())?;
-        let stock = job.stock || self.options.prover == ProverKind::Stock;
-        let (witnesses, second) = (job.witnesses, job.second);
+        let (witnesses, second, stock) = (job.witnesses, job.second, job.stock);
         within(job.pool, || {
             self.prove_here(circuit, witnesses, second, stock)
         })
+    }
+
+    fn prepare(&self, circuit: &CheckedCircuit, pool: Option<&ThreadPool>) -> Result<(), Error> {
+        Ok(within(pool, || self.proving(circuit)?.prepare())?)
     }
 
     fn verify_proofs(
@@ -295,6 +301,14 @@ impl From<crate::Error> for Error {
             Kzg::Halo2 { during, source } => Self::Halo2 {
                 during,
                 source: Box::new(source),
+            },
+            Kzg::Prover(source) => Self::Halo2 {
+                during: "create_proof",
+                source: Box::new(source),
+            },
+            Kzg::OneWitness { count } => Self::Witnesses {
+                count,
+                reason: "stock halo2-axiom proves one witness at a time".to_owned(),
             },
             Kzg::Params { .. } | Kzg::NoParams { .. } | Kzg::ParamsSize { .. } => Self::Params {
                 code: error.code(),

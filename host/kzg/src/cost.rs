@@ -1,10 +1,11 @@
 //! Estimates memory and time for a circuit's keys and proofs from its shape alone.
 //!
-//! halo2-axiom keeps no cosets in its key and evaluates the quotient on one coset at a time. Every selector counts
+//! Both provers keep no cosets in the key and evaluate the quotient on one coset at a time. Every selector counts
 //! as a fixed column of its own.
 
-use aureole_backend::{Cost, Estimate};
+use aureole_backend::{Cost, Estimate, ProverKind};
 use aureole_ir::Shape;
+use aureole_plonk::Footprint;
 
 /// What a process has resident besides what its circuit decides: code, stacks, the allocator's own.
 const PROCESS_BYTES: u64 = 18 << 20;
@@ -21,60 +22,52 @@ const NODE_BYTES: u64 = 192;
 /// Field elements for each row of a fixed or permuted column while a verifying key is made.
 const KEYGEN_ELEMENTS: u64 = 5;
 
-/// Multiexponentiations that all witnesses share beside the quotient's: the random polynomial and two openings.
-const SHARED_COMMITMENTS: u64 = 3;
+/// Multiexponentiations of the opening argument.
+const OPENING: u64 = 2;
+
+/// Stock halo2-axiom takes about so many times as long as our prover.
+const STOCK_SLOWER: u64 = 3;
 
 /// Estimates memory and time for a proof of so many witnesses.
-pub(crate) fn cost(shape: &Shape, witnesses: u32) -> Cost {
-    let (n, extended) = (u64::from(shape.rows), extended_rows(shape));
-    let witnesses = u64::from(witnesses);
-    let (advice, lookups) = (u64::from(shape.advice_columns), u64::from(shape.lookups));
-    let degree = u64::from(shape.degree);
-    let sets = u64::from(shape.permutation_columns).div_ceil(degree.saturating_sub(2).max(1));
-
-    // Values, coefficients and one coset of each polynomial.
-    let columns = advice + u64::from(shape.instance_columns);
-    let each = 3 * columns + 3 * sets + 10 * lookups;
-    // One coset of the key's polynomials, the quotient's pieces and the opening's temporaries.
-    let shared = key_columns(shape) + degree + 12;
-    let elements = sum(&[
-        mul(sum(&[mul(witnesses, each), shared]), n),
-        mul(3, extended),
-    ]);
-    let params_bytes = mul(3 * POINT, n);
-
-    let commitments = sum(&[
-        mul(witnesses, advice + sets + 3 * lookups),
-        degree.saturating_sub(1),
-        SHARED_COMMITMENTS,
-    ]);
+pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
+    let (footprint, n) = (Footprint::of(shape, witnesses), u64::from(shape.rows));
+    let (stock_params, lookups) = (mul(2 * POINT, n), u64::from(shape.lookups));
+    // halo2-axiom keeps more of each lookup, and has the quotient on the extended domain.
+    let (slower, more_elements) = match prover {
+        ProverKind::Aureole => (1, 0),
+        ProverKind::Stock => (
+            STOCK_SLOWER,
+            sum(&[mul(4 * lookups, n), mul(3, extended_rows(shape))]),
+        ),
+    };
     let keygen = mul(KEYGEN_ELEMENTS * key_columns(shape) + 12, n);
     Cost {
         memory: Estimate {
-            params_bytes,
+            params_bytes: stock_params + footprint.generator_bytes,
             key_bytes: key_bytes(shape),
             prove_bytes: sum(&[
-                mul(ELEMENT, elements),
+                footprint.proof_bytes,
+                mul(ELEMENT, more_elements),
                 expression_bytes(shape),
                 PROCESS_BYTES,
             ]),
         },
         verifying_bytes: sum(&[
-            params_bytes,
+            stock_params,
             mul(ELEMENT, keygen),
             verifying_key_bytes(shape),
             PROCESS_BYTES,
         ]),
-        // The transforms take about as long as the commitments.
-        work: mul(mul(2, commitments), n),
+        work: mul(slower, footprint.proof_work + OPENING * n),
     }
 }
 
-/// Bytes that a proving key keeps: values and coefficients of its columns, three boundary polynomials, and its
-/// verifying key.
+/// Bytes that a proving key keeps, with its verifying key.
 pub(crate) fn key_bytes(shape: &Shape) -> u64 {
-    let elements = mul(2 * key_columns(shape) + 3, shape.rows.into());
-    sum(&[mul(ELEMENT, elements), verifying_key_bytes(shape)])
+    sum(&[
+        Footprint::of(shape, 1).key_bytes,
+        verifying_key_bytes(shape),
+    ])
 }
 
 /// Bytes that a verifying key keeps once it is made, which is far less than the peak of making it.

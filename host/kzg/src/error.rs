@@ -81,6 +81,15 @@ pub enum Error {
     /// The circuit has challenges, and the caller gave no values for them.
     #[error("the circuit has challenges, and the second phase of its witness is missing")]
     NoSecondPhase,
+    /// Stock halo2-axiom was given several witnesses.
+    #[error("stock halo2-axiom proves one witness at a time, not {count}")]
+    OneWitness {
+        /// How many it was given.
+        count: u64,
+    },
+    /// Our prover could not make the proof.
+    #[error(transparent)]
+    Prover(aureole_plonk::Error),
     /// halo2-axiom refused.
     #[error("halo2-axiom refused during {during}")]
     Halo2 {
@@ -206,7 +215,10 @@ impl Error {
             Self::MaxDegree { .. } => "prover.max_degree",
             Self::Refused(refusal) => refusal.code,
             Self::NonCanonical { .. } => "ir.field_non_canonical",
-            Self::Halo2 { .. } | Self::NoSecondPhase => "prover.refused",
+            Self::Halo2 { .. }
+            | Self::NoSecondPhase
+            | Self::OneWitness { .. }
+            | Self::Prover(_) => "prover.refused",
             Self::Panicked { .. } => "prover.panicked",
             Self::Contract => "prover.contract",
             Self::Invalid => "proof.invalid",
@@ -223,6 +235,16 @@ impl Error {
             .unwrap_or("no message");
         let message = text.chars().take(PANIC_MESSAGE_MAX).collect();
         Self::Panicked { during, message }
+    }
+}
+
+impl From<aureole_plonk::Error> for Error {
+    fn from(error: aureole_plonk::Error) -> Self {
+        match error {
+            aureole_plonk::Error::Refused(refusal) => Self::Refused(refusal),
+            aureole_plonk::Error::NoSecondPhase => Self::NoSecondPhase,
+            error => Self::Prover(error),
+        }
     }
 }
 

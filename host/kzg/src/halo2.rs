@@ -17,7 +17,7 @@ use halo2_axiom::{
         commitment::Params as _,
         kzg::{
             commitment::{KZGCommitmentScheme, ParamsKZG},
-            multiopen::VerifierSHPLONK,
+            multiopen::{ProverSHPLONK, VerifierSHPLONK},
             strategy::AccumulatorStrategy,
         },
     },
@@ -34,7 +34,6 @@ use crate::{
     keys::{Columns, compresses_selectors},
     phases::InPhases,
     rebuild::{Description, Rebuilt, guard, run},
-    scheme::{Committer, Opener, Scheme},
     values,
 };
 
@@ -42,7 +41,7 @@ use crate::{
 #[derive(Clone, Copy)]
 pub(crate) struct Prover<'a> {
     pub(crate) circuit: &'a CheckedCircuit,
-    pub(crate) params: &'a Committer,
+    pub(crate) params: &'a ParamsKZG<Bn256>,
     pub(crate) key: &'a ProvingKey<G1Affine>,
 }
 
@@ -76,13 +75,23 @@ fn rebuilt(
     params: &ParamsKZG<Bn256>,
 ) -> Result<(Rebuilt<Fr>, bool), Error> {
     let compress_selectors = compresses_selectors(circuit)?;
+    let description = checked(circuit, params, Description::new(circuit)?)?;
+    Ok((Rebuilt(description), compress_selectors))
+}
+
+/// Returns the circuit's description, if halo2-axiom can make its key with these parameters.
+pub(crate) fn checked(
+    circuit: &CheckedCircuit,
+    params: &ParamsKZG<Bn256>,
+    description: Description<Fr>,
+) -> Result<Arc<Description<Fr>>, Error> {
     if circuit.shape().k != params.k() {
         return Err(Error::ParamsSize {
             circuit: circuit.shape().k,
             params: params.k(),
         });
     }
-    let description = Arc::new(Description::new(circuit)?);
+    let description = Arc::new(description);
     // halo2-axiom caps the degree by an environment variable, 5 without one, and says nothing.
     let most = guard("configure", || {
         let mut system = ConstraintSystem::default();
@@ -97,7 +106,7 @@ fn rebuilt(
             most,
         });
     }
-    Ok((Rebuilt(description), compress_selectors))
+    Ok(description)
 }
 
 // === impl Prover ===
@@ -130,19 +139,18 @@ impl Prover<'_> {
         let mut transcript = T::init(Vec::new());
         if self.circuit.circuit().phases() == Phases::ONE {
             run("create_proof", || {
-                create_proof_from_advice::<Scheme, Opener<'_>, _, _, _>(
-                    params,
-                    key,
-                    &instance,
-                    advice,
-                    OsRng,
-                    &mut transcript,
-                )
+                create_proof_from_advice::<
+                    KZGCommitmentScheme<Bn256>,
+                    ProverSHPLONK<'_, Bn256>,
+                    _,
+                    _,
+                    _,
+                >(params, key, &instance, advice, OsRng, &mut transcript)
             })?;
         } else {
             let circuit = InPhases::new(self.circuit, advice, second)?;
             let proved = run("create_proof", || {
-                create_proof::<Scheme, Opener<'_>, _, _, _, _>(
+                create_proof::<KZGCommitmentScheme<Bn256>, ProverSHPLONK<'_, Bn256>, _, _, _, _>(
                     params,
                     key,
                     &[&circuit],

@@ -1,4 +1,4 @@
-//! Keys: made from a checked circuit and parameters, they prove and verify.
+//! Verifying keys, and what identifies a key.
 
 use std::{fmt, fmt::Write as _, sync::Arc};
 
@@ -6,13 +6,13 @@ use aureole_backend::split_public_inputs;
 use aureole_ir::{Backend, CheckedCircuit, Field, Witness};
 use halo2_axiom::{
     halo2curves::bn256::{Fr, G1Affine},
-    plonk::{ProvingKey, VerifyingKey},
+    plonk::VerifyingKey,
 };
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 
 use crate::{
-    Ceremony, Error, Origin, Params, ProofFormat, SecondPhase, halo2,
+    Ceremony, Error, Origin, Params, ProofFormat, halo2,
     proof::{Parts, length},
     values,
 };
@@ -34,16 +34,9 @@ const SHARE_MIN: usize = 16;
 ///
 /// `O` is the origin of the parameters: keys that were made with forgeable ones are of another type.
 pub struct VerifyingKeys<O = Ceremony> {
-    circuit: Arc<CheckedCircuit>,
-    params: Arc<Params<O>>,
-    key: VerifyingKey<G1Affine>,
-}
-
-/// A proving key with its circuit and parameters.
-pub struct ProvingKeys<O = Ceremony> {
-    circuit: Arc<CheckedCircuit>,
-    params: Arc<Params<O>>,
-    key: ProvingKey<G1Affine>,
+    pub(crate) circuit: Arc<CheckedCircuit>,
+    pub(crate) params: Arc<Params<O>>,
+    pub(crate) key: Arc<VerifyingKey<G1Affine>>,
 }
 
 /// A witness as field elements: the columns that halo2-axiom proves.
@@ -76,7 +69,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// # Errors
     /// When circuit and parameters are not for each other, or halo2-axiom fails.
     pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
-        let key = halo2::verifying_key(&circuit, params.halo2())?;
+        let key = Arc::new(halo2::verifying_key(&circuit, params.halo2())?);
         Ok(Self {
             circuit,
             params,
@@ -220,90 +213,7 @@ impl<O: Origin> VerifyingKeys<O> {
     }
 }
 
-// === impl ProvingKeys ===
-
-impl<O: Origin> ProvingKeys<O> {
-    /// Runs stock `keygen_pk` on the rebuilt circuit.
-    ///
-    /// # Errors
-    /// As [`VerifyingKeys::new`].
-    pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
-        let key = halo2::proving_key(&circuit, params.halo2())?;
-        Ok(Self {
-            circuit,
-            params,
-            key,
-        })
-    }
-
-    /// Proves, on the rayon pool that the call is made in. The witness is not checked for satisfaction
-    /// first, and the proof not verified afterwards: one of an unsatisfied witness is worthless.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] for a witness of another shape, [`Error::NoSecondPhase`] for a circuit with challenges.
-    /// A witness that fails a lookup may be an [`Error::Panicked`].
-    pub fn prove<V: AsRef<[u8]>>(
-        &self,
-        witness: &Witness<V>,
-        format: ProofFormat,
-    ) -> Result<Vec<u8>, Error> {
-        self.prove_in_phases(witness, Box::new(|_| None), format)
-    }
-
-    /// As [`ProvingKeys::prove`], also for circuits with challenges: `witness` has the columns of the first phase.
-    ///
-    /// # Errors
-    /// As [`ProvingKeys::prove`], or [`Error::NoSecondPhase`] if `second` stops the proof.
-    pub fn prove_in_phases<V: AsRef<[u8]>>(
-        &self,
-        witness: &Witness<V>,
-        second: SecondPhase<'_>,
-        format: ProofFormat,
-    ) -> Result<Vec<u8>, Error> {
-        self.prove_columns(columns(&self.circuit, witness)?, second, format)
-    }
-
-    /// As [`ProvingKeys::prove_in_phases`], of what [`columns`] made of the circuit's witness.
-    pub(crate) fn prove_columns(
-        &self,
-        columns: Columns,
-        second: SecondPhase<'_>,
-        format: ProofFormat,
-    ) -> Result<Vec<u8>, Error> {
-        let prover = halo2::Prover {
-            circuit: &self.circuit,
-            params: self.params.committer(),
-            key: &self.key,
-        };
-        let proof = prover.prove(columns, second, format)?;
-        check_length(&proof, Parts::of(self.key.get_vk(), 1).bytes(format))?;
-        Ok(proof)
-    }
-
-    /// Identity of the key; the verifying key's is the same.
-    #[must_use]
-    pub fn digest(&self) -> [u8; 32] {
-        digest(&self.circuit, &self.params, self.key.get_vk())
-    }
-
-    /// The verifying key that belongs to it.
-    #[must_use]
-    pub fn verifying(&self) -> VerifyingKeys<O> {
-        VerifyingKeys {
-            circuit: Arc::clone(&self.circuit),
-            params: Arc::clone(&self.params),
-            key: self.key.get_vk().clone(),
-        }
-    }
-
-    /// The key itself, for code that calls halo2-axiom.
-    #[must_use]
-    pub fn halo2(&self) -> &ProvingKey<G1Affine> {
-        &self.key
-    }
-}
-
-fn check_length(proof: &[u8], expected: u64) -> Result<(), Error> {
+pub(crate) fn check_length(proof: &[u8], expected: u64) -> Result<(), Error> {
     match length(proof.len()) {
         found if found == expected => Ok(()),
         found => Err(Error::ProofLength { expected, found }),
@@ -371,15 +281,6 @@ impl fmt::Write for PinnedSink {
 impl<O: Origin> fmt::Debug for VerifyingKeys<O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("VerifyingKeys")
-            .field("circuit", &self.circuit.digest())
-            .field("params", &self.params)
-            .finish_non_exhaustive()
-    }
-}
-
-impl<O: Origin> fmt::Debug for ProvingKeys<O> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ProvingKeys")
             .field("circuit", &self.circuit.digest())
             .field("params", &self.params)
             .finish_non_exhaustive()

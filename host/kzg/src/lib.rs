@@ -1,4 +1,4 @@
-//! Proofs that a chain can check: KZG over BN254, with stock halo2-axiom.
+//! Proofs that a chain can check: KZG over BN254, which stock halo2-axiom verifies.
 
 mod backend;
 mod contract;
@@ -7,22 +7,24 @@ mod error;
 mod halo2;
 mod keys;
 mod limits;
-mod multiexp;
+mod own;
 mod params;
 mod phases;
 mod proof;
+mod proving;
 mod rebuild;
-mod scheme;
+mod shplonk;
 mod values;
 
 pub use aureole_backend::SecondPhase;
 pub use backend::{Halo2Kzg, ParamsSource, UnsafeSetup};
 pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
 pub use error::{Error, ParamsFault};
-pub use keys::{CRATES, ProvingKeys, VerifyingKeys, supports};
+pub use keys::{CRATES, VerifyingKeys, supports};
 pub use limits::{CONTRACT_BYTES_MAX, K_MAX};
 pub use params::{
     CEREMONY, Ceremony, Forgeable, Origin, Params, ParamsDigest, ParamsDir, PublishedFile,
     StoredParams, published_files,
 };
 pub use proof::ProofFormat;
+pub use proving::ProvingKeys;

@@ -16,8 +16,11 @@ use std::{
     fs::File,
     io::{self, Read, Seek, SeekFrom, Write},
     path::Path,
+    sync::{Arc, OnceLock},
 };
 
+use aureole_kernels::Bn254;
+use aureole_plonk::Generators;
 use halo2_axiom::{
     halo2curves::bn256::{Bn256, G1Affine, G2Affine},
     poly::{
@@ -32,11 +35,13 @@ pub use self::{
     dir::{ParamsDir, StoredParams},
     published::{NAME as CEREMONY, PublishedFile, published_files},
 };
-use crate::{Error, ParamsFault, limits::K_MAX, scheme::Committer};
+use crate::{Error, ParamsFault, limits::K_MAX, own};
 
 /// Parameters for circuits of 2^k rows.
 pub struct Params<O = Ceremony> {
-    kzg: Committer,
+    kzg: ParamsKZG<Bn256>,
+    /// The same points for our prover, from its first key on.
+    generators: OnceLock<Arc<Generators<Bn254>>>,
     digest: ParamsDigest,
     origin: O,
 }
@@ -134,7 +139,8 @@ impl<O: Origin> Params<O> {
         let _ = kzg.write(&mut hashing);
         let digest = ParamsDigest(hashing.0.finalize().into());
         Self {
-            kzg: kzg.into(),
+            kzg,
+            generators: OnceLock::new(),
             digest,
             origin,
         }
@@ -174,11 +180,11 @@ impl<O: Origin> Params<O> {
     /// The parameters themselves, for code that calls halo2-axiom.
     #[must_use]
     pub fn halo2(&self) -> &ParamsKZG<Bn256> {
-        &self.kzg.stock
+        &self.kzg
     }
 
-    pub(crate) fn committer(&self) -> &Committer {
-        &self.kzg
+    pub(crate) fn generators(&self) -> Arc<Generators<Bn254>> {
+        Arc::clone(self.generators.get_or_init(|| own::generators(&self.kzg)))
     }
 }
 

@@ -24,6 +24,6 @@ pub use aureole_check::{
 };
 pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
-    Vesta, VestaPoint, estimate, mock, processor, proof_work, verifying_bytes,
+    estimate, mock, processor, proof_work, verifying_bytes,
 };
 pub use registry::{BACKENDS, Backends, Setup, USES_CEREMONY, crates, largest_ceremony};

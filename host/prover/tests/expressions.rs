@@ -113,10 +113,13 @@ fn what_gates_take_is_estimated_too() {
 
     let leaning = checked(&RightNestedSum, 11);
     let witness = record::witness(&RightNestedSum, leaning.circuit(), &[]).unwrap();
-    backend.proving(&leaning).unwrap();
     forget_peak();
     let before = memory("VmRSS");
     backend.prove(&leaning, &witness).unwrap();
-    let peak = memory("VmHWM").saturating_sub(before);
-    holds(peak, estimate(leaning.shape()).prove_bytes);
+    let (peak, bound) = (
+        memory("VmHWM").saturating_sub(before),
+        estimate(leaning.shape()).whole_bytes(),
+    );
+    // What the first key freed may be used again, so this peak has no lower bound.
+    assert!(peak <= bound, "peak {peak}, estimate {bound}");
 }

@@ -97,35 +97,22 @@ fn estimates_bound_what_is_measured() {
     let dir = concat!(env!("CARGO_TARGET_TMPDIR"), "/prover-params");
     let backend = Halo2Ipa::new(ParamsDir::open(dir).unwrap(), 1 << 30);
     let (circuit, witness) = recorded();
-    let estimate = estimate(circuit.shape());
+    let holds = |what: &str, bound: u64| {
+        let peak = memory("VmHWM");
+        assert!(
+            peak <= bound * 5 / 4,
+            "{what}: peak {peak}, estimate {bound}"
+        );
+        assert!(peak >= bound / 4, "{what}: peak {peak}, estimate {bound}");
+    };
+
+    forget_peak();
+    backend.prove(&circuit, &witness).unwrap();
+    holds("proving", estimate(circuit.shape()).whole_bytes());
+
+    drop(backend);
+    let backend = Halo2Ipa::new(ParamsDir::open(dir).unwrap(), 1 << 30);
     forget_peak();
     backend.verifying(&circuit).unwrap();
-    let peak = memory("VmHWM");
-    let bound = verifying_bytes(circuit.shape());
-    assert!(peak <= bound * 5 / 4, "peak {peak}, estimate {bound}");
-    assert!(peak >= bound / 4, "peak {peak}, estimate {bound}");
-    let proving = estimate.whole_bytes();
-    assert!(bound < proving / 2, "verifying {bound}, proving {proving}");
-
-    let before = memory("VmRSS");
-    let keys = backend.proving(&circuit).unwrap();
-    let key = memory("VmRSS").saturating_sub(before);
-    // The allocator may have kept what `keygen_vk` used, so the measured key may be smaller.
-    assert!(keys.memory_bytes() <= estimate.key_bytes + (1 << 20));
-    assert!(
-        key <= estimate.key_bytes * 5 / 4,
-        "key {key}, estimate {}",
-        estimate.key_bytes
-    );
-
-    forget_peak();
-    let before = memory("VmRSS");
-    backend.prove(&circuit, &witness).unwrap();
-    let peak = memory("VmHWM").saturating_sub(before);
-    let bound = estimate.prove_bytes;
-    assert!(peak <= bound * 5 / 4, "peak {peak}, estimate {bound}");
-    assert!(
-        peak >= bound / 4,
-        "peak {peak}, estimate {bound}: the estimate says nothing"
-    );
+    holds("verifying", verifying_bytes(circuit.shape()));
 }

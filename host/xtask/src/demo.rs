@@ -190,7 +190,7 @@ fn show(run: &str, proof: &Proof) {
     for (stage, what) in [
         ("witness", "in the sandbox"),
         ("check", "every constraint, before proving"),
-        ("prove", "stock halo2_proofs"),
+        ("prove", "Aureole's prover"),
         ("verify", "in another process"),
         ("queue", "until a worker took it"),
     ] {

@@ -36,7 +36,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 34] = [
+const ARROWS: [(&str, &[&str]); 36] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -54,8 +54,10 @@ const ARROWS: [(&str, &[&str]); 34] = [
     ("host/runtime", &["ir"]),
     ("host/backend", &["ir"]),
     ("host/check", &["ir", "bn254", "backend"]),
-    ("host/ipa", &["ir", "backend"]),
-    ("host/kzg", &["ir", "backend"]),
+    ("host/kernels", &[]),
+    ("host/plonk", &["ir", "kernels"]),
+    ("host/ipa", &["ir", "backend", "kernels", "plonk"]),
+    ("host/kzg", &["ir", "backend", "kernels", "plonk"]),
     ("host/prover", &["ir", "backend", "check", "ipa", "kzg"]),
     ("host/draw", &["ir"]),
     ("host/store", &["ledger", "receipts"]),

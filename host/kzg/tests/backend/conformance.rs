@@ -5,6 +5,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use aureole_backend::JobWitness;
 use aureole_check::check;
 use aureole_kzg::{Forgeable, Params, ProofFormat, ProvingKeys, VerifyingKeys};
 use halo2_axiom::{
@@ -22,7 +23,7 @@ use crate::{
 
 /// Circuits of one run.
 const CIRCUITS: u64 = 300;
-/// Every so many of them are proved too, which takes most of the time.
+/// Every so many of them are proved by stock halo2-axiom too, which takes most of the time.
 const PROVED: u64 = 10;
 /// Where runs without a seed of their own begin.
 const SEED: u64 = 0x0a0e_0e01;
@@ -77,13 +78,22 @@ fn compare(seed: u64, prove: bool) {
     );
     let bytes = |key: &VerifyingKey<_>| key.to_bytes(SerdeFormat::Processed);
     assert_eq!(bytes(ours), bytes(&stock));
+    let proving = ProvingKeys::new(circuit, Arc::clone(&params)).unwrap();
+    assert_eq!(proving.digest(), verifying.digest());
+    let twice = [&witness; 2].map(JobWitness::borrowed).into();
+    let proof = proving
+        .prove_all(twice, Box::new(|_| None), ProofFormat::Halo2, None)
+        .unwrap();
+    let claim = (&*witness.public_inputs.repeat(2), &*proof.bytes);
+    verifying
+        .verify_batch_of(2, &[claim], ProofFormat::Halo2)
+        .remove(0)
+        .unwrap();
     if !prove {
         return;
     }
 
     let stock = Stock::new(params.halo2(), &made(false), compress);
-    let proving = ProvingKeys::new(circuit, Arc::clone(&params)).unwrap();
-    assert_eq!(proving.digest(), verifying.digest());
     let proof = proving.prove(&witness, ProofFormat::Halo2).unwrap();
     assert!(stock.verifies(instance, &proof), "our proof fails natively");
     let theirs = stock.prove(made(true), instance).unwrap();

@@ -7,6 +7,7 @@
 )]
 
 mod base;
+mod blinding;
 mod conformance;
 mod contract;
 mod degree;

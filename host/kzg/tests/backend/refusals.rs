@@ -157,7 +157,7 @@ fn a_witness_that_does_not_satisfy_is_explained_and_makes_no_proof_that_verifies
                 let verified = keys.verifying().verify(&inputs, &proof, ProofFormat::Halo2);
                 assert_eq!(verified.unwrap_err().code(), "proof.invalid");
             }
-            Err(error) => assert_eq!(error.code(), "prover.panicked", "{error}"),
+            Err(error) => assert_eq!(error.code(), "prover.refused", "{error}"),
         }
     }
 }

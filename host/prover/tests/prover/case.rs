@@ -5,7 +5,10 @@ use std::sync::OnceLock;
 use aureole_ir::{CheckedCircuit, Limits, PublicInput, Witness};
 use aureole_prover::{Halo2Ipa, ParamsDir};
 use aureole_sdk::{K, record};
-use getrandom::{SysRng, rand_core::UnwrapErr};
+use getrandom::{
+    SysRng,
+    rand_core::{Rng, UnwrapErr},
+};
 use halo2_proofs::{
     plonk::{
         Circuit, ProvingKey, SingleVerifier, VerifyingKey, create_proof, keygen_pk, keygen_vk,
@@ -86,10 +89,13 @@ impl Native {
     }
 
     pub fn prove<C: Case>(&self) -> Vec<u8> {
+        self.prove_with::<C>(UnwrapErr(SysRng))
+    }
+
+    pub fn prove_with<C: Case>(&self, rng: impl Rng) -> Vec<u8> {
         let (circuit, instance) = C::filled();
         let columns: Vec<&[Fp]> = instance.iter().map(Vec::as_slice).collect();
         let mut transcript = Blake2bWrite::<_, EqAffine, Challenge255<_>>::init(Vec::new());
-        let rng = UnwrapErr(SysRng);
         create_proof(
             &self.params,
             &self.key,

@@ -24,6 +24,11 @@ macro_rules! conforms {
             }
 
             #[test]
+            fn the_same_randomness_gives_the_native_proof_byte_for_byte() {
+                $crate::equal_bytes::proves_as_the_authors_own_code::<$case>();
+            }
+
+            #[test]
             fn a_native_proof_verifies_here_and_changes_to_it_do_not() {
                 conformance::a_native_proof_verifies::<$case>();
             }
@@ -38,10 +43,9 @@ pub fn key_equals_the_native_key<C: Case>() {
     let ours = backend().verifying(&circuit).unwrap();
     let pinned = format!("{:?}", native.verifying().pinned());
     assert_eq!(ours.pinned(), pinned);
-    // The proving key's own copy of the verifying key went through `keygen_pk`'s configure.
+    // Our prover writes the key's text itself, and the digest is of that text.
     let proving = backend().proving(&circuit).unwrap();
-    assert_eq!(format!("{:?}", proving.halo2().get_vk().pinned()), pinned);
-    assert_eq!(proving.key_digest(), ours.key_digest());
+    assert_eq!(proving.facts(), ours.facts());
 }
 
 pub fn a_platform_proof_verifies<C: Case>() {

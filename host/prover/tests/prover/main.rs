@@ -16,6 +16,7 @@ mod caches;
 mod case;
 mod circuits;
 mod conformance;
+mod equal_bytes;
 mod errors;
 mod failures;
 mod first_party;

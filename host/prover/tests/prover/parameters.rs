@@ -91,11 +91,19 @@ fn parameters_for_proving_are_the_same_whatever_stands_beside_them() {
     let dir = TempDir::new().unwrap();
     let proving = || {
         let params = ParamsDir::open(dir.path()).unwrap().proving(5).unwrap();
-        let mut bytes = Vec::new();
-        params.write(&mut bytes).unwrap();
-        bytes
+        let point = |index| {
+            params
+                .for_coefficients()
+                .multiexp([(index, [1, 0, 0, 0])].into_iter())
+                .affine()
+                .unwrap()
+        };
+        (0..32)
+            .map(point)
+            .map(|point| pasta_curves::EqAffine::from_xy_unchecked(point.x, point.y))
+            .collect::<Vec<_>>()
     };
-    let stock = bytes(&ParamsDir::open(dir.path()).unwrap().get(5).unwrap());
+    let stock = ParamsDir::open(dir.path()).unwrap().get(5).unwrap().get_g();
     let beside = dir.path().join("halo2-ipa-vesta-k5.ordinates");
     assert!(!beside.exists(), "whoever verifies does not need them");
     assert_eq!(proving(), stock);

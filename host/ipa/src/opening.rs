@@ -1,0 +1,149 @@
+//! halo2's multipoint opening and its inner product argument.
+//!
+//! halo2 folds the generators after every round, with one scalar multiplication for each. Here a round multiplies
+//! its scalars instead, and takes the generators as they are. They are folded once for several rounds.
+
+use aureole_kernels::{Bases, Column, Field, Vesta, Wiped, powers};
+use aureole_plonk::{Error, PointSet, Polynomial, Prover, Scheme};
+use pasta_curves::Fp;
+use rayon::prelude::*;
+
+/// Rounds between two folds. A fold takes about as long as two rounds, and makes the later ones eight times cheaper.
+const ROUNDS_PER_FOLD: usize = 3;
+
+/// The fewest points that a fold leaves, from generators with a table and without. With fewer, inversions dominate.
+const FOLDED_MIN: [usize; 2] = [64, 256];
+
+/// Pedersen commitments over Vesta. After the rows' generators come W, for blinds, and U.
+#[derive(Debug)]
+pub(crate) struct Ipa;
+
+impl Scheme for Ipa {
+    type Curve = Vesta;
+
+    const BLINDS_COMMITMENTS: bool = true;
+    const OPENS_INSTANCE: bool = true;
+    const OPENING_MASKS: usize = 1;
+
+    fn open(prover: &mut Prover<'_, Self>, sets: &[PointSet<'_, Fp>]) -> Result<(), Error> {
+        let (x1, x2) = (prover.transcript.challenge(), prover.transcript.challenge());
+        let of_set = |set: &PointSet<'_, Fp>| {
+            let sum = horner(x1, set.polynomials.iter().copied());
+            (sum.coefficients.without_roots(&set.points), sum)
+        };
+        let (quotients, sums): (Vec<_>, Vec<_>) = sets.par_iter().map(of_set).unzip();
+        let mut quotient = horner(x2, quotients.iter().map(|quotient| (quotient, Fp::ZERO)));
+        drop(quotients);
+        quotient.blind = prover.blind()?;
+        prover.write(
+            prover
+                .committer
+                .coefficients(&quotient.coefficients, quotient.blind),
+        )?;
+
+        let x3 = prover.transcript.challenge();
+        for sum in &sums {
+            prover
+                .transcript
+                .write_scalar(sum.coefficients.evaluate(x3))?;
+        }
+        let x4 = prover.transcript.challenge();
+        let all = horner(
+            x4,
+            [&quotient].into_iter().chain(&sums).map(Polynomial::parts),
+        );
+        drop((quotient, sums));
+        inner_product(prover, &all, x3)
+    }
+}
+
+/// Combines polynomials by Horner's rule: the last has the weight one.
+fn horner<'a>(
+    x: Fp,
+    polynomials: impl DoubleEndedIterator<Item = (&'a Column<Fp>, Fp)>,
+) -> Polynomial<Fp> {
+    Polynomial::combination(powers(x).zip(polynomials.rev()))
+}
+
+/// Proves the polynomial's value at `x`.
+fn inner_product(
+    prover: &mut Prover<'_, Ipa>,
+    polynomial: &Polynomial<Fp>,
+    x: Fp,
+) -> Result<(), Error> {
+    // The mask gets a root at x.
+    let (mut mask, blind) = (prover.mask()?, prover.blind()?);
+    let value = mask.coefficients.evaluate(x);
+    mask.coefficients
+        .write(0, &[mask.coefficients.get(0) - value]);
+    prover.write(mask.commitment + prover.committer.monomial(0, -value, blind))?;
+    let (xi, z) = (prover.transcript.challenge(), prover.transcript.challenge());
+
+    let masked = Polynomial::combination([
+        (xi, (&mask.coefficients, blind)),
+        (Fp::ONE, polynomial.parts()),
+    ]);
+    let (mut p, mut blind) = (masked.coefficients.elements(), masked.blind);
+    p[0] -= masked.coefficients.evaluate(x);
+    drop((mask, masked));
+
+    // halo2's vector b is `scale` times the powers of x. Its generator i is the sum over t of
+    // `weights[t] * generators[t * length + i]`.
+    let (mut scale, mut weights, mut folded) = (z, vec![Fp::ONE], None::<Bases<Vesta>>);
+    let mut length = p.len();
+    while length > 1 {
+        let (generators, half) = (
+            folded.as_ref().unwrap_or(prover.committer.generators()),
+            length / 2,
+        );
+        let (blinds, x_to_half) = ([prover.blind()?, prover.blind()?], x.power(half));
+        let (low, high) = p[..length].split_at_mut(half);
+        let side = |coefficients: &[Fp], offset: usize, scale: Fp, blind: Fp| {
+            let value = coefficients
+                .iter()
+                .rev()
+                .fold(Fp::ZERO, |value, coefficient| value * x + coefficient);
+            let mut scalars = Wiped(Vec::with_capacity(weights.len() * half + 2));
+            for (part, weight) in weights.iter().enumerate() {
+                // With the weight as an integer in Montgomery's place, the product's words are an integer too.
+                let weight = Fp::from_montgomery(weight.integer());
+                let products = coefficients
+                    .iter()
+                    .map(|coefficient| (weight * coefficient).montgomery());
+                scalars.extend((part * length + offset..).zip(products));
+            }
+            scalars.extend(
+                (weights.len() * length..).zip([blind.integer(), (value * scale).integer()]),
+            );
+            generators.multiexp(scalars.iter().copied())
+        };
+        let (left, right) = rayon::join(
+            || side(high, 0, scale, blinds[0]),
+            || side(low, half, scale * x_to_half, blinds[1]),
+        );
+        prover.write(left)?;
+        prover.write(right)?;
+
+        let u = prover.transcript.challenge();
+        let u_inverse = u.inverse().ok_or(Error::ZeroDenominator)?;
+        low.iter_mut()
+            .zip(high)
+            .for_each(|(low, high)| *low += *high * u_inverse);
+        blind += blinds[0] * u_inverse + blinds[1] * u;
+        scale *= Fp::ONE + u * x_to_half;
+        weights = weights
+            .iter()
+            .flat_map(|weight| [*weight, *weight * u])
+            .collect();
+        length = half;
+
+        if weights.len() >= 1 << ROUNDS_PER_FOLD
+            && length >= FOLDED_MIN[usize::from(!generators.has_table())]
+            && let Some(fewer) = generators.folded(&weights, length)
+        {
+            (folded, weights) = (Some(fewer), vec![Fp::ONE]);
+        }
+    }
+    prover.transcript.write_scalar(p[0])?;
+    Ok(prover.transcript.write_scalar(blind)?)
+}

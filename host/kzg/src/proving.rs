@@ -1,0 +1,190 @@
+//! Proving keys and their proofs: by our prover, or by stock halo2-axiom.
+
+use std::{
+    fmt,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use aureole_backend::{JobWitness, Options, Proof, ProverKind, Timings};
+use aureole_ir::{CheckedCircuit, Witness};
+use aureole_plonk::{OsRandomness, Randomness};
+use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::ProvingKey};
+
+use crate::{
+    Ceremony, Error, Origin, Params, ProofFormat, SecondPhase, VerifyingKeys, halo2,
+    keys::{check_length, columns},
+    own,
+};
+
+/// A proving key with its verifying key, circuit and parameters.
+pub struct ProvingKeys<O = Ceremony> {
+    pub(crate) verifying: VerifyingKeys<O>,
+    key: Key,
+}
+
+enum Key {
+    Own(Box<own::Key>),
+    Stock(Box<ProvingKey<G1Affine>>),
+}
+
+impl<O: Origin> ProvingKeys<O> {
+    /// Makes the key of our prover.
+    ///
+    /// # Errors
+    /// As [`VerifyingKeys::new`].
+    pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
+        Self::with_options(circuit, params, Options::new(0))
+    }
+
+    /// Makes the key of the prover that the options name, with their budget for tables.
+    ///
+    /// # Errors
+    /// As [`VerifyingKeys::new`].
+    pub fn with_options(
+        circuit: Arc<CheckedCircuit>,
+        params: Arc<Params<O>>,
+        options: Options,
+    ) -> Result<Self, Error> {
+        let (key, verifying) = match options.prover {
+            ProverKind::Aureole => {
+                let (key, verifying) = own::Key::new(
+                    &circuit,
+                    params.halo2(),
+                    params.generators(),
+                    options.table_bytes,
+                )?;
+                (Key::Own(Box::new(key)), verifying)
+            }
+            ProverKind::Stock => {
+                let key = halo2::proving_key(&circuit, params.halo2())?;
+                let verifying = key.get_vk().clone();
+                (Key::Stock(Box::new(key)), verifying)
+            }
+        };
+        Ok(Self {
+            verifying: VerifyingKeys {
+                circuit,
+                params,
+                key: Arc::new(verifying),
+            },
+            key,
+        })
+    }
+
+    /// Proves, on the rayon pool that the call is made in. The witness is not checked for satisfaction
+    /// first, and the proof not verified afterwards: one of an unsatisfied witness is worthless.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] for a witness of another shape, [`Error::NoSecondPhase`] for a circuit with challenges,
+    /// [`Error::Prover`] for a witness that fails a lookup.
+    pub fn prove<V: AsRef<[u8]>>(
+        &self,
+        witness: &Witness<V>,
+        format: ProofFormat,
+    ) -> Result<Vec<u8>, Error> {
+        self.prove_in_phases(witness, Box::new(|_| None), format)
+    }
+
+    /// As [`ProvingKeys::prove`], also for circuits with challenges: `witness` has the columns of the first phase.
+    ///
+    /// # Errors
+    /// As [`ProvingKeys::prove`], or [`Error::NoSecondPhase`] if `second` stops the proof.
+    pub fn prove_in_phases<V: AsRef<[u8]>>(
+        &self,
+        witness: &Witness<V>,
+        second: SecondPhase<'_>,
+        format: ProofFormat,
+    ) -> Result<Vec<u8>, Error> {
+        Ok(self
+            .prove_all(vec![JobWitness::borrowed(witness)], second, format, None)?
+            .bytes)
+    }
+
+    /// Makes one proof of the witnesses. Stock halo2-axiom takes only one.
+    ///
+    /// `randomness` replaces the operating system's in our prover, for tests. A proof hides nothing from a reader
+    /// who can predict it.
+    ///
+    /// # Errors
+    /// As [`ProvingKeys::prove_in_phases`], or [`Error::OneWitness`].
+    pub fn prove_all(
+        &self,
+        witnesses: Vec<JobWitness<'_>>,
+        second: SecondPhase<'_>,
+        format: ProofFormat,
+        randomness: Option<&mut dyn Randomness>,
+    ) -> Result<Proof, Error> {
+        let (start, circuit, count) = (Instant::now(), self.verifying.circuit(), witnesses.len());
+        let (values, bytes) = match &self.key {
+            Key::Own(key) => {
+                let (witnesses, mut system) = (key.assign(circuit, witnesses)?, OsRandomness);
+                let randomness =
+                    randomness.map_or(&mut system as &mut dyn Randomness, |given| given);
+                (
+                    start.elapsed(),
+                    key.prove(circuit, witnesses, second, format, randomness)?,
+                )
+            }
+            Key::Stock(key) => {
+                let [witness] = <[_; 1]>::try_from(witnesses).map_err(|_| Error::OneWitness {
+                    count: count as u64,
+                })?;
+                let columns = columns(circuit, witness.get())?;
+                drop(witness);
+                let prover = halo2::Prover {
+                    circuit,
+                    params: self.verifying.params().halo2(),
+                    key,
+                };
+                (start.elapsed(), prover.prove(columns, second, format)?)
+            }
+        };
+        check_length(
+            &bytes,
+            self.verifying
+                .proof_bytes_of(u32::try_from(count).unwrap_or(u32::MAX), format),
+        )?;
+        let timings = Timings {
+            keys: Duration::ZERO,
+            values,
+            prove: start.elapsed().saturating_sub(values),
+        };
+        Ok(Proof { bytes, timings })
+    }
+
+    /// Makes the tables, and the mask of the next proof.
+    pub(crate) fn prepare(&self) -> Result<(), Error> {
+        match &self.key {
+            Key::Own(key) => key.prepare(),
+            Key::Stock(_) => Ok(()),
+        }
+    }
+
+    /// Identity of the key; the verifying key's is the same.
+    #[must_use]
+    pub fn digest(&self) -> [u8; 32] {
+        self.verifying.digest()
+    }
+
+    /// The verifying key that belongs to it.
+    #[must_use]
+    pub fn verifying(&self) -> VerifyingKeys<O> {
+        let VerifyingKeys {
+            circuit,
+            params,
+            key,
+        } = &self.verifying;
+        VerifyingKeys {
+            circuit: Arc::clone(circuit),
+            params: Arc::clone(params),
+            key: Arc::clone(key),
+        }
+    }
+}
+
+impl<O: Origin> fmt::Debug for ProvingKeys<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("ProvingKeys").field(&self.verifying).finish()
+    }
+}

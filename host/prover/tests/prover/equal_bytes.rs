@@ -1,0 +1,171 @@
+//! With the same randomness, our prover writes stock halo2's proof byte for byte. So it hides as much as stock does.
+
+use std::{collections::BTreeSet, convert::Infallible, sync::LazyLock};
+
+use aureole_circuits::{Dice, Plan};
+use aureole_ir::{CheckedCircuit, Limits, Witness};
+use aureole_kernels::Arithmetic;
+use aureole_plonk::{Error, Randomness};
+use aureole_prover::{Backend as _, Halo2Ipa, JobWitness, Options, ProverKind};
+use getrandom::rand_core::TryRng;
+use rayon::{ThreadPool, ThreadPoolBuilder};
+
+use crate::{
+    case::{Case, Native, backend, params_dir, recorded, witness},
+    circuits::mixed::Mixed,
+};
+
+/// Random circuits of one run.
+const CIRCUITS: u64 = 200;
+
+/// The same stream of words for both provers.
+struct Seeded(Dice);
+
+impl Randomness for Seeded {
+    fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
+        bytes
+            .as_chunks_mut()
+            .0
+            .fill_with(|| self.0.number().to_le_bytes());
+        Ok(())
+    }
+}
+
+impl TryRng for Seeded {
+    type Error = Infallible;
+
+    fn try_next_u32(&mut self) -> Result<u32, Infallible> {
+        panic!("halo2 draws words of 64 bits")
+    }
+
+    fn try_next_u64(&mut self) -> Result<u64, Infallible> {
+        Ok(self.0.number())
+    }
+
+    fn try_fill_bytes(&mut self, _: &mut [u8]) -> Result<(), Infallible> {
+        panic!("halo2 draws words of 64 bits")
+    }
+}
+
+fn seeded() -> Seeded {
+    Seeded(Dice::new(7))
+}
+
+/// Proves in each arithmetic: on one thread without tables, and then on three with them.
+fn assert_our_proofs_are(
+    expected: &[u8],
+    circuit: &CheckedCircuit,
+    witnesses: &[&Witness],
+    name: &str,
+) {
+    static POOLS: LazyLock<[ThreadPool; 2]> = LazyLock::new(|| {
+        [1, 3].map(|threads| {
+            ThreadPoolBuilder::new()
+                .num_threads(threads)
+                .build()
+                .unwrap()
+        })
+    });
+    static BACKENDS: LazyLock<Vec<Halo2Ipa>> = LazyLock::new(|| {
+        let backend = |arithmetic| Halo2Ipa::new(params_dir().with_arithmetic(arithmetic), 0);
+        Arithmetic::all().into_iter().map(backend).collect()
+    });
+    for (backend, arithmetic) in BACKENDS.iter().zip(Arithmetic::all()) {
+        let keys = backend.proving(circuit).unwrap();
+        for pool in &*POOLS {
+            let witnesses = witnesses
+                .iter()
+                .map(|witness| JobWitness::borrowed(*witness))
+                .collect();
+            let proof = pool
+                .install(|| keys.prove(circuit, witnesses, Some(&mut seeded())))
+                .unwrap();
+            let differs = proof
+                .bytes
+                .chunks(32)
+                .zip(expected.chunks(32))
+                .position(|(a, b)| a != b);
+            let threads = pool.current_num_threads();
+            assert!(
+                proof.bytes == expected,
+                "{name}, {arithmetic:?}, {threads} threads: element {differs:?} differs"
+            );
+        }
+    }
+}
+
+pub fn proves_as_the_authors_own_code<C: Case>() {
+    let circuit = recorded::<C>();
+    let native = Native::new::<C>(circuit.circuit().k).prove_with::<C>(seeded());
+    assert_our_proofs_are(
+        &native,
+        &circuit,
+        &[&witness::<C>(&circuit)],
+        std::any::type_name::<C>(),
+    );
+}
+
+#[test]
+fn random_circuits_with_one_to_three_witnesses_have_the_proofs_of_stock_halo2() {
+    let stock = Halo2Ipa::with_options(
+        params_dir(),
+        Options {
+            prover: ProverKind::Stock,
+            ..Options::new(0)
+        },
+    );
+    for seed in 0..CIRCUITS {
+        let (circuit, witness) = Plan::random(seed).record();
+        let circuit = circuit.check(&Limits::default()).unwrap();
+        let witnesses = vec![&witness; [1, 1, 1, 1, 1, 2, 3][seed as usize % 7]];
+        let job = witnesses
+            .iter()
+            .map(|witness| JobWitness::borrowed(*witness))
+            .collect();
+        let expected = stock
+            .proving(&circuit)
+            .unwrap()
+            .prove(&circuit, job, Some(&mut seeded()))
+            .unwrap();
+        assert_our_proofs_are(
+            &expected.bytes,
+            &circuit,
+            &witnesses,
+            &format!("circuit {seed}"),
+        );
+    }
+}
+
+#[test]
+fn masks_that_were_made_ahead_hide_one_proof_only() {
+    let circuit = recorded::<Mixed>();
+    let (witness, ours) = (
+        witness::<Mixed>(&circuit),
+        Halo2Ipa::new(params_dir(), 1 << 30),
+    );
+    let prove = || {
+        let keys = ours.proving(&circuit).unwrap();
+        let proof = keys
+            .prove(
+                &circuit,
+                vec![JobWitness::borrowed(&witness)],
+                Some(&mut seeded()),
+            )
+            .unwrap();
+        assert!(
+            backend()
+                .verify(&circuit, &witness.public_inputs, &proof.bytes)
+                .unwrap()
+                .is_valid()
+        );
+        proof.bytes
+    };
+    // All other blinding is the same each time, so proofs differ exactly if their masks do.
+    let without = prove();
+    let mut proofs = BTreeSet::from([without.clone()]);
+    for _ in 0..2 {
+        ours.prepare(&circuit, None).unwrap();
+        assert!(proofs.insert(prove()));
+        assert_eq!(prove(), without);
+    }
+}
