@@ -2,13 +2,15 @@
 //!
 //! The benches are binaries of the packages in `tests/`, built in release mode. Each prints its
 //! results for people, then one JSON object as its last line. Without a name, all benches run one
-//! after the other, and their figures are written to one page.
+//! after the other, and their figures are written to a page.
+//! `prove` is a workspace of its own, because it builds the peers, and has a page of its own.
 
 mod page;
+mod provers;
 mod stamp;
 
 use std::io::{BufRead as _, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -22,7 +24,7 @@ use crate::{shell, test};
 /// Which benches to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// The bench to run [default: all, written to `docs/benchmarks.md`]
+    /// The bench to run [default: all, written to the pages in `docs/`]
     #[command(subcommand)]
     verb: Option<Verb>,
     /// Run fewer rounds of all benches, for at most five minutes after building, and write no page
@@ -32,8 +34,13 @@ pub(crate) struct Options {
 
 #[derive(Clone, Debug, Subcommand)]
 enum Verb {
-    /// Write the page from the newest results on this machine
+    /// Write the platform's page from the newest results on this machine
     Page,
+    /// Time and memory of one proof, compared with Zakura and stock halo2; writes `docs/benchmarks.md`
+    Prove {
+        /// Measure only these circuits, and write no page
+        cases: Vec<String>,
+    },
     #[command(flatten)]
     One(Bench),
 }
@@ -46,24 +53,12 @@ enum Bench {
         #[arg(long, default_value_t = 15)]
         proofs: u32,
     },
-    /// Time of one proof with keys in memory, compared with stock `create_proof`
-    Prove {
-        /// Proofs of each size on each side
-        #[arg(long, default_value_t = 15)]
-        proofs: u32,
-    },
     /// Time to build witnesses of a deep Merkle path in the sandbox, compared with the same code
     /// run natively
     Witness {
         /// Witnesses to build on each side
         #[arg(long, default_value_t = 50)]
         witnesses: u32,
-    },
-    /// Time to move a large witness from the plugin's process to the prover, compared with one copy
-    Transfer {
-        /// Witnesses to move
-        #[arg(long, default_value_t = 20)]
-        rounds: u32,
     },
     /// Proofs per second with a long queue, compared with a loop of stock `create_proof`
     Throughput {
@@ -147,8 +142,11 @@ const QUICK_MAX: Duration = Duration::from_secs(300);
 /// The argument for programs that have a shorter mode for `--quick`.
 const QUICK: &str = "quick";
 
-/// Where stock halo2 is built without the platform's choices.
-const STOCK_TARGET: &str = "target/stock";
+/// Where the peers are built.
+const PEERS_TARGET: &str = "target/peers";
+
+/// The part of the bench `kzg` that needs halo2-axiom.
+const STOCK_KZG: &str = "target/release/examples/speed";
 
 /// A bench's program with its arguments.
 struct Program {
@@ -160,10 +158,11 @@ struct Program {
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let benches = match &options.verb {
         Some(Verb::Page) => return page::Page::kept(workspace)?.write(workspace),
+        Some(Verb::Prove { cases }) => return prove(workspace, cases),
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),
     };
-    build(workspace, &benches)?;
+    build(workspace)?;
     let (stamp, begun) = (Stamp::now(workspace), Instant::now());
     let mut lines = Vec::new();
     for bench in &benches {
@@ -178,6 +177,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         println!("\n{}", page.table());
         if !options.quick {
             page.write(workspace)?;
+            prove(workspace, &[])?;
         }
     }
     let took = begun.elapsed();
@@ -196,11 +196,9 @@ fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
     vec![
         Bench::Overhead { proofs: of(30, 5) },
-        Bench::Prove { proofs: of(15, 3) },
         Bench::Witness {
             witnesses: of(50, 10),
         },
-        Bench::Transfer { rounds: of(20, 5) },
         Bench::Throughput { proofs: of(30, 6) },
         Bench::ColdStart { rounds: of(5, 1) },
         Bench::BatchVerify { rounds: of(5, 1) },
@@ -217,35 +215,42 @@ fn all(quick: bool) -> Vec<Bench> {
     ]
 }
 
-fn build(workspace: &Path, benches: &[Bench]) -> anyhow::Result<()> {
-    let release = || {
-        let mut cargo = shell::cargo(workspace);
-        cargo.args(["build", "--release"]);
-        cargo
-    };
-    test::build_plugins(workspace, &["first-party", "fixtures"])?;
-    shell::step("building the node and the benches in release");
-    // One set of packages for all: another set could have other features, and be built anew.
-    let mut cargo = release();
-    cargo.args(["--bins", "--example", "speed"]);
-    for package in ["cli", "tests", "conformance", "kzg"] {
-        cargo.args(["-p", &format!("aureole-{package}")]);
-    }
-    shell::run(&mut cargo)?;
-    if benches
-        .iter()
-        .any(|bench| matches!(bench, Bench::Prove { .. }))
-    {
-        // Stock halo2 as users have it. A feature of one package reaches all of a build, so this is built apart.
-        let mut cargo = release();
-        cargo.args(["-p", "aureole-prover", "--example", "stock", "--target-dir"]);
-        cargo.arg(workspace.join(STOCK_TARGET));
-        shell::run(cargo.env("RUSTFLAGS", "--cfg pasta_curves_noasm"))?;
+/// Builds the peers, and compares our prover with them.
+fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
+    shell::step("building the provers in release");
+    let mut cargo = shell::cargo(workspace);
+    cargo.args([
+        "build",
+        "--release",
+        "--manifest-path",
+        "tests/peers/Cargo.toml",
+    ]);
+    shell::run(cargo.args(["--target-dir", PEERS_TARGET]))?;
+    let (stamp, program) = (
+        Stamp::now(workspace),
+        workspace.join(PEERS_TARGET).join("release/aureole-peers"),
+    );
+    let line = stamp.on(last_line(workspace, &program, cases)?)?;
+    if cases.is_empty() {
+        page::Page::keep(workspace, &line)?;
+        provers::write(workspace, &line)?;
     }
     Ok(())
 }
 
-/// Runs one bench with its output shown; returns its last line.
+fn build(workspace: &Path) -> anyhow::Result<()> {
+    test::build_plugins(workspace, &["first-party", "fixtures"])?;
+    shell::step("building the node and the benches in release");
+    // One set of packages for all: another set could have other features, and be built anew.
+    let mut cargo = shell::cargo(workspace);
+    cargo.args(["build", "--release", "--bins", "--example", "speed"]);
+    for package in ["cli", "tests", "conformance", "kzg"] {
+        cargo.args(["-p", &format!("aureole-{package}")]);
+    }
+    shell::run(&mut cargo)
+}
+
+/// Runs one bench, and returns its figures.
 fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value> {
     let Program {
         binary,
@@ -254,10 +259,20 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
     if quick && bench.knows_quick() {
         arguments.push(QUICK.to_owned());
     }
+    last_line(
+        workspace,
+        &workspace.join("target/release").join(binary),
+        &arguments,
+    )
+}
+
+/// Runs a program with its output shown; returns its last line.
+fn last_line(workspace: &Path, program: &Path, arguments: &[String]) -> anyhow::Result<Value> {
+    let binary = program.file_name().unwrap_or_default().display();
     shell::step(&format!("measuring: {binary} {}", arguments.join(" ")));
-    let mut child = Command::new(workspace.join("target/release").join(binary))
-        .args(&arguments)
-        .env("AUREOLE_STOCK", workspace.join(bench.stock()))
+    let mut child = Command::new(program)
+        .args(arguments)
+        .env("AUREOLE_STOCK", workspace.join(STOCK_KZG))
         .current_dir(workspace)
         .stdout(Stdio::piped())
         .spawn()
@@ -277,14 +292,6 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
 // === impl Bench ===
 
 impl Bench {
-    /// The program with stock halo2, within the workspace.
-    fn stock(&self) -> PathBuf {
-        match self {
-            Self::Kzg { .. } => "target/release/examples/speed".into(),
-            _ => Path::new(STOCK_TARGET).join("release/examples/stock"),
-        }
-    }
-
     /// Whether its program has less to do when it is told so.
     fn knows_quick(&self) -> bool {
         matches!(
@@ -308,9 +315,7 @@ impl Bench {
         };
         match self {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
-            Self::Prove { proofs } => of_bench("prove", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
-            Self::Transfer { rounds } => of_bench("transfer", rounds),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::BatchVerify { rounds } => of_bench("batch-verify", rounds),
             Self::Kzg { proofs } => of_bench("kzg", proofs),

@@ -19,12 +19,8 @@ mod kzg;
 mod memory;
 #[path = "bench/overhead.rs"]
 mod overhead;
-#[path = "bench/prove.rs"]
-mod prove;
 #[path = "bench/throughput.rs"]
 mod throughput;
-#[path = "bench/transfer.rs"]
-mod transfer;
 
 use anyhow::{Context as _, bail, ensure};
 
@@ -52,9 +48,7 @@ async fn main() -> anyhow::Result<()> {
         "kzg" => kzg::run(count).await?,
         "memory" => memory::run(count, quick).await?,
         "overhead" => overhead::run(count).await?,
-        "prove" => prove::run(count).await?,
         "throughput" => throughput::run(count).await?,
-        "transfer" => transfer::run(count).await?,
         other => bail!("there is no measurement `{other}`"),
     };
     println!("{line}");

@@ -1,4 +1,4 @@
-//! Writes the benchmark page: a section for each bench, a row for each figure, and a picture.
+//! Writes the page of the platform's benchmarks: a section for each bench, and a row for each figure.
 
 mod promises;
 
@@ -12,9 +12,8 @@ use serde_json::Value;
 
 use promises::{PROMISES, Promise, Target};
 
-/// The page and its picture, relative to the workspace.
-const PAGE: &str = "docs/benchmarks.md";
-const PICTURE: &str = "docs/benchmarks.svg";
+/// The page, relative to the workspace.
+const PAGE: &str = "docs/platform-benchmarks.md";
 
 /// The folder of the benches' results, relative to the workspace.
 const LINES: &str = "target/bench";
@@ -124,10 +123,11 @@ impl Page {
         Ok(Self::of(&lines))
     }
 
-    /// Writes the page and its picture.
+    /// Writes the page.
     pub(super) fn write(&self, workspace: &Path) -> anyhow::Result<()> {
         let page = format!(
-            "# Benchmarks\n\n\
+            "# Benchmarks of the platform\n\n\
+             These are figures of whole nodes and clusters. [The prover has its own page](benchmarks.md).\n\
              Each figure comes from one run on one machine. Most are ratios of two things measured in the same run, because a ratio depends much less on the machine than a time does. `A / B` means A divided by B.\n\n\
              | how | meaning |\n\
              |---|---|\n\
@@ -136,65 +136,11 @@ impl Page {
              | absolute | one value, in the unit given |\n\
              | calculated | from other figures of the run |\n\n\
              `cargo xtask bench` measures everything and writes this page. `cargo xtask bench NAME` measures one bench, `cargo xtask bench page` writes the page from the newest results, and `cargo xtask bench --quick` runs fewer rounds in a few minutes.\n\
-             [The benches' page](../tests/BENCHES.md) explains each bench, and why a target is missed.\n\n\
-             ![Each figure compared with its target](benchmarks.svg)\n\n{}",
+             [The benches' page](../tests/BENCHES.md) explains each bench, and why a target is missed.\n\n{}",
             self.sections()
         );
         let page = format!("{}\n", page.trim_end());
-        for (path, text) in [(PAGE, page), (PICTURE, self.picture())] {
-            let path = workspace.join(path);
-            fs::write(&path, text)
-                .with_context(|| format!("could not write {}", path.display()))?;
-        }
-        Ok(())
-    }
-
-    /// Draws a bar for each target. Its length is the factor between figure and target, from a
-    /// quarter to four times. Bars to the right are better than the target.
-    fn picture(&self) -> String {
-        const ROW: usize = 26;
-        const MIDDLE: f64 = 790.0;
-        const DOUBLING: f64 = 90.0;
-        let kept: Vec<(&Row, f64)> = self
-            .rows
-            .iter()
-            .filter_map(|row| Some((row, row.margin()?)))
-            .collect();
-        let height = ROW * kept.len() + 50;
-        let mut svg = format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 1000 {height}\" \
-             font-family=\"system-ui, sans-serif\" font-size=\"12\" role=\"img\" \
-             aria-label=\"each figure compared with its target\">\n\
-             <rect width=\"1000\" height=\"{height}\" fill=\"#ffffff\"/>\n\
-             <text x=\"{MIDDLE}\" y=\"18\" text-anchor=\"middle\" fill=\"#444444\">on target</text>\n\
-             <text x=\"{}\" y=\"18\" text-anchor=\"end\" fill=\"#444444\">twice as good</text>\n",
-            MIDDLE + 2.2 * DOUBLING
-        );
-        for (index, (row, margin)) in kept.iter().enumerate() {
-            let y = 30 + ROW * index;
-            let length = (margin.log2() * DOUBLING).clamp(-2.0 * DOUBLING, 2.0 * DOUBLING);
-            let (from, color) = if length < 0.0 {
-                (MIDDLE + length, "#c2703d")
-            } else {
-                (MIDDLE, "#3d7ac2")
-            };
-            let _ = writeln!(
-                svg,
-                "<text x=\"10\" y=\"{}\" fill=\"#222222\">{}: {}</text>\
-                 <rect x=\"{from:.1}\" y=\"{}\" width=\"{:.1}\" height=\"14\" fill=\"{color}\"/>",
-                y + 12,
-                row.promise.bench,
-                escaped(row.promise.what),
-                y + 1,
-                length.abs().max(1.0)
-            );
-        }
-        let _ = writeln!(
-            svg,
-            "<line x1=\"{MIDDLE}\" y1=\"24\" x2=\"{MIDDLE}\" y2=\"{}\" stroke=\"#222222\"/>\n</svg>",
-            height - 14
-        );
-        svg
+        fs::write(workspace.join(PAGE), page).with_context(|| format!("could not write {PAGE}"))
     }
 }
 
@@ -233,7 +179,7 @@ fn benches() -> impl Iterator<Item = &'static str> {
 }
 
 /// When, at which commit and where a bench's line was measured.
-fn measured(line: &Value) -> String {
+pub(super) fn measured(line: &Value) -> String {
     let stamp = ["date", "commit", "machine"].map(|field| line[field].as_str());
     match stamp {
         [Some(date), Some(commit), Some(machine)] => {
@@ -252,15 +198,9 @@ fn shown(figure: f64) -> String {
     }
 }
 
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('`', "")
-}
-
 #[cfg(test)]
 mod tests {
-    //! Tests of the page's rows, sections and picture.
+    //! Tests of the page's rows and sections.
 
     use serde_json::json;
 
@@ -307,18 +247,12 @@ mod tests {
         assert!(sections.contains("#scale)). Measured on 2026-11-24 at 0123abcd.\n"));
         assert!(sections.contains("| 1.950 | alternating | at least 1.9 | yes |"));
         assert!(sections.contains("#failover)). Measured before dates"));
-        assert!(sections.contains("#prove)). Not measured."));
+        assert!(sections.contains("#witness)). Not measured."));
         let mut names: Vec<_> = benches().collect();
         let count = names.len();
         assert_eq!(sections.matches("\n| figure |").count(), count);
         names.sort_unstable();
         names.dedup();
         assert_eq!(names.len(), count, "a bench's promises stand together");
-    }
-
-    #[test]
-    fn the_picture_has_a_bar_for_each_promise_that_was_measured() {
-        let page = Page::of(&[json!({"bench": "failover", "median_s": 1.6, "p99_s": 2.7})]);
-        assert_eq!(page.picture().matches("height=\"14\"").count(), 2);
     }
 }

@@ -8,8 +8,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::Context as _;
 use serde_json::Value;
 
-/// The page itself does not count as a change of what is measured.
-const NO_CHANGE: [&str; 2] = [":!docs/benchmarks.md", ":!docs/benchmarks.svg"];
+/// The pages themselves do not count as a change of what is measured.
+const NO_CHANGE: [&str; 1] = [":!docs/*benchmarks.*"];
 
 /// The commit that is checked out, today, and this machine.
 #[derive(Debug)]

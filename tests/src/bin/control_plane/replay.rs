@@ -32,7 +32,7 @@ use tonic::transport::Channel;
 use crate::group::{Group, fresh, submission};
 use crate::{WARM_UP, hundredths};
 
-/// Levels of the trees that are proved, as in the bench `prove`: a small proof, and one of half a second.
+/// Levels of the trees that are proved, as in the bench `prove`.
 const DEPTHS: [u32; 2] = [8, 32];
 
 /// Cores of the coordinator that the figure is about.

@@ -1,0 +1,250 @@
+//! Writes the page that compares our prover with its peers, from the result of `tests/peers`.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+
+use anyhow::Context as _;
+use serde_json::Value;
+
+/// The page and its chart, relative to the workspace.
+const PAGE: &str = "docs/benchmarks.md";
+const CHART: &str = "docs/benchmarks.svg";
+
+/// Each prover's key in a row, its name, and its colour.
+const PROVERS: [(&str, &str, &str); 3] = [
+    ("Aureole", "Aureole", "#2563a8"),
+    ("Zakura", "Zakura", "#d98a2b"),
+    ("Stock", "stock halo2", "#9aa0a6"),
+];
+
+/// The median of some times, and how far the farthest is from it, as a share.
+fn median(times: &Value) -> Option<(f64, f64)> {
+    let mut times: Vec<f64> = times.as_array()?.iter().filter_map(Value::as_f64).collect();
+    times.sort_by(f64::total_cmp);
+    let median = *times.get(times.len() / 2)?;
+    Some((
+        median,
+        (times.last()? - median).max(median - times.first()?) / median,
+    ))
+}
+
+/// Three significant digits.
+fn rounded(value: f64) -> String {
+    let decimals = (2.0 - value.log10().floor()).clamp(0.0, 4.0) as usize;
+    format!("{value:.decimals$}")
+}
+
+/// Our figure over the lowest of the peers'.
+fn ratio(row: &Value, figure: impl Fn(&Value) -> Option<f64>) -> String {
+    let best = PROVERS[1..]
+        .iter()
+        .filter_map(|(key, ..)| figure(&row[key]))
+        .min_by(f64::total_cmp);
+    let ratio = figure(&row["Aureole"]).zip(best);
+    ratio.map_or_else(
+        || "–".to_owned(),
+        |(ours, best)| format!("**{:.2}**", ours / best),
+    )
+}
+
+/// A cell for each prover.
+fn cells(row: &Value, cell: impl Fn(&Value) -> Option<String>) -> String {
+    PROVERS
+        .map(|(key, ..)| cell(&row[key]).unwrap_or_else(|| "–".to_owned()))
+        .join(" | ")
+}
+
+fn seconds(row: &Value, field: &str) -> String {
+    let cell = |prover: &Value| {
+        let (median, spread) = median(&prover[field])?;
+        let spread = if prover[field][1].is_null() {
+            String::new()
+        } else {
+            format!(" ±{:.0}%", 100.0 * spread)
+        };
+        Some(format!("{}{spread}", rounded(median)))
+    };
+    format!(
+        "{} | {}",
+        cells(row, cell),
+        ratio(row, |prover| Some(median(&prover[field])?.0))
+    )
+}
+
+fn figure(row: &Value, field: &str) -> String {
+    cells(row, |prover| prover[field].as_f64().map(rounded))
+}
+
+fn title(row: &Value) -> String {
+    let curve = if row["backend"] == "halo2-ipa" {
+        "Pasta"
+    } else {
+        "KZG"
+    };
+    format!("{} ({curve})", row["title"].as_str().unwrap_or_default())
+}
+
+fn page(line: &Value, rows: &[Value]) -> String {
+    let table = |headings: &str, cells: &dyn Fn(&Value) -> String| {
+        let head = format!(
+            "| circuit | {headings} |\n|---|{}\n",
+            "---:|".repeat(headings.split('|').count())
+        );
+        rows.iter().fold(head, |table, row| {
+            format!("{table}| {} | {} |\n", title(row), cells(row))
+        })
+    };
+    let over_peers = |row: &Value, field: &str| {
+        format!(
+            "{} | {}",
+            figure(row, field),
+            ratio(row, |prover| prover[field].as_f64())
+        )
+    };
+    let all_cores = table(
+        "k | advice columns | lookups | Aureole, s | Zakura, s | stock, s | Aureole / fastest peer | Aureole, MiB | Zakura, MiB | stock, MiB",
+        &|row| {
+            format!(
+                "{} | {} | {} | {} | {}",
+                row["k"],
+                row["advice"],
+                row["lookups"],
+                seconds(row, "all_cores_s"),
+                figure(row, "mib")
+            )
+        },
+    );
+    let one_thread = table(
+        "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer",
+        &|row| seconds(row, "one_thread_s"),
+    );
+    let keys = table(
+        "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer",
+        &|row| over_peers(row, "key_s"),
+    );
+    let first = table(
+        "Aureole, s | Aureole, MiB | Zakura, MiB | stock, MiB | Aureole / leanest peer | our estimate, MiB",
+        &|row| {
+            let number = |value: &Value| value.as_f64().map(rounded).unwrap_or_default();
+            format!(
+                "{} | {} | {}",
+                number(&row["Aureole"]["first_s"]),
+                over_peers(row, "first_mib"),
+                number(&row["estimated_mib"])
+            )
+        },
+    );
+    format!(
+        "# Benchmarks\n\n\
+         One proof on all cores, with its key in memory: our prover beside the fastest other halo2 provers. Lower is better.\n\
+         {} Our arithmetic was {}.\n\n{all_cores}\n\
+         ![Seconds for one proof of each circuit, by prover](benchmarks.svg)\n\n\
+         - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its tables. It has no KZG.\n\
+         - **Stock** is `halo2_proofs` 0.4.1 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
+         - All prove the same recorded witness, in turns, each in its own process. Stock halo2 verifies their proofs.\n\
+         - A time is a median, and ± is the farthest run. A time without ± is one run. Memory is the process's peak, with tables.\n\
+         - Our masks are made during the proof here. An idle worker makes them ahead.\n\n\
+         `cargo xtask bench prove` measures all of this and writes this page; [the method](../tests/BENCHES.md#prove) describes the circuits.\n\
+         See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
+         ## On one thread\n\n{one_thread}\n\
+         ## Making the proving key\n\nOn all cores, with the verifying key and without tables.\n\n{keys}\n\
+         ## Without tables\n\nThe first proof of a key, on all cores, and the peak memory up to its end.\n\n{first}",
+        super::page::measured(line),
+        line["arithmetic"].as_str().unwrap_or("unknown"),
+    )
+}
+
+/// A bar for each prover and circuit, as a multiple of our time.
+fn chart(rows: &[Value]) -> String {
+    const LEFT: f64 = 250.0;
+    const WIDTH: f64 = 560.0;
+    const BAR: f64 = 14.0;
+    let time = |row: &Value, key: &str| Some(median(&row[key]["all_cores_s"])?.0);
+    let multiple = |row: &Value, key: &str| Some(time(row, key)? / time(row, "Aureole")?);
+    let multiples = rows
+        .iter()
+        .flat_map(|row| PROVERS.map(|(key, ..)| multiple(row, key)));
+    let longest = multiples.flatten().fold(1.0, f64::max).ceil();
+    let (mut bars, mut y) = (String::new(), 44.0);
+    for row in rows {
+        let _ = writeln!(
+            bars,
+            r#"<text x="{}" y="{}" text-anchor="end">{}, k = {}</text>"#,
+            LEFT - 8.0,
+            y + 11.0,
+            title(row),
+            row["k"]
+        );
+        for (key, _, colour) in PROVERS {
+            if let Some((seconds, multiple)) = time(row, key).zip(multiple(row, key)) {
+                let width = WIDTH * multiple / longest;
+                let _ = writeln!(
+                    bars,
+                    r#"<rect x="{LEFT}" y="{y}" width="{width:.1}" height="12" fill="{colour}"/><text x="{:.1}" y="{}">{} s</text>"#,
+                    LEFT + width + 5.0,
+                    y + 10.0,
+                    rounded(seconds)
+                );
+                y += BAR;
+            }
+        }
+        y += BAR;
+    }
+    let mut frame = String::new();
+    for (x, (_, name, colour)) in (250..).step_by(110).zip(PROVERS) {
+        let _ = writeln!(
+            frame,
+            r#"<rect x="{x}" y="12" width="12" height="12" fill="{colour}"/><text x="{}" y="22">{name}</text>"#,
+            x + 17
+        );
+    }
+    for tick in 0..=longest as u32 {
+        let x = LEFT + WIDTH * f64::from(tick) / longest;
+        let _ = writeln!(
+            frame,
+            r##"<path d="M{x:.1} 38V{y}" stroke="#e3e3e3"/><text x="{x:.1}" y="{}" text-anchor="middle">{tick}</text>"##,
+            y + 14.0
+        );
+    }
+    let (caption, height) = (y + 34.0, y + 46.0);
+    format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 880 {height}\" font-family=\"system-ui, sans-serif\" \
+         font-size=\"12\" fill=\"#222222\" role=\"img\" aria-label=\"time of one proof, by prover\">\n\
+         <rect width=\"880\" height=\"{height}\" fill=\"#ffffff\"/>\n{frame}{bars}\
+         <text x=\"{LEFT}\" y=\"{caption}\">time of one proof on all cores, as a multiple of Aureole's</text>\n</svg>\n"
+    )
+}
+
+/// Writes the page and its chart.
+pub(super) fn write(workspace: &Path, line: &Value) -> anyhow::Result<()> {
+    let rows = line["rows"]
+        .as_array()
+        .context("the bench's result has no rows")?;
+    for (path, text) in [(PAGE, page(line, rows)), (CHART, chart(rows))] {
+        fs::write(workspace.join(path), text).with_context(|| format!("could not write {path}"))?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn our_time_is_compared_with_the_fastest_peer_that_was_measured() {
+        let row = json!({
+            "Aureole": {"all_cores_s": [1.1, 1.0, 0.8]},
+            "Zakura": {"all_cores_s": [4.0]},
+            "Stock": {"all_cores_s": [2.0], "one_thread_s": []},
+        });
+        assert_eq!(
+            seconds(&row, "all_cores_s"),
+            "1.00 ±20% | 4.00 | 2.00 | **0.50**"
+        );
+        assert_eq!(seconds(&row, "one_thread_s"), "– | – | – | –");
+        assert_eq!(chart(&[row]).matches(" s</text>").count(), 3);
+    }
+}

@@ -1,0 +1,162 @@
+//! One prover in a process of its own, so that its memory is its own. It answers each line with a [`Step`].
+
+use std::{
+    fs,
+    io::{BufRead as _, BufReader, Write as _},
+    path::Path,
+    process::{Child, ChildStdout, Command, Stdio},
+    time::Instant,
+};
+
+use anyhow::Context as _;
+use aureole_peer_zakura::Zakura;
+use aureole_prover::{Backends, JobWitness, Options, ProofJob, ProverKind, Setup};
+use serde::{Deserialize, Serialize};
+
+use crate::cases::Case;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Prover {
+    Aureole,
+    Zakura,
+    Stock,
+}
+
+/// What a step took.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Step {
+    pub seconds: f64,
+    /// The most memory that the process has had since it had its parameters.
+    pub peak_mib: f64,
+    pub proof: Vec<u8>,
+}
+
+/// What a side is asked for, on so many threads.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub enum Request {
+    Key(usize),
+    Prove(usize),
+}
+
+pub struct Side {
+    process: Child,
+    answers: BufReader<ChildStdout>,
+}
+
+pub fn backends(folder: &Path, prover: ProverKind) -> anyhow::Result<Backends> {
+    Ok(Backends::open(
+        folder,
+        folder,
+        Setup::Unsafe,
+        Options {
+            prover,
+            ..Options::new(u64::MAX)
+        },
+    )?)
+}
+
+impl Side {
+    pub fn start(case: &Case, prover: Prover) -> anyhow::Result<Self> {
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["side", case.name, &serde_json::to_string(&prover)?]);
+        let mut process = command
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()?;
+        let answers = BufReader::new(process.stdout.take().context("the side has no output")?);
+        Ok(Self { process, answers })
+    }
+
+    pub fn ask(&mut self, request: Request) -> anyhow::Result<Step> {
+        let input = self
+            .process
+            .stdin
+            .as_mut()
+            .context("the side has no input")?;
+        writeln!(input, "{}", serde_json::to_string(&request)?)?;
+        let mut line = String::new();
+        self.answers.read_line(&mut line)?;
+        serde_json::from_str(&line).context("the side ended")
+    }
+}
+
+impl Drop for Side {
+    fn drop(&mut self) {
+        // Waiting closes its input, which ends it.
+        let _ = self.process.wait();
+    }
+}
+
+/// The side's own process. Our prover and Zakura get their tables after their first proof.
+pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
+    let (circuit, witness) = case.read(folder)?;
+    let (k, kind) = (
+        circuit.shape().k,
+        if prover == Prover::Stock {
+            ProverKind::Stock
+        } else {
+            ProverKind::Aureole
+        },
+    );
+    let backends = backends(folder, kind)?;
+    let (backend, mut zakura) = (backends.of(&circuit)?, None);
+    match prover {
+        Prover::Zakura => {
+            zakura = Some(Zakura::new(&fs::read(
+                folder.join(format!("halo2-ipa-vesta-k{k}.params")),
+            )?)?)
+        }
+        // The first key reads or makes the parameters. A circuit without rows has the cheapest.
+        _ => {
+            let empty = aureole_ir::Circuit {
+                constraint_system: Default::default(),
+                layout: Default::default(),
+                public_inputs: Vec::new(),
+                ..circuit.circuit().clone()
+            };
+            backend.keygen(&crate::cases::checked(empty)?)?;
+            backend.make_room(&circuit, 0);
+        }
+    }
+    // Linux forgets the peak. Elsewhere no memory is reported.
+    let _ = fs::write("/proc/self/clear_refs", "5");
+
+    let mut proofs = 0;
+    for line in std::io::stdin().lines() {
+        let request = serde_json::from_str(&line?)?;
+        let (Request::Key(threads) | Request::Prove(threads)) = request;
+        let pool = rayon::ThreadPoolBuilder::new()
+            .num_threads(threads)
+            .build()?;
+        if let (Some(zakura), 1) = (&zakura, proofs) {
+            zakura.make_tables();
+        }
+        let start = Instant::now();
+        let proof = pool.install(|| match (request, &mut zakura) {
+            (Request::Key(_), Some(zakura)) => zakura.keygen(&circuit).map(|()| Vec::new()),
+            (Request::Key(_), None) => backend.keygen(&circuit).map(|_| Vec::new()),
+            (Request::Prove(_), Some(zakura)) => zakura.prove(&circuit, &witness, case.witnesses),
+            (Request::Prove(_), None) => {
+                let job =
+                    ProofJob::new((0..case.witnesses).map(|_| JobWitness::borrowed(&witness)));
+                backend.create_proof(&circuit, job).map(|proof| proof.bytes)
+            }
+        })?;
+        let step = Step {
+            seconds: start.elapsed().as_secs_f64(),
+            peak_mib: peak_mib().unwrap_or(0.0),
+            proof,
+        };
+        proofs += usize::from(matches!(request, Request::Prove(_)));
+        println!("{}", serde_json::to_string(&step)?);
+    }
+    Ok(())
+}
+
+fn peak_mib() -> Option<f64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let kib = status
+        .lines()
+        .find_map(|line| line.strip_prefix("VmHWM:"))?;
+    Some(kib.split_whitespace().next()?.parse::<f64>().ok()? / 1024.0)
+}
