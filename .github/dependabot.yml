@@ -1,4 +1,4 @@
-# Actions are pinned by commit: this proposes the newer ones.
+# Actions are pinned by commit, and crates by Cargo.lock: this proposes the newer ones.
 version: 2
 updates:
   - package-ecosystem: github-actions
@@ -8,3 +8,9 @@ updates:
     cooldown: {default-days: 7}
     groups:
       actions: {patterns: ["*"]}
+  - package-ecosystem: cargo
+    directory: /
+    schedule: {interval: weekly}
+    cooldown: {default-days: 7}
+    groups:
+      crates: {update-types: [minor, patch]}

@@ -17,7 +17,7 @@ concurrency:
 
 jobs:
   test:
-    name: Build and test
+    name: Lint, build and test
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -26,14 +26,13 @@ jobs:
           persist-credentials: false
           # The newest release is built from the history, for the story of a rolling restart.
           fetch-depth: 0
-      - name: Install the servers that tests start
-        run: |
-          sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends postgresql redis-server prometheus systemd-container
-      - name: Test
+      - name: Install mdBook
+        run: cargo install --locked --version 0.5.2 mdbook
+      # As root, because a skipped test fails the run, and some tests cut links and mount disks.
+      - name: Lint and test
         env:
           AUREOLE_BUILD_RELEASED: "1"
-        run: .ci/run
+        run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run
       # What a browser showed of the console, of a run that failed too.
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
@@ -42,19 +41,25 @@ jobs:
           path: target/console
           if-no-files-found: ignore
 
-  lints:
-    name: Format and lints
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
+  builds:
+    name: Build ${{ matrix.what }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {what: for macOS, system: macos-15, flags: ""}
+          - {what: for Linux on Arm, system: ubuntu-24.04-arm, flags: ""}
+          - {what: without default features, system: ubuntu-24.04, flags: --no-default-features}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Format
-        run: cargo fmt --all --check
-      # This also checks the examples and benches, which the tests do not compile.
-      - name: Lints
-        run: cargo clippy --workspace --all-targets -- --deny warnings
+      - name: Build the program and start it
+        env:
+          FLAGS: ${{ matrix.flags }}
+        run: cargo run --locked --package aureole-cli ${FLAGS:+"$FLAGS"} -- --version
 
   deployments:
     name: Validate deployments

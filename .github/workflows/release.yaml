@@ -1,11 +1,11 @@
 # A tag vX.Y.Z makes a release: the image, one for all roles, with a bill of materials and a provenance that
 # say what it was built of and by whom; tarballs, Debian packages and Python wheels (`cargo xtask package`), of
-# which those for Linux on x86-64 hold the image's binary; the chart, the plugin merkle, which test-services.sh
+# which those for Linux hold the image's binary; the chart, the plugin merkle, which test-services.sh
 # uploads, and checksums of all. The wheels go to PyPI as well.
 #
 # Variables of the repository: IMAGE, the image's name with its registry. Secrets: REGISTRY_USER and
 # REGISTRY_PASSWORD. PyPI's project `aureole` trusts this workflow in the environment `release`; no password is
-# kept for it.
+# kept for it. Register that name first: .github/RELEASING.md.
 name: release
 
 on:
@@ -32,9 +32,17 @@ jobs:
     permissions:
       contents: read
 
+  security:
+    name: Audit
+    uses: ./.github/workflows/security.yaml # zizmor: ignore[self-repository]
+    permissions:
+      contents: read
+      # What was found is shown beside the code.
+      security-events: write
+
   image:
     name: Push the image
-    needs: ci
+    needs: [ci, security]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     environment: release
@@ -147,11 +155,10 @@ jobs:
 
   packages:
     name: Package on ${{ matrix.system }}
-    needs: ci
+    needs: [ci, security]
     strategy:
       matrix:
-        # The older a Linux is, the more systems have the C library that its binaries need.
-        system: [ubuntu-22.04-arm, macos-15]
+        system: [ubuntu-24.04-arm, macos-15]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 180
     environment: release
@@ -164,7 +171,15 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
+      # The image's binary runs with the C library of Debian 12. One built on the runner would need a newer one.
+      - name: Build in the image and package
+        if: runner.os == 'Linux'
+        run: |
+          docker build --file deployments/containers/Dockerfile --tag aureole .
+          docker cp "$(docker create aureole):/usr/local/bin/aureole" aureole
+          cargo xtask package --binary ./aureole --out files
       - name: Build and package
+        if: runner.os != 'Linux'
         run: cargo xtask package --out files
       - name: Attest the files
         uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0

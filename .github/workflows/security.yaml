@@ -8,6 +8,8 @@ on:
     branches: [main]
   schedule:
     - cron: "17 4 * * 1"
+  # A release waits for this.
+  workflow_call:
 
 permissions:
   contents: read
