@@ -93,7 +93,7 @@ yaml() {
 
 manual() {
     have python3 || return
-    check "manual: links, alerts and error codes" ./manual.py
+    check "manual: alerts and error codes" ./manual.py
 }
 
 monitoring() {

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
-"""Checks the operator's manual: `deployments/manual.py`.
+"""Checks the operator's manual: `deployments/manual.py`. `cargo xtask tidy` checks its links.
 
-- Each link in it leads to a page and a heading that exist, and so does each link to it from other pages.
 - Each alert names its row in the table of symptoms.
 - Each error code whose advice is to ask the operator has a row there, and no page names a code that does not exist.
 
@@ -31,21 +30,6 @@ def anchors(page: pathlib.Path) -> set[str]:
     return {*plain, *re.findall(r'<a id="([^"]+)">', text)}
 
 
-def broken(page: pathlib.Path) -> list[str]:
-    """The links of a page that lead nowhere; of pages elsewhere only those to this folder."""
-    found = []
-    for link in re.findall(r"\]\(([^)\s]+)\)", prose(page)):
-        if re.match(r"[a-z]+:", link):
-            continue
-        path, _, anchor = link.partition("#")
-        target = (page.parent / path).resolve() if path else page
-        if HERE not in (*page.parents, *target.parents, target):
-            continue
-        if not target.exists() or (anchor and anchor not in anchors(target)):
-            found.append(f"{page.relative_to(ROOT)}: broken link {link}")
-    return found
-
-
 def unexplained() -> list[str]:
     """Alerts and error codes that the table of symptoms lacks, and codes that the manual names by mistake."""
     found = []
@@ -68,9 +52,8 @@ def unexplained() -> list[str]:
 
 
 def main() -> None:
-    """Checks the manual, and the pages that lead to it."""
-    pages = [page for page in ROOT.rglob("*.md") if not {"target", "node_modules", ".git"} & set(page.parts)]
-    found = [line for page in pages for line in broken(page)] + unexplained()
+    """Checks the manual."""
+    found = unexplained()
     for line in found:
         print(line)
     if found:

@@ -21,7 +21,7 @@ use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 
 use crate::random::Random;
 use delay::{Pace, SLOW, SlowCard};
@@ -56,7 +56,7 @@ impl Net {
     /// # Errors
     /// When this machine or user cannot, with what to do about it.
     pub fn new(hosts: u8) -> anyhow::Result<Self> {
-        able()?;
+        aureole_servers::Need::Namespaces.require()?;
         sweep()?;
         // The interface on our side claims the number: another test's net has another one.
         let claimed = (0..=u8::MAX).find(|number| {
@@ -315,23 +315,6 @@ fn written(card: [u8; 6]) -> String {
 /// Our end of a net's cable.
 fn port(number: u8) -> String {
     format!("aurtest{number}")
-}
-
-/// Whether namespaces can be made here.
-fn able() -> anyhow::Result<()> {
-    const LEAVE_OUT: &str = "or leave these tests out with `cargo xtask test -- --skip network`";
-    if !cfg!(target_os = "linux") {
-        bail!("partitions need Linux's network namespaces: use a Linux machine, {LEAVE_OUT}");
-    }
-    if !rustix::process::geteuid().is_root() {
-        bail!("partitions need network namespaces, and those need root: run as root, {LEAVE_OUT}");
-    }
-    let found = Command::new("ip").arg("-V").output();
-    ensure!(
-        found.is_ok_and(|output| output.status.success()),
-        "partitions need the command `ip`: apt-get install iproute2, {LEAVE_OUT}"
-    );
-    Ok(())
 }
 
 /// Removes what tests left that were killed.

@@ -154,13 +154,11 @@ async fn a_disk_that_does_not_answer_is_an_error() {
     assert_eq!(error.code(), "node.storage");
 }
 
-/// Mounts a file system of 4 MiB in a folder, where the machine permits it.
-fn mount(dir: &Path) -> bool {
+/// Mounts a file system of 4 MiB in a folder.
+fn mount(dir: &Path) {
+    aureole_servers::Need::Mount.require().unwrap();
     let mounted = done(&["mount", "-t", "tmpfs", "-o", "size=4m", "tmpfs"], dir);
-    if !mounted {
-        eprintln!("skipped: this machine does not let the test mount a tmpfs");
-    }
-    mounted
+    assert!(mounted, "could not mount a tmpfs");
 }
 
 fn unmount(dir: &Path) {
@@ -182,9 +180,7 @@ fn done(command: &[&str], dir: &Path) -> bool {
 #[tokio::test]
 async fn a_disk_that_fills_with_the_last_bytes_of_a_stream_keeps_none_of_it() {
     let dir = tempfile::tempdir().unwrap();
-    if !mount(dir.path()) {
-        return;
-    }
+    mount(dir.path());
     let config = DepotConfig {
         reserve_bytes: Some(0),
         ..DepotConfig::default()
@@ -205,9 +201,7 @@ async fn a_disk_that_fills_with_the_last_bytes_of_a_stream_keeps_none_of_it() {
 #[tokio::test]
 async fn a_real_small_disk_is_never_filled_to_the_brim() {
     let dir = tempfile::tempdir().unwrap();
-    if !mount(dir.path()) {
-        return;
-    }
+    mount(dir.path());
     let config = DepotConfig {
         reserve_bytes: Some(1 << 20),
         ..DepotConfig::default()

@@ -97,17 +97,33 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Builds the node, and has it make and verify one proof, on a free port and in a temporary folder.
+pub(crate) fn prove_once(workspace: &Path) -> anyhow::Result<()> {
+    let program = build_node(workspace)?;
+    shell::step("starting a node and making a proof");
+    let (folder, params_dir) = (tempfile::tempdir()?, workspace.join("target/params"));
+    let data_dir = folder.path().join("node");
+    let node = Node::start(&program, "127.0.0.1:0", &data_dir, &params_dir)?;
+    let api = Api::new(&node.url, &data_dir.join("admin.key"))?;
+    verify(&api, &prove(&api)?.task)
+}
+
+/// A command of cargo with the demo's package, features and profile, so that it shares the demo's build.
+pub(crate) fn cargo(workspace: &Path, verb: &str) -> Command {
+    let mut cargo = shell::cargo(workspace);
+    // Without the dashboard for terminals: it would take half a minute more.
+    cargo.args([verb, "--package", "aureole-cli", "--no-default-features"]);
+    cargo.env("CARGO_INCREMENTAL", "0");
+    for setting in ONE_BUILD {
+        cargo.args(["--config", setting]);
+    }
+    cargo
+}
+
 /// Builds the program and says where it is.
 fn build_node(workspace: &Path) -> anyhow::Result<PathBuf> {
     shell::step("building the node (several minutes the first time)");
-    // Without the dashboard for terminals: it would take half a minute more.
-    let arguments = ["build", "--package", "aureole-cli", "--no-default-features"];
-    let mut build = shell::cargo(workspace);
-    build.args(arguments).env("CARGO_INCREMENTAL", "0");
-    for setting in ONE_BUILD {
-        build.args(["--config", setting]);
-    }
-    shell::run(&mut build)?;
+    shell::run(&mut cargo(workspace, "build"))?;
     Ok(workspace.join("target/debug/aureole"))
 }
 
@@ -215,7 +231,8 @@ fn next_steps(program: &Path, url: &str, key_file: &Path, task: &str) {
         "KEY=\"authorization: Bearer $(cat '{key_file}')\"\n\
          curl -H \"$KEY\" -X POST {url}/api/v1/tasks/merkle -H 'content-type: application/json' -d '{REQUEST}'\n\
          curl -H \"$KEY\" '{url}/api/v1/tasks/{task}?wait=30s'\n\
-         curl -H \"$KEY\" -o proof.bin {url}/api/v1/tasks/{task}/proof\n\
+         '{program}' --url {url} --key-file '{key_file}' task bundle {task} -o target/proof\n\
+         '{program}' verify target/proof\n\
          curl -H \"$KEY\" -X POST {url}/api/v1/tasks/range -H 'content-type: application/json' -d '{{\"value\":\"42\",\"lo\":\"18\",\"hi\":\"99\",\"blinding\":\"0x{:064x}\"}}'\n\
          curl -H \"$KEY\" {url}/api/v1/plugins/merkle\n\
          '{program}' --url {url} --key-file '{key_file}' task list",

@@ -14,16 +14,16 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 
 mod bench;
-mod browser;
 mod chaos;
 mod demo;
 mod deploy_check;
+mod lint;
 mod package;
 mod schemathesis;
-mod servers;
 mod shell;
 mod test;
 mod tidy;
+mod tools;
 
 /// Developer tasks of Aureole.
 #[derive(Debug, Parser)]
@@ -43,6 +43,11 @@ enum Verb {
     Demo(demo::Options),
     /// Build what the tests need, and run all tests
     Test(test::Options),
+    /// Check format, lints and types of all languages, and the house rules
+    Lint(lint::Options),
+    /// Run one test program for cargo
+    #[command(hide = true)]
+    RunTestProgram(test::runner::Options),
     /// Run benchmarks; each ends with one line of JSON
     Bench(bench::Options),
     /// Test a real cluster with random faults, and check that it loses nothing
@@ -67,7 +72,7 @@ enum Verb {
         check: bool,
     },
     /// Check the project's own rules: file headers, file sizes, the top level, dependencies between
-    /// crates
+    /// crates, links between pages
     Tidy,
 }
 
@@ -82,28 +87,30 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let workspace = workspace()?;
     match &arguments.verb {
-        Verb::Demo(options) => demo::run(&workspace, options),
-        Verb::Test(options) => test::run(&workspace, options),
-        Verb::Bench(options) => bench::run(&workspace, options),
-        Verb::Chaos(options) => chaos::run(&workspace, options),
-        Verb::Schemathesis(options) => schemathesis::run(&workspace, options),
-        Verb::DeployCheck(options) => deploy_check::run(&workspace, options),
-        Verb::Package(options) => package::run(&workspace, options),
+        // Cargo starts it with the variables of the tested package, which do not lead to the workspace.
+        Verb::RunTestProgram(options) => test::runner::run(options),
+        Verb::Lint(options) => lint::run(&workspace()?, options),
+        Verb::Demo(options) => demo::run(&workspace()?, options),
+        Verb::Test(options) => test::run(&workspace()?, options),
+        Verb::Bench(options) => bench::run(&workspace()?, options),
+        Verb::Chaos(options) => chaos::run(&workspace()?, options),
+        Verb::Schemathesis(options) => schemathesis::run(&workspace()?, options),
+        Verb::DeployCheck(options) => deploy_check::run(&workspace()?, options),
+        Verb::Package(options) => package::run(&workspace()?, options),
         Verb::Plugins { bundle } => {
             let all = ["bundle", "first-party", "fixtures"];
-            test::build_plugins(&workspace, if *bundle { &all } else { &all[1..] })
+            test::build_plugins(&workspace()?, if *bundle { &all } else { &all[1..] })
         }
         Verb::Codegen { check } => {
-            let mut write = shell::cargo(&workspace);
+            let mut write = shell::cargo(&workspace()?);
             write.args(["run", "--package", "aureole-codegen", "--"]);
             if *check {
                 write.arg("--check");
             }
             shell::run(&mut write)
         }
-        Verb::Tidy => tidy::run(&workspace),
+        Verb::Tidy => tidy::run(&workspace()?),
     }
 }
 

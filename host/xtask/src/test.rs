@@ -2,11 +2,17 @@
 //! tests.
 
 mod all;
+mod quick;
+pub(crate) mod runner;
+mod skips;
 
 use std::path::Path;
 use std::process::Command;
 
-use crate::{browser, schemathesis, servers, shell};
+use aureole_servers::Need;
+
+use crate::{shell, tools};
+use runner::Runner;
 
 /// How many tests run at a time, unless the caller's environment says it.
 const THREADS: &str = "RUST_TEST_THREADS";
@@ -14,6 +20,13 @@ const THREADS: &str = "RUST_TEST_THREADS";
 /// What to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
+    /// Only what a commit should pass first: format, house rules, the tests that need no node, and
+    /// one proof. It reuses the demo's build
+    #[arg(long, conflicts_with = "arguments")]
+    quick: bool,
+    /// Fail if a test is skipped because this machine lacks a tool or a right
+    #[arg(long)]
+    no_skips: bool,
     /// Arguments handed to `cargo test`, such as a test's name or `-p PACKAGE`
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<String>,
@@ -21,49 +34,45 @@ pub(crate) struct Options {
 
 /// Runs all tests, or those that the arguments name.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
-    servers::make_ready();
+    if options.quick {
+        return quick::run(workspace);
+    }
+    let runs_all = options.arguments.is_empty();
+    // Which tools the chosen tests need shows when they run, so the runner installs those.
+    let runner = Runner::new(!runs_all)?;
     // Tools are fetched while the processors compile.
-    let (built, tools) = std::thread::scope(|scope| {
-        let tools = scope.spawn(|| {
-            (
-                schemathesis::make_ready(workspace),
-                browser::make_ready(workspace),
-            )
-        });
-        (build(workspace), tools.join())
-    });
-    built?;
-    let (schemathesis, browser) =
-        tools.map_err(|_| anyhow::anyhow!("installing the tools for tests panicked"))?;
-    let schemathesis = schemathesis.unwrap_or_else(|error| {
-        eprintln!("{error:#}; skipping the test of the OpenAPI document");
-        "none".into()
-    });
-    let browser = browser
-        .inspect_err(|error| eprintln!("{error:#}; skipping the test of the console"))
-        .ok();
+    std::thread::scope(|scope| {
+        if runs_all {
+            scope.spawn(|| tools::install(&Need::ALL));
+        }
+        build(workspace)
+    })?;
     let cargo_test = || {
         let mut test = shell::cargo(workspace);
-        test.arg("test").env(schemathesis::VARIABLE, &schemathesis);
+        test.arg("test");
         if std::env::var_os(THREADS).is_none() {
             test.env(THREADS, threads());
         }
-        match &browser {
-            Some(browser) => test
-                .env(browser::BROWSER, &browser.program)
-                .env(browser::TOOLS, &browser.tools),
-            None => test.env(browser::BROWSER, browser::NONE),
-        };
         if !options.names_a_package() {
             test.args(["--workspace", "--no-fail-fast"]);
         }
         test
     };
-    if options.arguments.is_empty() {
-        return all::run(workspace, cargo_test);
-    }
-    shell::step("running the tests");
-    shell::run(cargo_test().args(&options.arguments))
+    let with_runner = || {
+        let mut test = cargo_test();
+        test.args(["--config", &runner.setting()]);
+        test
+    };
+    let tested = if runs_all {
+        let programs = all::run(workspace, with_runner);
+        // Under a runner, rustdoc would run all examples of a crate in one process.
+        programs.and(shell::run(cargo_test().arg("--doc")))
+    } else {
+        shell::step("running the tests");
+        shell::run(with_runner().args(&options.arguments))
+    };
+    let skipped = skips::conclude(&runner.skips()?, options.no_skips);
+    tested.and(skipped)
 }
 
 /// Four tests for each processor: most of them wait for elections, leases and disks.

@@ -4,10 +4,12 @@
 //! - The top level has only the known names.
 //! - Crates import only what `docs/architecture.md` allows, and each heavy dependency has one owner.
 //! - No dependency is older than its safe version, or built twice because tests need more features.
+//! - The pages' links lead somewhere, and every page can be reached from the README.
 
 mod features;
 mod floors;
 mod owners;
+mod pages;
 
 use std::fs;
 use std::path::Path;
@@ -126,6 +128,7 @@ pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
         breaches.extend(arrows(room, allowed, &manifest));
     }
     breaches.extend(owners::check(workspace, &rooms(&files))?);
+    breaches.extend(pages::check(workspace, &files));
     breaches.extend(floors::check(workspace)?);
     breaches.extend(features::check(workspace)?);
     if breaches.is_empty() {
@@ -137,7 +140,8 @@ pub(crate) fn run(workspace: &Path) -> anyhow::Result<()> {
     bail!("{} breaches of the house rules", breaches.len())
 }
 
-fn tracked(workspace: &Path) -> anyhow::Result<Vec<String>> {
+/// The files that git has or would add.
+pub(crate) fn tracked(workspace: &Path) -> anyhow::Result<Vec<String>> {
     let listing = Command::new("git")
         .args(["ls-files", "--cached", "--others", "--exclude-standard"])
         .current_dir(workspace)

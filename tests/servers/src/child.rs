@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
 use std::net::{Ipv4Addr, TcpListener};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -106,22 +106,4 @@ pub fn free_port() -> anyhow::Result<u16> {
     let mut ports = ports.clone().skip(random).chain(ports);
     let free = ports.find(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_ok());
     free.context("no port is free")
-}
-
-/// The folder of a program: one of these, or one on the path.
-pub(crate) fn folder_of(
-    program: &str,
-    first: impl IntoIterator<Item = PathBuf>,
-    package: &str,
-) -> anyhow::Result<PathBuf> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    first
-        .into_iter()
-        .chain(std::env::split_paths(&path))
-        .find(|folder| folder.join(program).is_file())
-        .with_context(|| {
-            format!(
-                "this test needs {program}; install it, for example with `apt-get install {package}`"
-            )
-        })
 }

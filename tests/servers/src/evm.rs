@@ -65,7 +65,7 @@ impl Solidity<'_> {
         let settings: Value = serde_json::from_str(self.settings)?;
         let calls: Vec<String> = calls.iter().map(|call| hex(call)).collect();
         let input = json!({"source": self.source, "settings": settings, "calls": calls});
-        let mut node = Command::new("node")
+        let mut node = Command::new(crate::Need::Node.require()?)
             .arg("evm.mjs")
             .current_dir(installed(self.solc)?)
             .stdin(Stdio::piped())

@@ -1,16 +1,19 @@
 //! Private PostgreSQL, Redis and Prometheus servers for tests: real ones, on free loopback ports, in temporary
-//! folders, that can be killed and started again. And an EVM, which runs contracts.
+//! folders, that can be killed and started again. And an EVM, which runs contracts. [`Need`] lists what a
+//! machine must have for tests.
 //!
 //! It depends on no other crate of the workspace, so the tests of every crate may use it.
 
 mod child;
 mod evm;
+mod needs;
 mod postgres;
 mod prometheus;
 mod redis;
 
 pub use child::free_port;
 pub use evm::{Call, Deployed, Solidity};
+pub use needs::Need;
 pub use postgres::Postgres;
 pub use prometheus::{Prometheus, promtool};
 pub use redis::Redis;

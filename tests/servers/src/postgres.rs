@@ -1,7 +1,7 @@
 //! A PostgreSQL server.
 
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -10,7 +10,8 @@ use anyhow::{Context as _, ensure};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::child::{Server, folder_of, free_port};
+use crate::Need;
+use crate::child::{Server, free_port};
 
 static SHARED: Mutex<Weak<Postgres>> = Mutex::new(Weak::new());
 static DATABASES: AtomicU32 = AtomicU32::new(0);
@@ -47,12 +48,7 @@ impl Postgres {
     /// # Errors
     /// When PostgreSQL is not installed or does not start.
     pub fn start() -> anyhow::Result<Self> {
-        let debian = Path::new("/usr/lib/postgresql");
-        let versions = debian.read_dir().into_iter().flatten().flatten();
-        let mut installed: Vec<PathBuf> = versions.map(|entry| entry.path().join("bin")).collect();
-        installed.sort();
-        installed.reverse();
-        let programs = folder_of("initdb", installed, "postgresql")?;
+        let programs = Need::Postgres.require()?.with_file_name("");
         let folder = tempfile::Builder::new()
             .prefix("aureole-postgres-")
             .tempdir()?;

@@ -2,16 +2,13 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
-use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::child::{Server, folder_of, free_port};
-
-/// Debian's package of both programs.
-const PACKAGE: &str = "prometheus";
+use crate::Need;
+use crate::child::{Server, free_port};
 
 /// How long it may take to say whether it is ready.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -34,7 +31,7 @@ impl Prometheus {
     /// When Prometheus is not installed or does not start, for example with an invalid
     /// configuration.
     pub fn start(config: &str) -> anyhow::Result<Self> {
-        let programs = folder_of("prometheus", [], PACKAGE)?;
+        let program = Need::Prometheus.require()?;
         let server = Self {
             server: Server::default(),
             port: free_port()?,
@@ -45,7 +42,7 @@ impl Prometheus {
         let file = |name: &str| server.folder.path().join(name);
         std::fs::write(file("prometheus.yml"), config)?;
         let command = || {
-            let mut command = Command::new(programs.join("prometheus"));
+            let mut command = Command::new(&program);
             command
                 .arg(format!(
                     "--config.file={}",
@@ -83,6 +80,6 @@ impl Prometheus {
 /// # Errors
 /// When it is not installed.
 pub fn promtool() -> anyhow::Result<Command> {
-    let folder: PathBuf = folder_of("promtool", [], PACKAGE)?;
-    Ok(Command::new(folder.join("promtool")))
+    let server = Need::Prometheus.require()?;
+    Ok(Command::new(server.with_file_name("promtool")))
 }

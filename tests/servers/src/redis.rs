@@ -10,7 +10,8 @@ use anyhow::{Context as _, bail};
 use rustix::process::Signal;
 use tempfile::TempDir;
 
-use crate::child::{Server, folder_of, free_port};
+use crate::Need;
+use crate::child::{Server, free_port};
 
 /// How long it may take to answer a command.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -19,7 +20,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub struct Redis {
     server: Server,
-    programs: PathBuf,
+    program: PathBuf,
     port: u16,
     /// After the server: fields are dropped in order.
     folder: TempDir,
@@ -35,7 +36,7 @@ impl Redis {
     pub fn start() -> anyhow::Result<Self> {
         let server = Self {
             server: Server::default(),
-            programs: folder_of("redis-server", [], "redis-server")?,
+            program: Need::Redis.require()?,
             port: free_port()?,
             folder: tempfile::Builder::new()
                 .prefix("aureole-redis-")
@@ -51,7 +52,7 @@ impl Redis {
     /// When it does not start.
     pub fn restart(&self) -> anyhow::Result<()> {
         let command = || {
-            let mut command = Command::new(self.programs.join("redis-server"));
+            let mut command = Command::new(&self.program);
             command
                 .args(["--port", &self.port.to_string(), "--bind", "127.0.0.1"])
                 .arg("--dir")

@@ -5,6 +5,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use aureole_client::{Client, Sort, TaskQuery};
+use aureole_servers::Need;
 use aureole_tests::{KEY, Node, Options, merkle_input, plugin_path, preimage_input};
 use futures::TryStreamExt as _;
 
@@ -19,17 +20,10 @@ mod example;
 const CONFIG: &str =
     "[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9]\n";
 
-const PYTHON: Tool = ("python3", "Python 3.9 or later");
-const NODE_JS: Tool = ("node", "Node.js 20.16 or later");
-
-/// A program, and what to install for it.
-type Tool = (&'static str, &'static str);
-
 /// Runs a tool in a folder of `host/client`, with a node's address and key in its environment.
-async fn run(tool: Tool, folder: &str, arguments: &[&str], url: &str) -> anyhow::Result<()> {
-    let (program, install) = tool;
+async fn run(tool: Need, folder: &str, arguments: &[&str], url: &str) -> anyhow::Result<()> {
     let clients = Path::new(env!("CARGO_MANIFEST_DIR")).join("../host/client");
-    let mut command = Command::new(program);
+    let mut command = Command::new(tool.require()?);
     command
         .current_dir(clients.join(folder))
         .args(arguments)
@@ -39,9 +33,8 @@ async fn run(tool: Tool, folder: &str, arguments: &[&str], url: &str) -> anyhow:
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("NO_PROXY", "127.0.0.1")
         .stdin(Stdio::null());
-    let missing = format!("{program} does not start: this test needs {install}");
     let output = tokio::task::spawn_blocking(move || command.output()).await?;
-    let output = output.context(missing)?;
+    let output = output.with_context(|| format!("{} does not start", tool.name()))?;
     ensure!(
         output.status.success(),
         "{}\n{}",
@@ -52,7 +45,7 @@ async fn run(tool: Tool, folder: &str, arguments: &[&str], url: &str) -> anyhow:
 }
 
 /// Runs a client's tests against a node: `script` calls every operation, then `suite` runs the rest.
-async fn tested(tool: Tool, folder: &str, script: &str, suite: &[&str]) -> anyhow::Result<()> {
+async fn tested(tool: Need, folder: &str, script: &str, suite: &[&str]) -> anyhow::Result<()> {
     let node = Node::start_with(Options {
         config: CONFIG.to_owned(),
         ..Options::default()
@@ -67,7 +60,7 @@ async fn tested(tool: Tool, folder: &str, script: &str, suite: &[&str]) -> anyho
 #[tokio::test]
 async fn the_python_client_does_all_it_says_against_a_node() -> anyhow::Result<()> {
     let suite = ["-m", "unittest", "discover", "--start-directory", "tests"];
-    tested(PYTHON, "python", "test_aureole.py", &suite).await
+    tested(Need::Python, "python", "test_aureole.py", &suite).await
 }
 
 #[tokio::test]
@@ -78,12 +71,12 @@ async fn the_typescript_client_does_all_it_says_against_a_node() -> anyhow::Resu
         "tests/node.test.mjs",
         "tests/values.test.mjs",
     ];
-    tested(NODE_JS, "typescript", "test.mjs", &suite).await
+    tested(Need::Node, "typescript", "test.mjs", &suite).await
 }
 
 #[tokio::test]
 async fn the_generated_parts_of_the_clients_are_current() -> anyhow::Result<()> {
-    run(PYTHON, ".", &["generate.py", "--check"], "").await
+    run(Need::Python, ".", &["generate.py", "--check"], "").await
 }
 
 #[tokio::test]

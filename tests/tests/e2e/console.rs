@@ -4,7 +4,6 @@
 //! narrow and dark, are left in `target/console` to be looked at.
 
 use std::collections::BTreeMap;
-use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -15,41 +14,13 @@ use aureole_ir::Circuit;
 use aureole_receipts::{
     Checkpoint, Digest, Head, Leaf, Log, SignerKey, TaskId, Tile, TileBytes, Writer,
 };
+use aureole_servers::Need;
 use aureole_tests::{KEY, Node, Options, fixture, fixture_path, plugin_path};
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use serde_json::{Value, json};
 
 /// How many sizes of a log the page's mathematics is held to.
 const SIZES: u64 = 40;
-
-/// What drives the browser, below the workspace.
-const TOOLS: &str = "target/console-browser";
-
-/// Where Debian and others put the browser.
-const PLACES: [&str; 3] = [
-    "/usr/bin/chromium",
-    "/usr/bin/chromium-browser",
-    "/usr/bin/google-chrome",
-];
-
-/// A browser and what drives it; none only where the environment says that there is none.
-fn browser() -> anyhow::Result<Option<(PathBuf, PathBuf)>> {
-    let named = env::var_os("AUREOLE_BROWSER");
-    if named.as_ref().is_some_and(|name| name == "none") {
-        return Ok(None);
-    }
-    let missing = "there is no browser to try the console in: run `cargo xtask test`, which \
-                   installs it, or do without by AUREOLE_BROWSER=none";
-    let mut places = PLACES.iter().map(PathBuf::from);
-    let program = named
-        .map(PathBuf::from)
-        .or_else(|| places.find(|place| place.is_file()))
-        .context(missing)?;
-    let own = workspace().join(TOOLS);
-    let tools = env::var_os("AUREOLE_BROWSER_TOOLS").map_or(own, PathBuf::from);
-    ensure!(tools.join("node_modules").is_dir(), missing);
-    Ok(Some((program, tools)))
-}
 
 fn workspace() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -61,10 +32,7 @@ const WEBHOOKS: &str =
 
 #[tokio::test]
 async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> {
-    let Some((program, tools)) = browser()? else {
-        eprintln!("without a browser the console is not tried");
-        return Ok(());
-    };
+    let program = Need::Browser.require()?;
     let node = Node::start_with(Options {
         unlimited: true,
         config: WEBHOOKS.to_owned(),
@@ -81,7 +49,7 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
         .arg(plugin_path("preimage-evm")?)
         .env("AUREOLE_KEY", KEY)
         .env("AUREOLE_BROWSER", program)
-        .env("AUREOLE_BROWSER_TOOLS", tools)
+        .env("AUREOLE_BROWSER_TOOLS", Need::Browser.folder())
         .stdin(Stdio::null());
     let told = tokio::task::spawn_blocking(move || story.output()).await?;
     let told = told.context("node does not start: this test needs Node.js 20 or later")?;
@@ -201,7 +169,7 @@ async fn the_consoles_mathematics_is_that_of_the_log_and_of_the_circuits() -> an
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("vectors.json");
     fs::write(&file, vectors.to_string())?;
-    let mut checks = Command::new("node");
+    let mut checks = Command::new(Need::Node.require()?);
     checks
         .arg(workspace().join("tests/console/mathematics.mjs"))
         .arg(&file)

@@ -11,6 +11,7 @@ use std::process::Command;
 use anyhow::Context as _;
 use aureole_client::rest::CheckRequest;
 use aureole_sdk::{Plugin, Problem, PublicInput};
+use aureole_servers::Need;
 use aureole_tests::{Node, Random, cli, http};
 use ff::{Field as _, PrimeField as _};
 use halo2_proofs::{
@@ -301,20 +302,20 @@ fn the_committed_module_is_of_the_sources_beside_it() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Where a C compiler for wasm32 is: the same compiler makes the same bytes, and any other's
-/// module proves just as well. Elsewhere it says so; the committed module was tested above.
+/// The compiler that made the committed module makes the same bytes of its sources.
 #[test]
-fn a_module_compiled_here_is_the_committed_one_or_proves_the_same() -> anyhow::Result<()> {
+fn a_module_compiled_here_is_the_committed_one_and_proves() -> anyhow::Result<()> {
+    let python = Need::Zig.require()?;
+    let programs = python.with_file_name("");
+    let path = std::env::var("PATH")?;
     let folder = tempfile::tempdir()?;
     let module = folder.path().join("rebuilt.wasm");
     let built = Command::new("sh")
         .arg(source().join("build.sh"))
         .arg(&module)
+        .env("PATH", format!("{}:{path}", programs.display()))
+        .env("CC", "python3 -m ziglang cc")
         .output()?;
-    if built.status.code() == Some(3) {
-        eprintln!("NOT REBUILT: {}", String::from_utf8_lossy(&built.stderr));
-        return Ok(());
-    }
     anyhow::ensure!(
         built.status.success(),
         "{}",
@@ -325,10 +326,9 @@ fn a_module_compiled_here_is_the_committed_one_or_proves_the_same() -> anyhow::R
         folder.path().join("rebuilt.wasm.origin"),
     )?);
     let committed = compiler(fs::read_to_string(source().join("cubic.wasm.origin"))?);
-    if here == committed {
-        let same = fs::read(&module)? == fs::read(source().join("cubic.wasm"))?;
-        assert!(same, "{here} makes other bytes of the same sources");
-    }
+    assert_eq!(here, committed, "`cargo xtask test` installs another Zig");
+    let same = fs::read(&module)? == fs::read(source().join("cubic.wasm"))?;
+    assert!(same, "{here} makes other bytes of the same sources");
     let run = |line: &str| cli::aureole(None, folder.path(), line.split(' '))?.text();
     fs::write(folder.path().join("input.json"), input().to_string())?;
     run("plugin encode rebuilt.wasm -o plugin.wasm")?;

@@ -3,9 +3,10 @@
 //! Schemathesis makes the requests; `cargo xtask` installs it. A few with every run of the tests;
 //! `cargo xtask schemathesis --seed 1 --examples 100` for the whole.
 
-use std::{env, fs, iter, path::PathBuf, process::Command};
+use std::{env, fs, process::Command};
 
 use anyhow::{Context as _, ensure};
+use aureole_servers::Need;
 use aureole_tests::{KEY, Node, Options, http};
 use serde_json::Value;
 
@@ -18,22 +19,6 @@ ignored_auth.enabled = false
 positive_data_acceptance.expected-statuses = ["2xx", "304", "307", "401", "403", "404", "409", "412", "413", "422", "429", "503"]
 "#;
 
-/// The tool; none only where the environment says that there is none.
-fn tool() -> anyhow::Result<Option<PathBuf>> {
-    if let Some(path) = env::var_os("AUREOLE_SCHEMATHESIS") {
-        return Ok((path != "none").then(|| path.into()));
-    }
-    let own = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/schemathesis/bin");
-    let paths = env::var_os("PATH").unwrap_or_default();
-    let places = iter::once(own.into()).chain(env::split_paths(&paths));
-    let mut tools = places.map(|place: PathBuf| place.join("schemathesis"));
-    let tool = tools.find(|tool| tool.is_file());
-    tool.map(Some).context(
-        "there is no schemathesis: run `cargo xtask test`, which installs it, or do without by \
-         AUREOLE_SCHEMATHESIS=none",
-    )
-}
-
 fn setting(name: &str, default: &str) -> String {
     env::var(name).unwrap_or_else(|_| default.to_owned())
 }
@@ -41,10 +26,7 @@ fn setting(name: &str, default: &str) -> String {
 #[tokio::test]
 async fn schemathesis_finds_no_server_error_and_no_answer_outside_the_document()
 -> anyhow::Result<()> {
-    let Some(tool) = tool()? else {
-        eprintln!("without schemathesis nothing is tried");
-        return Ok(());
-    };
+    let tool = Need::Schemathesis.require()?;
     let options = Options {
         unlimited: true,
         ..Options::default()

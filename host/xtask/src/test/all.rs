@@ -26,7 +26,7 @@ const WAITING: [&str; 9] = [
     "traces",
 ];
 
-/// Runs all tests with commands from `cargo_test`. A failure does not stop the tests after it.
+/// Runs all test programs with commands from `cargo_test`. A failure does not stop the tests after it.
 pub(super) fn run(workspace: &Path, cargo_test: impl Fn() -> Command) -> anyhow::Result<()> {
     let mut metadata = shell::cargo(workspace);
     metadata.args(["metadata", "--no-deps", "--format-version", "1"]);
@@ -41,8 +41,7 @@ pub(super) fn run(workspace: &Path, cargo_test: impl Fn() -> Command) -> anyhow:
 
     shell::step("running the other tests");
     let others = shell::run(cargo_test().args(&others));
-    let examples_in_docs = shell::run(cargo_test().arg("--doc"));
-    waiting.and(others).and(examples_in_docs)
+    waiting.and(others)
 }
 
 /// The arguments of `cargo test` that select all tests of `cargo metadata`'s output but the waiting

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
+use aureole_servers::Need;
 
 use crate::{CHECKOUT, REQUEST, built, package, said};
 
@@ -12,6 +13,7 @@ const STORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/packages");
 #[test]
 fn the_deb_starts_a_confined_node_that_proves_and_outlives_an_upgrade_and_leaves_when_purged()
 -> anyhow::Result<()> {
+    Need::Container.require()?;
     let place = tempfile::tempdir()?;
     let given = place.path();
     std::fs::copy(package(".deb")?, given.join("aureole.deb"))?;
@@ -23,24 +25,13 @@ fn the_deb_starts_a_confined_node_that_proves_and_outlives_an_upgrade_and_leaves
     let member = said(Command::new(handbook).arg("systemctl stop aureole"))?;
     std::fs::write(given.join("member.sh"), member)?;
 
-    let mut system = match said(Command::new("id").arg("-u"))?.trim() == "0" {
-        true => Command::new("unshare"),
-        false => {
-            let mut sudo = Command::new("sudo");
-            sudo.args(["--non-interactive", "unshare"]);
-            sudo
-        }
-    };
+    let mut system = Command::new("unshare");
     system
         .args(["--mount", "--propagation", "private", "sh"])
         .arg(Path::new(STORIES).join("system.sh"))
         .arg(given)
         .arg(Path::new(CHECKOUT).canonicalize()?);
-    let said = said(&mut system).context(
-        "the story has not come to its end; it needs Debian or Ubuntu, root or sudo, and \
-         systemd-container (apt-get install systemd-container), or leave it out with \
-         `cargo xtask test -- --skip debian`",
-    )?;
+    let said = said(&mut system).context("the story has not come to its end")?;
     ensure!(said.contains("the story is told"), "{said}");
     Ok(())
 }

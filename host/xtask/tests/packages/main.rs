@@ -13,6 +13,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 
 use anyhow::{Context as _, ensure};
+use aureole_servers::Need;
 use serde_json::Value;
 
 /// The checkout that the packages are made from.
@@ -35,6 +36,7 @@ fn built(file: &str) -> anyhow::Result<PathBuf> {
 /// The folder with all packages, which the first test that asks has `cargo xtask package` make.
 fn packages() -> anyhow::Result<&'static Path> {
     static MADE: OnceLock<Result<PathBuf, String>> = OnceLock::new();
+    Need::Python.require()?;
     let made = MADE.get_or_init(|| make().map_err(|error| format!("{error:#}")));
     let made = made.as_ref().map_err(|error| anyhow::anyhow!("{error}"))?;
     Ok(made)

@@ -28,7 +28,7 @@ print(aureole.__file__, len(proof))
 fn environment() -> anyhow::Result<TempDir> {
     let place = tempfile::tempdir()?;
     said(
-        Command::new("python3")
+        Command::new(aureole_servers::Need::Python.require()?)
             .args(["-m", "venv"])
             .arg(place.path()),
     )?;

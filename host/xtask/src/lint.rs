@@ -1,0 +1,111 @@
+//! `cargo xtask lint`: the formatters' checks, linters and type checkers of all languages.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::{shell, tidy, tools};
+
+const PYPI: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
+
+const NPM: [&str; 2] = ["@biomejs/biome@2.6.11", "typescript@7.1.2"];
+
+/// The scripts outside the clients that the linters leave out, one a line.
+const UNLINTED: &str = ".ci/unlinted.txt";
+
+/// The clients, whose own configuration files say what is checked.
+const CLIENTS: &str = "host/client";
+
+/// Which lints to run.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// Leave out clippy, the only lint that takes minutes
+    #[arg(long)]
+    no_clippy: bool,
+}
+
+/// Runs the lints, the fast ones first, and stops at the first that fails.
+pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+    format(workspace)?;
+    shell::step("checking the house rules and the manual's links");
+    tidy::run(workspace)?;
+    let unlinted = std::fs::read_to_string(workspace.join(UNLINTED))?;
+    let mut files = tidy::tracked(workspace)?;
+    files.retain(|file| workspace.join(file).is_file());
+    python(workspace, &scripts(&files, &unlinted, &["py"]))?;
+    let endings = ["js", "mjs", "cjs", "ts", "mts"];
+    javascript(workspace, &scripts(&files, &unlinted, &endings))?;
+    if options.no_clippy {
+        return Ok(());
+    }
+    shell::step("linting Rust");
+    let mut clippy = shell::cargo(workspace);
+    clippy.args(["clippy", "--workspace", "--all-targets"]);
+    shell::run(clippy.args(["--", "--deny", "warnings"]))
+}
+
+pub(crate) fn format(workspace: &Path) -> anyhow::Result<()> {
+    shell::step("checking Rust's format");
+    shell::run(shell::cargo(workspace).args(["fmt", "--all", "--check"]))
+}
+
+fn python(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
+    shell::step("linting Python");
+    let folder = workspace.join("target/tools/python-lints");
+    tools::pip(&folder, &PYPI)?;
+    let run = |line, files| tool(workspace, &folder.join("bin"), line, files);
+    let all = [&[CLIENTS], scripts].concat();
+    run("ruff check --no-cache", &all)?;
+    run("ruff format --no-cache --check", &all)?;
+    run("mypy --config-file host/client/mypy.ini", &[])?;
+    if !scripts.is_empty() {
+        run("mypy --strict --cache-dir target/mypy", scripts)?;
+    }
+    Ok(())
+}
+
+fn javascript(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
+    shell::step("linting JavaScript and TypeScript");
+    let folder = workspace.join("target/tools/javascript-lints");
+    tools::npm(&folder, &NPM)?;
+    let programs = folder.join("node_modules/.bin");
+    let client = workspace.join(CLIENTS).join("typescript");
+    tool(&client, &programs, "biome ci --error-on-warnings .", &[])?;
+    tool(&client, &programs, "tsc --project .", &[])?;
+    if !scripts.is_empty() {
+        tool(
+            workspace,
+            &programs,
+            "biome lint --error-on-warnings",
+            scripts,
+        )?;
+    }
+    Ok(())
+}
+
+/// Runs a line in a folder, with files as further arguments. Its first word is in `programs`.
+fn tool(folder: &Path, programs: &Path, line: &str, files: &[&str]) -> anyhow::Result<()> {
+    let mut words = line.split(' ');
+    let mut command = Command::new(programs.join(words.next().unwrap_or_default()));
+    shell::run(command.args(words).args(files).current_dir(folder))
+}
+
+/// The files with one of these endings that are neither the clients' nor listed as unlinted.
+fn scripts<'a>(files: &'a [String], unlinted: &str, endings: &[&str]) -> Vec<&'a str> {
+    let files = files.iter().map(String::as_str);
+    files
+        .filter(|file| endings.contains(&file.rsplit('.').next().unwrap_or_default()))
+        .filter(|file| !Path::new(file).starts_with(CLIENTS))
+        .filter(|file| !unlinted.lines().any(|line| line == *file))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::scripts;
+
+    #[test]
+    fn a_new_script_is_linted_also_beside_an_unlinted_one() {
+        let files = ["a/old.py", "a/new.py", "a/new.rs", "host/client/b.py"].map(String::from);
+        assert_eq!(scripts(&files, "a/old.py\n", &["py"]), ["a/new.py"]);
+    }
+}

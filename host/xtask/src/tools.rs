@@ -1,0 +1,131 @@
+//! Installs the tools that tests and lints start: Debian's packages as root, and those of PyPI and
+//! npm below `target/tools` for any user.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::sync::Once;
+
+use aureole_servers::Need;
+
+use crate::shell;
+
+/// The npm packages that drive the browser and check accessibility.
+const BROWSER: [&str; 2] = ["playwright-core@1.65.1", "axe-core@4.14.1"];
+
+const SCHEMATHESIS: [&str; 1] = ["schemathesis==4.32.5"];
+
+/// The version that `plugins/cubic-c/cubic.wasm.origin` names.
+const ZIG: [&str; 1] = ["ziglang==0.17.1"];
+
+/// Says which of these it will install, and installs them. A failure is shown and stops nothing:
+/// the tests that need the tool are skipped.
+pub(crate) fn install(needs: &[Need]) {
+    let needs: Vec<Need> = needs.iter().copied().filter(|need| is_due(*need)).collect();
+    if needs.is_empty() {
+        return;
+    }
+    let names: Vec<_> = needs.iter().map(|need| need.name()).collect();
+    shell::step(&format!("installing {}", names.join(", ")));
+    for need in needs {
+        if let Err(error) = install_one(need) {
+            eprintln!("could not install {}: {error:#}", need.name());
+        }
+    }
+}
+
+/// Whether this user can install something for it that is missing or of another version.
+fn is_due(need: Need) -> bool {
+    let own = own_packages(need);
+    if own.is_empty() {
+        return lacks_package(need) && may_use_apt();
+    }
+    let usable = may_use_apt() || !lacks_package(need);
+    usable && (need.require().is_err() || !has(&need.folder(), own))
+}
+
+fn own_packages(need: Need) -> &'static [&'static str] {
+    match need {
+        Need::Browser => &BROWSER,
+        Need::Schemathesis => &SCHEMATHESIS,
+        Need::Zig => &ZIG,
+        _ => &[],
+    }
+}
+
+fn lacks_package(need: Need) -> bool {
+    match need {
+        Need::Mount => false,
+        Need::Schemathesis | Need::Zig => Need::Python.require().is_err(),
+        Need::Browser | Need::Namespaces | Need::Container => need.program().is_none(),
+        _ => need.require().is_err(),
+    }
+}
+
+fn install_one(need: Need) -> anyhow::Result<()> {
+    if let Some(package) = need.package().filter(|_| lacks_package(need)) {
+        apt(package)?;
+    }
+    match need {
+        Need::Browser => npm(&need.folder(), &BROWSER),
+        Need::Schemathesis | Need::Zig => pip(&need.folder(), own_packages(need)),
+        _ => Ok(()),
+    }
+}
+
+fn may_use_apt() -> bool {
+    let user = Command::new("id").arg("-u").output();
+    user.is_ok_and(|id| id.stdout == b"0\n") && Path::new("/usr/bin/apt-get").is_file()
+}
+
+fn apt(package: &str) -> anyhow::Result<()> {
+    static UPDATE: Once = Once::new();
+    let apt = |arguments: &[&str]| {
+        let mut command = Command::new("apt-get");
+        command.env("DEBIAN_FRONTEND", "noninteractive");
+        command.args(["-qq", "-o", "DPkg::Lock::Timeout=300"]);
+        shell::run(command.args(arguments))
+    };
+    UPDATE.call_once(|| {
+        // The lists that the machine already has may be enough.
+        if let Err(error) = apt(&["update"]) {
+            eprintln!("{error:#}");
+        }
+    });
+    apt(&["install", "--yes", "--no-install-recommends", package])
+}
+
+/// Makes a Python environment with these packages, unless the folder has them.
+pub(crate) fn pip(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
+    if has(folder, packages) {
+        return Ok(());
+    }
+    install(&[Need::Python]);
+    let mut venv = Command::new(Need::Python.require()?);
+    shell::run(venv.args(["-m", "venv", "--clear"]).arg(folder))?;
+    let mut pip = Command::new(folder.join("bin/pip"));
+    pip.args(["install", "--quiet", "--disable-pip-version-check"]);
+    shell::run(pip.args(packages))?;
+    Ok(fs::write(folder.join("installed"), packages.join(" "))?)
+}
+
+/// Installs these npm packages, unless the folder has them.
+pub(crate) fn npm(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
+    if has(folder, packages) {
+        return Ok(());
+    }
+    install(&[Need::Node]);
+    Need::Node.require()?;
+    fs::create_dir_all(folder)?;
+    fs::write(folder.join("package.json"), "{\"private\": true}\n")?;
+    let mut npm = Command::new("npm");
+    npm.args(["install", "--loglevel=error", "--no-audit", "--no-fund"]);
+    npm.args(["--save-exact", "--ignore-scripts"]);
+    shell::run(npm.args(packages).current_dir(folder))?;
+    Ok(fs::write(folder.join("installed"), packages.join(" "))?)
+}
+
+fn has(folder: &Path, packages: &[&str]) -> bool {
+    let installed = fs::read_to_string(folder.join("installed"));
+    installed.is_ok_and(|installed| installed == packages.join(" "))
+}
