@@ -27,6 +27,14 @@ impl Client {
     /// for the rest.
     ///
     /// [`BATCH_TASKS_MAX`]: aureole_api::rest::BATCH_TASKS_MAX
+    ///
+    /// # Examples
+    /// Proves many inputs and verifies them with [`Client::verify_batch`]. The tests run this example against
+    /// a node.
+    ///
+    /// ```no_run
+    #[doc = include_str!("../examples/batch.rs")]
+    /// ```
     pub async fn submit_batch(&self, tasks: Vec<TaskRequest>) -> Result<BatchReport, Error> {
         let key = self.fresh_key()?;
         self.submitted_batch(tasks, key.as_deref()).await

@@ -4,6 +4,25 @@ use aureole_api::Problem;
 use thiserror::Error;
 
 /// Why a call failed.
+///
+/// # Examples
+/// A program tells refusals apart by their stable code:
+///
+/// ```
+/// use aureole_client::{Error, Problem};
+///
+/// fn advice(error: &Error) -> String {
+///     match error.code() {
+///         Some("input.schema") => format!("correct {}", error.problem().and_then(Problem::path).unwrap_or("it")),
+///         _ if error.is_transient() => "try again".to_owned(),
+///         _ => error.to_string(),
+///     }
+/// }
+///
+/// let refused = |problem| Error::Problem { problem, retry_after: None };
+/// assert_eq!(advice(&refused(Problem::named("input.schema", "too short").at("/leaves/3"))), "correct /leaves/3");
+/// assert_eq!(advice(&refused(Problem::named("node.busy", "the queue is full"))), "try again");
+/// ```
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum Error {

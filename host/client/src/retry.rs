@@ -12,6 +12,18 @@ use tokio::time::Instant;
 use crate::Error;
 
 /// The schedule of retries.
+///
+/// # Examples
+/// ```
+/// use std::time::Duration;
+///
+/// use aureole_client::{Client, Retries};
+///
+/// let patient = Retries { most: 20, within: Duration::from_secs(300), ..Retries::default() };
+/// let node = Client::builder("http://localhost:8080").key("aur_...").retries(patient).build()?;
+/// assert_eq!(node.base(), "http://localhost:8080/");
+/// # Ok::<(), aureole_client::Error>(())
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retries {
     /// The number of retries.

@@ -77,6 +77,13 @@ impl Client {
     /// # Errors
     /// An error is the stream's last item: [`Error::Unfinished`] after `within`, or the last
     /// connection error if the node is not reachable then. Other errors end the stream at once.
+    ///
+    /// # Examples
+    /// From an input to its proof. The tests run this example against a node.
+    ///
+    /// ```no_run
+    #[doc = include_str!("../examples/prove.rs")]
+    /// ```
     pub fn watch(
         &self,
         task: &str,

@@ -43,6 +43,14 @@ impl CircuitField for bn254::Fr {
 ///
 /// # Errors
 /// What is wrong with it, at that place.
+///
+/// # Examples
+/// ```
+/// use aureole_sdk::{Fp, field_element};
+///
+/// assert_eq!(field_element("/leaf", &format!("0x{:064x}", 255)), Ok(Fp::from(255)));
+/// assert_eq!(field_element::<Fp>("/leaf", "seven").map_err(|problem| problem.path), Err("/leaf".to_owned()));
+/// ```
 pub fn field_element<F: CircuitField>(path: &str, text: &str) -> Result<F, Problem> {
     let element = ir::parse_element(text).map_err(|error| Problem::new(path, error.to_string()))?;
     Option::from(F::from_repr(element.0))

@@ -6,6 +6,19 @@
 //! `cargo test`. [`record`] does it for any circuit, without the trait.
 //!
 //! Circuits are over [`Fp`], or over [`bn254::Fr`] for proofs that Ethereum checks.
+//!
+//! # Examples
+//! [`Plugin`] has a whole plugin with its tests. An input takes field elements with [`field_element`], and
+//! numbers of up to 128 bits as [`Decimal`]:
+//!
+//! ```
+//! use aureole_sdk::{Decimal, serde_json};
+//!
+//! let amounts: Vec<Decimal> = serde_json::from_str(r#"[7, "100000000000000000000"]"#)?;
+//! assert_eq!(amounts, [Decimal(7), Decimal(10_u128.pow(20))]);
+//! assert!(serde_json::from_str::<Decimal>("-1").is_err());
+//! # Ok::<(), serde_json::Error>(())
+//! ```
 
 pub mod bn254;
 mod decimal;

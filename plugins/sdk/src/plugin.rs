@@ -15,6 +15,92 @@ use crate::CircuitField;
 /// Nothing here may depend on anything but its arguments: the platform compares what two nodes
 /// record. Put `#[serde(deny_unknown_fields)]` on `Params` and `Input`, so that a misspelt field
 /// is an error and not a default.
+///
+/// # Examples
+/// A plugin that proves knowledge of a square root, exported with [`export!`](crate::export) and tested with
+/// [`native`](crate::native):
+///
+/// ```
+/// use aureole_sdk::halo2_proofs::circuit::{Layouter, SimpleFloorPlanner, Value};
+/// use aureole_sdk::halo2_proofs::plonk::{Advice, Circuit, Column, ConstraintSystem, Error, Selector};
+/// use aureole_sdk::halo2_proofs::poly::Rotation;
+/// use aureole_sdk::{Fp, Plugin, Problem, PublicInput, field_element, native};
+///
+/// #[derive(Default)]
+/// struct Square(Value<Fp>);
+///
+/// impl Circuit<Fp> for Square {
+///     type Config = (Column<Advice>, Selector);
+///     type FloorPlanner = SimpleFloorPlanner;
+///
+///     fn without_witnesses(&self) -> Self {
+///         Self::default()
+///     }
+///
+///     fn configure(meta: &mut ConstraintSystem<Fp>) -> Self::Config {
+///         let (advice, instance, selector) = (meta.advice_column(), meta.instance_column(), meta.selector());
+///         meta.create_gate("square", |cells| {
+///             let root = cells.query_advice(advice, Rotation::cur());
+///             let square = cells.query_instance(instance, Rotation::cur());
+///             [cells.query_selector(selector) * (root.clone() * root - square)]
+///         });
+///         (advice, selector)
+///     }
+///
+///     fn synthesize(&self, (advice, selector): Self::Config, mut layouter: impl Layouter<Fp>) -> Result<(), Error> {
+///         layouter.assign_region(|| "root", |mut region| {
+///             selector.enable(&mut region, 0)?;
+///             region.assign_advice(|| "root", advice, 0, || self.0).map(drop)
+///         })
+///     }
+/// }
+///
+/// #[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+/// #[serde(deny_unknown_fields)]
+/// struct Params {}
+///
+/// #[derive(serde::Deserialize, schemars::JsonSchema)]
+/// #[serde(deny_unknown_fields)]
+/// struct Input {
+///     root: String,
+/// }
+///
+/// impl Plugin for Square {
+///     const NAME: &'static str = "square";
+///     const VERSION: &'static str = "1.0.0";
+///     const SUMMARY: &'static str = "Proves knowledge of a square root.";
+///     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)] = &[("square", "The root's square.")];
+///     type Params = Params;
+///     type Input = Input;
+///     type Circuit = Self;
+///
+///     fn public_inputs(_: &Params) -> Vec<PublicInput> {
+///         vec![PublicInput::new("square", 0, 1)]
+///     }
+///
+///     fn shape(_: &Params) -> Self {
+///         Self::default()
+///     }
+///
+///     fn assign(_: &Params, input: Input) -> Result<(Self, Vec<Fp>), Problem> {
+///         let root: Fp = field_element("/root", &input.root)?;
+///         Ok((Self(Value::known(root)), vec![root * root]))
+///     }
+/// }
+///
+/// aureole_sdk::export!(Square);
+///
+/// // The circuit keeps the platform's rules, and the witness satisfies it.
+/// native::check::<Square>("{}")?;
+/// let input = format!(r#"{{"root": "0x{:064x}"}}"#, 7);
+/// assert_eq!(native::mock::<Square>("{}", &input), Ok(()));
+/// assert_eq!(native::witness::<Square>("{}", &input)?.public_inputs[0], 49);
+///
+/// // A wrong input is refused with its place.
+/// let refused = native::witness::<Square>("{}", r#"{"root": "seven"}"#);
+/// assert!(matches!(refused, Err(native::Error::Input(problem)) if problem.path == "/root"));
+/// # Ok::<(), native::Error>(())
+/// ```
 pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     /// Lower-case letters, digits and dashes; 1 to 63 characters.
     const NAME: &'static str;
@@ -81,6 +167,12 @@ pub enum K {
 }
 
 /// What is wrong with one place in a JSON document.
+///
+/// # Examples
+/// ```
+/// let problem = aureole_sdk::Problem::new("/leaves/3", "must not be zero");
+/// assert_eq!(problem.to_string(), "/leaves/3: must not be zero");
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
     /// JSON pointer (RFC 6901), such as `/leaves/3`; empty for the whole document.
