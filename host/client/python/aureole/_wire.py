@@ -20,7 +20,7 @@ EVENT_MAX = 1024 * 1024
 BLOCK = 16 * 1024
 
 # The end of a body may wait in buffers along the way, where the client cannot see it move. The response
-# gets extra time for that: as long as the body takes at this rate, but no longer than a node waits for one.
+# gets extra time for that: as long as its last megabyte takes at the slowest rate that a node accepts.
 SLOW_BYTES_PER_SECOND = 8 * 1024
 DRAIN_MAX = 120.0
 

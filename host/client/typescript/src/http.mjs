@@ -13,10 +13,9 @@ const PAUSE_MAX = 30_000;
 const TIMER_MAX = 2 ** 31 - 1;
 /**
  * `fetch` does not report the progress of an upload. The response gets extra time instead: as long as the body takes
- * at this rate, but no longer than `UPLOAD_MAX`, which is more than a node waits for a body.
+ * at this rate, the slowest that a node accepts.
  */
 const SLOW_BYTES_PER_MS = 8;
-const UPLOAD_MAX = 240_000;
 
 const NO_KEY = "; give the client a key, or leave out its URL to use AUREOLE_URL and AUREOLE_KEY";
 
@@ -154,7 +153,7 @@ export class Http {
     if (wrong) throw new TypeError(`the ${wrong} has a line break or a character outside ASCII`);
     const watchdog = new Watchdog(this.#origin, signal);
     const size = raw?.byteLength ?? raw?.size ?? raw?.length ?? 0;
-    const upload = Math.min(UPLOAD_MAX, Math.trunc(size / SLOW_BYTES_PER_MS));
+    const upload = Math.trunc(size / SLOW_BYTES_PER_MS);
     // A browser's `fetch` throws if it is called as a method of this object.
     const fetch = this.#fetch;
     const response = await watchdog.during(this.#timeout + patience + upload, () =>
