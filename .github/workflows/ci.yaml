@@ -30,9 +30,16 @@ jobs:
         run: cargo install --locked --version 0.5.2 mdbook
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
       - name: Lint and test
-        env:
-          AUREOLE_BUILD_RELEASED: "1"
         run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run
+      - name: Upgrade from the released program
+        # The settings of .ci/run, so that this build is not compiled again.
+        env:
+          CARGO_INCREMENTAL: "0"
+          CARGO_PROFILE_DEV_OPT_LEVEL: "1"
+          CARGO_PROFILE_DEV_CODEGEN_UNITS: "4"
+        run: >-
+          sudo --preserve-env env PATH="$PATH" HOME="$HOME"
+          cargo xtask test --no-skips --test cluster -- --ignored an_upgrade_from_the_released_program
       # What a browser showed of the console, of a run that failed too.
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}

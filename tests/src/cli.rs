@@ -32,11 +32,28 @@ where
     I: IntoIterator,
     I::Item: AsRef<OsStr>,
 {
+    aureole_with(&params_dir()?, url, folder, arguments)
+}
+
+/// Runs `aureole` as [`aureole`] does, with another folder of public parameters.
+///
+/// # Errors
+/// When it cannot be started.
+pub fn aureole_with<I>(
+    params: &Path,
+    url: Option<&str>,
+    folder: &Path,
+    arguments: I,
+) -> anyhow::Result<CommandOutput>
+where
+    I: IntoIterator,
+    I::Item: AsRef<OsStr>,
+{
     let mut command = Command::new(binary()?);
     command
         .args(arguments)
         .current_dir(folder)
-        .env("AUREOLE_PARAMS_DIR", params_dir()?)
+        .env("AUREOLE_PARAMS_DIR", params)
         .env("AUREOLE_KEY", KEY)
         .env_remove("AUREOLE_URL")
         .stdin(Stdio::null());

@@ -19,7 +19,7 @@ const K_RANGE: std::ops::RangeInclusive<u32> = 4..=14;
 
 /// The commit of the newest release, which clusters are upgraded from. What it wrote stands in
 /// `tests/released/`.
-const RELEASED: &str = "646502ce";
+const RELEASED: &str = "0672a703";
 
 /// The folder of this build's binaries, such as `target/debug`.
 fn profile_dir() -> anyhow::Result<PathBuf> {
@@ -71,25 +71,18 @@ fn named(variable: &str) -> anyhow::Result<Option<PathBuf>> {
 }
 
 /// The program of the newest release: what `AUREOLE_RELEASED` names, or what was built of its commit once
-/// into `target/released/`. That takes as long as a first build of this checkout, so that it is only done
-/// where `AUREOLE_BUILD_RELEASED=1` asks for it. Where no program is at hand, it returns the reason.
+/// into `target/released/`. That takes as long as a first build of this checkout.
 ///
 /// # Errors
-/// When `AUREOLE_RELEASED` names no file, or nothing can be written.
-pub fn released_binary() -> anyhow::Result<Result<PathBuf, String>> {
+/// When `AUREOLE_RELEASED` names no file, or the commit cannot be built.
+pub fn released_binary() -> anyhow::Result<PathBuf> {
     if let Some(path) = named("AUREOLE_RELEASED")? {
-        return Ok(Ok(path));
+        return Ok(path);
     }
     let folder = target_dir()?.join("released").join(RELEASED);
     let program = folder.join("aureole");
     if program.is_file() {
-        return Ok(Ok(program));
-    }
-    if std::env::var_os("AUREOLE_BUILD_RELEASED").is_none_or(|asked| asked != "1") {
-        return Ok(Err(format!(
-            "the program of {RELEASED} is not built: name one by AUREOLE_RELEASED=FILE, or have it built by \
-             AUREOLE_BUILD_RELEASED=1"
-        )));
+        return Ok(program);
     }
     let source = folder.join("source");
     fs::create_dir_all(&source)?;
@@ -107,12 +100,12 @@ pub fn released_binary() -> anyhow::Result<Result<PathBuf, String>> {
         .env("CARGO_PROFILE_DEV_STRIP", "symbols")
         .status()?;
     fs::remove_dir_all(&source)?;
-    Ok(match status.success() {
-        true => Ok(program),
-        false => Err(format!(
-            "{RELEASED} cannot be built here; a clone without history lacks it"
-        )),
-    })
+    if !status.success() {
+        bail!(
+            "{RELEASED} cannot be built here: fetch the history, or name its program by AUREOLE_RELEASED=FILE"
+        );
+    }
+    Ok(program)
 }
 
 /// The component of a first-party plugin.

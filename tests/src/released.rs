@@ -5,8 +5,11 @@
 //!
 //! - [`Caller::remember`] fills a node or cluster, [`Caller::everything`] reads it back as a document.
 //! - [`ReleasedData`] is the data in an archive, [`Interfaces`] are the documents.
+//! - [`record_components`] and [`check_components`] cover what the program makes of components without a node.
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
+mod components;
+mod ethereum;
 mod facts;
 mod generics;
 mod interfaces;
@@ -19,6 +22,8 @@ mod output;
 mod respelled;
 mod story;
 
+pub use components::{check_components, record_components};
+pub use ethereum::import as import_ceremony;
 pub use facts::Caller;
 pub use interfaces::{Interfaces, of_program, of_sources};
 pub use kept::{LocalPaths, ReleasedData, releases};

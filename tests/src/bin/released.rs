@@ -1,5 +1,5 @@
 //! Records a release, so that all later versions can be checked against it: the data of a node and
-//! of a cluster, and every interface.
+//! of a cluster, components with their bundles and contracts, and every interface.
 //!
 //! `AUREOLE_BINARY=PROGRAM cargo run -p aureole-tests --bin released -- tests/released/NAME`, in the checkout
 //! that the program was built of, once `cargo xtask test` has made its plugins. A second argument names another
@@ -14,7 +14,8 @@ use anyhow::{Context as _, ensure};
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::released::{
-    Caller, LocalPaths, ReleasedData, TENANT, of_node, of_program, of_sources,
+    Caller, LocalPaths, ReleasedData, TENANT, import_ceremony, of_node, of_program, of_sources,
+    record_components,
 };
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 use serde_json::{Value, json};
@@ -28,8 +29,8 @@ const SNAPSHOT: &str = "raft/snapshot";
 /// What both are told beside the testkit's settings: that webhooks may go to the loopback interface.
 const WEBHOOKS: &str = "[webhooks]\nenabled = true\nallow = [\"127.0.0.0/8\"]\nallow_http = true\nports = [9065]\nwait_first_ms = 20\nwait_max_ms = 500\ngive_up_ms = 604800000\n";
 
-/// What the node is told beside.
-const NODE: &str = "[access]\nkey_rate = 0\ntenant_rate = 0\n[metrics]\nlisten = \"127.0.0.1:0\"\n[worker]\nthreads = 1\n";
+/// What the node is told beside. Its ceremony is below its data, so a restored node has it only in the depot.
+const NODE: &str = "ceremony_dir = \"data/params/bn254\"\n[access]\nkey_rate = 0\ntenant_rate = 0\n[metrics]\nlisten = \"127.0.0.1:0\"\n[worker]\nthreads = 1\n";
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
@@ -44,6 +45,7 @@ async fn main() -> anyhow::Result<()> {
     interfaces.extend(of_program(&binary()?)?);
     if sources.is_none() {
         interfaces.extend(of_node().await?);
+        components(&out.join("components.tar.xz")).await?;
         node(&out.join("node.tar.xz")).await?;
         cluster(&out.join("cluster.tar.xz")).await?;
     }
@@ -56,6 +58,13 @@ async fn main() -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Writes components, and what the program makes of them without a node.
+async fn components(out: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::new().await?;
+    record_components(kept.path())?;
+    kept.pack(out)
+}
+
 /// Writes the data of a node on its own.
 async fn node(out: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::new().await?;
@@ -65,6 +74,7 @@ async fn node(out: &Path) -> anyhow::Result<()> {
         first_key: true,
         ..Options::default()
     })?;
+    import_ceremony(&node.data_dir().join("params"))?;
     let key = fs::read_to_string(node.data_dir().join("admin.key"))?;
     let admin = Caller {
         url: node.url().to_owned(),
@@ -89,10 +99,12 @@ async fn cluster(out: &Path) -> anyhow::Result<()> {
     let layout = Layout {
         workers: 1,
         lasting: true,
+        own_ceremony: true,
         services: format!("[archive]\nurl = \"{archive}\"\nledger_tasks = 5\n{WEBHOOKS}"),
         ..Layout::default()
     };
     let mut cluster = Cluster::start(layout).await?;
+    import_ceremony(&cluster.server("c1")?.data_dir().join("params"))?;
     let admin = Caller {
         url: cluster.url("c1")?.to_owned(),
         key: KEY.to_owned(),

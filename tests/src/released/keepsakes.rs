@@ -1,5 +1,5 @@
-//! Files that users keep outside a node: verification bundles, receipts, a checkpoint and the log's
-//! key.
+//! Files that users keep outside a node: verification bundles, receipts, contracts, a checkpoint and
+//! the log's key.
 
 use std::fs;
 use std::path::Path;
@@ -8,7 +8,9 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 
 use super::Caller;
+use super::ethereum::PARAMS;
 use crate::cli::{self, CommandOutput};
+use crate::place::params_dir;
 
 /// The log's key as its node told it.
 const LOG_KEY: &str = "log.vkey";
@@ -47,7 +49,7 @@ impl Caller {
         }
         fs::write(folder.join(LOG_KEY), run(&["receipts", "key"])?)?;
         fs::write(folder.join(CHECKPOINT), run(&["receipts", "checkpoint"])?)?;
-        Ok(())
+        self.keep_contracts(folder)
     }
 
     /// Checks all that was kept, with no node and with this one, whose log must continue the one of then.
@@ -57,10 +59,14 @@ impl Caller {
     pub fn holds(&self, folder: &Path, seen: &Value) -> anyhow::Result<()> {
         let key = fs::read_to_string(folder.join(LOG_KEY))?;
         let key = key.trim();
-        let alone = |arguments: &[&str]| cli::aureole(None, folder, arguments);
         let run = |arguments: &[&str]| self.run(folder, arguments)?.text();
         for (id, is_revoked) in proved(seen)? {
             let (bundle, receipt) = (format!("bundles/{id}"), format!("receipts/{id}"));
+            let params = match folder.join(&bundle).join("calldata.hex").exists() {
+                true => folder.join(PARAMS),
+                false => params_dir()?,
+            };
+            let alone = |arguments: &[&str]| cli::aureole_with(&params, None, folder, arguments);
             let verdict = alone(&["--output", "json", "verify", &bundle])?.stdout;
             let verdict: Value = serde_json::from_str(&verdict).with_context(|| bundle.clone())?;
             ensure!(verdict["valid"] == !is_revoked, "{bundle}: {verdict}");
@@ -76,7 +82,7 @@ impl Caller {
         }
         run(&["receipts", "consistency", CHECKPOINT, "--key", key])?;
         run(&["receipts", "audit", "--since", CHECKPOINT, "--key", key])?;
-        Ok(())
+        self.contracts_hold(folder)
     }
 }
 

@@ -22,7 +22,7 @@ pub const RECEIVER: &str = "127.64.65.9:9065";
 pub const TENANT: &str = "acme";
 
 /// How long an inspection may be waited for in one request: the API's limit.
-const REQUEST_WAIT: Duration = Duration::from_secs(60);
+pub(super) const REQUEST_WAIT: Duration = Duration::from_secs(60);
 
 /// Tasks that are left in the queue: seconds of work.
 const WAITING: u64 = 12;
@@ -41,8 +41,8 @@ impl Caller {
         Ok(Client::new(&self.url)?.with_key(&self.key))
     }
 
-    /// As an administrator, makes a fresh node remember something of every kind. Returns the secrets that
-    /// it told only once.
+    /// As an administrator, makes a fresh node remember something of every kind. The node must have the
+    /// ceremony's parameters. Returns the secrets that it told only once.
     ///
     /// # Errors
     /// When anything of it is refused.
@@ -72,6 +72,7 @@ impl Caller {
         };
         let webhook = acme.create_webhook(&webhook).await?;
 
+        self.prove_for_ethereum().await?;
         let smaller = circuit(&admin, json!({"depth": 3})).await?;
         let revoked = circuit(&admin, json!({"depth": 2})).await?;
         let default = circuit(&admin, json!({})).await?;

@@ -1,9 +1,9 @@
-//! Rolling restarts while tasks flow: an upgrade from the released version to this one, a rollback
-//! while that is possible, and the upgrade again.
+//! Rolling restarts while tasks flow: from one program to this build, back while that is possible,
+//! and forward again. Only the test that starts from the released program proves an upgrade.
 
 #![cfg(target_os = "linux")]
 
-use std::io::Write as _;
+use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -15,29 +15,30 @@ use crate::story::{calm, clients, ends_well, rounds};
 /// What a process may take to end well.
 const END: Duration = Duration::from_secs(30);
 
-/// The released program; where it is not at hand a copy of this build's, which goes the same way.
-fn before(copy: PathBuf) -> anyhow::Result<PathBuf> {
-    match released_binary()? {
-        Ok(released) => Ok(released),
-        Err(why) => {
-            // Straight to the terminal: what a passing test prints otherwise is not shown.
-            writeln!(
-                std::io::stderr(),
-                "skipped: the restart from the released version, which is from this build to itself: {why}"
-            )?;
-            std::fs::copy(binary()?, &copy)?;
-            Ok(copy)
-        }
-    }
+#[tokio::test]
+async fn a_rolling_restart_from_this_build_to_itself_loses_nothing() -> anyhow::Result<()> {
+    // A copy, so that the story can tell which processes were restarted.
+    let folder = tempfile::tempdir()?;
+    let copy = folder.path().canonicalize()?.join("aureole");
+    fs::copy(binary()?, &copy)?;
+    roll(copy).await
 }
 
 #[tokio::test]
-async fn a_rolling_restart_from_the_released_version_and_back_loses_nothing() -> anyhow::Result<()>
-{
+#[ignore = "builds the released program, unless AUREOLE_RELEASED names it"]
+async fn an_upgrade_from_the_released_program_and_back_loses_nothing() -> anyhow::Result<()> {
+    let released = released_binary()?;
+    anyhow::ensure!(
+        fs::read(&released)? != fs::read(binary()?)?,
+        "{} is this build's program, so nothing would be upgraded",
+        released.display()
+    );
+    roll(released).await
+}
+
+async fn roll(before: PathBuf) -> anyhow::Result<()> {
     // The way back ends when the last coordinator is upgraded.
     const LAST: &str = "c3";
-    let folder = tempfile::tempdir()?;
-    let before = before(folder.path().canonicalize()?.join("aureole"))?;
     let layout = Layout {
         program: Some(before.clone()),
         ..Layout::default()

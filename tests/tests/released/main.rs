@@ -1,5 +1,6 @@
 //! Backward compatibility: checks this build against each folder of `tests/released/`.
 
+mod components;
 mod data;
 mod interfaces;
 
