@@ -15,7 +15,6 @@ use async_trait::async_trait;
 use aureole_ledger::{ArchiveMark, Digest, TaskId};
 use futures::TryStreamExt;
 use recloser::{AsyncRecloser, Recloser};
-use sqlx::migrate::MigrateError;
 use sqlx::postgres::{PgArguments, PgConnectOptions, PgPool, PgPoolOptions, PgRow};
 use sqlx::query::Query;
 use sqlx::{AssertSqlSafe, Connection as _, Postgres, Row as _};
@@ -186,11 +185,7 @@ impl PostgresArchive {
         }
         let (place, prepared) = (self.place.clone(), self.prepared.clone());
         let migrating = tokio::spawn(async move {
-            let migrated = match schema::migrate(&place).await {
-                // A standby takes no changes. It can be read if it lacks none.
-                Err(error) if is_read_only(&error) && schema::is_whole(&place).await => Ok(()),
-                migrated => migrated,
-            };
+            let migrated = schema::migrate(&place).await;
             prepared.store(migrated.is_ok(), Ordering::Release);
             drop(turn);
             migrated
@@ -339,14 +334,6 @@ impl Archive for PostgresArchive {
             tracing::warn!("the archive's connections were not closed in time");
         }
     }
-}
-
-/// Whether the server takes no writes: it is a standby, or was told so.
-fn is_read_only(error: &ArchiveError) -> bool {
-    let ArchiveError::Migrate(MigrateError::Execute(sqlx::Error::Database(error))) = error else {
-        return false;
-    };
-    error.code().is_some_and(|code| code == "25006")
 }
 
 /// Reads the row by which an archive is known.

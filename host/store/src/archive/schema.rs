@@ -3,12 +3,23 @@
 use std::sync::LazyLock;
 
 use sqlx::migrate::{MigrateError, Migration, MigrationType, Migrator};
-use sqlx::{ConnectOptions as _, Connection as _, SqlStr};
+use sqlx::{ConnectOptions as _, Connection as _, PgConnection, SqlStr};
 
 use super::{ArchiveError, ArchivePlace, postgres, sqlite};
 
 pub(super) static SQLITE: LazyLock<Migrator> = LazyLock::new(|| migrator(SQLITE_FILES));
-pub(super) static POSTGRES: LazyLock<Migrator> = LazyLock::new(|| migrator(POSTGRES_FILES));
+static POSTGRES: LazyLock<Migrator> = LazyLock::new(|| {
+    let mut migrator = migrator(POSTGRES_FILES);
+    // The migrator's lock belongs to the session, which a pooler gives to other clients.
+    migrator.set_locking(false);
+    migrator
+});
+
+/// Begins a migration of PostgreSQL. The lock and the settings end with the transaction. An index
+/// over a long history takes longer than this role's statements may. After the wait for the lock,
+/// statements must see what its holder committed. The lock's key is "aureole" in ASCII.
+const BEGIN_MIGRATION: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; \
+     SET LOCAL statement_timeout = 0; SELECT pg_advisory_xact_lock(x'617572656f6c65'::bigint)";
 
 /// A file of `migrations/`: its number, its name, its text.
 type File = (i64, &'static str, &'static str);
@@ -87,19 +98,9 @@ pub async fn schema_steps(place: &ArchivePlace) -> Result<Vec<SchemaStep>, Archi
                 .connect()
                 .await
                 .map_err(|source| open(place, source))?;
-            let there = "SELECT to_regclass('_sqlx_migrations') IS NOT NULL";
-            let there: bool = sqlx::query_scalar(there)
-                .fetch_one(&mut connection)
-                .await
-                .map_err(failed)?;
-            let applied: Vec<i64> = match there {
-                false => Vec::new(),
-                true => sqlx::query_scalar(listed)
-                    .fetch_all(&mut connection)
-                    .await
-                    .map_err(failed)?,
-            };
+            let applied = applied_in(&mut connection).await.map_err(failed)?;
             connection.close().await.map_err(failed)?;
+            let applied: Vec<i64> = applied.iter().map(|(version, _)| *version).collect();
             steps(&POSTGRES, &applied)
         }
     }
@@ -127,26 +128,40 @@ pub async fn migrate(place: &ArchivePlace) -> Result<(), ArchiveError> {
                 .connect()
                 .await
                 .map_err(|source| open(place, source))?;
-            let failed = |source| ArchiveError::Migrate(MigrateError::Execute(source));
-            // An index over a long history takes longer than this role's statements may.
-            let unbounded = "SET statement_timeout = 0";
-            let unbounded = sqlx::query(unbounded).execute(&mut connection).await;
-            unbounded.map_err(failed)?;
-            let migrated = POSTGRES.run_direct(None, &mut connection, false).await;
-            // A pooler may give the connection to others.
-            let bounded = "RESET statement_timeout";
-            let bounded = sqlx::query(bounded).execute(&mut connection).await;
+            let migrated = migrate_postgres(&mut connection).await;
             migrated.map_err(ArchiveError::Migrate)?;
-            bounded.map_err(failed)?;
             close(connection.close().await)
         }
     }
 }
 
-/// Whether the archive lacks no step.
-pub(super) async fn is_whole(place: &ArchivePlace) -> bool {
-    let steps = schema_steps(place).await;
-    steps.is_ok_and(|steps| steps.iter().all(|step| step.applied))
+/// Runs the missing steps in one transaction. A current schema needs neither a lock nor a write, so
+/// a standby can be opened too.
+async fn migrate_postgres(connection: &mut PgConnection) -> Result<(), MigrateError> {
+    let known = POSTGRES.iter();
+    let known: Vec<_> = known
+        .map(|step| (step.version, step.checksum.to_vec()))
+        .collect();
+    if applied_in(connection).await? == known {
+        return Ok(());
+    }
+    let mut transaction = connection.begin_with(BEGIN_MIGRATION).await?;
+    POSTGRES.run_direct(None, &mut *transaction, false).await?;
+    Ok(transaction.commit().await?)
+}
+
+/// Returns the number and the checksum of each step that a PostgreSQL database has.
+async fn applied_in(connection: &mut PgConnection) -> Result<Vec<(i64, Vec<u8>)>, sqlx::Error> {
+    // A pooler keeps one server connection for a transaction.
+    let mut transaction = connection.begin().await?;
+    let there = sqlx::query_scalar("SELECT to_regclass('_sqlx_migrations') IS NOT NULL");
+    let there: bool = there.fetch_one(&mut *transaction).await?;
+    let listed = "SELECT version, checksum FROM _sqlx_migrations WHERE success ORDER BY version";
+    let applied = match there {
+        true => sqlx::query_as(listed).fetch_all(&mut *transaction).await?,
+        false => Vec::new(),
+    };
+    transaction.commit().await.map(|()| applied)
 }
 
 /// Whether the database was lost under a migration.

@@ -39,6 +39,40 @@ async fn several_that_start_at_once_take_turns() {
 }
 
 #[tokio::test]
+async fn a_migration_holds_a_lock_of_its_transaction_and_none_of_its_session() {
+    let database = Database::postgres();
+    // Behind a pooler, a lock of the session would stay on a connection that others use next.
+    database
+        .execute(
+            "CREATE FUNCTION check_locks() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN \
+               PERFORM pg_advisory_unlock_all(); \
+               IF NOT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()) \
+               THEN RAISE 'the transaction holds no lock'; END IF; \
+             END $$",
+        )
+        .await;
+    let watch = "CREATE EVENT TRIGGER watch ON ddl_command_start EXECUTE FUNCTION check_locks()";
+    database.execute(watch).await;
+    migrate(&database.place).await.unwrap();
+    assert!(applied(&database.place).await.iter().all(|step| *step));
+}
+
+#[tokio::test]
+async fn a_current_schema_is_opened_while_another_migration_holds_the_lock() {
+    use sqlx::Connection as _;
+
+    let database = Database::postgres();
+    migrate(&database.place).await.unwrap();
+    let ArchivePlace::Postgres(config) = &database.place else {
+        unreachable!()
+    };
+    let mut other = sqlx::PgConnection::connect(&config.url).await.unwrap();
+    let lock = sqlx::query("SELECT pg_advisory_lock(x'617572656f6c65'::bigint)");
+    lock.execute(&mut other).await.unwrap();
+    database.open().await.put_tasks(&[task(1)]).await.unwrap();
+}
+
+#[tokio::test]
 async fn a_schema_of_a_later_version_is_refused() {
     for database in [Database::sqlite(), Database::postgres()] {
         database.open().await.close().await;
