@@ -297,6 +297,21 @@ tests:
             exp_annotations:
               summary: "c2 is missing 12 components, inputs or proofs"
               runbook: "docs/operating/symptoms.md#aureoleblobsmissing"
+  - name: blobs that no member has, for which waiting does not help
+    interval: 1m
+    input_series:
+      - {series: 'aureole_blobs_missing{instance="c2"}', values: "0x3 8x30"}
+      - {series: 'aureole_blobs_lost{instance="c2"}', values: "0x3 8x30"}
+    alert_rule_test:
+      - {alertname: AureoleBlobsLost, eval_time: 6m, exp_alerts: []}
+      - {alertname: AureoleBlobsMissing, eval_time: 25m, exp_alerts: []}
+      - alertname: AureoleBlobsLost
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "c2", severity: "page"}
+            exp_annotations:
+              summary: "c2 finds 8 components, inputs or proofs on no coordinator"
+              runbook: "docs/operating/symptoms.md#aureoleblobslost"
   - name: a disk on which blobs rot
     interval: 1m
     input_series:

@@ -125,12 +125,19 @@ groups:
           summary: "{{ $labels.instance }} is missing entries of the log of proofs"
           runbook: "docs/operating/symptoms.md#aureolereceiptsbehind"
       - alert: AureoleBlobsMissing
-        expr: aureole_blobs_missing > 0
+        expr: aureole_blobs_missing > 0 unless aureole_blobs_missing == aureole_blobs_lost
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is missing {{ $value }} components, inputs or proofs"
           runbook: "docs/operating/symptoms.md#aureoleblobsmissing"
+      - alert: AureoleBlobsLost
+        expr: aureole_blobs_lost > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} finds {{ $value }} components, inputs or proofs on no coordinator"
+          runbook: "docs/operating/symptoms.md#aureoleblobslost"
       - alert: AureoleBlobsRotten
         expr: increase(aureole_blobs_rotten_total[1d]) > 0
         labels: {severity: ticket}

@@ -84,6 +84,15 @@ for process in coordinator-1 coordinator-2 coordinator-3 gateway-1 worker-1 work
     echo "$process started, process $(cat "$home/pid"), log in $home/log"
 done
 
+# The gateway can answer while a coordinator is still starting, so wait until each of them listens.
+for number in 1 2 3; do
+    for _ in $(seq 300); do
+        ! curl --silent --noproxy '*' --max-time 10 --output /dev/null "http://127.0.0.1:$((port + number))/health/ready" || break
+        ours "$(cat "$dir/coordinator-$number/pid")" || [ "$SECONDS" -lt 2 ] || break
+        sleep 0.2
+    done
+done
+
 # The coordinators have to find each other first.
 for _ in $(seq 300); do
     # A read that a majority confirms.

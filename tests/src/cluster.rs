@@ -83,6 +83,8 @@ pub struct Layout {
     pub lasting: bool,
     /// Whether each process has a folder of its own for a ceremony's parameters.
     pub own_ceremony: bool,
+    /// Entries of the Raft log between snapshots; the program's default unless given.
+    pub snapshot_entries: Option<u32>,
 }
 
 /// A running cluster. Dropped, its processes are killed and its folders removed.
@@ -119,6 +121,7 @@ impl Default for Layout {
             program: None,
             lasting: false,
             own_ceremony: false,
+            snapshot_entries: None,
         }
     }
 }

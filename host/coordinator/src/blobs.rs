@@ -7,8 +7,9 @@
 //!                └─▶ peer's depot
 //!
 //!   KeyRing      the same for the keys of private inputs, in vaults
-//!   Keeper       on each member: pulls what the ledger refers to and this member lacks, re-reads
-//!                what it has, destroys keys of tasks that have ended, collects what nothing refers to
+//!   Keeper       on each member: pulls what the ledger or the archive refers to and this member
+//!                lacks, re-reads what it has, destroys keys of tasks that have ended, collects what
+//!                nothing refers to
 //! ```
 //!
 //! Any member can store a blob: blobs are named by their digest, so no order is needed. They are
@@ -32,7 +33,7 @@ pub use collect::{
     collect_everywhere,
 };
 pub(crate) use keeper::UpkeepSeen;
-pub use keeper::{Keeper, KeeperConfig, Upkeep};
+pub use keeper::{ArchivedBlobs, ArchivedPage, Keeper, KeeperConfig, Upkeep};
 pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;
 pub use peers::{Links, Membership, Peers};

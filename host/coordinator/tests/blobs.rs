@@ -8,6 +8,8 @@
     reason = "a test fails by panicking"
 )]
 
+#[path = "blobs/archived.rs"]
+mod archived;
 #[path = "blobs/collect.rs"]
 mod collect;
 #[path = "blobs/keys.rs"]

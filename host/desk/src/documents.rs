@@ -10,6 +10,8 @@ use aureole_ledger::Digest;
 use aureole_store::SharedBlobs;
 use serde_json::Value;
 
+use crate::storage;
+
 /// Size of the cache: the descriptions, default parameters and reports of about eighty plugins.
 const KEPT_MAX: usize = 256;
 
@@ -38,10 +40,8 @@ impl Documents {
         if let Some(document) = self.kept().get(digest) {
             return Ok(document.clone());
         }
-        let bytes = self.depot.get(digest, DOCUMENT_BYTES_MAX).await.map_err(|error| {
-            tracing::error!(%digest, error = &error as &dyn std::error::Error, "a document cannot be read");
-            Problem::new(codes::node::STORAGE, "a stored document cannot be read")
-        })?;
+        let bytes = self.depot.get(digest, DOCUMENT_BYTES_MAX).await;
+        let bytes = bytes.map_err(|error| storage(&error, "a stored document cannot be read"))?;
         let document: Arc<Value> =
             serde_json::from_slice(&bytes)
                 .map(Arc::new)

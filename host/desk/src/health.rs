@@ -17,7 +17,7 @@ use aureole_store::{Depot, Space};
 use aureole_verbs::{Gateway, GetChecks};
 use tokio::sync::watch;
 
-use crate::history::{UnusableArchive, missing, recognise};
+use crate::history::{History, UnusableArchive, missing, recognise};
 use crate::{Desk, Handle};
 
 /// A leader commits commands.
@@ -26,7 +26,7 @@ const LEDGER: &str = "ledger";
 const MEMBERS: &str = "members";
 /// The disk has room for blobs.
 const DEPOT: &str = "depot";
-/// Everything that the ledger refers to is stored.
+/// Everything that the ledger or the archive refers to is stored.
 const BLOBS: &str = "blobs";
 /// The log of proofs is complete.
 const RECEIPTS: &str = "receipts";
@@ -80,6 +80,12 @@ pub async fn of(
     if let Some((desk, _)) = local {
         of_leader.retain(|check| ![DEPOT, BLOBS, RECEIPTS].contains(&check.name.as_str()));
         checks.extend(of_disk(&desk.disk, &desk.upkeep, &desk.coordinator).await);
+        // If the leader has no archive either, its check says so.
+        if let Some(leaders) = of_leader.iter_mut().find(|it| it.name == ARCHIVE && it.ok)
+            && let Some(own) = of_follower(&desk.history, &desk.coordinator).await
+        {
+            *leaders = own;
+        }
     }
     checks.extend(of_leader);
     checks.extend(cache.map(|state| match state {
@@ -136,6 +142,27 @@ pub async fn of_disk(
     coordinator: &Coordinator,
 ) -> Vec<Check> {
     vec![depot(disk).await, blobs(upkeep), receipts(coordinator)]
+}
+
+/// The failed archive check of a follower that could not use the archive if it became the leader.
+pub async fn of_follower(history: &History, coordinator: &Coordinator) -> Option<Check> {
+    if coordinator.is_leading() {
+        return None;
+    }
+    let why = match history.archive_of(coordinator.member_count()) {
+        None => missing(coordinator).map(|_| "is not configured on")?,
+        Some(archive) => {
+            let asked = tokio::time::timeout(ARCHIVE_TIMEOUT, recognise(coordinator, archive));
+            match asked.await {
+                Ok(Ok(_)) => return None,
+                Ok(Err(UnusableArchive::Archive(_))) | Err(_) => "does not answer",
+                Ok(Err(_)) => "is not the cluster's archive on",
+            }
+        }
+    };
+    let told =
+        format!("{why} this coordinator: finished tasks will wait in the ledger if it leads");
+    Some(check(ARCHIVE, false, told))
 }
 
 /// Which coordinators answer. `None` in a group of one, and on a follower.
@@ -260,8 +287,21 @@ fn blobs(upkeep: &watch::Receiver<Upkeep>) -> Check {
 }
 
 fn stored(upkeep: Upkeep) -> Check {
+    let lost = upkeep.lost().unwrap_or(0);
     match upkeep.lacks() {
+        None if upkeep.rounds > 0 => {
+            let told = "those of archived tasks are not checked yet";
+            check(BLOBS, false, told.to_owned())
+        }
         None => check(BLOBS, false, "not checked yet".to_owned()),
+        Some(missing) if lost > 0 => check(
+            BLOBS,
+            false,
+            format!(
+                "{lost} of {missing} missing ones are lost: no coordinator has an intact copy; \
+                 restore them from a backup"
+            ),
+        ),
         Some(0) => check(BLOBS, true, "none are missing".to_owned()),
         Some(missing) => check(
             BLOBS,
@@ -348,6 +388,7 @@ mod tests {
             lag: None,
             answers,
             missing_blobs: None,
+            lost_blobs: None,
             level: None,
         };
         let [first, second, third] = [1, 2, 3].map(|id| member(id, Some(true)));
@@ -488,6 +529,11 @@ mod tests {
         assert!(!lacking.ok && why.starts_with("7 are not here"), "{why}");
         assert!(!stored(upkeep(3, 1)).ok);
         assert!(stored(upkeep(1, 0)).ok);
+        let unchecked = Upkeep {
+            archive_unchecked: true,
+            ..upkeep(1, 0)
+        };
+        assert!(!stored(unchecked).ok, "the archive may name more");
     }
 
     #[test]

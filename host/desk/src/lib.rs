@@ -312,10 +312,14 @@ fn with_date(problem: &aureole_ledger::Problem) -> Option<String> {
     Some(format!("{text} {date}"))
 }
 
-/// Logs a failure of the depot or the archive in full. The caller learns only its class: full disk,
-/// no majority, archive down, or another storage error.
+/// Logs a failure of the depot or the archive in full. The caller learns only its class: lost data,
+/// full disk, no majority, archive down, or another storage error.
 fn storage(error: &(dyn Error + 'static), what: &str) -> Problem {
     tracing::error!(error, "{what}");
+    if error.downcast_ref().is_some_and(DepotError::is_lost) {
+        let detail = format!("{what}: no coordinator has an intact copy");
+        return Problem::new(codes::node::DATA_LOST, detail);
+    }
     let of_depot = error.downcast_ref().map(DepotError::code);
     let of_archive = error
         .downcast_ref()

@@ -459,6 +459,7 @@ mod tests {
         config.cluster.advertise = Some(String::new());
         config.cluster.listen = Some(config.http.listen);
         config.cluster.secret_file = path();
+        config.cluster.snapshot_entries = Some(std::num::NonZeroU32::MIN);
         config.tls.dir = path();
         config.depot.reserve_bytes = Some(1);
         config.worker.name = Some(String::new());

@@ -1,7 +1,7 @@
 //! The client behind the `aureole cluster` commands: status, membership changes and upkeep.
 //!
-//! Given several coordinators, it uses the first that answers. Connecting is not enough: a hung
-//! coordinator accepts connections but never replies.
+//! Given several coordinators, it uses the first that knows a leader. Connecting is not enough: a
+//! hung coordinator accepts connections but never replies, and a new one belongs to no group yet.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -83,6 +83,9 @@ pub struct MemberReport {
     /// How many referenced blobs its disk lacks, if it has checked and answered. Until this is 0,
     /// no other coordinator should be stopped or removed.
     pub missing_blobs: Option<u64>,
+    /// How many of those no member has. `None` beside a number of missing blobs means that the
+    /// member's build does not count the blobs of archived tasks.
+    pub lost_blobs: Option<u64>,
     /// The level of its build, if it answered.
     pub level: Option<u32>,
 }
@@ -176,19 +179,24 @@ impl Operator {
         })
     }
 
-    /// Returns a client of the first coordinator that answers.
+    /// Returns a client of the first coordinator that knows a leader. If none does, it takes the
+    /// first that belongs to a group, or else the first that answers.
     ///
     /// # Errors
     /// [`OperatorError::Transport`]. If no coordinator answers: [`OperatorError::Refused`] for a
     /// single address, [`OperatorError::Silent`] for several.
     pub async fn reach(addresses: &[&str], transport: &Transport) -> Result<Self, OperatorError> {
-        let mut failures = Vec::new();
+        let (mut failures, mut leaderless) = (Vec::new(), Vec::new());
         for address in addresses {
             let operator = Self::new(address, transport)?;
             match operator.ping().await {
-                Ok(()) => return Ok(operator),
+                Ok(status) if status.leader.is_some() => return Ok(operator),
+                Ok(status) => leaderless.push((status.members.is_empty(), operator)),
                 Err(failure) => failures.push(failure),
             }
+        }
+        if let Some((_, operator)) = leaderless.into_iter().min_by_key(|(is_new, _)| *is_new) {
+            return Ok(operator);
         }
         let reasons = failures.iter().map(ToString::to_string).collect();
         Err(match failures.pop() {
@@ -198,14 +206,13 @@ impl Operator {
     }
 
     /// Checks that the coordinator answers, with the cheapest request.
-    async fn ping(&self) -> Result<(), OperatorError> {
+    async fn ping(&self) -> Result<ClusterStatus, OperatorError> {
         let request = MembersRequest {
             forwarded: true,
             brief: true,
         };
         let mut members = self.members.clone();
-        let answer = self.within(PING_TIMEOUT, members.status(request));
-        answer.await.map(drop)
+        self.within(PING_TIMEOUT, members.status(request)).await
     }
 
     /// Waits for an answer, with a timeout.
@@ -366,6 +373,7 @@ fn read(status: ClusterStatus) -> ClusterReport {
         leader: member.leader,
         lag: member.lag,
         missing_blobs: member.missing_blobs,
+        lost_blobs: member.lost_blobs,
         level: member.level,
     });
     ClusterReport {

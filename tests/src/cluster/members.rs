@@ -137,7 +137,10 @@ impl Cluster {
     }
 
     /// Runs `aureole cluster` against the current leader, as an operator.
-    async fn operate(&self, arguments: &[&str]) -> anyhow::Result<String> {
+    ///
+    /// # Errors
+    /// When the command fails, with what it said.
+    pub async fn operate(&self, arguments: &[&str]) -> anyhow::Result<String> {
         let leader = self.leader().await?;
         let mut command = Command::new(binary()?);
         command

@@ -137,6 +137,33 @@ async fn a_database_killed_under_load_loses_nothing_and_doubles_nothing() -> any
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_follower_that_cannot_reach_the_archive_says_so_before_it_leads() -> anyhow::Result<()> {
+    let services = Services::start()?;
+    let layout = Layout {
+        workers: 0,
+        ..services.layout()
+    };
+    let mut cluster = Cluster::start(layout).await?;
+    let (leader, follower) = (cluster.leader().await?, cluster.follower().await?);
+    cluster.server_mut(&follower)?.kill()?;
+    // A database that has stopped.
+    let other = Postgres::start()?;
+    let unreachable = other.database()?;
+    other.kill()?;
+    let file = cluster.server(&follower)?.config();
+    let config = std::fs::read_to_string(&file)?;
+    std::fs::write(file, config.replace(&services.url, &unreachable))?;
+    cluster.start_server(&follower)?;
+    cluster.ready().await?;
+    eventually("word of the follower's archive", || async {
+        let of_leader = told(cluster.url(&leader)?, "archive")?;
+        let of_follower = told(cluster.url(&follower)?, "archive")?;
+        Ok(((of_leader, of_follower) == ((true, true), (false, true))).then_some(()))
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_cache_killed_and_flushed_under_load_loses_nothing() -> anyhow::Result<()> {
     let services = Services::start()?;
     rounds(services.layout(), async |cluster, random| {

@@ -10,6 +10,7 @@
     reason = "a refusal that does not come fails its test"
 )]
 
+mod aged;
 mod archive;
 mod backup;
 mod ceremony;

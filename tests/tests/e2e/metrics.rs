@@ -62,6 +62,7 @@ const TOLD: [(&str, f64); 28] = [
     ("aureole_clock_difference_seconds", 0.0),
     ("aureole_disk_free_bytes", 1.0),
     ("aureole_blobs_missing", 0.0),
+    ("aureole_blobs_lost", 0.0),
     ("aureole_blobs_pulled_total", 0.0),
     ("aureole_blobs_rotten_total", 0.0),
     ("aureole_queue_seconds{tenant=\"default\"}", 0.0),

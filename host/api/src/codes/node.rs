@@ -19,6 +19,9 @@ codes! {
     STORAGE = "node.storage", 503, "the node's storage does not answer",
         "The disk is full or has failed.",
         "Ask the operator. The node's log has the cause under the request id.";
+    DATA_LOST = "node.data_lost", 500, "stored data is lost",
+        "The proof, circuit or component is recorded, but no coordinator has an intact copy of its bytes.",
+        "Do not retry. Ask the operator to restore it from a backup, or submit the task again.";
     ARCHIVE = "node.archive", 503, "the archive does not answer",
         "The answer may be in the history of finished tasks, and its database is not reachable.",
         "Try again after Retry-After. Unfinished tasks and those that have just ended are still available.";

@@ -2607,6 +2607,10 @@ pub struct MemberStatus {
     /// The level of its build. Absent if it did not answer.
     #[prost(uint32, optional, tag = "9")]
     pub level: ::core::option::Option<u32>,
+    /// How many of its missing blobs no member has. Absent with `missing_blobs`, and from a build that
+    /// does not count the blobs of archived tasks.
+    #[prost(uint64, optional, tag = "10")]
+    pub lost_blobs: ::core::option::Option<u64>,
 }
 /// Generated client implementations.
 pub mod members_client {

@@ -192,7 +192,7 @@ pub(crate) enum CoordinatorAccess {
 /// The flags that say how to reach a coordinator.
 #[derive(Debug, Args)]
 struct CoordinatorFlags {
-    /// Internal address of any coordinator. Of several, separated by commas, the first that answers
+    /// Internal address of any coordinator. Of several, separated by commas, the first that knows a leader
     /// is used
     #[arg(
         long,

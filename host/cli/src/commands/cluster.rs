@@ -171,7 +171,7 @@ fn archive_told(archive: &ArchiveReport) {
     ));
 }
 
-/// Connects to the first coordinator that answers, of a list separated by commas.
+/// Connects to the first coordinator that knows a leader, of a list separated by commas.
 async fn operator(access: &CoordinatorAccess) -> anyhow::Result<Operator> {
     let (coordinator, admin) = match access {
         CoordinatorAccess::Config(file) => return Ok(Operator::beside(&Config::load(file)?)?),
@@ -214,11 +214,25 @@ fn show(standing: &ClusterReport) {
             number(member.missing_blobs)
         ));
     }
-    standing
-        .members
-        .iter()
-        .filter_map(half)
-        .for_each(print::line);
+    let members = standing.members.iter();
+    let notes = members.flat_map(|member| [half(member), blobs_note(member)]);
+    notes.flatten().for_each(print::line);
+}
+
+/// Explains a number of missing blobs that will not fall, or that is too low.
+fn blobs_note(member: &MemberReport) -> Option<String> {
+    let (id, missing) = (member.id, member.missing_blobs?);
+    match member.lost_blobs {
+        Some(0) => None,
+        Some(lost) => Some(format!(
+            "{lost} of the {missing} blobs that member {id} lacks are lost: no coordinator has an \
+             intact copy; copy depot/blobs from a backup into any coordinator's folder"
+        )),
+        None => Some(format!(
+            "member {id} or the leader runs an earlier build, which does not count the proofs of \
+             archived tasks: finish the upgrade before you replace a coordinator"
+        )),
+    }
 }
 
 /// What to do about a member that is half a voter.
@@ -236,7 +250,7 @@ fn half(member: &MemberReport) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{MemberReport, half};
+    use super::{MemberReport, blobs_note, half};
 
     fn member(will_vote: Option<bool>) -> MemberReport {
         MemberReport {
@@ -247,6 +261,7 @@ mod tests {
             leader: false,
             lag: None,
             missing_blobs: None,
+            lost_blobs: None,
             level: None,
         }
     }
@@ -258,5 +273,20 @@ mod tests {
         assert!(shown(Some(true)).ends_with("`aureole cluster add 4 d:7400`"));
         assert!(shown(Some(false)).ends_with("`aureole cluster remove 4`"));
         assert_eq!(half(&member(None)), None);
+    }
+
+    #[test]
+    fn lost_blobs_and_a_count_of_an_earlier_build_are_explained() {
+        let note = |missing_blobs, lost_blobs| {
+            blobs_note(&MemberReport {
+                missing_blobs,
+                lost_blobs,
+                ..member(None)
+            })
+        };
+        assert_eq!((note(None, None), note(Some(3), Some(0))), (None, None));
+        let lost = note(Some(3), Some(2)).unwrap_or_default();
+        assert!(lost.starts_with("2 of the 3 blobs that member 4"), "{lost}");
+        assert!(note(Some(0), None).is_some_and(|note| note.contains("earlier build")));
     }
 }

@@ -253,7 +253,8 @@ impl Holder for Peer {
         };
         match timeout(CALL_PATIENCE, read).await {
             Ok(Ok((total, bytes))) => Ok(Some(Part { total, bytes })),
-            Ok(Err(status)) if status.code() == Code::NotFound => Ok(None),
+            // A damaged copy is a definite answer too: a retry cannot get the blob there.
+            Ok(Err(status)) if matches!(status.code(), Code::NotFound | Code::DataLoss) => Ok(None),
             Ok(Err(status)) => Err(HolderError {
                 reason: status.to_string(),
             }),

@@ -5,15 +5,19 @@
 //!              │ ──── a record names blobs ──▶ queue ──▶ pull ◀── every 10 s: all the ledger names
 //!              └ missed some, snapshot ──▶ all of it again
 //! time   ──▶ scrub: re-reads every blob; damaged ones are fetched again
+//!        ──▶ archived: fetches the blobs of archived tasks
 //!        ──▶ collect: removes unused blobs
 //! ```
 //!
 //! All of this may happen late or twice. Only the state of the disk depends on it.
 
+mod archived;
 mod pull;
 mod scrub;
 
-use std::sync::{Arc, OnceLock};
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use aureole_ledger::{Digest, State, TaskId, TaskKind};
@@ -24,11 +28,12 @@ use tokio::task::JoinHandle;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 
+pub use self::archived::{ArchivedBlobs, ArchivedPage};
 use super::collect::Collector;
 use super::keys::{InputStatus, KeyRing, KeysError};
 use super::limits::{
-    COLLECT_EVERY, ORPHAN_GRACE, PULLS_QUEUED_MAX, REPAIR_BYTES_PER_SECOND, REPAIR_EVERY,
-    SCRUB_BYTES_PER_SECOND,
+    AUDIT_EVERY, COLLECT_EVERY, ORPHAN_GRACE, PULLS_QUEUED_MAX, REPAIR_BYTES_PER_SECOND,
+    REPAIR_EVERY, SCRUB_BYTES_PER_SECOND,
 };
 use super::references::{of_circuit, of_plugin, of_task};
 use super::replicated::Replicated;
@@ -40,6 +45,8 @@ use crate::events::Event;
 pub struct KeeperConfig {
     /// How often the disk is checked for all blobs that the ledger refers to. Default 10 s.
     pub repair_every: Duration,
+    /// How often the disk is checked for the blobs of all archived tasks. Default 1 h.
+    pub audit_every: Duration,
     /// The rate limit for fetching missing blobs. Default 64 MiB/s.
     pub repair_bytes_per_second: u64,
     /// The rate at which blobs are re-read to find damage. Default 2 MiB/s.
@@ -51,8 +58,16 @@ pub struct KeeperConfig {
 /// What upkeep has found and done since the member started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Upkeep {
-    /// Referenced blobs that were found missing on this member.
+    /// Blobs that the ledger refers to and that are missing or damaged on this member.
     pub missing: u64,
+    /// Those of `missing` of which no member has an intact copy.
+    pub missing_lost: u64,
+    /// Blobs of archived tasks that are missing or damaged on this member.
+    pub archived: u64,
+    /// Those of `archived` of which no member has an intact copy.
+    pub archived_lost: u64,
+    /// Whether the archive may have tasks with missing blobs that `archived` does not count yet.
+    pub archive_unchecked: bool,
     /// Input keys of live tasks that were found missing on this member.
     pub keys: u64,
     /// Missing blobs that were fetched.
@@ -84,6 +99,14 @@ struct Shared {
     upkeep: watch::Sender<Upkeep>,
     /// Requests a full check.
     everything: Notify,
+    /// Requests a check of the archive.
+    archive_due: Notify,
+    /// Counts those requests. A check answers only those that were made before it began.
+    doubts: AtomicU64,
+    /// Whether there is an archive to check.
+    has_archive: bool,
+    /// Blobs that are damaged on this disk and not replaced yet. They count as missing.
+    damaged: Mutex<BTreeSet<Digest>>,
     stop: CancellationToken,
 }
 
@@ -91,6 +114,7 @@ impl Default for KeeperConfig {
     fn default() -> Self {
         Self {
             repair_every: REPAIR_EVERY,
+            audit_every: AUDIT_EVERY,
             repair_bytes_per_second: REPAIR_BYTES_PER_SECOND,
             scrub_bytes_per_second: SCRUB_BYTES_PER_SECOND,
             collect_every: Some(COLLECT_EVERY),
@@ -102,11 +126,20 @@ impl Default for KeeperConfig {
 
 impl Upkeep {
     /// Returns how many referenced blobs and input keys this member lacks. `None` if nothing was
-    /// found missing yet and no full check has run on an up-to-date ledger.
+    /// found missing yet, and the up-to-date ledger or the archive has not been checked in full.
     #[must_use]
     pub fn lacks(&self) -> Option<u64> {
-        let lacking = self.missing + self.keys;
-        (self.rounds > 0 || lacking > 0).then_some(lacking)
+        let lacking = self.missing + self.archived + self.keys;
+        let is_checked = self.rounds > 0 && !self.archive_unchecked;
+        (is_checked || lacking > 0).then_some(lacking)
+    }
+
+    /// Returns how many of the blobs that this member lacks are on no other member either. `None`
+    /// whenever [`Self::lacks`] is.
+    #[must_use]
+    pub fn lost(&self) -> Option<u64> {
+        let lost = self.missing_lost.min(self.missing) + self.archived_lost;
+        self.lacks().map(|_| lost)
     }
 }
 
@@ -120,9 +153,13 @@ impl Keeper {
         replicated: Replicated,
         keys: KeyRing,
         collector: Collector,
+        archive: Option<Arc<dyn ArchivedBlobs>>,
     ) -> Self {
         let stop = CancellationToken::new();
-        let (upkeep, seen) = watch::channel(Upkeep::default());
+        let (upkeep, seen) = watch::channel(Upkeep {
+            archive_unchecked: archive.is_some(),
+            ..Upkeep::default()
+        });
         coordinator.attach_upkeep(seen.clone());
         // Subscribe before the first check, so that no change is missed.
         let events = coordinator.subscribe();
@@ -134,15 +171,20 @@ impl Keeper {
             collector,
             upkeep,
             everything: Notify::new(),
+            archive_due: Notify::new(),
+            doubts: AtomicU64::new(0),
+            has_archive: archive.is_some(),
+            damaged: Mutex::default(),
             stop: stop.clone(),
         });
         let (named, queue) = mpsc::channel(PULLS_QUEUED_MAX);
-        let tasks = vec![
+        let mut tasks = vec![
             tokio::spawn(watch_events(Arc::clone(&shared), events, named)),
             tokio::spawn(pull::run(Arc::clone(&shared), queue)),
             tokio::spawn(scrub::run(Arc::clone(&shared))),
-            tokio::spawn(collect(shared)),
+            tokio::spawn(collect(Arc::clone(&shared))),
         ];
+        tasks.extend(archive.map(|archive| tokio::spawn(archived::run(shared, archive))));
         Self {
             stop,
             tasks,
@@ -267,8 +309,33 @@ async fn collect(shared: Arc<Shared>) {
 impl Shared {
     /// Recovers from missed events.
     async fn catch_up(&self) {
+        self.doubt_archive();
         self.sweep().await;
         self.everything.notify_one();
+    }
+
+    /// Withholds a count of 0 until the archive has been checked again.
+    fn doubt_archive(&self) {
+        // Under the watch's lock, like the check that compares `doubts` and clears the flag.
+        self.upkeep.send_modify(|upkeep| {
+            self.doubts.fetch_add(1, Ordering::SeqCst);
+            upkeep.archive_unchecked = self.has_archive;
+        });
+        self.archive_due.notify_one();
+    }
+
+    fn damaged(&self) -> BTreeSet<Digest> {
+        let damaged = self.damaged.lock();
+        damaged.unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Records whether a blob is damaged on this disk. Returns whether that is news.
+    fn set_damaged(&self, digest: &Digest, is_damaged: bool) -> bool {
+        let mut damaged = self.damaged.lock().unwrap_or_else(PoisonError::into_inner);
+        match is_damaged {
+            true => damaged.insert(*digest),
+            false => damaged.remove(digest),
+        }
     }
 
     /// Destroys the keys of ended tasks, and removes their sealed inputs.

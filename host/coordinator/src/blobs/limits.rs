@@ -68,6 +68,22 @@ pub(super) const REPAIR_SHARE: u32 = 100;
 /// The upper limit of that pause. It bounds how long a silently lost blob goes unnoticed.
 pub(super) const REPAIR_REST_MAX: Duration = Duration::from_secs(120);
 
+/// How often the disk is checked for the blobs of all archived tasks. Garbage collection reads the
+/// whole archive as often.
+pub(super) const AUDIT_EVERY: Duration = Duration::from_secs(60 * 60);
+
+/// Before a check reads the same archived tasks again, it pauses for this many times as long as
+/// reading them took.
+pub(super) const ARCHIVE_SHARE: u32 = 10;
+
+/// How far a check of the archive reaches back into the previous one. A command takes its time
+/// before it is committed, so tasks can end a few seconds out of order.
+pub(super) const ARCHIVE_OVERLAP_MS: u64 = 60_000;
+
+/// Blobs of archived tasks that are fetched at a time. They have a few kilobytes each, so the time
+/// goes into round trips and fsyncs.
+pub(super) const ARCHIVE_PULLS_AT_ONCE: usize = 8;
+
 /// How long a full check waits for this member to catch up; without that it does not count. An
 /// election takes less. A member that replays a longer log checks again in the next round.
 pub(super) const CAUGHT_UP_PATIENCE: Duration = Duration::from_secs(2);

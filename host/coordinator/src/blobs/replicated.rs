@@ -1,6 +1,7 @@
 //! Stores blobs on the disks of a majority of the members.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -32,6 +33,8 @@ struct Inner {
     lanes: PeerLimits,
     breakers: Breakers,
     patience: Duration,
+    /// Whether a blob was found lost or damaged since the upkeep last asked.
+    missed: AtomicBool,
 }
 
 // === impl Replicated ===
@@ -51,6 +54,7 @@ impl Replicated {
                 lanes: PeerLimits::default(),
                 breakers: Breakers::default(),
                 patience,
+                missed: AtomicBool::new(false),
             }),
         }
     }
@@ -69,10 +73,25 @@ impl Replicated {
     /// Makes sure that a blob is on this member's disk and has its digest; returns its length.
     ///
     /// # Errors
-    /// As [`Blobs::get`].
+    /// As [`Blobs::get`], and as [`Depot::put`] if this disk refuses a peer's copy.
     pub async fn fetch(&self, digest: &Digest) -> Result<u64, DepotError> {
-        let bytes = self.get(digest, BLOB_BYTES_MAX).await?;
-        Ok(bytes.len() as u64)
+        let seen = match self.local().get(digest, BLOB_BYTES_MAX).await {
+            Err(seen) if seen.is_lost() => seen,
+            read => return read.map(|bytes| bytes.len() as u64),
+        };
+        let bytes = self.pull(digest, BLOB_BYTES_MAX, seen).await?;
+        let length = bytes.len() as u64;
+        self.local().put(bytes).await.map(|_| length)
+    }
+
+    /// Asks the upkeep to count again ahead of its schedule.
+    pub(super) fn note_miss(&self) {
+        self.inner.missed.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether [`Self::note_miss`] was called since the last call.
+    pub(super) fn take_miss(&self) -> bool {
+        self.inner.missed.swap(false, Ordering::Relaxed)
     }
 
     /// Sends a blob to the peers, until a majority including this member has it.
@@ -92,13 +111,8 @@ impl Replicated {
             })
     }
 
-    /// Fetches a missing or damaged blob from a peer, and stores it.
-    async fn restore(
-        &self,
-        digest: &Digest,
-        max: u64,
-        seen: DepotError,
-    ) -> Result<Bytes, DepotError> {
+    /// Fetches a missing or damaged blob from a peer.
+    async fn pull(&self, digest: &Digest, max: u64, seen: DepotError) -> Result<Bytes, DepotError> {
         let (_, peers) = self.peers();
         let holder = |peer: Peer| (peer.member, Arc::new(peer) as Arc<dyn Holder>);
         let peers = peers.into_iter().map(holder).collect();
@@ -109,11 +123,7 @@ impl Replicated {
             Err(error) => return Err(error),
         };
         if !matches!(seen, DepotError::NotFound { .. }) {
-            tracing::warn!(%digest, "replaced a damaged blob with a copy from another member");
-        }
-        if let Err(error) = self.local().put(bytes.clone()).await {
-            tracing::warn!(%digest, error = &error as &dyn std::error::Error,
-                "a blob from another member could not be stored");
+            tracing::warn!(%digest, "replacing a damaged blob with a copy from another member");
         }
         Ok(bytes)
     }
@@ -142,14 +152,21 @@ impl Blobs for Replicated {
     }
 
     async fn get(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
-        match self.local().get(digest, max).await {
-            Err(
-                seen @ (DepotError::NotFound { .. }
-                | DepotError::Corrupt { .. }
-                | DepotError::Unreadable { .. }),
-            ) => self.restore(digest, max, seen).await,
-            answer => answer,
+        let seen = match self.local().get(digest, max).await {
+            Err(seen) if seen.is_lost() => seen,
+            answer => return answer,
+        };
+        let pulled = self.pull(digest, max, seen).await;
+        let bytes = pulled.inspect_err(|error| {
+            if error.is_lost() {
+                self.note_miss();
+            }
+        })?;
+        if let Err(error) = self.local().put(bytes.clone()).await {
+            tracing::warn!(%digest, error = &error as &dyn std::error::Error,
+                "a blob from another member could not be stored");
         }
+        Ok(bytes)
     }
 
     async fn contains(&self, digest: &Digest) -> Result<bool, DepotError> {

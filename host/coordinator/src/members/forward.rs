@@ -31,6 +31,17 @@ pub(crate) struct Origin {
 
 type Answer = Result<Response<v1::ClusterStatus>, Status>;
 
+/// What only a member itself knows.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SelfReport {
+    /// The blobs that its disk lacks, if it has checked.
+    pub(super) missing: Option<u64>,
+    /// Those of them that no member has.
+    pub(super) lost: Option<u64>,
+    /// The level of its build.
+    pub(super) level: u32,
+}
+
 // === impl Group ===
 
 impl Group {
@@ -52,9 +63,8 @@ impl Group {
         ClusterStatus::of(self)
     }
 
-    /// Asks a member for its number of missing blobs, if known, and its build's level. `None` if it
-    /// does not answer.
-    pub(super) async fn ask_itself(&self, id: u64, address: &str) -> Option<(Option<u64>, u32)> {
+    /// Asks a member about itself. `None` if it does not answer.
+    pub(super) async fn ask_itself(&self, id: u64, address: &str) -> Option<SelfReport> {
         let mut client = MembersClient::new(self.network.channel(address).ok()?);
         let request = v1::MembersRequest {
             forwarded: true,
@@ -63,7 +73,11 @@ impl Group {
         let answer = tokio::time::timeout(HELLO_PATIENCE, client.status(request)).await;
         let members = answer.ok()?.ok()?.into_inner().members;
         let member = members.into_iter().find(|member| member.id == id)?;
-        Some((member.missing_blobs, member.level?))
+        Some(SelfReport {
+            missing: member.missing_blobs,
+            lost: member.lost_blobs,
+            level: member.level?,
+        })
     }
 
     /// Carries out a change, or forwards it to the leader. Also returns the act to record if the

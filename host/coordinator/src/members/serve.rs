@@ -7,7 +7,7 @@ use aureole_api::internal::v1::members_server::Members as MembersRpc;
 use aureole_ledger::{Command, LEVEL};
 use tonic::{Request, Response, Status};
 
-use super::forward::{Origin, Verb};
+use super::forward::{Origin, SelfReport, Verb};
 use super::trail::{AuditRecorder, Unrecorded};
 use super::{ClusterStatus, MemberError, MemberStatus, Requester};
 use crate::blobs::UpkeepSeen;
@@ -59,19 +59,24 @@ impl MembersService {
     /// request.
     async fn ask_members(&self, status: &mut ClusterStatus, forwarded: bool) {
         let me = self.group.identity.member;
-        let own = self.upkeep.get();
-        let own = own.and_then(|upkeep| upkeep.borrow().lacks());
+        let own = self.upkeep.get().map(|upkeep| *upkeep.borrow());
+        let own = SelfReport {
+            missing: own.and_then(|upkeep| upkeep.lacks()),
+            lost: own.and_then(|upkeep| upkeep.lost()),
+            level: LEVEL,
+        };
         let asked = status.members.iter().map(|member| async move {
             match member.id == me {
-                true => Some((own, LEVEL)),
+                true => Some(own),
                 false if forwarded => None,
                 false => self.group.ask_itself(member.id, &member.address).await,
             }
         });
         let told = futures::future::join_all(asked).await;
         for (member, told) in status.members.iter_mut().zip(told) {
-            member.missing_blobs = told.and_then(|(missing, _)| missing);
-            member.level = told.map(|(_, level)| level);
+            member.missing_blobs = told.and_then(|told| told.missing);
+            member.lost_blobs = told.and_then(|told| told.lost);
+            member.level = told.map(|told| told.level);
         }
     }
 
@@ -181,6 +186,7 @@ impl From<ClusterStatus> for v1::ClusterStatus {
             matched: member.matched,
             lag: member.lag,
             missing_blobs: member.missing_blobs,
+            lost_blobs: member.lost_blobs,
             level: member.level,
         });
         Self {
@@ -210,6 +216,7 @@ impl From<v1::ClusterStatus> for ClusterStatus {
             lag: member.lag,
             answers: None,
             missing_blobs: member.missing_blobs,
+            lost_blobs: member.lost_blobs,
             level: member.level,
         });
         Self {

@@ -55,6 +55,8 @@ pub struct MemberStatus {
     /// How many referenced blobs its disk lacks, if it has checked and answered. Set only in
     /// answers of the members' service.
     pub missing_blobs: Option<u64>,
+    /// How many of those no member has. Set only in answers of the members' service.
+    pub lost_blobs: Option<u64>,
     /// The level of its build, if it answered. Set only in answers of the members' service.
     pub level: Option<u32>,
 }
@@ -86,6 +88,7 @@ impl ClusterStatus {
                 lag: matched.map(|matched| lag(&metrics, matched)),
                 answers: matched.map(|_| id == metrics.id || group.network.hears(id)),
                 missing_blobs: None,
+                lost_blobs: None,
                 level: None,
             }
         });

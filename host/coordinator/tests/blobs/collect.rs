@@ -106,6 +106,7 @@ async fn upkeep_collects_by_itself() {
         member.replicated.clone(),
         member.keys.clone(),
         member.collector.clone(),
+        None,
     );
     until("collected", async || town.holders(&orphan).await.is_empty()).await;
     keeper.stop().await;

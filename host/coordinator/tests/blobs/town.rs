@@ -346,11 +346,20 @@ impl Member {
 
     /// Starts its upkeep, in a hurry.
     pub(crate) fn keep(&self) -> Keeper {
+        self.keep_with(None)
+    }
+
+    /// Starts its upkeep beside an archive.
+    pub(crate) fn keep_with(
+        &self,
+        archive: Option<Arc<dyn aureole_coordinator::blobs::ArchivedBlobs>>,
+    ) -> Keeper {
         let config = KeeperConfig {
             repair_every: Duration::from_millis(100),
             repair_bytes_per_second: 1 << 30,
             scrub_bytes_per_second: 1 << 30,
             collect_every: None,
+            ..KeeperConfig::default()
         };
         Keeper::start(
             config,
@@ -358,6 +367,7 @@ impl Member {
             self.replicated.clone(),
             self.keys.clone(),
             self.collector.clone(),
+            archive,
         )
     }
 

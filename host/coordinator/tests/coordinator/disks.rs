@@ -28,6 +28,7 @@ fn keep(group: &Group, id: u64) -> Keeper {
         Replicated::new(depot.clone(), links.clone()),
         KeyRing::new(InputVault::open(&vault).unwrap(), links),
         Collector::new(depot, Vec::new()),
+        None,
     )
 }
 

@@ -9,9 +9,12 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use aureole_coordinator::Coordinator;
-use aureole_coordinator::blobs::{Roots, RootsError};
+use aureole_coordinator::blobs::{ArchivedBlobs, ArchivedPage, Roots, RootsError};
 use aureole_ledger::{ArchiveId, ArchiveMark, Digest, State};
-use aureole_store::{ActFilter, ArchiveError, SharedArchive};
+use aureole_store::{
+    ARCHIVE_PAGE_MAX, ActFilter, ArchiveError, ArchivedTask, Cursor, Order, SharedArchive,
+    TaskFilter,
+};
 
 /// Why the configured archive cannot be used as the cluster's.
 #[derive(Debug, thiserror::Error)]
@@ -42,7 +45,8 @@ pub enum UnusableArchive {
     Missing { known: ArchiveId },
 }
 
-/// The archive as a root for garbage collection: the blobs that it refers to are kept.
+/// The archive as a source of references: the blobs that it refers to are kept, and fetched if they
+/// are missing.
 #[derive(Debug)]
 pub struct ArchiveRoots {
     pub(crate) archive: Option<SharedArchive>,
@@ -136,6 +140,40 @@ impl Roots for ArchiveRoots {
         recognise(&self.coordinator, archive).await?;
         Ok(digests)
     }
+}
+
+#[async_trait]
+impl ArchivedBlobs for ArchiveRoots {
+    async fn page(&self, after: Option<Cursor>) -> Result<ArchivedPage, RootsError> {
+        let Some(archive) = &self.archive else {
+            return match missing(&self.coordinator) {
+                Some(missing) => Err(missing.into()),
+                None => Ok(ArchivedPage::default()),
+            };
+        };
+        let filter = TaskFilter {
+            order: Order::Ended,
+            after,
+            limit: ARCHIVE_PAGE_MAX,
+            ..TaskFilter::default()
+        };
+        let page = archive.list(&filter).await?;
+        recognise(&self.coordinator, archive).await?;
+        Ok(ArchivedPage {
+            blobs: page.tasks.iter().flat_map(blobs_of).collect(),
+            next: page.next,
+        })
+    }
+}
+
+/// The blobs that an archived task needs. Garbage collection keeps whatever looks like a digest, but
+/// an id or a public input must not count as a missing blob.
+fn blobs_of(task: &ArchivedTask) -> impl Iterator<Item = (u64, Digest)> {
+    let places = ["/proof/digest", "/receipt/public_inputs_digest"];
+    places.into_iter().filter_map(|place| {
+        let digest = task.document.pointer(place)?.as_str()?.parse().ok()?;
+        Some((task.finished_at_ms, digest))
+    })
 }
 
 // === impl AcceptedRoots ===

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
@@ -46,6 +47,8 @@ pub struct Cluster {
     /// The file of 32 secret bytes that the coordinators share. Default: `secret` below the data
     /// directory.
     pub secret_file: Option<PathBuf>,
+    /// Entries of the Raft log between two snapshots of the ledger. Default: 8000.
+    pub snapshot_entries: Option<NonZeroU32>,
 }
 
 /// How a new coordinator gets into a group.

@@ -94,6 +94,7 @@ impl Sources {
         if let Some(member) = &self.member {
             let (disk, upkeep) = (&member.disk, &member.upkeep);
             checks.extend(health::of_disk(disk, upkeep, &member.coordinator).await);
+            checks.extend(health::of_follower(&member.history, &member.coordinator).await);
         }
         Health {
             ready,

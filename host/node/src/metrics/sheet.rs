@@ -183,9 +183,12 @@ fn disk(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
 fn blobs(sheet: &mut Sheet, upkeep: Upkeep) -> SheetResult {
     // Omitted until the first check, because 0 would mean that no blob is missing.
     if let Some(missing) = upkeep.lacks() {
-        let help =
-            "Blobs and keys of inputs that the ledger refers to and this member's disk lacks.";
+        let help = "Blobs and keys of inputs that the ledger or the archive refers to and this member's disk lacks.";
         sheet.figure(Gauge, "aureole_blobs_missing", help, figure(missing))?;
+    }
+    if let Some(lost) = upkeep.lost() {
+        let help = "Blobs that this member lacks and of which no other has an intact copy.";
+        sheet.figure(Gauge, "aureole_blobs_lost", help, figure(lost))?;
     }
     for (name, help, value) in [
         (

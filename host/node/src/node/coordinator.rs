@@ -129,10 +129,8 @@ impl Member {
             keys.sweep_orphans(Duration::ZERO).await?;
         }
         // In this order: a task is in the archive before the ledger forgets it.
-        let roots: Vec<Arc<dyn Roots>> = vec![
-            Arc::new(coordinator.clone()),
-            ArchiveRoots::shared(&coordinator, history.archive()),
-        ];
+        let archived = ArchiveRoots::shared(&coordinator, history.archive());
+        let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(coordinator.clone()), archived.clone()];
         let collector = Collector::new(replicated.local().clone(), roots);
         let keeper = Keeper::start(
             KeeperConfig::default(),
@@ -140,6 +138,7 @@ impl Member {
             replicated.clone(),
             keys.clone(),
             collector.clone(),
+            Some(archived),
         );
         let checkpoint_signer = CheckpointSigner::new(coordinator.clone(), log_key)?;
         let log_keeper = LogKeeper::start(
@@ -392,6 +391,9 @@ fn member_config(
     let id = config.cluster.id.unwrap_or(SINGLE_ID);
     let mut member = aureole_coordinator::Config::new(id, config.raft_dir());
     member.lease = Duration::from_millis(config.worker.lease_ms);
+    if let Some(entries) = config.cluster.snapshot_entries {
+        member.snapshot_every = entries.get().into();
+    }
     member.receipts_dir = config.data_dir.join("receipts");
     member.address = config.cluster.advertised()?.unwrap_or_default();
     member.stays_alone = match config.archive_place()? {

@@ -111,6 +111,15 @@ pub enum DepotError {
 // === impl DepotError ===
 
 impl DepotError {
+    /// Whether the store has no intact copy of the blob, so that a retry cannot help.
+    #[must_use]
+    pub fn is_lost(&self) -> bool {
+        matches!(
+            self,
+            Self::NotFound { .. } | Self::Corrupt { .. } | Self::Unreadable { .. }
+        )
+    }
+
     /// The stable code that a caller of the platform sees.
     #[must_use]
     pub fn code(&self) -> &'static str {

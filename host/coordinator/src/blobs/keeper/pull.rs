@@ -14,6 +14,17 @@ use crate::blobs::keys::InputStatus;
 use crate::blobs::limits::{CAUGHT_UP_PATIENCE, CAUGHT_UP_PAUSE, REPAIR_REST_MAX, REPAIR_SHARE};
 use crate::blobs::references::references;
 
+/// The result of fetching a blob.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Pulled {
+    /// It is on this disk.
+    Here,
+    /// Every member has answered, and none has an intact copy.
+    Lost,
+    /// A member did not answer, or this disk refused the blob.
+    Failed,
+}
+
 /// Runs until it is stopped.
 pub(super) async fn run(shared: Arc<Shared>, mut named: mpsc::Receiver<Digest>) {
     let mut next = Instant::now();
@@ -74,7 +85,7 @@ impl Shared {
         }
     }
 
-    async fn has_caught_up(&self) -> bool {
+    pub(super) async fn has_caught_up(&self) -> bool {
         let caught_up = async {
             while let Err(error) = self.coordinator.caught_up().await {
                 tracing::debug!(%error, "waiting to catch up before checking for missing blobs");
@@ -85,12 +96,11 @@ impl Shared {
     }
 
     async fn repair_blobs(&self) {
-        let mut wanted = self.coordinator.read(references);
-        wanted.sort_unstable();
-        wanted.dedup();
+        let wanted = BTreeSet::from_iter(self.coordinator.read(references));
         let all = wanted.len() as u64;
         let wanted_now = || self.coordinator.read(references);
-        let missing = match lacking(self.replicated.local(), wanted, wanted_now).await {
+        let (disk, damaged) = (self.replicated.local(), self.damaged());
+        let missing = match lacking(disk, wanted, &damaged, wanted_now).await {
             Ok(missing) => missing,
             Err(error) => {
                 tracing::error!(
@@ -102,26 +112,49 @@ impl Shared {
                 return;
             }
         };
-        let mut left = missing.len() as u64;
-        self.upkeep.send_modify(|upkeep| upkeep.missing = left);
-        if left == 0 || !self.can_pull().await {
-            return;
+        self.recount(missing.len(), None);
+        if missing.is_empty() || !self.can_pull().await {
+            return self.upkeep.send_modify(|upkeep| upkeep.missing_lost = 0);
         }
-        tracing::info!(blobs = left, "fetching missing blobs from other members");
-        let mut failed = Vec::new();
+        tracing::info!(
+            blobs = missing.len(),
+            "fetching missing blobs from other members"
+        );
+        let (mut failed, mut lost) = (Vec::new(), Vec::new());
         for digest in missing {
-            if self.pull(&digest).await {
-                left -= 1;
-                self.upkeep.send_modify(|upkeep| upkeep.missing = left);
-            } else {
-                failed.push(digest);
+            match self.pull(&digest, 1).await {
+                Pulled::Here => self.upkeep.send_modify(|upkeep| upkeep.missing -= 1),
+                Pulled::Lost => lost.push(digest),
+                Pulled::Failed => failed.push(digest),
             }
         }
-        if failed.is_empty() {
-            return;
+        if failed.is_empty() && lost.is_empty() {
+            return self.recount(0, Some(0));
         }
-        let left = still(failed, wanted_now()).len() as u64;
-        self.upkeep.send_modify(|upkeep| upkeep.missing = left);
+        // The others remove an input when its task ends, which this member may not have applied yet.
+        if !lost.is_empty() && !self.has_caught_up().await {
+            failed.append(&mut lost);
+        }
+        let (failed, lost) = (still(failed, wanted_now()), still(lost, wanted_now()));
+        if lost.len() as u64 > self.upkeep.borrow().missing_lost {
+            tracing::error!(
+                blobs = lost.len(),
+                "blobs that the ledger refers to are lost: no coordinator has an intact copy"
+            );
+        }
+        self.recount(failed.len() + lost.len(), Some(lost.len()));
+    }
+
+    /// Sets the number of missing blobs, and of the lost ones among them if it is known. A blob that
+    /// was counted before may have moved to the archive with its task.
+    fn recount(&self, missing: usize, lost: Option<usize>) {
+        if self.upkeep.borrow().missing > 0 {
+            self.doubt_archive();
+        }
+        self.upkeep.send_modify(|upkeep| {
+            upkeep.missing = missing as u64;
+            upkeep.missing_lost = lost.map_or(upkeep.missing_lost, |lost| lost as u64);
+        });
     }
 
     /// Fetches missing keys of live tasks. A majority stored each key, but a member may have lost
@@ -176,16 +209,17 @@ impl Shared {
         {
             // If the fetch fails, the next round finds out whether the blob is still missing.
             self.upkeep.send_modify(|upkeep| upkeep.missing += 1);
-            self.pull(&digest).await;
+            self.pull(&digest, 1).await;
             self.upkeep.send_modify(|upkeep| upkeep.missing -= 1);
         }
     }
 
-    /// Returns whether there are other members, and space on the disk.
-    async fn can_pull(&self) -> bool {
+    /// Returns whether the members are known, and the disk has space. A single coordinator needs
+    /// none to find that a blob is lost.
+    pub(super) async fn can_pull(&self) -> bool {
         let (group, _) = self.replicated.peers();
         if group.others().next().is_none() {
-            return false;
+            return !group.voters.is_empty();
         }
         match self.replicated.local().space().await {
             Ok(space) if space.admits(0) => true,
@@ -200,36 +234,50 @@ impl Shared {
         }
     }
 
-    /// Fetches a blob and pauses for the rate limit. Returns whether the blob is here now.
-    async fn pull(&self, digest: &Digest) -> bool {
+    /// Fetches a blob and pauses for the rate limit, which `at_once` concurrent fetches share.
+    pub(super) async fn pull(&self, digest: &Digest, at_once: usize) -> Pulled {
         match self.replicated.fetch(digest).await {
             Ok(bytes) => {
+                self.set_damaged(digest, false);
                 self.upkeep.send_modify(|upkeep| upkeep.pulled += 1);
-                pause(bytes, self.config.repair_bytes_per_second).await;
-                true
+                pause(bytes, self.config.repair_bytes_per_second / at_once as u64).await;
+                Pulled::Here
             }
             // The record and its blob may have been removed meanwhile.
-            Err(DepotError::NotFound { .. }) => {
-                tracing::debug!(%digest, "no member has a blob that the ledger refers to");
-                false
+            Err(error) if error.is_lost() => {
+                tracing::debug!(%digest, "no member has an intact copy of a blob");
+                Pulled::Lost
             }
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
                     "a missing blob could not be fetched from another member");
-                false
+                Pulled::Failed
             }
         }
     }
 }
 
-/// Returns the wanted blobs that the disk lacks and that are still wanted after the check. The
-/// input of a task that ended meanwhile was removed on purpose.
+/// Returns the wanted blobs that the disk lacks or has damaged, each once.
+pub(super) async fn absent(
+    disk: &Depot,
+    wanted: BTreeSet<Digest>,
+    damaged: &BTreeSet<Digest>,
+) -> Result<Vec<Digest>, DepotError> {
+    let others = wanted.difference(damaged).copied().collect();
+    let mut absent = disk.missing(others).await?;
+    absent.extend(wanted.intersection(damaged));
+    Ok(absent)
+}
+
+/// Returns the [`absent`] blobs that are still wanted after the check. The input of a task that
+/// ended meanwhile was removed on purpose.
 async fn lacking(
     disk: &Depot,
-    wanted: Vec<Digest>,
+    wanted: BTreeSet<Digest>,
+    damaged: &BTreeSet<Digest>,
     wanted_now: impl FnOnce() -> Vec<Digest>,
 ) -> Result<Vec<Digest>, DepotError> {
-    let missing = disk.missing(wanted).await?;
+    let missing = absent(disk, wanted, damaged).await?;
     if missing.is_empty() {
         return Ok(missing);
     }
@@ -261,7 +309,8 @@ mod tests {
         let disk = Depot::open(folder.path()).unwrap();
         let [here, lost, ended] = [b"here", b"lost", b"over"].map(|bytes| Digest::of(bytes));
         disk.put(b"here".to_vec()).await.unwrap();
-        let missing = lacking(&disk, vec![here, lost, ended], || vec![here, lost]);
+        let (wanted, damaged) = ([here, lost, ended].into(), BTreeSet::new());
+        let missing = lacking(&disk, wanted, &damaged, || vec![here, lost]);
         assert_eq!(missing.await.unwrap(), [lost]);
     }
 }

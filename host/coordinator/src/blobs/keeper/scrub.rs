@@ -48,13 +48,18 @@ impl Shared {
     /// Reads a blob, and replaces it with a peer's copy if it is damaged.
     async fn reread(&self, digest: &Digest) {
         match self.replicated.local().get(digest, BLOB_BYTES_MAX).await {
-            // Removed since the listing.
-            Ok(_) | Err(DepotError::NotFound { .. }) => {}
+            // Intact, or removed since the listing.
+            Ok(_) | Err(DepotError::NotFound { .. }) => {
+                self.set_damaged(digest, false);
+            }
             Err(DepotError::Corrupt { .. } | DepotError::Unreadable { .. }) => {
                 self.upkeep.send_modify(|upkeep| upkeep.rotten += 1);
                 if let Err(error) = self.replicated.fetch(digest).await {
                     tracing::error!(%digest, error = &error as &dyn std::error::Error,
                         "a blob is damaged on disk, and no other member could replace it");
+                    if self.set_damaged(digest, true) {
+                        self.replicated.note_miss();
+                    }
                 }
             }
             Err(error) => {
