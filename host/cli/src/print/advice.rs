@@ -117,7 +117,7 @@ mod tests {
         for (.., command) in COMMANDS {
             let line = format!("aureole {}", command.replace('*', "a"));
             let parsed = Arguments::try_parse_from(line.split(' '));
-            assert!(parsed.is_ok(), "{line}: {parsed:?}");
+            assert!(parsed.is_ok(), "{line}: {:?}", parsed.err());
         }
     }
 }
