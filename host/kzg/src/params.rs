@@ -6,6 +6,7 @@
 //! `Params<Forgeable>`, and so is every key made with them.
 
 mod dir;
+mod forgeable;
 mod halo2;
 mod points;
 mod ptau;
@@ -128,7 +129,7 @@ impl Params<Forgeable> {
     /// [`Error::K`].
     pub fn make_forgeable(k: u32) -> Result<Self, Error> {
         check_k(k)?;
-        Ok(Self::new(ParamsKZG::setup(k, FixedRng), Forgeable))
+        Ok(Self::new(forgeable::params(k), Forgeable))
     }
 }
 
