@@ -23,7 +23,7 @@ const OWNERS: [(&str, &[&str]); 25] = [
     ("prost-reflect", &["host/gateway"]),
     ("jsonschema", &["host/desk"]),
     ("chacha20poly1305", &["host/store"]),
-    ("mimalloc", &["host/cli", "tests"]),
+    ("mimalloc", &["host/cli", "tests", "tests/peers"]),
     ("prometheus", &["host/telemetry"]),
     ("opentelemetry_sdk", &["host/telemetry"]),
     ("opentelemetry-otlp", &["host/telemetry"]),
