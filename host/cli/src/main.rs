@@ -9,6 +9,7 @@ mod arguments;
 mod bundle;
 mod commands;
 mod files;
+mod host;
 mod print;
 mod progress;
 mod workbench;

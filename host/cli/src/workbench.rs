@@ -1,13 +1,27 @@
 //! Runs a node's sandbox, prover and verifier on this machine, without a node.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_prover::{K_MAX, Values};
-use aureole_store::{Depot, Digest, Secret};
+use aureole_prover::K_MAX;
+use aureole_store::Depot;
 use aureole_worker::{
-    ChildCommand, Error, Provers, ProversConfig, Sandboxes, SandboxesConfig, Unsatisfied,
+    ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig, Setup, cores, memory_bytes,
 };
+
+/// The time for a key or a proof that the user keeps. A user who wants less presses Ctrl-C.
+const PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// What keys and proofs are made for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// To see what a node would do, with its default limits. Proofs for Ethereum need no imported parameters and
+    /// could be forged.
+    Trial,
+    /// To be kept: the limits are those of this machine, and proofs for Ethereum use a ceremony's parameters.
+    Real,
+}
 
 /// What a node has, in a temporary folder.
 #[derive(Debug)]
@@ -23,16 +37,26 @@ pub(crate) struct Workbench {
 // === impl Workbench ===
 
 impl Workbench {
-    pub(crate) fn open() -> anyhow::Result<Self> {
+    pub(crate) fn open(purpose: Purpose) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir().context("could not create a temporary folder")?;
         let depot = Depot::open(&folder.path().join("depot"))?;
         let command = ChildCommand::current().context("could not find the path of this program")?;
-        let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-        let threads = u32::try_from(cores).unwrap_or(1);
         let provers = || {
-            let mut config = ProversConfig::new(command.clone(), params_dir()?, threads);
+            let mut config = ProversConfig::new(command.clone(), params_dir()?, cores());
             // Each command checks k against the limit of its own.
             config.limits.k_max = K_MAX;
+            match purpose {
+                Purpose::Trial => config.setup = Setup::Unsafe,
+                Purpose::Real => {
+                    (config.limits.key_bytes_max, config.limits.prove_bytes_max) =
+                        (u64::MAX, u64::MAX);
+                    config.address_bytes = config.address_bytes.saturating_add(memory_bytes());
+                    (config.keygen_timeout, config.prove_timeout) = (PATIENCE, PATIENCE);
+                    config.verify_timeout = PATIENCE;
+                    // The one circuit's key is made once, whatever its size.
+                    config.key_cache_bytes = u64::MAX;
+                }
+            }
             anyhow::Ok(Provers::new(config, depot.clone().into()))
         };
         let sandboxes = |code_dir| {
@@ -56,21 +80,6 @@ impl Workbench {
             _folder: folder,
         })
     }
-
-    /// What a witness breaks, with the names of the regions it stands in: a failed proof knows
-    /// gates and rows only. Nothing if the witness is good.
-    pub(crate) async fn explain(
-        &self,
-        component: &Digest,
-        params: &[u8],
-        circuit: &Digest,
-        witness: &Secret,
-    ) -> Result<Option<Unsatisfied>, Error> {
-        let names = self.sandboxes.annotate(component, params).await?.value;
-        let mut session = self.provers.open(circuit).await?;
-        let named = session.diagnose(&names, witness, Values::Hidden).await?;
-        Ok(named.err())
-    }
 }
 
 /// Where parameters are kept between calls: the user's cache.
@@ -82,6 +91,14 @@ pub(crate) fn params_dir() -> anyhow::Result<PathBuf> {
         Some(dir) => Ok(dir.into()),
         None => Ok(cache_dir()?.join("params")),
     }
+}
+
+/// Where the ceremonies' parameters are that this user has imported.
+///
+/// # Errors
+/// As [`params_dir`].
+pub(crate) fn imported_dir() -> anyhow::Result<PathBuf> {
+    Ok(params_dir()?.join("bn254"))
 }
 
 /// What may be lost and is slow to make again, for all commands of a user.

@@ -432,3 +432,42 @@ fn shells_and_man_are_told_every_command() -> anyhow::Result<()> {
     assert!(!folder.path().join("pages/aureole-child.1").exists());
     Ok(())
 }
+
+#[test]
+fn every_local_command_refuses_what_a_node_refuses_and_names_the_place() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let file = plugin_path("preimage")?.display().to_string();
+    let above = format!("0x{}", "f".repeat(64));
+    for (input, code, path) in [
+        (
+            serde_json::json!({"message": [true, true]}),
+            "input.schema",
+            "/message/0",
+        ),
+        (
+            serde_json::json!({"message": [above, above]}),
+            "input.",
+            "/message/0",
+        ),
+    ] {
+        fs::write(folder.path().join("input.json"), input.to_string())?;
+        for command in [
+            ["prove", "--local"],
+            ["plugin", "prove"],
+            ["plugin", "fuzz"],
+            ["circuit", "check"],
+        ] {
+            let rest = [file.as_str(), "--input", "input.json", "--output", "json"];
+            let ran = cli::aureole(None, folder.path(), command.into_iter().chain(rest))?;
+            let problem: Value = serde_json::from_str(&ran.stderr)?;
+            let found = problem["code"].as_str().unwrap_or_default();
+            assert!(found.starts_with(code), "{command:?}: {problem}");
+            assert_eq!(problem["path"], path, "{command:?}: {problem}");
+        }
+    }
+    fs::write(folder.path().join("params.json"), "[]")?;
+    let inspect = ["plugin", "inspect", &file, "--params", "params.json"];
+    let refused = cli::aureole(None, folder.path(), inspect)?.stderr;
+    assert!(refused.contains("params.schema"), "{refused}");
+    Ok(())
+}

@@ -97,11 +97,9 @@ async fn check(
         } else {
             Values::Hidden
         };
-        let result = explain(&recorded.circuit, &recorded.annotations, &witness, values);
-        (
-            local_report(result.err()),
-            Some(recorded.circuit.circuit().clone()),
-        )
+        let circuit = &recorded.recording.circuit;
+        let result = explain(circuit, &recorded.annotations().await?, &witness, values);
+        (local_report(result.err()), Some(circuit.circuit().clone()))
     } else {
         let ready = ready(context, circuit, params).await?;
         let client = context.client()?;

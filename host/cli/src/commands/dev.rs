@@ -21,7 +21,7 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
         config.unsafe_setup = options.unsafe_setup;
         if config.params_dir.is_none() {
             // What this user has imported, and will import.
-            let imported = super::evm::imported_dir().ok();
+            let imported = crate::workbench::imported_dir().ok();
             config.ceremony_dir = config.ceremony_dir.or(imported);
         }
     }

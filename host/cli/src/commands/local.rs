@@ -1,138 +1,120 @@
-//! `aureole prove --local`: proves on this machine, with the same sandbox, prover and verifier as a
-//! node.
+//! `aureole prove --local` and `aureole plugin prove`: prove on this machine, with the same schemas,
+//! sandbox, prover and verifier as a node.
 
 use std::path::Path;
+use std::time::Duration;
 
-use anyhow::{Context as _, bail};
-use aureole_ir::{Circuit, Limits};
-use aureole_prover::K_MAX;
-use aureole_store::Secret;
+use anyhow::bail;
+use aureole_worker::Stage;
 use serde_json::{Value, json};
 
+use super::recorded::Recorded;
 use super::{Context, unsatisfied};
-use crate::bundle::{Bundle, Chain, Manifest, named_public_inputs};
-use crate::workbench::Workbench;
+use crate::bundle::{Bundle, Chain, Kzg, Manifest, named_public_inputs};
+use crate::host::{Verified, check_contract, failure};
+use crate::workbench::Purpose;
 use crate::{print, progress};
 
-/// Proves an input with a component on this machine.
+/// Proves an input with a component on this machine. `chain` says whose contracts are to verify the proof.
 pub(crate) async fn run(
     context: &Context,
     component: Vec<u8>,
+    chain: Option<Chain>,
     params: Option<Value>,
-    input: Value,
+    input: &Value,
     out: Option<&Path>,
 ) -> anyhow::Result<()> {
-    aureole_runtime::scan(&component, &aureole_runtime::Limits::default())
-        .context("the component is not a plugin")?;
-    let bench = Workbench::open()?;
-    let component = bench.depot.put(component).await?;
-    let spinner = progress::spinner(context.output, "compiling the component");
-    let described = bench.sandboxes.describe(&component).await?.value;
-    let Some(params) = params.or(described.default_params) else {
-        bail!(
-            "plugin {} has no default parameters: give --params FILE",
-            described.name
-        );
-    };
-    let params = params.to_string().into_bytes();
-
-    spinner.set_message("recording the circuit");
-    let circuit_bytes = bench.sandboxes.circuit(&component, &params).await?.value;
-    // A node's operator sets its k; here it is the user's own machine.
-    let limits = Limits {
-        k_max: K_MAX,
-        ..Limits::default()
-    };
-    let circuit = Circuit::decode(&circuit_bytes)
-        .context("the plugin's circuit cannot be read")?
-        .check(&limits)
-        .context("the plugin's circuit is refused")?;
-    if Chain::of(circuit.circuit()).is_some() {
-        bail!(
-            "contracts on Ethereum verify the proofs of {}: make them with `aureole plugin prove \
-             --for evm`",
-            described.name
-        );
+    let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
+    let (plugin, host, recording) = (recorded.label(), &recorded.host, &recorded.recording);
+    let circuit = recording.circuit.circuit();
+    match (Chain::of(circuit), chain) {
+        (Some(Chain::Evm), None) => bail!(
+            "contracts on Ethereum verify the proofs of {plugin}: make them with `aureole plugin \
+             prove --for evm`"
+        ),
+        (None, Some(Chain::Evm)) => bail!(
+            "the proofs of {plugin} are not for Ethereum: build the plugin with `--for evm`, or \
+             leave that flag out"
+        ),
+        _ => {}
     }
-    spinner.set_message("making keys");
-    let prepared = bench.provers.prepare(&circuit_bytes).await?;
-    let digest = bench.depot.put(circuit_bytes.clone()).await?;
+    recorded.check_input(input)?;
 
-    spinner.set_message("witness");
-    let input = Secret::new(input.to_string().into_bytes());
-    let witness = bench.sandboxes.witness(&component, &params, &input).await?;
-    let stages = spinner.clone();
-    let proved = bench
-        .provers
-        .prove(&digest, &witness.value, move |stage| {
-            stages.set_message(stage.name())
+    let spinner = progress::spinner(context.output, "making keys and witness");
+    let proving = host
+        .prove(recording, input, |stage: Stage| {
+            spinner.set_message(stage.name())
         })
-        .await?;
-    let proved = match proved {
-        Ok(proved) => proved,
-        Err(unsatisfied) => {
-            let named = bench
-                .explain(&component, &params, &digest, &witness.value)
-                .await?;
-            let broken = named.unwrap_or(unsatisfied);
-            spinner.finish_and_clear();
-            return Err(unsatisfied::refusal(
-                context.output,
-                broken.0,
-                circuit.circuit(),
-            ));
-        }
-    };
-    spinner.set_message("verify");
-    let (verdict, took) = bench
-        .verifier
-        .verify(&digest, &proved.public_inputs, &proved.proof)
-        .await?;
+        .await;
     spinner.finish_and_clear();
-    anyhow::ensure!(
-        verdict.is_valid(),
-        "the proof that was made does not verify"
-    );
+    let Verified {
+        proved,
+        witness,
+        verify,
+    } = proving
+        .map_err(failure)?
+        .map_err(|broken| unsatisfied::refusal(context.output, broken.0, circuit))?;
+    // The keys are in memory by now.
+    let prepared = host.keys(recording).await.map_err(failure)?;
 
-    let public_inputs = named_public_inputs(circuit.circuit(), &proved.public_inputs);
-    let plugin = format!("{}@{}", described.name, described.version);
-    let document = json!({
-        "plugin": plugin,
-        "circuit_digest": prepared.circuit_digest,
-        "key_digest": prepared.key_digest,
-        "public_inputs": public_inputs,
+    let mut manifest = Manifest::new(
+        plugin,
+        prepared.circuit_digest,
+        prepared.key_digest,
+        named_public_inputs(circuit, &proved.public_inputs),
+    );
+    let milliseconds = |took: Duration| took.as_secs_f64() * 1000.0;
+    let mut document = json!({
+        "plugin": manifest.plugin,
+        "circuit_digest": manifest.circuit_digest,
+        "key_digest": manifest.key_digest,
+        "public_inputs": manifest.public_inputs,
         "proof_bytes": proved.proof.len(),
         "timings_ms": {
-            "witness": witness.took.as_secs_f64() * 1000.0,
-            "check": proved.check.as_secs_f64() * 1000.0,
-            "keygen": prepared.keygen_micros as f64 / 1000.0,
-            "prove": proved.prove.as_secs_f64() * 1000.0,
-            "verify": took.as_secs_f64() * 1000.0,
+            "witness": milliseconds(witness),
+            "check": milliseconds(proved.check),
+            "keygen": milliseconds(proved.keygen),
+            "prove": milliseconds(proved.prove),
+            "verify": milliseconds(verify),
         },
     });
+    let contract = prepared.report.contract;
+    let mut calldata = None;
+    if let Some(contract) = &contract {
+        let bytes =
+            aureole_ir::calldata(&circuit.public_inputs, &proved.public_inputs, &proved.proof);
+        document["params_digest"] = json!(contract.params_digest);
+        document["calldata_bytes"] = json!(bytes.len());
+        document["gas"] = json!(contract.gas);
+        document["contract_bytes"] = json!(contract.code_bytes);
+        calldata = Some(format!("0x{}", hex::encode(bytes)));
+        manifest.kzg = Some(Kzg {
+            params_digest: contract.params_digest.clone(),
+            proof_for: Chain::Evm,
+        });
+    }
     if let Some(folder) = out {
-        let manifest = Manifest::new(
-            plugin,
-            prepared.circuit_digest,
-            prepared.key_digest,
-            public_inputs,
-        );
         Bundle {
             manifest,
-            circuit: circuit_bytes,
+            circuit: recording.bytes.clone(),
             proof: proved.proof,
-            calldata: None,
-            params: serde_json::from_slice(&params).ok(),
+            calldata,
+            params: Some(recording.params.clone()),
         }
         .write(folder)?;
     }
     print::result(context.output, &document, |document| {
         print::line(serde_json::to_string_pretty(document).unwrap_or_default());
         if let Some(folder) = out {
-            let folder = folder.display();
-            print::line(format_args!(
-                "bundle written; verify it with `aureole verify {folder}`"
-            ));
+            print::written(folder);
+            if contract.is_some() {
+                print::call(folder);
+            }
         }
-    })
+    })?;
+    if let Some(Err(problem)) = contract.map(|it| check_contract(it.code_bytes, it.code_bytes_max))
+    {
+        print::remark(format_args!("warning: {}", problem.detail));
+    }
+    Ok(())
 }

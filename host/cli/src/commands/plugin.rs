@@ -6,7 +6,6 @@ mod checkout;
 pub(crate) mod encode;
 mod examples;
 pub(crate) mod fuzz;
-mod host;
 pub(crate) mod inspect;
 pub(crate) mod key;
 pub(crate) mod layout;

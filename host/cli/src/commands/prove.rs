@@ -18,7 +18,8 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     if let Some(file) = &options.local {
         let component =
             std::fs::read(file).with_context(|| format!("could not read {}", file.display()))?;
-        return local::run(context, component, params, input, options.out.as_deref()).await;
+        let out = options.out.as_deref();
+        return local::run(context, component, options.chain, params, &input, out).await;
     }
     let plugin = options
         .plugin

@@ -6,40 +6,38 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
-use aureole_ir::{Annotations, CheckedCircuit, Circuit, Limits, Witness};
+use aureole_ir::{Annotations, Witness};
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
-use aureole_store::{Digest, Secret};
+use aureole_store::Secret;
 use aureole_worker::SecondPhase;
 use serde_json::Value;
 
 use super::{Context, read_json};
+use crate::host::{Host, Recording, Schemas, failure, refused, secret};
 use crate::progress;
-use crate::workbench::Workbench;
+use crate::workbench::Purpose;
 
 /// A circuit and what it takes to compute its witness.
 #[derive(Debug)]
 pub(crate) struct Recorded {
-    pub(crate) bench: Workbench,
-    pub(crate) description: Description,
-    pub(crate) circuit: CheckedCircuit,
-    pub(crate) bytes: Vec<u8>,
-    pub(crate) annotations: Annotations,
-    component: Digest,
-    pub(crate) params: Vec<u8>,
+    pub(crate) host: Host,
+    pub(crate) recording: Recording,
+    description: Description,
+    schemas: Schemas,
 }
 
 // === impl Recorded ===
 
 impl Recorded {
-    /// Records the circuit of a component.
+    /// Records the circuit of a component, to look at it.
     pub(crate) async fn open(
         context: &Context,
         component: Vec<u8>,
         params: Option<&Path>,
     ) -> anyhow::Result<Self> {
         let params = params.map(read_json).transpose()?;
-        Self::record(context, component, params).await
+        Self::record(context, component, params, Purpose::Trial).await
     }
 
     /// Records the circuit of a component for these parameters.
@@ -47,43 +45,31 @@ impl Recorded {
         context: &Context,
         component: Vec<u8>,
         params: Option<Value>,
+        purpose: Purpose,
     ) -> anyhow::Result<Self> {
-        aureole_runtime::scan(&component, &aureole_runtime::Limits::default())
+        // A node's operator sets its k; here it is the user's own machine.
+        let host = Host::open(component, K_MAX, purpose).await?;
+        host.scan()
+            .map_err(failure)
             .context("the component is not a plugin")?;
-        let bench = Workbench::open()?;
-        let component = bench.depot.put(component).await?;
         let spinner = progress::spinner(context.output, "compiling the component");
-        let description = bench.sandboxes.describe(&component).await?.value;
+        let description = host.describe().await.map_err(failure)?;
+        let schemas = Schemas::compile(&description).map_err(failure)?;
         let Some(params) = params.or_else(|| description.default_params.clone()) else {
             bail!(
                 "plugin {} has no default parameters: give --params FILE",
                 description.name
             );
         };
-        let params = params.to_string().into_bytes();
+        schemas.check_params(&params).map_err(failure)?;
         spinner.set_message("recording the circuit");
-        let bytes = bench.sandboxes.circuit(&component, &params).await?.value;
-        let annotations = bench.sandboxes.annotate(&component, &params).await?.value;
+        let recording = host.recording(params).await.map_err(failure)?;
         spinner.finish_and_clear();
-        // Looking costs little: what the prover could do at all may be looked at.
-        let limits = Limits {
-            k_max: K_MAX,
-            ..Limits::default()
-        };
-        let circuit = Circuit::decode(&bytes)
-            .context("the plugin's circuit cannot be read")?
-            .check(&limits)
-            .context("the plugin's circuit is refused")?;
-        let annotations =
-            Annotations::decode(&annotations).context("the names of the regions cannot be read")?;
         Ok(Self {
-            bench,
+            host,
+            recording,
             description,
-            circuit,
-            bytes,
-            annotations,
-            component,
-            params,
+            schemas,
         })
     }
 
@@ -92,47 +78,41 @@ impl Recorded {
         format!("{}@{}", self.description.name, self.description.version)
     }
 
-    /// The witness of an input, to be checked. Challenges have the values of their placeholders.
-    pub(crate) async fn witness(&self, input: &Value) -> anyhow::Result<Witness> {
-        let (first, plugin) = self.first_phase(input).await?;
-        self.complete(first, &plugin).await
+    /// The names of the circuit's regions.
+    pub(crate) async fn annotations(&self) -> anyhow::Result<Annotations> {
+        self.host
+            .annotations(&self.recording)
+            .await
+            .map_err(failure)
     }
 
-    /// Adds the second phase for the challenges' placeholders, if the circuit has one.
-    pub(crate) async fn complete(
-        &self,
-        first: Witness,
-        plugin: &SecondPhase,
-    ) -> anyhow::Result<Witness> {
-        let phases = self.circuit.circuit().phases();
+    /// Refuses an input that the plugin's schema forbids, as a node does.
+    pub(crate) fn check_input(&self, input: &Value) -> anyhow::Result<()> {
+        self.schemas.check_input(input).map_err(failure)
+    }
+
+    /// The witness of an input, to be checked. Challenges have the values of their placeholders.
+    pub(crate) async fn witness(&self, input: &Value) -> anyhow::Result<Witness> {
+        self.check_input(input)?;
+        let (input, circuit) = (secret(input), &self.recording.circuit);
+        let first = self.host.witness(&self.recording, &input).await;
+        let first = decode(&first.map_err(failure)?)?;
+        circuit.check_witness(&first)?;
+        let phases = circuit.circuit().phases();
         if !phases.has_second() {
             return Ok(first);
         }
-        let challenges = phases.early_placeholders().into_iter();
-        let challenges: Vec<u8> = challenges.flat_map(|value| value.0).collect();
-        let second = decode(&plugin.witness(&challenges).await?)?;
-        Ok(self.circuit.join_phases(&first, &second)?)
-    }
-
-    /// The first phase of an input's witness, and where the second comes from if the circuit has one.
-    pub(crate) async fn first_phase(
-        &self,
-        input: &Value,
-    ) -> anyhow::Result<(Witness, SecondPhase)> {
-        let sandboxes = self.bench.sandboxes.clone();
-        let input = Secret::new(input.to_string().into_bytes());
-        let made = sandboxes
-            .witness(&self.component, &self.params, &input)
-            .await?;
-        let witness = decode(&made.value)?;
-        self.circuit.check_witness(&witness)?;
-        let second = SecondPhase {
-            sandboxes,
-            component: self.component,
-            params: self.params.clone(),
+        let plugin = SecondPhase {
+            sandboxes: self.host.bench.sandboxes.clone(),
+            component: *self.host.component(),
+            params: self.recording.params.to_string().into_bytes(),
             input: Arc::new(input),
         };
-        Ok((witness, second))
+        let challenges = phases.early_placeholders().into_iter();
+        let challenges: Vec<u8> = challenges.flat_map(|value| value.0).collect();
+        let second = plugin.witness(&challenges).await;
+        let second = decode(&second.map_err(refused).map_err(failure)?)?;
+        Ok(circuit.join_phases(&first, &second)?)
     }
 }
 

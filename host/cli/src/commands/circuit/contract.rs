@@ -2,11 +2,9 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow};
 use aureole_client::rest;
-use aureole_kzg::{CONTRACT_ABI, CONTRACT_BYTES_MAX, SOLC_SETTINGS, SOLC_VERSION, VerifyingKeys};
 use clap::Args;
 use serde_json::json;
 
@@ -14,7 +12,9 @@ use super::ready;
 use crate::bundle::Chain;
 use crate::commands::plugin::source::Source;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, evm};
+use crate::commands::{Context, read_json};
+use crate::host::{check_contract, failure, refused};
+use crate::workbench::Purpose;
 use crate::{print, progress};
 
 /// Write the Solidity contract that verifies a circuit's proofs on Ethereum.
@@ -46,9 +46,8 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
         }
     };
     let cost = &contract.cost;
-    if cost.code_bytes > cost.code_bytes_max {
-        bail!(evm::too_large(cost.code_bytes));
-    }
+    check_contract(cost.code_bytes, cost.code_bytes_max)
+        .map_err(|problem| anyhow!(problem.detail))?;
     let file = options.out.display();
     fs::write(&options.out, &contract.solidity)
         .with_context(|| format!("could not write {file}"))?;
@@ -90,25 +89,35 @@ async fn local(
     params: Option<&Path>,
 ) -> anyhow::Result<rest::Contract> {
     let component = source.component_for(Some(Chain::Evm))?;
-    let recorded = Recorded::open(context, component, params).await?;
-    let params = evm::params_for(&recorded.circuit)?;
+    let params = params.map(read_json).transpose()?;
+    let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
+    let (verifier, circuit) = (&recorded.host.bench.verifier, &recorded.recording.digest);
     let spinner = progress::spinner(context.output, "making the key");
-    let keys = VerifyingKeys::new(Arc::new(recorded.circuit), params)?;
-    let contract = keys.contract()?;
+    let key = verifier
+        .verifying_key(circuit)
+        .await
+        .map_err(refused)
+        .map_err(failure)?;
+    let contract = verifier
+        .contract(circuit)
+        .await
+        .map_err(refused)
+        .map_err(failure)?;
     spinner.finish_and_clear();
+    let cost = contract.cost;
     Ok(rest::Contract {
-        solidity: contract.source,
-        abi: serde_json::from_str(CONTRACT_ABI)?,
-        solc_version: SOLC_VERSION.to_owned(),
-        solc_settings: serde_json::from_str(SOLC_SETTINGS)?,
-        key_digest: hex::encode(keys.digest()),
+        solidity: contract.solidity,
+        abi: serde_json::from_str(&contract.abi)?,
+        solc_version: contract.solc_version,
+        solc_settings: serde_json::from_str(&contract.solc_settings)?,
+        key_digest: key.key_digest,
         cost: rest::ContractCost {
-            code_bytes: contract.code_bytes,
-            code_bytes_max: CONTRACT_BYTES_MAX,
-            calldata_bytes: contract.calldata_bytes,
-            gas: contract.gas,
-            params_digest: keys.params().digest().to_string(),
-            forgeable: false,
+            code_bytes: cost.code_bytes,
+            code_bytes_max: cost.code_bytes_max,
+            calldata_bytes: cost.calldata_bytes,
+            gas: cost.gas,
+            params_digest: cost.params_digest,
+            forgeable: cost.forgeable,
         },
     })
 }

@@ -10,9 +10,10 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::host::{Answer, Host, KeyedCircuit, Keys, Schemas, nondeterministic};
 use super::source::Source;
 use crate::commands::{Context, read_json};
+use crate::host::{Answer, Host, KeyedCircuit, Schemas, check_contract, nondeterministic};
+use crate::workbench::Purpose;
 use crate::{print, progress};
 
 /// Say what a node would say of a plugin on upload.
@@ -68,7 +69,7 @@ pub(super) async fn run(context: &Context, options: &Check) -> anyhow::Result<Ex
     let bytes = options.source.component()?;
     let params = options.params.as_deref().map(read_json).transpose()?;
     let size = bytes.len();
-    let host = Host::open(bytes, options.k_max).await?;
+    let host = Host::open(bytes, options.k_max, Purpose::Trial).await?;
     let spinner = progress::spinner(context.output, "checking");
     let mut findings = Findings::default();
     // The steps after a refusal cannot be taken; the list says so by ending there.
@@ -146,11 +147,12 @@ pub(super) async fn steps(
     })?;
     let made = findings.take("circuit", host.make(params.clone()).await, recorded)?;
     // No refusal, but what a node would show with the plugin.
-    for lint in made.circuit.lints() {
+    for lint in made.recording.circuit.lints() {
         findings.warn(&lint);
     }
-    match &made.keys {
-        Keys::Node(prepared) => findings.take("keys", Ok(()), |()| {
+    let prepared = &made.prepared;
+    match &prepared.report.contract {
+        None => findings.take("keys", Ok(()), |()| {
             let (bytes, millis) = (prepared.proof_bytes, made.took.as_millis());
             format!(
                 "proofs have {bytes} bytes; key {} in {millis} ms; stock halo2's has the SHA-256 \
@@ -158,16 +160,20 @@ pub(super) async fn steps(
                 prepared.key_digest, prepared.pinned_sha256
             )
         }),
-        #[cfg(feature = "evm")]
-        Keys::Evm(trial) => findings.take(CONTRACT, trial.check_contract(), |()| trial.to_string()),
+        Some(cost) => findings.take(CONTRACT, check_contract(cost.code_bytes, cost.code_bytes_max), |()| {
+            format!(
+                "about {} bytes of code, of at most {}; a call has {} bytes and takes about {} gas",
+                cost.code_bytes, cost.code_bytes_max, cost.calldata_bytes, cost.gas
+            )
+        }),
     };
-    if let Err(problem) = host.check_provable(&made).await {
+    if let Err(problem) = host.check_provable(&made.recording).await {
         findings.take(INPUTS, Err(problem), |()| String::new())?;
     }
     let recorded_again = host.record(&params).await;
     let again = again
         .and(recorded_again)
-        .and_then(|again| same(&made.bytes, &again, "circuits"));
+        .and_then(|again| same(&made.recording.bytes, &again, "circuits"));
     findings.take("determinism", again, |()| {
         "two descriptions and two recordings are equal".to_owned()
     })?;
@@ -222,8 +228,9 @@ fn scanned(report: &ScanReport) -> String {
 }
 
 fn recorded(made: &KeyedCircuit) -> String {
-    let shape = made.circuit.shape();
+    let shape = made.recording.circuit.shape();
     let inputs: Vec<String> = made
+        .recording
         .circuit
         .circuit()
         .public_inputs

@@ -104,7 +104,11 @@ pub(super) async fn run(context: &Context, options: &Fuzz) -> anyhow::Result<Exi
         Ok(probed) => probed,
         Err(broken) => {
             let failures = unsatisfied::failures(&broken);
-            unsatisfied::print(&failures, broken.more, Some(recorded.circuit.circuit()));
+            unsatisfied::print(
+                &failures,
+                broken.more,
+                Some(recorded.recording.circuit.circuit()),
+            );
             bail!("the input does not satisfy the circuit, so there is nothing to change");
         }
     };
@@ -133,7 +137,10 @@ async fn watched(
 ) -> anyhow::Result<Result<Probed, Unsatisfied>> {
     let effort = Arc::new(Effort::within(time));
     let bar = progress::values(context.output, "changing cells");
-    let (circuit, annotations) = (recorded.circuit.clone(), recorded.annotations.clone());
+    let (circuit, annotations) = (
+        recorded.recording.circuit.clone(),
+        recorded.annotations().await?,
+    );
     let (witness, watched) = (witness.clone(), Arc::clone(&effort));
     let mut probing =
         tokio::task::spawn_blocking(move || probe(&circuit, &annotations, &witness, &watched));
@@ -148,10 +155,10 @@ async fn watched(
 }
 
 async fn count(recorded: &Recorded, witness: Witness, expected: u64) -> anyhow::Result<Freedom> {
-    let circuit = recorded.circuit.clone();
+    let circuit = recorded.recording.circuit.clone();
     let counted =
         tokio::task::spawn_blocking(move || freedom(circuit.circuit(), &witness)).await??;
-    let regions = &recorded.annotations.regions;
+    let regions = &recorded.annotations().await?.regions;
     let cells = counted.free_cells.iter().map(|cell| {
         let name = format!("{} row {}", column_name(cell.column), cell.row);
         let around = regions.iter().find(|region| {

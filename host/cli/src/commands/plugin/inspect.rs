@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use aureole_draw::{Formula, Formulas, LookupFormula, RegionUse, column_name, regions};
 use aureole_ir::{Limits, Shape};
-use aureole_prover::{Estimate, ParamsDir, Speed, estimate};
+use aureole_prover::{Backends, Estimate, Options, ParamsDir, Setup, Speed, proof_work};
 use clap::Args;
 use serde::Serialize;
 
 use super::source::Source;
 use crate::commands::Context;
 use crate::commands::recorded::Recorded;
-use crate::workbench::params_dir;
+use crate::workbench::{imported_dir, params_dir};
 use crate::{print, progress};
 
 /// Show what a circuit is made of: shape, gates as formulas, lookups, rows by region, cost.
@@ -89,9 +89,9 @@ pub(super) async fn run(context: &Context, options: &Inspect) -> anyhow::Result<
 }
 
 async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
-    let circuit = recorded.circuit.circuit();
+    let circuit = recorded.recording.circuit.circuit();
     let system = &circuit.constraint_system;
-    let shape = recorded.circuit.shape().clone();
+    let shape = recorded.recording.circuit.shape().clone();
     let formulas = Formulas::new(system, circuit.field);
     let gates = system.gates.iter().map(|gate| Gate {
         name: gate.name.clone(),
@@ -112,10 +112,19 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
     // Keys are made for real: only they tell the exact length of a proof. Above a node's default
     // limits that would take minutes.
     let prepared = if shape.k <= Limits::default().k_max {
-        recorded.bench.provers.prepare(&recorded.bytes).await.ok()
+        recorded.host.keys(&recorded.recording).await.ok()
     } else {
         None
     };
+    let backends = Backends::open(
+        &params_dir()?,
+        &imported_dir()?,
+        Setup::Unsafe,
+        Options::new(0),
+    )?;
+    let predicted = backends.of(&recorded.recording.circuit)?.cost(&shape, 1);
+    // The speed is measured with one proof system, and scaled by the work that the circuit's own predicts.
+    let scale = predicted.work as f64 / proof_work(&shape) as f64;
     let k = Speed::measured_k(shape.k);
     let speed = tokio::task::spawn_blocking(move || measure(k)).await??;
     let keygen = prepared.as_ref().map_or_else(
@@ -124,7 +133,7 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
     );
     Ok(Inspection {
         plugin: recorded.label(),
-        circuit_digest: recorded.circuit.digest().to_string(),
+        circuit_digest: recorded.recording.circuit.digest().to_string(),
         gates: gates.collect(),
         lookups: system
             .lookups
@@ -142,14 +151,14 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
             .map(|index| format!("f{index}"))
             .collect(),
         public_inputs: public_inputs.collect(),
-        regions: regions(&recorded.annotations),
+        regions: regions(&recorded.annotations().await?),
         cost: Cost {
             rows_used: shape.rows_used,
             rows_free: shape.rows_usable.saturating_sub(shape.rows_used),
             proof_bytes: prepared.as_ref().map(|prepared| prepared.proof_bytes),
-            memory: estimate(&shape),
+            memory: predicted.memory,
             keygen_seconds: keygen.as_secs_f64(),
-            prove_seconds: speed.proof(&shape).as_secs_f64(),
+            prove_seconds: speed.proof(&shape).as_secs_f64() * scale,
             basis: format!(
                 "key time {}; proof time derived: {}",
                 if prepared.is_some() {

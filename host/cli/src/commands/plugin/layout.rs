@@ -45,7 +45,9 @@ pub(super) async fn run(context: &Context, options: &Layout) -> anyhow::Result<(
     }
     let component = options.source.component()?;
     let recorded = Recorded::open(context, component, options.params.as_deref()).await?;
-    let picture = aureole_draw::layout(&recorded.circuit, &recorded.annotations, &recorded.label());
+    let annotations = recorded.annotations().await?;
+    let picture =
+        aureole_draw::layout(&recorded.recording.circuit, &annotations, &recorded.label());
     let bytes = match ending {
         "png" => aureole_draw::png(&picture)?,
         _ => aureole_draw::svg(&picture).into_bytes(),

@@ -7,9 +7,6 @@ use clap::Args;
 
 use super::examples;
 use super::source::Source;
-use crate::bundle::Chain;
-#[cfg(feature = "evm")]
-use crate::commands::evm;
 use crate::commands::{Context, local, read_json};
 
 /// Prove one input on this machine, without a node.
@@ -66,13 +63,13 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         (None, None) => bail!("give --input FILE or --example NAME"),
     };
     let component = source.component()?;
-    match source.chain {
-        #[cfg(feature = "evm")]
-        Some(Chain::Evm) => evm::prove(context, component, params, &input, out.as_deref()).await,
-        #[cfg(not(feature = "evm"))]
-        Some(Chain::Evm) => {
-            bail!("build this program with the feature `evm` to prove for Ethereum")
-        }
-        None => local::run(context, component, params, input, out.as_deref()).await,
-    }
+    local::run(
+        context,
+        component,
+        source.chain,
+        params,
+        &input,
+        out.as_deref(),
+    )
+    .await
 }

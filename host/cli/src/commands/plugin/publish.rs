@@ -7,11 +7,12 @@ use aureole_prover::K_MAX;
 use clap::Args;
 
 use super::check::{Findings, steps};
-use super::host::Host;
 use super::source::Source;
 use super::{key, registry};
 use crate::commands::Context;
+use crate::host::Host;
 use crate::progress;
+use crate::workbench::Purpose;
 
 /// Build and check a plugin, then upload it to a node.
 ///
@@ -30,7 +31,7 @@ pub(crate) struct Publish {
 pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<()> {
     let bytes = options.source.component()?;
     // The node says itself which k it takes.
-    let host = Host::open(bytes.clone(), K_MAX).await?;
+    let host = Host::open(bytes.clone(), K_MAX, Purpose::Trial).await?;
     let spinner = progress::spinner(context.output, "checking");
     let mut findings = Findings::default();
     let description = steps(&host, None, &mut findings).await;

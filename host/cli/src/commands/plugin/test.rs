@@ -13,10 +13,11 @@ use serde_json::{Value, json};
 
 use super::check::{Findings, steps};
 use super::examples::{self, Elements, Example, Expectation};
-use super::host::{Answer, Host, KeyedCircuit, Schemas};
 use super::source::Source;
 use crate::bundle::named_public_inputs;
 use crate::commands::Context;
+use crate::host::{Answer, Host, KeyedCircuit, Schemas};
+use crate::workbench::Purpose;
 use crate::{print, progress};
 
 /// Try a plugin's examples: good inputs prove, bad ones are refused as expected.
@@ -107,7 +108,7 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
 
 impl Bench {
     async fn open(component: Vec<u8>) -> anyhow::Result<Self> {
-        let host = Host::open(component, K_MAX).await?;
+        let host = Host::open(component, K_MAX, Purpose::Trial).await?;
         let mut findings = Findings::default();
         // The default circuit is judged with the examples that use it.
         let Some(description) = steps(&host, None, &mut findings).await else {
@@ -144,7 +145,10 @@ impl Bench {
             return Err(Problem::new("circuit.unknown", "the circuit was not kept"));
         };
         self.schemas.check_input(&example.input)?;
-        let verified = self.host.prove(made, &example.input).await?;
+        let made = &made.recording;
+        self.host.check_repeatable(made, &example.input).await?;
+        let verified = self.host.prove(made, &example.input, |_| {}).await?;
+        let verified = verified.map_err(|broken| broken.to_problem())?;
         let proved = &verified.proved;
         let words = format!(
             "proved: witness {} ms, proof {} ms, {} bytes; verified in {} ms",

@@ -1,0 +1,342 @@
+//! Runs a node's steps for a plugin on this machine: scan, compile, describe, record, prove,
+//! verify.
+//!
+//! Every command that runs a plugin without a node takes these steps. They use a node's schemas,
+//! sandbox, prover and verifier, and a worker's own [`Pipeline`]. A plugin or an input that a node
+//! would refuse is refused here with the same code and place.
+
+use std::time::{Duration, Instant};
+
+use aureole_ir::{Annotations, CheckedCircuit, Circuit, Limits};
+use aureole_node::Schema;
+use aureole_prover::{K_MAX, check_unused_rows};
+use aureole_runtime::{Description, ScanReport};
+use aureole_store::{Digest, Secret};
+use aureole_worker::{
+    Pipeline, Prepared, Problem, Proved, ProvedInput, Stage, Unsatisfied, clean_problem,
+    clean_problem_at,
+};
+use serde_json::Value;
+
+use crate::print;
+use crate::workbench::{Purpose, Workbench};
+
+/// A component in its place, not looked at yet.
+#[derive(Debug)]
+pub(crate) struct Host {
+    pub(crate) bench: Workbench,
+    component: Digest,
+    bytes: Vec<u8>,
+    /// Largest k that is taken.
+    k_max: u32,
+}
+
+/// The plugin's schemas, compiled.
+#[derive(Debug)]
+pub(crate) struct Schemas {
+    params: Schema,
+    input: Schema,
+}
+
+/// A circuit that keeps the rules. Its bytes are in the depot.
+#[derive(Debug)]
+pub(crate) struct Recording {
+    pub(crate) params: Value,
+    pub(crate) circuit: CheckedCircuit,
+    pub(crate) bytes: Vec<u8>,
+    pub(crate) digest: Digest,
+}
+
+/// A circuit with its keys.
+#[derive(Debug)]
+pub(crate) struct KeyedCircuit {
+    pub(crate) recording: Recording,
+    pub(crate) prepared: Prepared,
+    pub(crate) took: Duration,
+}
+
+/// A verified proof.
+#[derive(Debug)]
+pub(crate) struct Verified {
+    pub(crate) proved: Proved,
+    pub(crate) witness: Duration,
+    pub(crate) verify: Duration,
+}
+
+/// A node's refusal, or the trouble of this machine.
+pub(crate) type Answer<T> = Result<T, Problem>;
+
+// === impl Host ===
+
+impl Host {
+    /// A component in a host that takes circuits of this k at the most.
+    pub(crate) async fn open(bytes: Vec<u8>, k_max: u32, purpose: Purpose) -> anyhow::Result<Self> {
+        let bench = Workbench::open(purpose)?;
+        let component = bench.depot.put(bytes.clone()).await?;
+        Ok(Self {
+            bench,
+            component,
+            bytes,
+            k_max,
+        })
+    }
+
+    /// SHA-256 of the component.
+    pub(crate) fn component(&self) -> &Digest {
+        &self.component
+    }
+
+    /// A look at the bytes, before the compiler sees them.
+    pub(crate) fn scan(&self) -> Answer<ScanReport> {
+        aureole_runtime::scan(&self.bytes, &aureole_runtime::Limits::default())
+            .map_err(|error| clean_problem(error.code(), &error))
+    }
+
+    /// WebAssembly to machine code.
+    pub(crate) async fn compile(&self) -> Answer<Duration> {
+        let compiled = self.bench.sandboxes.compile(&self.component).await;
+        compiled.map_err(refused)
+    }
+
+    /// What the plugin says of itself.
+    pub(crate) async fn describe(&self) -> Answer<Description> {
+        let described = self.bench.sandboxes.describe(&self.component).await;
+        Ok(described.map_err(refused)?.value)
+    }
+
+    /// The circuit's bytes as the plugin records them.
+    pub(crate) async fn record(&self, params: &Value) -> Answer<Vec<u8>> {
+        let params = params.to_string().into_bytes();
+        let circuit = self.bench.sandboxes.circuit(&self.component, &params).await;
+        Ok(circuit.map_err(refused)?.value)
+    }
+
+    /// Records a circuit and checks it.
+    pub(crate) async fn recording(&self, params: Value) -> Answer<Recording> {
+        let bytes = self.record(&params).await?;
+        let circuit = self.check_circuit(&bytes)?;
+        let put = self.bench.depot.put(bytes.clone()).await;
+        Ok(Recording {
+            params,
+            circuit,
+            bytes,
+            digest: put.map_err(|error| refused(error.into()))?,
+        })
+    }
+
+    /// Makes a circuit's keys.
+    pub(crate) async fn keys(&self, recording: &Recording) -> Answer<Prepared> {
+        let prepared = self.bench.provers.prepare(&recording.bytes).await;
+        prepared.map_err(refused)
+    }
+
+    /// Records a circuit, checks it and makes its keys.
+    pub(crate) async fn make(&self, params: Value) -> Answer<KeyedCircuit> {
+        let recording = self.recording(params).await?;
+        let start = Instant::now();
+        let prepared = self.keys(&recording).await?;
+        Ok(KeyedCircuit {
+            recording,
+            prepared,
+            took: start.elapsed(),
+        })
+    }
+
+    /// The names of a circuit's regions.
+    pub(crate) async fn annotations(&self, recording: &Recording) -> Answer<Annotations> {
+        let params = recording.params.to_string().into_bytes();
+        let names = self.bench.sandboxes.annotate(&self.component, &params);
+        let names = names.await.map_err(refused)?.value;
+        Annotations::decode(&names).map_err(|error| clean_problem("plugin.output_malformed", error))
+    }
+
+    /// The rules that every circuit keeps.
+    fn check_circuit(&self, bytes: &[u8]) -> Answer<CheckedCircuit> {
+        let limits = Limits {
+            k_max: self.k_max,
+            ..Limits::default()
+        };
+        let circuit = Circuit::decode(bytes)
+            .map_err(|error| clean_problem("plugin.output_malformed", error))?;
+        let raised = (self.k_max.saturating_add(1)..=K_MAX).contains(&circuit.k);
+        circuit.check(&limits).map_err(|refusal| {
+            let hint = if raised {
+                "; operators raise it with `k_max` in [limits]; to check for such a node, use \
+                 --k-max"
+            } else {
+                ""
+            };
+            clean_problem(refusal.code, format!("{refusal}{hint}"))
+        })
+    }
+
+    /// Looks for constraints that no input can satisfy: gates and lookups that are enabled on rows without a
+    /// region.
+    pub(crate) async fn check_provable(&self, made: &Recording) -> Answer<()> {
+        let names = self.annotations(made).await?;
+        check_unused_rows(&made.circuit, &names).map_err(|unsatisfied| {
+            let failures: Vec<String> = unsatisfied
+                .failures
+                .iter()
+                .map(ToString::to_string)
+                .collect();
+            clean_problem("lint.never_satisfied", failures.join("; "))
+        })
+    }
+
+    /// The encoded first phase of an input's witness.
+    pub(crate) async fn witness(&self, made: &Recording, input: &Secret) -> Answer<Secret> {
+        let params = made.params.to_string().into_bytes();
+        let witness = self
+            .bench
+            .sandboxes
+            .witness(&self.component, &params, input);
+        Ok(witness.await.map_err(refused)?.value)
+    }
+
+    /// Refuses a plugin that computes two different witnesses of one input.
+    pub(crate) async fn check_repeatable(&self, made: &Recording, input: &Value) -> Answer<()> {
+        let input = secret(input);
+        let (first, again) = (
+            self.witness(made, &input).await?,
+            self.witness(made, &input).await?,
+        );
+        match first.expose() == again.expose() {
+            true => Ok(()),
+            false => Err(nondeterministic("witnesses")),
+        }
+    }
+
+    /// Proves an input as a worker does and verifies the proof in another process, or names the constraints that the
+    /// input breaks. As on a node, stock halo2 proves again if the verifier refuses the first proof.
+    pub(crate) async fn prove(
+        &self,
+        made: &Recording,
+        input: &Value,
+        mut on_stage: impl FnMut(Stage) + Send,
+    ) -> Answer<Result<Verified, Unsatisfied>> {
+        let params = made.params.to_string().into_bytes();
+        for stock in [false, true] {
+            let pipeline = Pipeline {
+                sandboxes: &self.bench.sandboxes,
+                provers: &self.bench.provers,
+                component: self.component,
+                params: &params,
+                circuit: made.digest,
+                threads: 0,
+                stock,
+            };
+            let proving = pipeline.prove(secret(input), &mut on_stage);
+            let ProvedInput {
+                proved, witness, ..
+            } = match proving.await.map_err(refused)? {
+                Ok(proved) => proved,
+                Err(unsatisfied) => return Ok(Err(unsatisfied)),
+            };
+            let verifying =
+                self.bench
+                    .verifier
+                    .verify(&made.digest, &proved.public_inputs, &proved.proof);
+            let (verdict, verify) = verifying.await.map_err(refused)?;
+            if verdict.is_valid() {
+                if stock {
+                    print::remark(
+                        "warning: the proof of Aureole's prover was invalid, and stock halo2 made it again: \
+                         please report this circuit",
+                    );
+                }
+                return Ok(Ok(Verified {
+                    proved,
+                    witness,
+                    verify,
+                }));
+            }
+        }
+        Err(Problem::new(
+            "proof.invalid",
+            "the proof that was made does not verify",
+        ))
+    }
+}
+
+// === impl Schemas ===
+
+impl Schemas {
+    /// Compiles both schemas.
+    pub(crate) fn compile(description: &Description) -> Answer<Self> {
+        let compile = |name: &str, schema: &Value| {
+            Schema::compile(schema).map_err(|reason| {
+                clean_problem(
+                    "plugin.description",
+                    format!("the plugin's {name}: {reason}"),
+                )
+            })
+        };
+        Ok(Self {
+            params: compile("params_schema", &description.params_schema)?,
+            input: compile("input_schema", &description.input_schema)?,
+        })
+    }
+
+    /// Checks parameters as a node does before it records a circuit.
+    pub(crate) fn check_params(&self, params: &Value) -> Answer<()> {
+        check(&self.params, params, "params.schema")
+    }
+
+    /// Checks an input as a node does before it takes a task.
+    pub(crate) fn check_input(&self, input: &Value) -> Answer<()> {
+        check(&self.input, input, "input.schema")
+    }
+}
+
+fn check(schema: &Schema, document: &Value, code: &str) -> Answer<()> {
+    schema
+        .check(document)
+        .map_err(|mismatch| clean_problem_at(code, &mismatch.message, Some(&mismatch.path)))
+}
+
+/// Two answers to the same question that differ: two nodes would disagree about this plugin.
+pub(crate) fn nondeterministic(what: &str) -> Problem {
+    let detail = format!(
+        "two calls with the same arguments gave different {what}; a plugin's results must depend \
+         only on its arguments"
+    );
+    Problem::new("plugin.nondeterministic", detail)
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it is handed to map_err")]
+pub(crate) fn refused(error: aureole_worker::Error) -> Problem {
+    error.to_problem().0
+}
+
+/// An input as a sandbox takes it.
+pub(crate) fn secret(input: &Value) -> Secret {
+    Secret::new(input.to_string().into_bytes())
+}
+
+/// A refusal as a command's error, printed as a node's: with its code, its place and what to do.
+pub(crate) fn failure(problem: Problem) -> anyhow::Error {
+    let Problem {
+        code, detail, path, ..
+    } = problem;
+    if aureole_client::codes::find(&code).is_none() {
+        return anyhow::anyhow!("{code}: {detail}");
+    }
+    let problem = aureole_client::Problem::named(&code, detail);
+    match path {
+        Some(path) => problem.at(path).into(),
+        None => problem.into(),
+    }
+}
+
+/// The problem of a contract that Ethereum does not take, if it is one.
+pub(crate) fn check_contract(code_bytes: u64, code_bytes_max: u64) -> Answer<()> {
+    if code_bytes <= code_bytes_max {
+        return Ok(());
+    }
+    let detail = format!(
+        "the contract for this circuit would have about {code_bytes} bytes of code, and Ethereum \
+         takes at most {code_bytes_max}: give the circuit fewer columns, lookups or constraints"
+    );
+    Err(Problem::new("contract.size", detail))
+}
