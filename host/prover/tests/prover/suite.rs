@@ -238,34 +238,34 @@ fn a_contract_takes_the_public_inputs_of_each_witness_and_the_proof() {
 
 #[test]
 fn one_proof_of_several_witnesses_holds_for_their_public_inputs_in_their_order() {
-    let (backends, circuit) = (open(defaults()), &circuit("halo2-ipa"));
-    let backend = backends.of(circuit).unwrap();
-    let job = ProofJob::new([witness(2, 3), witness(1, 5), witness(3, 7)]);
-    let proof = backend.create_proof(circuit, job).unwrap().bytes;
-    let facts = backend.verifying_key(circuit).unwrap();
-    assert_eq!(proof.len() as u64, facts.proof_bytes_of(3));
-    assert_eq!(
-        verdict(backend, circuit, &[6, 5, 21], &proof),
-        Verdict::Valid
-    );
-    assert_eq!(verdict(backend, circuit, &[5, 6, 21], &proof), INVALID);
-    assert_eq!(verdict(backend, circuit, &[6, 5, 22], &proof), INVALID);
-    assert!(!verdict(backend, circuit, &[6, 5], &proof).is_valid());
+    each(defaults(), |backend, circuit| {
+        let job = ProofJob::new([witness(2, 3), witness(1, 5), witness(3, 7)]);
+        let proof = backend.create_proof(circuit, job).unwrap().bytes;
+        let facts = backend.verifying_key(circuit).unwrap();
+        assert_eq!(proof.len() as u64, facts.proof_bytes_of(3));
+        assert_eq!(
+            verdict(backend, circuit, &[6, 5, 21], &proof),
+            Verdict::Valid
+        );
+        assert_eq!(verdict(backend, circuit, &[5, 6, 21], &proof), INVALID);
+        assert_eq!(verdict(backend, circuit, &[6, 5, 22], &proof), INVALID);
+        assert!(!verdict(backend, circuit, &[6, 5], &proof).is_valid());
 
-    let (good, short) = (elements(&[6, 5, 21]), elements(&[6, 5]));
-    let too_large = [&short[..], &[0xff; 32]].concat();
-    let claims: [(&[u8], &[u8]); 4] = [
-        (&good, &proof),
-        (&good, &proof),
-        (&short, &proof),
-        (&too_large, &proof),
-    ];
-    let verdicts = backend.verify_proofs(circuit, 3, &claims).unwrap();
-    assert_eq!(verdicts[..2], [Verdict::Valid, Verdict::Valid]);
-    for (verdict, words) in verdicts[2..]
-        .iter()
-        .zip(["each of the 3 witnesses", "witness 2"])
-    {
-        assert!(format!("{verdict:?}").contains(words), "{verdict:?}");
-    }
+        let (good, short) = (elements(&[6, 5, 21]), elements(&[6, 5]));
+        let too_large = [&short[..], &[0xff; 32]].concat();
+        let claims: [(&[u8], &[u8]); 4] = [
+            (&good, &proof),
+            (&good, &proof),
+            (&short, &proof),
+            (&too_large, &proof),
+        ];
+        let verdicts = backend.verify_proofs(circuit, 3, &claims).unwrap();
+        assert_eq!(verdicts[..2], [Verdict::Valid, Verdict::Valid]);
+        for (verdict, words) in verdicts[2..]
+            .iter()
+            .zip(["each of the 3 witnesses", "witness 2"])
+        {
+            assert!(format!("{verdict:?}").contains(words), "{verdict:?}");
+        }
+    });
 }
