@@ -27,6 +27,7 @@ mod foreign;
 mod gateway;
 mod grpc;
 mod keys;
+mod meaning;
 mod metrics;
 mod openapi;
 mod privacy;
