@@ -32,7 +32,7 @@ fn figure(page: &str, series: &str) -> Option<f64> {
 }
 
 /// Series of a node that has proved, and the least that they say.
-const TOLD: [(&str, f64); 28] = [
+const TOLD: [(&str, f64); 29] = [
     ("aureole_tasks_submitted_total{kind=\"prove\"}", 1.0),
     ("aureole_tasks_submitted_total{kind=\"inspect\"}", 1.0),
     ("aureole_tasks_ended_total{state=\"done\"}", 2.0),
