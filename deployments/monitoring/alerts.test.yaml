@@ -15,6 +15,7 @@ tests:
       - {series: 'aureole_workers_joined{instance="c1"}', values: "2x60"}
       - {series: 'aureole_workers_available{instance="c1"}', values: "1x60"}
       - {series: 'aureole_workers_quarantined{instance="c1"}', values: "0x60"}
+      - {series: 'aureole_workers_set_aside{instance="c1"}', values: "0x60"}
       - {series: 'aureole_worker_joined_slots{instance="c1", worker="w1"}', values: "1x60"}
       - {series: 'aureole_queue_tasks{instance="c1", tenant="acme", priority="5"}', values: "10x60"}
       - {series: 'aureole_queue_seconds{instance="c1", tenant="acme"}', values: "500x60"}
@@ -52,6 +53,7 @@ tests:
       - {alertname: AureoleProofRefused, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleProverFellBack, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleWorkerQuarantined, eval_time: 55m, exp_alerts: []}
+      - {alertname: AureoleWorkerSetAside, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleAttemptsLost, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleArchiveBehind, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleArchiveBufferFull, eval_time: 55m, exp_alerts: []}
@@ -230,6 +232,19 @@ tests:
             exp_annotations:
               summary: "1 workers are in quarantine for invalid proofs"
               runbook: "docs/operating/symptoms.md#aureoleworkerquarantined"
+  - name: a worker that stays set aside
+    interval: 1m
+    input_series:
+      - {series: 'aureole_workers_set_aside{instance="c1"}', values: "0x5 1x20"}
+    alert_rule_test:
+      - {alertname: AureoleWorkerSetAside, eval_time: 8m, exp_alerts: []}
+      - alertname: AureoleWorkerSetAside
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: "ticket"}
+            exp_annotations:
+              summary: "1 workers are set aside because their attempts keep failing"
+              runbook: "docs/operating/symptoms.md#aureoleworkersetaside"
   - name: half of the attempts are lost
     interval: 1m
     input_series:

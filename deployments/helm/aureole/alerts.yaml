@@ -86,6 +86,13 @@ groups:
         annotations:
           summary: "{{ $value }} workers are in quarantine for invalid proofs"
           runbook: "docs/operating/symptoms.md#aureoleworkerquarantined"
+      - alert: AureoleWorkerSetAside
+        expr: max(aureole_workers_set_aside) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} workers are set aside because their attempts keep failing"
+          runbook: "docs/operating/symptoms.md#aureoleworkersetaside"
       - alert: AureoleAttemptsLost
         expr: >-
           sum(rate(aureole_attempts_lost_total{retried="true"}[15m]))

@@ -29,6 +29,8 @@ pub struct Config {
     pub receipts_dir: PathBuf,
     /// How long a lease lasts without a heartbeat. Default 10 s.
     pub lease: Duration,
+    /// The number of workers that may be lost during one task before it fails. Default 5.
+    pub losses_max: u32,
     /// The planner's longest sleep. It affects only deadlines, because commands and workers wake
     /// the planner at once. Default 500 ms.
     pub tick: Duration,
@@ -88,6 +90,7 @@ impl Config {
             receipts_dir: dir.join("receipts"),
             dir,
             lease: Duration::from_secs(10),
+            losses_max: aureole_ledger::limits::LOSSES_DEFAULT,
             tick: Duration::from_millis(500),
             snapshot_every: crate::limits::SNAPSHOT_EVERY,
             meters: LeaderMeters::default(),

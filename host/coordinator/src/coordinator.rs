@@ -9,7 +9,8 @@ use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_api::leader::Redirect;
 use aureole_ledger::{
-    Act, Command, Millis, Outcome, Stage, State, StateError, TaskId, TaskRecord, WorkerView,
+    Act, Command, Millis, Outcome, PluginBackends, Stage, State, StateError, TaskId, TaskRecord,
+    WorkerId, WorkerView,
 };
 use aureole_store::{SharedBlobs, TileLog};
 use tokio::runtime::Handle;
@@ -29,6 +30,7 @@ use crate::inner::Inner;
 use crate::limits::{MESSAGE_BYTES_MAX, START_PATIENCE};
 use crate::members::{AuditRecorder, ClusterStatus, MemberError, MembersService, Origin, Verb};
 use crate::network::RaftService;
+use crate::placement::Placement;
 use crate::planner;
 use crate::proposer::ProposeError;
 use crate::raft::Metrics;
@@ -108,6 +110,7 @@ impl Coordinator {
             clock,
             facts,
             hub: Hub::default(),
+            placement: Placement::default(),
             traces: TraceContexts::default(),
             turns: Arc::default(),
             fallbacks: Fallbacks::default(),
@@ -240,6 +243,21 @@ impl Coordinator {
     /// included as draining. Must not be called within [`Self::read`].
     pub fn worker_views(&self) -> Vec<WorkerView> {
         self.inner.hub.views(self.now())
+    }
+
+    /// Returns the backends of the plugins whose tasks this member has placed.
+    pub fn plugin_backends(&self) -> Arc<PluginBackends> {
+        self.inner.placement.backends()
+    }
+
+    /// Notes that this member is distributing imported parameters. Circuits that lack them wait.
+    pub fn expect_params(&self) {
+        self.inner.placement.expect_params(self.now());
+    }
+
+    /// Gives a worker that is set aside tasks again.
+    pub fn forget_failures(&self, worker: &WorkerId) {
+        self.inner.forget_failures(worker);
     }
 
     /// Returns the workers that are joined.

@@ -80,9 +80,15 @@ impl Inner {
         &self,
         attempt: AttemptRef,
     ) -> Result<Option<v1::Assignment>, Undeliverable> {
+        let backends = self.placement.backends();
         let found = self.facts.read(|state| {
-            let lease = state.task(&attempt.task)?.lease_of(attempt.attempt)?;
-            let ceremony = state.ceremony().map(|params| params.digest);
+            let task = state.task(&attempt.task)?;
+            let lease = task.lease_of(attempt.attempt)?;
+            let backend = state.plugin_of(&task.kind).and_then(|it| backends.get(&it));
+            // The parameters are large, and this backend makes its own.
+            let is_needed = backend.is_none_or(|backend| backend != "halo2-ipa");
+            let ceremony = state.ceremony().filter(|_| is_needed);
+            let ceremony = ceremony.map(|params| params.digest);
             Some((work(state, attempt)?, lease.threads, ceremony))
         });
         let Some((work, threads, ceremony)) = found else {

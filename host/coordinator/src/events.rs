@@ -56,6 +56,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::ExpireLease(ExpireLease { task, .. })
         | Command::OutgrowWorker(OutgrowWorker { task, .. })
         | Command::RefuseTask(RefuseTask { task, .. }) => ended(state, *task, None),
+        Command::LoseLease(lost) => ended(state, lost.expired.task, None),
         Command::RetirePlugin(retire) => {
             let mut events = vec![Event::PluginChanged(retire.component)];
             if let Some(plugin) = state.plugin(&retire.component) {

@@ -12,6 +12,7 @@ use aureole_ledger::{AttemptRef, Digest, Distrust, Millis, Stage, TaskId, Worker
 use tokio::sync::{mpsc, watch};
 use tonic::Status;
 
+use crate::failures::Failures;
 use crate::limits::{
     ASSIGNMENTS_QUEUED_MAX, DUPLICATE_ID_SILENCE_MS, MISSED_MAX, MISSED_MS, STAGES_REMEMBERED_MAX,
     WORKERS_MAX,
@@ -39,12 +40,18 @@ pub struct WorkerStatus {
     pub draining: bool,
     /// The ledger's record of its invalid proofs and quarantine.
     pub distrust: Distrust,
+    /// The largest k of a circuit that it accepts; 0 if it did not report one.
+    pub k_max: u32,
+    /// The version of its program; empty if it did not report one.
+    pub version: String,
+    /// The code of its last failure, from when it is set aside until it completes a task again.
+    pub set_aside: Option<String>,
 }
 
 impl WorkerStatus {
-    /// Whether it gets tasks, which it does unless it is draining or in quarantine.
+    /// Whether it gets tasks, which it does unless it is draining, set aside or in quarantine.
     pub fn takes_tasks(&self) -> bool {
-        !self.draining && self.distrust.quarantined_at.is_none()
+        !self.draining && self.set_aside.is_none() && self.distrust.quarantined_at.is_none()
     }
 }
 
@@ -60,6 +67,9 @@ pub(crate) struct Joining {
     pub(crate) backends: BTreeSet<String>,
     pub(crate) warm: BTreeSet<Digest>,
     pub(crate) draining: bool,
+    pub(crate) k_max: u32,
+    pub(crate) version: String,
+    pub(crate) failures: Failures,
 }
 
 /// Why a worker may not join.
@@ -113,7 +123,7 @@ pub(crate) struct Hub {
 
 impl Joining {
     /// Returns the worker as the planner sees it. A disconnected worker gets no tasks.
-    fn view(&self, away: bool) -> WorkerView {
+    fn view(&self, away: bool, now: Millis) -> WorkerView {
         WorkerView {
             id: self.id.clone(),
             slots: self.slots,
@@ -122,6 +132,9 @@ impl Joining {
             warm: self.warm.clone(),
             draining: self.draining || away,
             backends: self.backends.clone(),
+            k_max: self.k_max,
+            version: self.version.clone(),
+            health: self.failures.health(now),
         }
     }
 }
@@ -210,7 +223,7 @@ impl Hub {
     /// Opens a worker's stream.
     pub(crate) fn join(
         &self,
-        worker: Joining,
+        mut worker: Joining,
         now: Millis,
     ) -> Result<(u64, mpsc::Receiver<Assigned>), JoinRefusal> {
         let mut inner = self.lock();
@@ -224,13 +237,17 @@ impl Hub {
         inner.joined += 1;
         let number = inner.joined;
         let id = worker.id.clone();
+        // A reconnect repairs nothing, but a restart may.
+        let earlier = inner.missed.remove(&id).map(|missed| missed.worker);
+        if let Some(earlier) = earlier.filter(|earlier| earlier.instance == worker.instance) {
+            worker.failures = earlier.failures;
+        }
         let session = Session {
             number,
             worker,
             heard_at: now,
             stream,
         };
-        inner.missed.remove(&id);
         inner.sessions.insert(id, session);
         Ok((number, assignments))
     }
@@ -277,6 +294,17 @@ impl Hub {
         true
     }
 
+    /// Reads or changes a joined worker's record of failures.
+    pub(crate) fn failures<T>(
+        &self,
+        worker: &WorkerId,
+        with: impl FnOnce(&mut Failures) -> T,
+    ) -> Option<T> {
+        let mut inner = self.lock();
+        let session = inner.sessions.get_mut(worker)?;
+        Some(with(&mut session.worker.failures))
+    }
+
     /// Stops all assignments.
     pub(crate) fn quiesce(&self) {
         self.lock().quiet = true;
@@ -300,10 +328,10 @@ impl Hub {
             return Vec::new();
         }
         let here = inner.sessions.values();
-        let here = here.map(|session| session.worker.view(session.stream.is_closed()));
+        let here = here.map(|session| session.worker.view(session.stream.is_closed(), now));
         let missed = inner.missed.values();
         let missed = missed.filter(|missed| missed.may_return(now));
-        here.chain(missed.map(|missed| missed.worker.view(true)))
+        here.chain(missed.map(|missed| missed.worker.view(true, now)))
             .collect()
     }
 
@@ -321,6 +349,9 @@ impl Hub {
                 warm: worker.warm.clone(),
                 draining: worker.draining,
                 distrust: Distrust::default(),
+                k_max: worker.k_max,
+                version: worker.version.clone(),
+                set_aside: worker.failures.set_aside(),
             })
             .collect()
     }

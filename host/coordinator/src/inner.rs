@@ -14,6 +14,7 @@ use crate::group::{Group, LeaderWatch, Reads};
 use crate::hub::Hub;
 use crate::machine::Facts;
 use crate::members::AuditRecorder;
+use crate::placement::Placement;
 use crate::proposer::{ProposeError, Proposer};
 use crate::runtime::RaftRuntime;
 use crate::tally::{Note, count_times};
@@ -27,6 +28,7 @@ pub(crate) struct Inner {
     pub(crate) clock: Arc<LedgerClock>,
     pub(crate) facts: Arc<Facts>,
     pub(crate) hub: Hub,
+    pub(crate) placement: Placement,
     pub(crate) traces: TraceContexts,
     pub(crate) turns: Arc<ProofLocks>,
     pub(crate) fallbacks: Fallbacks,

@@ -254,3 +254,28 @@ pub(crate) const TICK_MIN: Duration = Duration::from_millis(1);
 /// The number of tasks whose traces are remembered: at some 100 bytes each they take a MiB, which
 /// covers all tasks that a person follows.
 pub(crate) const TRACES_MAX: usize = 10_000;
+
+/// Bytes of a worker's version: any real semantic version.
+pub(crate) const WORKER_VERSION_BYTES_MAX: usize = 64;
+
+/// Different tasks that a worker may fail in a row before it is set aside. One bad task is not
+/// enough, however often it is tried.
+pub(crate) const FAILED_TASKS_MAX: usize = 3;
+
+/// How long a worker is set aside at first. The time doubles with each failed trial.
+pub(crate) const SET_ASIDE_FIRST_MS: u64 = 5_000;
+
+/// The longest time that a worker is set aside: a repaired worker is back within a minute.
+pub(crate) const SET_ASIDE_MAX_MS: u64 = 60_000;
+
+/// Bytes of a plugin's description: two schemas of 64 KiB each, with escapes, and the other fields.
+pub(crate) const DESCRIPTION_BYTES_MAX: u64 = 1 << 20;
+
+/// How long the planner waits for a plugin's description, which is usually on this member's disk.
+pub(crate) const DESCRIPTION_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// How long the planner goes on without a description that it could not read.
+pub(crate) const DESCRIPTION_RETRY_MS: u64 = 10_000;
+
+/// The longest that an inspection or a preparation waits for imported parameters to be distributed.
+pub(crate) const PARAMS_WAIT_MAX_MS: u64 = 60_000;

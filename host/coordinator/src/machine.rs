@@ -2,7 +2,9 @@
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError};
 
-use aureole_ledger::commands::{CompleteTask, ExpireLease, FailAttempt, OutgrowWorker, RefuseTask};
+use aureole_ledger::commands::{
+    CompleteTask, ExpireLease, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
+};
 use aureole_ledger::{Command, Digest, Outcome, State, StateError, TaskId, TaskKind};
 use aureole_store::{TileLog, TileLogError};
 use openraft::storage::{RaftStateMachine, Snapshot};
@@ -182,6 +184,10 @@ fn waiting_for_preparation(state: &State, command: &Command) -> Vec<TaskId> {
     let (Command::CompleteTask(CompleteTask { task, .. })
     | Command::FailAttempt(FailAttempt { task, .. })
     | Command::ExpireLease(ExpireLease { task, .. })
+    | Command::LoseLease(LoseLease {
+        expired: ExpireLease { task, .. },
+        ..
+    })
     | Command::OutgrowWorker(OutgrowWorker { task, .. })
     | Command::RefuseTask(RefuseTask { task, .. })) = command
     else {

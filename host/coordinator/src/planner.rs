@@ -167,9 +167,14 @@ impl Inner {
             leads_since,
         };
         let workers = self.hub.views(now);
-        let commands = self
-            .facts
-            .read(|state| plan(state, now, &options, &workers));
+        let backends = self.placement.backends();
+        let commands = self.facts.read(|state| {
+            self.placement.see_params(state.ceremony(), now);
+            plan(state, now, &options, &workers, &backends)
+        });
+        if self.read_backends(&commands, now).await {
+            return true;
+        }
         if commands.is_empty() {
             self.facts.read(|state| {
                 let running = |id: &_| state.task(id).is_some_and(|task| task.lease().is_some());
@@ -199,6 +204,10 @@ impl Inner {
 
     /// Proposes a command of the plan. True when it changed something.
     async fn carry_out(&self, command: Command) -> bool {
+        let command = match command {
+            Command::ExpireLease(expired) => self.lost_lease(expired),
+            other => other,
+        };
         match self.propose(command).await {
             Ok(Outcome::Refused(refusal)) => {
                 tracing::debug!(code = refusal.code(), %refusal, "a planned command came too late");

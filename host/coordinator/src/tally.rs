@@ -40,6 +40,7 @@ impl Note {
             Command::FailAttempt(fail) => Self::Loses(fail.problem.code.clone()),
             Command::OutgrowWorker(outgrow) => Self::Loses(outgrow.problem.code.clone()),
             Command::ExpireLease(expire) => Self::Loses(lapse(expire.reason).to_owned()),
+            Command::LoseLease(lost) => Self::Loses(lapse(lost.expired.reason).to_owned()),
             Command::CancelTask { .. }
             | Command::ExpireTask { .. }
             | Command::RefuseTask { .. }

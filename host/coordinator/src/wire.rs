@@ -11,9 +11,11 @@ use aureole_ledger::{
 use thiserror::Error;
 use tonic::Status;
 
+use crate::failures::Failures;
 use crate::hub::Joining;
 use crate::limits::{
     ATTEMPTS_NAMED_MAX, BACKEND_BYTES_MAX, BACKENDS_MAX, SLOTS_MAX, WARM_CIRCUITS_MAX,
+    WORKER_VERSION_BYTES_MAX,
 };
 
 /// Bytes of the id of a worker's process. Workers use 16 random bytes.
@@ -96,16 +98,25 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
         instance,
         backends,
         draining,
+        k_max,
+        version,
         ..
     } = request;
     if !(1..=SLOTS_MAX).contains(&slots) {
         let reason = format!("{slots} is out of range, expected 1 to {SLOTS_MAX}");
         return Err(wrong("slots", reason));
     }
-    let named = |name: &String| !name.is_empty() && name.len() <= BACKEND_BYTES_MAX;
+    // Operators see the version and the backends in a terminal.
+    let is_printable = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
+    if version.len() > WORKER_VERSION_BYTES_MAX || !is_printable(&version) {
+        let reason = format!("expected up to {WORKER_VERSION_BYTES_MAX} printable characters");
+        return Err(wrong("version", reason));
+    }
+    let named = |name: &String| (1..=BACKEND_BYTES_MAX).contains(&name.len()) && is_printable(name);
     if backends.len() > BACKENDS_MAX || !backends.iter().all(named) {
-        let reason =
-            format!("expected up to {BACKENDS_MAX} names of 1 to {BACKEND_BYTES_MAX} bytes each");
+        let reason = format!(
+            "expected up to {BACKENDS_MAX} names of 1 to {BACKEND_BYTES_MAX} printable bytes each"
+        );
         return Err(wrong("backends", reason));
     }
     Ok(Joining {
@@ -122,6 +133,9 @@ pub(crate) fn joining(request: v1::JoinRequest) -> Result<Joining, WireError> {
             .transpose()?
             .unwrap_or_default(),
         draining,
+        k_max,
+        version,
+        failures: Failures::default(),
     })
 }
 

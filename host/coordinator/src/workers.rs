@@ -4,6 +4,7 @@
 //! for an election, so that a worker that lost its leader finds the next one at once.
 
 mod complete;
+mod fail;
 
 use std::fmt;
 use std::pin::Pin;
@@ -13,7 +14,7 @@ use std::task::{Context, Poll};
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::workers_server::Workers;
 use aureole_api::leader::Redirect;
-use aureole_ledger::commands::{ExpireLease, FailAttempt, OutgrowWorker, RenewLeases};
+use aureole_ledger::commands::{ExpireLease, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
 use aureole_ledger::{AttemptRef, Command, Expiry, Millis, Outcome, WorkerId};
 use aureole_telemetry::TRACEPARENT;
@@ -165,7 +166,7 @@ impl WorkersService {
             let now = self.inner.clock.now();
             let outcome = self
                 .inner
-                .propose(Command::from(ExpireLease {
+                .propose(self.inner.lost_lease(ExpireLease {
                     task,
                     attempt,
                     reason,
@@ -299,7 +300,9 @@ impl Workers for WorkersService {
             let renewed = self.renew(&worker, &held).await;
             lost.extend(renewed.map_err(|error| self.unavailable(&error))?);
         }
+        let set_aside = self.inner.hub.failures(&worker, |it| it.set_aside());
         Ok(Response::new(v1::HeartbeatReply {
+            set_aside: set_aside.flatten().unwrap_or_default(),
             lost: lost.into_iter().map(wire::attempt_id).collect(),
             coordinators: self.inner.redirect().coordinators,
         }))
@@ -352,35 +355,15 @@ impl Workers for WorkersService {
     ) -> Result<Response<v1::FailReply>, Status> {
         self.check_leader().map_err(|status| *status)?;
         let request = request.into_inner();
-        let worker = wire::worker_id(&request.worker_id)?;
-        let AttemptRef { task, attempt } = wire::attempt(request.attempt.as_ref())?;
-        let problem = wire::problem(request.problem)?;
-        let retryable = request.retryable || wire::is_handed_back(&problem);
-        let now = self.inner.clock.now();
-        let command = match request.needed_memory_bytes {
-            0 => Command::from(FailAttempt {
-                task,
-                attempt,
-                worker,
-                problem,
-                retryable,
-                now,
-            }),
-            needed_bytes => Command::from(OutgrowWorker {
-                task,
-                attempt,
-                worker,
-                problem,
-                needed_bytes,
-                now,
-            }),
+        let reported = fail::Reported {
+            worker: wire::worker_id(&request.worker_id)?,
+            attempt: wire::attempt(request.attempt.as_ref())?,
+            problem: wire::problem(request.problem)?,
+            retryable: request.retryable,
+            needed_bytes: request.needed_memory_bytes,
         };
-        // A refusal says that the attempt has ended already, which is what the worker wants.
-        let _ = self
-            .inner
-            .propose(command)
-            .await
-            .map_err(|error| self.unavailable(&error))?;
+        let failed = self.inner.fail(reported).await;
+        failed.map_err(|error| self.unavailable(&error))?;
         Ok(Response::new(v1::FailReply {}))
     }
 

@@ -37,6 +37,8 @@ mod leaders;
 mod leases;
 #[path = "coordinator/membership.rs"]
 mod membership;
+#[path = "coordinator/placement.rs"]
+mod placement;
 #[path = "coordinator/restarts.rs"]
 mod restarts;
 #[path = "coordinator/waiting.rs"]

@@ -1,7 +1,7 @@
 //! Explains why a task is waiting, and refuses proofs that are too large for every worker.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{Basis, CircuitId, Explanation, TaskPhase, Wait, admit, explain};
+use aureole_ledger::{Basis, CircuitId, Explanation, Lack, TaskPhase, Wait, admit, explain};
 use aureole_verbs::{Caller, ExplainTask};
 
 use super::{Desk, Handle, api_problem};
@@ -15,10 +15,11 @@ impl Handle<ExplainTask> for Desk {
         ExplainTask { task: id }: ExplainTask,
     ) -> Result<rest::Explanation, Problem> {
         let workers = self.coordinator.worker_views();
+        let backends = self.coordinator.plugin_backends();
         let now = self.coordinator.now();
         let explanation = self
             .coordinator
-            .read(|state| explain(state, now, &id, &workers));
+            .read(|state| explain(state, now, &id, &workers, &backends));
         if let Some(explanation) = explanation.filter(|_| self.owns(caller, &id)) {
             return Ok(view(&explanation));
         }
@@ -32,8 +33,9 @@ impl Desk {
     /// Refuses a proof that no joined worker has the memory for.
     pub(super) fn admit_proof(&self, circuit: &CircuitId) -> Result<(), Problem> {
         let workers = self.coordinator.worker_views();
+        let backends = self.coordinator.plugin_backends();
         self.coordinator
-            .read(|state| admit(state, circuit, &workers))
+            .read(|state| admit(state, circuit, &workers, &backends))
             .map_err(|problem| api_problem(&problem))
     }
 }
@@ -85,6 +87,17 @@ fn basis(basis: Basis) -> String {
     }
 }
 
+fn lack(lack: &Lack) -> String {
+    match lack {
+        Lack::Backend(backend) => format!("a worker was built without the backend {backend}"),
+        Lack::K { needed, largest } => {
+            format!("the circuit has k = {needed}, and a worker's limits.k_max is {largest}")
+        }
+        Lack::Health => "a worker is set aside after repeated failures".to_owned(),
+        Lack::Refusal(code) => format!("a worker refused it with {code}"),
+    }
+}
+
 fn words(wait: &Wait) -> (rest::Wait, String) {
     match wait {
         Wait::Ended => (rest::Wait::Ended, "it has ended".to_owned()),
@@ -105,6 +118,11 @@ fn words(wait: &Wait) -> (rest::Wait, String) {
         }
         Wait::Worker => {
             let text = "no connected worker accepts tasks".to_owned();
+            (rest::Wait::Worker, text)
+        }
+        Wait::AbleWorker { lacks } => {
+            let lacks: Vec<String> = lacks.iter().map(lack).collect();
+            let text = format!("no connected worker can run it now: {}", lacks.join("; "));
             (rest::Wait::Worker, text)
         }
         Wait::LargerWorker { needed, largest } => {

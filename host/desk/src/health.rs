@@ -114,10 +114,17 @@ pub fn member(coordinator: &Coordinator) -> Check {
 }
 
 /// Whether a worker has a leader that gives it tasks.
-pub fn worker(joined: bool) -> Check {
-    match joined {
-        true => check(JOINED, true, "takes tasks from the leader".to_owned()),
-        false => check(
+pub fn worker(joined: bool, set_aside: Option<String>) -> Check {
+    match (joined, set_aside) {
+        (true, None) => check(JOINED, true, "takes tasks from the leader".to_owned()),
+        (true, Some(code)) => check(
+            JOINED,
+            false,
+            format!(
+                "set aside after repeated failures, the last with {code}: see the worker's log"
+            ),
+        ),
+        (false, _) => check(
             JOINED,
             false,
             "no leader has accepted this worker".to_owned(),
@@ -338,7 +345,7 @@ fn workers(desk: &Desk) -> Check {
     workforce(&coordinator.workers(), tasks)
 }
 
-/// Counts the workers that get tasks: neither draining nor quarantined ones.
+/// Counts the workers that get tasks: not those that are draining, set aside or in quarantine.
 fn workforce(workers: &[WorkerStatus], (queued, running): (u64, u64)) -> Check {
     let banned = |worker: &&WorkerStatus| worker.distrust.is_quarantined();
     let willing = workers.iter().filter(|worker| worker.takes_tasks()).count();
@@ -349,6 +356,10 @@ fn workforce(workers: &[WorkerStatus], (queued, running): (u64, u64)) -> Check {
     let banned = workers.iter().filter(banned).count();
     if banned > 0 {
         told.push_str(&format!("; {banned} in quarantine"));
+    }
+    let set_aside = workers.iter().filter(|it| it.set_aside.is_some()).count();
+    if set_aside > 0 {
+        told.push_str(&format!("; {set_aside} set aside"));
     }
     check(WORKERS, willing > 0, told)
 }
@@ -490,6 +501,9 @@ mod tests {
                 invalid_proofs: 3,
                 quarantined_at,
             },
+            k_max: 14,
+            version: String::new(),
+            set_aside: None,
         };
         let (well, leaving, banned) = (
             worker(false, None),

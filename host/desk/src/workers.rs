@@ -28,7 +28,9 @@ impl Handle<ListWorkers> for Desk {
             let leases = joined.iter().map(|worker| state.leases_of(&worker.id));
             leases.map(|held| held.count() as u64).collect()
         });
+        let ceremony = self.coordinator.read(|state| state.ceremony());
         for (worker, leases) in joined.into_iter().zip(leases) {
+            let ceremony = ceremony.filter(|_| worker.backends.contains("halo2-kzg"));
             let joined = rest::WorkerInfo {
                 joined: true,
                 slots: Some(worker.slots),
@@ -36,6 +38,12 @@ impl Handle<ListWorkers> for Desk {
                 draining: worker.draining,
                 leases,
                 warm: worker.warm.len() as u64,
+                backends: worker.backends.into_iter().collect(),
+                k_max: Some(worker.k_max).filter(|k| *k > 0),
+                ceremony_k: ceremony.map(|params| params.k),
+                memory_bytes: Some(worker.memory_bytes).filter(|bytes| *bytes > 0),
+                version: Some(worker.version).filter(|version| !version.is_empty()),
+                set_aside: worker.set_aside,
                 ..info(&worker.id, worker.distrust)
             };
             workers.insert(worker.id, joined);
@@ -68,6 +76,7 @@ impl Handle<TrustWorker> for Desk {
             now: self.coordinator.now(),
         };
         let _ = self.propose(command).await?;
+        self.coordinator.forget_failures(&worker);
         tracing::info!(target: "audit", actor = %caller.credential, %worker, "worker trusted again");
         self.perform(caller, ListWorkers).await
     }
@@ -84,5 +93,11 @@ fn info(worker: &WorkerId, distrust: Distrust) -> rest::WorkerInfo {
         warm: 0,
         invalid_proofs: distrust.invalid_proofs,
         quarantined_at: distrust.quarantined_at.map(rest::Timestamp::from_millis),
+        backends: Vec::new(),
+        k_max: None,
+        ceremony_k: None,
+        memory_bytes: None,
+        version: None,
+        set_aside: None,
     }
 }

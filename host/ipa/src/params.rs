@@ -138,7 +138,13 @@ impl ParamsDir {
         }
         let bytes = match self.verified_bytes(k)? {
             Some(bytes) => bytes,
-            None => self.generate(k)?,
+            None => {
+                let bytes = self.generate(k)?;
+                if let Err(error) = self.store(k, &bytes) {
+                    tracing::warn!(k, %error, "public parameters are kept only in memory");
+                }
+                bytes
+            }
         };
         let params = rebuild::guard("reading parameters", || read(&bytes))?;
         let params = params.map_err(at("read", &self.path(k)))?;
@@ -184,7 +190,9 @@ impl ParamsDir {
             } else {
                 progress(k);
                 generated = generated.saturating_add(1);
-                self.generate(k)?
+                let bytes = self.generate(k)?;
+                self.store(k, &bytes)?;
+                bytes
             };
             if !self.has_ordinates(k) {
                 let read = || self.read_for_proving(k, &bytes);
@@ -228,15 +236,20 @@ impl ParamsDir {
     /// Returns the file's bytes.
     fn generate(&self, k: u32) -> Result<Vec<u8>, Error> {
         tracing::info!(k, "generating public parameters");
-        let path = self.path(k);
         let bytes = rebuild::guard("generating public parameters", || points::file(k))?;
-        let found = hex::encode(Sha256::digest(&bytes));
-        match known_digest(k) {
-            Some(expected) => same(k, expected, &found)?,
-            None => self.write(&self.sidecar(k), found.as_bytes())?,
+        if let Some(expected) = known_digest(k) {
+            same(k, expected, &hex::encode(Sha256::digest(&bytes)))?;
         }
-        self.write(&path, &bytes)?;
         Ok(bytes)
+    }
+
+    /// Writes generated parameters, with their digest if this program does not know it.
+    fn store(&self, k: u32, bytes: &[u8]) -> Result<(), Error> {
+        if known_digest(k).is_none() {
+            let digest = hex::encode(Sha256::digest(bytes));
+            self.write(&self.sidecar(k), digest.as_bytes())?;
+        }
+        self.write(&self.path(k), bytes)
     }
 
     /// Writes a file whole or not at all, and on disk when it returns.

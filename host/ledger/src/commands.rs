@@ -35,7 +35,9 @@ pub use self::attempts::{
 pub use self::ceremony::KeepParams;
 pub use self::circuits::RegisterCircuit;
 pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
-pub use self::endings::{ExpireLease, ExpireTask, Expiry, FailAttempt, OutgrowWorker, RefuseTask};
+pub use self::endings::{
+    ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
+};
 pub use self::plugins::{RegisterPlugin, SignPlugin};
 pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
@@ -156,6 +158,9 @@ commands! {
     ]
     level 4: [
         KeepParams at now,
+    ]
+    level 5: [
+        LoseLease at expired.now,
     ]
 }
 

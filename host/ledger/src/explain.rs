@@ -2,13 +2,16 @@
 //!
 //! Both use the same data in the same order as [`plan`](crate::plan), and change nothing.
 
+use std::collections::BTreeSet;
+
+use crate::demand::Demand;
 use crate::fair::FairQueue;
 use crate::limits::POSITION_MAX;
 use crate::place::{Fit, FreeWorkers, Only, larger_worker};
 use crate::plan::circuit_digest;
 use crate::{
-    CircuitId, CircuitState, Estimate, Lease, Millis, Problem, State, TaskId, TaskKind, TaskPhase,
-    TaskRecord, TaskState, TenantId, WorkerId, WorkerView, codes,
+    CircuitId, CircuitState, Estimate, Lack, Lease, Millis, PluginBackends, Problem, State, TaskId,
+    TaskKind, TaskPhase, TaskRecord, TaskState, TenantId, WorkerId, WorkerView, codes,
 };
 
 /// A task's status, and the reason why it waits.
@@ -72,11 +75,16 @@ pub enum Wait {
     BackOff {
         /// When the back-off ends.
         until: Millis,
-        /// Attempts that were lost.
+        /// Attempts that failed or were lost.
         strikes: u32,
     },
     /// A worker: none is joined, or all are draining.
     Worker,
+    /// A worker that can run the task: each joined worker lacks something.
+    AbleWorker {
+        /// What the workers lack.
+        lacks: BTreeSet<Lack>,
+    },
     /// A larger worker than any that is joined.
     LargerWorker {
         /// The memory that the task needs.
@@ -112,14 +120,16 @@ pub fn explain(
     now: Millis,
     id: &TaskId,
     workers: &[WorkerView],
+    backends: &PluginBackends,
 ) -> Option<Explanation> {
     let task = state.task(id)?;
     let places = FreeWorkers::new(state, workers);
     let ahead = ahead(state, now, task);
-    let wait = wait(state, now, task, &places, workers, ahead.as_ref());
+    let demand = Demand::of(state, task, now, workers, backends);
+    let wait = wait(state, now, task)
+        .unwrap_or_else(|| room(state, task, &demand, &places, workers, ahead.as_ref()));
     let digest = circuit_digest(state, &task.kind);
-    let need = state.need_of(task);
-    let (threads, warm) = match (task.lease(), places.find(need, digest, 1, &Only::Any)) {
+    let (threads, warm) = match (task.lease(), places.find(&demand, digest, 1, &Only::Any)) {
         (Some(lease), _) => (lease.threads, is_warm(state, task, &lease.worker, workers)),
         (None, Fit::Now(placed)) => (
             placed.threads,
@@ -128,7 +138,7 @@ pub fn explain(
         (None, _) => (1, false),
     };
     let estimate = Estimate {
-        memory: need,
+        memory: demand.memory,
         ..state.estimate(&task.kind, threads, warm)
     };
     let starts_in_ms = starts_in(state, now, &wait, &places, ahead.as_ref());
@@ -159,7 +169,12 @@ pub fn explain(
 ///
 /// # Errors
 /// `task.too_large_for_workers`, with the figures.
-pub fn admit(state: &State, circuit: &CircuitId, workers: &[WorkerView]) -> Result<(), Problem> {
+pub fn admit(
+    state: &State,
+    circuit: &CircuitId,
+    workers: &[WorkerView],
+    backends: &PluginBackends,
+) -> Result<(), Problem> {
     let Some((_, facts)) = state.ready_circuit(circuit) else {
         return Ok(());
     };
@@ -167,8 +182,8 @@ pub fn admit(state: &State, circuit: &CircuitId, workers: &[WorkerView]) -> Resu
         circuit: *circuit,
         input: facts.circuit_digest,
     };
-    let need = state.memory_need(&kind);
-    match larger_worker(state, need, workers) {
+    let demand = Demand::of_kind(state, &kind, state.memory_need(&kind), backends);
+    match larger_worker(state, &demand, workers) {
         Some((needed, largest)) => {
             let detail = format!(
                 "a proof of circuit {circuit} takes about {needed} bytes of memory, the largest \
@@ -219,55 +234,48 @@ fn ahead(state: &State, now: Millis, task: &TaskRecord) -> Option<Ahead> {
     None
 }
 
-fn wait(
-    state: &State,
-    now: Millis,
-    task: &TaskRecord,
-    places: &FreeWorkers<'_>,
-    workers: &[WorkerView],
-    ahead: Option<&Ahead>,
-) -> Wait {
+/// Returns what a task waits for; `None` if it is leasable.
+fn wait(state: &State, now: Millis, task: &TaskRecord) -> Option<Wait> {
     let not_before = match &task.state {
-        TaskState::Done(_) | TaskState::Failed(_) | TaskState::Cancelled => return Wait::Ended,
+        TaskState::Done(_) | TaskState::Failed(_) | TaskState::Cancelled => {
+            return Some(Wait::Ended);
+        }
         TaskState::Leased(lease) => {
-            return Wait::Result {
+            return Some(Wait::Result {
                 workers: task.leases().map(|lease| lease.worker.clone()).collect(),
                 since_ms: now.saturating_sub(lease.leased_at),
-            };
+            });
         }
         TaskState::Queued { not_before } => *not_before,
     };
     if let Some(circuit) = preparing(state, task) {
-        return Wait::Circuit { circuit };
+        return Some(Wait::Circuit { circuit });
     }
-    if not_before > now {
-        return Wait::BackOff {
-            until: not_before,
-            strikes: task.strikes,
-        };
-    }
-    room(state, task, places, workers, ahead)
+    (not_before > now).then(|| Wait::BackOff {
+        until: not_before,
+        strikes: task.strikes + state.losses(&task.id),
+    })
 }
 
 /// Returns what a leasable task waits for.
 fn room(
     state: &State,
     task: &TaskRecord,
+    demand: &Demand<'_>,
     places: &FreeWorkers<'_>,
     workers: &[WorkerView],
     ahead: Option<&Ahead>,
 ) -> Wait {
-    let need = state.need_of(task);
     let digest = circuit_digest(state, &task.kind);
-    match places.find(need, digest, 1, &Only::Any) {
-        Fit::Never => match larger_worker(state, need, workers) {
+    match places.find(demand, digest, 1, &Only::Any) {
+        Fit::Never => match larger_worker(state, demand, workers) {
             Some((needed, largest)) => Wait::LargerWorker { needed, largest },
-            None => Wait::Worker,
+            None => able_worker(state, task, demand, workers),
         },
-        Fit::Later if places.has_slot(need) => match places.nearest(need) {
+        Fit::Later if places.has_slot(demand) => match places.nearest(demand) {
             Some((worker, free)) => Wait::Memory {
                 worker: worker.clone(),
-                needed: need.bytes,
+                needed: demand.memory.bytes,
                 free,
                 reserved: state.reservation().is_some_and(|held| held.task == task.id),
             },
@@ -278,6 +286,24 @@ fn room(
             slots: places.slots().0,
         },
         Fit::Now(_) => Wait::Nothing,
+    }
+}
+
+/// Returns what the joined workers lack for a task that none of them gets.
+fn able_worker(
+    state: &State,
+    task: &TaskRecord,
+    demand: &Demand<'_>,
+    workers: &[WorkerView],
+) -> Wait {
+    let joined = |view: &&WorkerView| !view.draining && !state.distrust(&view.id).is_quarantined();
+    let joined = workers.iter().filter(joined);
+    let lacks: BTreeSet<Lack> = joined
+        .filter_map(|view| demand.obstacle(view, task))
+        .collect();
+    match lacks.is_empty() {
+        true => Wait::Worker,
+        false => Wait::AbleWorker { lacks },
     }
 }
 

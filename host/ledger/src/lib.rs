@@ -11,6 +11,7 @@ mod backlog;
 mod circuit;
 mod codec;
 pub mod commands;
+mod demand;
 mod estimate;
 mod explain;
 mod fair;
@@ -40,6 +41,7 @@ pub use backlog::{Backlog, Depth};
 pub use circuit::{CircuitFacts, CircuitRecord, CircuitState};
 pub use codec::{CommandError, StateError};
 pub use commands::{Acceptance, AttemptRef, Command, Completion, Expiry, Idempotency};
+pub use demand::{Lack, PluginBackends, is_workers_refusal};
 pub use estimate::{Basis, Estimate, Measured, Need, Pace, speedup};
 pub use explain::{Explanation, Position, Wait, admit, explain};
 pub use ids::{
@@ -48,7 +50,7 @@ pub use ids::{
 pub use key::KeyRecord;
 pub use level::LEVEL;
 pub use outcome::{LogLeaf, Outcome, Refusal};
-pub use place::WorkerView;
+pub use place::{WorkerHealth, WorkerView};
 pub use plan::{PlanOptions, plan};
 pub use plugin::{PluginFacts, PluginRecord, PluginState, Visibility};
 pub use problem::{Problem, codes};

@@ -15,9 +15,13 @@ pub const ENTRY_COMMANDS_MAX: usize = 64;
 /// it took a fifth of a busy member's time.
 pub const SNAPSHOT_ENTRIES: usize = 8000;
 
-/// Attempts a task may lose before it is failed. A crash that repeats three times is caused by the
-/// task, not the worker.
+/// Attempts that may fail before their task fails. Each goes to another worker if there is one, so
+/// a crash that repeats three times is caused by the task.
 pub const ATTEMPTS_MAX: u32 = 3;
+
+/// The default number of workers that may be lost during one task before it fails. A lost machine
+/// is rarely the task's fault, but a task that takes down each machine must end.
+pub const LOSSES_DEFAULT: u32 = 5;
 
 /// The number of returned attempts (handed back, or lost together with the coordinator) after which
 /// a task fails anyway. This only has to end a task that crashes the whole node each time;
@@ -220,6 +224,14 @@ pub const LARGER_WORKER_WAIT_MS: u64 = 3_000;
 /// memory is refused. A new leader refuses none at all, because it does not know the earlier
 /// workers.
 pub const WORKER_RETURN_MS: u64 = 60_000;
+
+/// How long an inspection or a preparation waits after a worker found no ceremony's parameters.
+/// Each coordinator looks for imported parameters once a second.
+pub const CEREMONY_WAIT_MS: u64 = 3_000;
+
+/// How long a proof avoids a worker that refused its circuit, even if there is no other worker. With
+/// `RETURNS_MAX`, operators have a quarter of an hour to add or repair a worker.
+pub const REFUSED_PROOF_WAIT_MS: u64 = 30_000;
 
 /// An attempt that has run this many times its estimate is a straggler.
 pub const STRAGGLER_FACTOR: u64 = 2;

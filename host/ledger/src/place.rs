@@ -6,11 +6,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::demand::Demand;
 use crate::limits::THREADS_MAX;
 use crate::{Digest, Need, State, WorkerId};
-
-/// The proof system that a worker must support to get tasks, whichever one the circuit uses.
-pub(crate) const BACKEND: &str = "halo2-ipa";
 
 /// A worker as the leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +27,24 @@ pub struct WorkerView {
     pub draining: bool,
     /// The proof systems that the worker supports. An empty set means unknown, and counts as all.
     pub backends: BTreeSet<String>,
+    /// The largest k of a circuit that the worker accepts. 0 means unknown, and counts as any.
+    pub k_max: u32,
+    /// The version of the worker's program. Empty if the worker is too old to report it.
+    pub version: String,
+    /// Whether the worker's attempts keep failing.
+    pub health: WorkerHealth,
+}
+
+/// Whether a worker's attempts keep failing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum WorkerHealth {
+    /// The worker gets tasks as usual.
+    #[default]
+    Healthy,
+    /// The worker failed several tasks in a row, and gets none for a while.
+    SetAside,
+    /// The worker was set aside, and gets one task at a time until one succeeds.
+    OnTrial,
 }
 
 /// The free capacity of a worker.
@@ -72,21 +88,24 @@ pub(crate) enum Only<'a> {
 pub(crate) enum Fit {
     /// The task fits now.
     Now(Placed),
-    /// Every worker that is large enough is full now.
+    /// Every worker that may run the task is full now.
     Later,
-    /// No worker is large enough.
+    /// No worker may run the task.
     Never,
 }
 
 /// Returns the needed memory and the largest worker's memory, if no worker is large enough. Workers
-/// in quarantine are ignored. Draining workers count, because similar ones will replace them.
+/// that are in quarantine or lack something else are ignored. Draining workers count, because
+/// similar ones will replace them.
 pub(crate) fn larger_worker(
     state: &State,
-    need: Need,
+    demand: &Demand<'_>,
     workers: &[WorkerView],
 ) -> Option<(u64, u64)> {
+    let need = demand.memory;
     let trusted = |view: &&WorkerView| !state.distrust(&view.id).is_quarantined();
-    let memory = workers.iter().filter(trusted).map(|view| view.memory_bytes);
+    let able = workers.iter().filter(|view| demand.lack(view).is_none());
+    let memory = able.filter(trusted).map(|view| view.memory_bytes);
     let largest = memory.clone().max()?;
     let fits = memory.clone().any(|bytes| need.on(bytes).is_some());
     (!fits).then_some((need.least, largest))
@@ -105,6 +124,9 @@ impl WorkerView {
             warm: BTreeSet::new(),
             draining: false,
             backends: BTreeSet::new(),
+            k_max: 0,
+            version: String::new(),
+            health: WorkerHealth::Healthy,
         }
     }
 
@@ -116,11 +138,9 @@ impl WorkerView {
         })
     }
 
-    /// Says whether the worker could run a task when nothing else runs.
-    pub(crate) fn is_able(&self, need: Need) -> bool {
-        self.slots > 0
-            && (self.backends.is_empty() || self.backends.contains(BACKEND))
-            && need.on(self.memory_bytes).is_some()
+    /// Says whether the worker accepts tasks now, unless it is in quarantine.
+    pub(crate) fn takes_tasks(&self) -> bool {
+        !self.draining && self.health != WorkerHealth::SetAside
     }
 }
 
@@ -139,19 +159,23 @@ impl Only<'_> {
 // === impl FreeWorkers ===
 
 impl<'a> FreeWorkers<'a> {
-    /// Subtracts each worker's leases from its capacity. Workers that are draining or in quarantine
-    /// are left out.
+    /// Subtracts each worker's leases from its capacity. Workers that are draining, set aside or in
+    /// quarantine are left out.
     pub(crate) fn new(state: &State, workers: &'a [WorkerView]) -> Self {
         let takes =
-            |view: &&WorkerView| !view.draining && !state.distrust(&view.id).is_quarantined();
+            |view: &&WorkerView| view.takes_tasks() && !state.distrust(&view.id).is_quarantined();
         let places = workers.iter().filter(takes).map(|view| {
             let held = state.held_by(&view.id);
             let (attempts, threads, memory_bytes) = held.map_or((0, 0, 0), |held| {
                 (held.attempts.len() as u64, held.threads, held.memory_bytes)
             });
+            let slots = match view.health {
+                WorkerHealth::OnTrial => view.slots.min(1),
+                WorkerHealth::Healthy | WorkerHealth::SetAside => view.slots,
+            };
             FreeWorker {
                 view,
-                slots: u64::from(view.slots).saturating_sub(attempts),
+                slots: u64::from(slots).saturating_sub(attempts),
                 cores: view.cores().saturating_sub(threads),
                 memory_bytes: view.memory_bytes.saturating_sub(memory_bytes),
                 reserved: false,
@@ -180,23 +204,27 @@ impl<'a> FreeWorkers<'a> {
     }
 
     /// Chooses a worker: by free cores, which count twice if the circuit is warm there; then by
-    /// warm circuit, then by free slots, then by name.
+    /// warm circuit, then by free slots, then by name. A worker on trial comes before all others,
+    /// because only a task can show that it works again.
     ///
     /// Making keys takes a sixth of a proof's time on one thread, and a proof with half the threads
     /// takes 1.63 times as long: warm keys are worth a little less than half the cores.
     pub(crate) fn find(
         &self,
-        need: Need,
+        demand: &Demand<'_>,
         circuit: Option<&Digest>,
         waiting: u64,
         only: &Only<'_>,
     ) -> Fit {
+        let need = demand.memory;
         let able =
-            |place: &&FreeWorker<'_>| place.view.is_able(need) && only.allows(&place.view.id);
+            |place: &&FreeWorker<'_>| demand.allows(place.view) && only.allows(&place.view.id);
         let is_warm = |place: &FreeWorker<'_>| circuit.is_some_and(|d| place.view.warm.contains(d));
         let score = |place: &FreeWorker<'_>| {
             let warm = is_warm(place);
-            (place.cores * (1 + u64::from(warm)), warm, place.slots)
+            let on_trial = place.view.health == WorkerHealth::OnTrial;
+            let cores = place.cores * (1 + u64::from(warm));
+            (on_trial, cores, warm, place.slots)
         };
         let fitting = self
             .places
@@ -247,19 +275,19 @@ impl<'a> FreeWorkers<'a> {
 
     /// Keeps a worker free of other tasks. Returns false if the worker is unavailable, or could
     /// never run the task.
-    pub(crate) fn reserve(&mut self, worker: &WorkerId, need: Need) -> bool {
+    pub(crate) fn reserve(&mut self, worker: &WorkerId, demand: &Demand<'_>) -> bool {
         let mut able = self
             .places
             .iter_mut()
-            .filter(|place| place.view.is_able(need));
+            .filter(|place| demand.allows(place.view));
         let place = able.find(|place| place.view.id == *worker);
         place.map(|place| place.reserved = true).is_some()
     }
 
     /// Returns the worker with the most free memory among those that could run a task, and that
     /// memory.
-    pub(crate) fn nearest(&self, need: Need) -> Option<(&WorkerId, u64)> {
-        let able = self.places.iter().filter(|place| place.view.is_able(need));
+    pub(crate) fn nearest(&self, demand: &Demand<'_>) -> Option<(&WorkerId, u64)> {
+        let able = self.places.iter().filter(|place| demand.allows(place.view));
         let best = able.max_by(|a, b| {
             let by_name = b.view.id.cmp(&a.view.id);
             a.memory_bytes.cmp(&b.memory_bytes).then(by_name)
@@ -267,9 +295,9 @@ impl<'a> FreeWorkers<'a> {
         Some((&best.view.id, best.memory_bytes))
     }
 
-    /// Says whether a worker that is large enough has a free slot.
-    pub(crate) fn has_slot(&self, need: Need) -> bool {
-        let mut able = self.places.iter().filter(|place| place.view.is_able(need));
+    /// Says whether a worker that may run the task has a free slot.
+    pub(crate) fn has_slot(&self, demand: &Demand<'_>) -> bool {
+        let mut able = self.places.iter().filter(|place| demand.allows(place.view));
         able.any(|place| place.slots > 0)
     }
 }

@@ -12,6 +12,7 @@
 //! - The memory of an inspection or a preparation is known once a worker has made the circuit. If
 //!   that worker is too small, a larger one gets the next attempt. If no worker is larger, the task
 //!   fails.
+//! - A task goes only to a worker that can run it, and a retry goes elsewhere: see `demand.rs`.
 //! - A straggler near its deadline gets a second attempt on another worker, from slots that no
 //!   other task needs.
 //!
@@ -19,6 +20,7 @@
 //! and each worker and tenant once.
 
 use crate::commands::{ExpireLease, ExpireTask, LeaseTask, RefuseTask, ReserveWorker};
+use crate::demand::Demand;
 use crate::fair::{Candidate, FairQueue};
 use crate::limits::{
     LARGER_WORKER_WAIT_MS, PLAN_MAX, RESERVE_AFTER_MS, SPECULATION_FACTOR, STRAGGLER_FACTOR,
@@ -26,8 +28,8 @@ use crate::limits::{
 };
 use crate::place::{Fit, FreeWorkers, Only, Placed, larger_worker};
 use crate::{
-    AttemptRef, Command, Digest, Expiry, Lease, Millis, Need, Reservation, State, TaskId, TaskKind,
-    TaskRecord, TaskState, WorkerView,
+    AttemptRef, Command, Digest, Expiry, Lease, Millis, PluginBackends, Reservation, State, TaskId,
+    TaskKind, TaskRecord, TaskState, WorkerView,
 };
 
 /// How to plan.
@@ -50,6 +52,7 @@ pub fn plan(
     now: Millis,
     options: &PlanOptions,
     workers: &[WorkerView],
+    backends: &PluginBackends,
 ) -> Vec<Command> {
     let mut commands = expirations(state, now);
     let mut round = Round {
@@ -58,6 +61,7 @@ pub fn plan(
         lease_ms: options.lease_ms,
         leads_since: options.leads_since,
         workers,
+        backends,
         places: FreeWorkers::new(state, workers),
         reservation: state.reservation(),
     };
@@ -75,6 +79,7 @@ struct Round<'a> {
     lease_ms: Millis,
     leads_since: Millis,
     workers: &'a [WorkerView],
+    backends: &'a PluginBackends,
     places: FreeWorkers<'a>,
     /// The current reservation; `None` once it turns out to be void.
     reservation: Option<&'a Reservation>,
@@ -82,15 +87,19 @@ struct Round<'a> {
 
 // === impl Round ===
 
-impl Round<'_> {
+impl<'a> Round<'a> {
+    fn demand(&self, task: &TaskRecord) -> Demand<'a> {
+        Demand::of(self.state, task, self.now, self.workers, self.backends)
+    }
+
     /// Leases the task that a worker is reserved for, or closes the worker for others. A
     /// reservation on a worker that left, or is too small by now, is void.
     fn honour_reservation(&mut self, queue: &mut FairQueue<'_>) -> Option<Command> {
         let Reservation { task, worker } = self.reservation?;
         let task = self.state.task(task)?;
-        let need = self.state.need_of(task);
+        let demand = self.demand(task);
         let digest = circuit_digest(self.state, &task.kind);
-        if !self.places.reserve(worker, need) {
+        if !self.places.reserve(worker, &demand) {
             self.reservation = None;
             return None;
         }
@@ -100,7 +109,7 @@ impl Round<'_> {
             return None;
         }
         let choices = [Only::Worker(worker), Only::Any];
-        let fits = choices.map(|only| self.places.find(need, digest, 1, &only));
+        let fits = choices.map(|only| self.places.find(&demand, digest, 1, &only));
         let placed = fits.into_iter().find_map(|fit| match fit {
             Fit::Now(placed) => Some(placed),
             Fit::Later | Fit::Never => None,
@@ -120,40 +129,40 @@ impl Round<'_> {
                 queue.skip();
                 continue;
             };
-            let need = self.state.need_of(task);
+            let demand = self.demand(task);
             let digest = circuit_digest(self.state, &task.kind);
-            match self.places.find(need, digest, queue.left(), &Only::Any) {
+            match self.places.find(&demand, digest, queue.left(), &Only::Any) {
                 Fit::Now(placed) => {
                     commands.extend(self.lease(task, &placed, false));
                     queue.take(self.state.charge_of(&task.kind));
                 }
                 Fit::Later => {
                     if self.reservation.is_none() && is_overdue(task, self.now) {
-                        commands.extend(self.reserve(task, need));
+                        commands.extend(self.reserve(task, &demand));
                     }
-                    self.pass(queue, candidate);
+                    self.pass(queue, candidate, demand.holds_for_lane(&task.kind));
                 }
                 Fit::Never => {
-                    commands.extend(self.refuse(task, need));
-                    self.pass(queue, candidate);
+                    commands.extend(self.refuse(task, &demand));
+                    self.pass(queue, candidate, demand.holds_for_lane(&task.kind));
                 }
             }
         }
     }
 
-    /// Skips the next task and the rest of its lane. If a worker reported a higher memory need for
-    /// this task, skips only this task.
-    fn pass(&self, queue: &mut FairQueue<'_>, next: Candidate) {
-        match self.state.needed(&next.key.task) {
-            Some(_) => queue.skip(),
-            None => queue.block(next.lane),
+    /// Skips the next task and the rest of its lane. If this task needs more than the others in its
+    /// lane, skips only this task.
+    fn pass(&self, queue: &mut FairQueue<'_>, next: Candidate, holds_for_lane: bool) {
+        match holds_for_lane && self.state.needed(&next.key.task).is_none() {
+            true => queue.block(next.lane),
+            false => queue.skip(),
         }
     }
 
     /// Refuses an inspection or a preparation that was too large for a worker. It first waits for a
     /// larger worker to join, and for the previous leader's workers to return. A proof keeps
     /// waiting, because a large enough worker existed when it was admitted.
-    fn refuse(&self, task: &TaskRecord, need: Need) -> Option<Command> {
+    fn refuse(&self, task: &TaskRecord, demand: &Demand<'_>) -> Option<Command> {
         self.state.needed(&task.id)?;
         let outgrown_at = task.attempts.last()?.ended_at?;
         let may_join = self.now.saturating_sub(outgrown_at) < LARGER_WORKER_WAIT_MS;
@@ -161,7 +170,7 @@ impl Round<'_> {
         if may_join || may_return || matches!(task.kind, TaskKind::Prove { .. }) {
             return None;
         }
-        let (_, largest_bytes) = larger_worker(self.state, need, self.workers)?;
+        let (_, largest_bytes) = larger_worker(self.state, demand, self.workers)?;
         Some(Command::from(RefuseTask {
             task: task.id,
             largest_bytes,
@@ -174,9 +183,9 @@ impl Round<'_> {
         is_late(task, self.now) || self.reservation.is_some_and(|held| held.task == task.id)
     }
 
-    fn reserve(&mut self, task: &TaskRecord, need: Need) -> Option<Command> {
-        let worker = self.places.nearest(need)?.0.clone();
-        self.places.reserve(&worker, need);
+    fn reserve(&mut self, task: &TaskRecord, demand: &Demand<'_>) -> Option<Command> {
+        let worker = self.places.nearest(demand)?.0.clone();
+        self.places.reserve(&worker, demand);
         Some(Command::from(ReserveWorker {
             task: task.id,
             worker,
@@ -201,8 +210,8 @@ impl Round<'_> {
             }
             let digest = circuit_digest(self.state, &task.kind);
             let others = Only::Not(&first.worker);
-            let need = self.state.need_of(task);
-            if let Fit::Now(placed) = self.places.find(need, digest, 1, &others) {
+            let demand = self.demand(task);
+            if let Fit::Now(placed) = self.places.find(&demand, digest, 1, &others) {
                 commands.extend(self.lease(task, &placed, true));
             }
         }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::Digest;
 use crate::limits::{CODE_BYTES_MAX, DETAIL_BYTES_MAX, PATH_BYTES_MAX};
 
-/// Codes that the ledger itself writes; the table in `host/api` explains them.
+/// Codes that the ledger itself writes or acts on; the table in `host/api` explains them.
 pub mod codes {
     /// Every attempt was lost or failed in a way that another attempt might not.
     pub const ATTEMPTS_EXHAUSTED: &str = "task.attempts_exhausted";
@@ -42,6 +42,12 @@ pub mod codes {
     pub const VERIFYING_KEY_REVOKED: &str = "verifying_key.revoked";
     /// The proof that a worker sent does not verify.
     pub const PROOF_INVALID: &str = "proof.invalid";
+    /// The worker's build lacks the circuit's backend.
+    pub const BACKEND: &str = "circuit.backend";
+    /// The circuit's k is above the worker's largest.
+    pub const K: &str = "ir.k";
+    /// The worker has no ceremony's parameters that are large enough for the circuit.
+    pub const CEREMONY_MISSING: &str = "ceremony.missing";
 }
 
 /// Why something failed. Text is cut to the limits of this crate when it is made, never refused.

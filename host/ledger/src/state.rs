@@ -96,6 +96,8 @@ pub(crate) struct Facts {
     pub(crate) webhook_status: BTreeMap<WebhookId, WebhookStatus>,
     /// The public parameters for proofs that Ethereum checks.
     pub(crate) ceremony: Option<CeremonyParams>,
+    /// How many workers were lost while they ran each unfinished task.
+    pub(crate) losses: BTreeMap<TaskId, u32>,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.
@@ -320,6 +322,11 @@ impl State {
     /// Returns the memory that a task needs, as reported by a worker that was too small for it.
     pub(crate) fn needed(&self, id: &TaskId) -> Option<u64> {
         self.facts.needs.get(id).copied()
+    }
+
+    /// Returns how many workers were lost while they ran an unfinished task.
+    pub fn losses(&self, id: &TaskId) -> u32 {
+        self.facts.losses.get(id).copied().unwrap_or(0)
     }
 
     /// Returns which worker is kept free for which queued task.

@@ -9,6 +9,8 @@
     reason = "a test fails by panicking"
 )]
 
+#[path = "ledger/abilities.rs"]
+mod abilities;
 #[path = "ledger/attempts.rs"]
 mod attempts;
 #[path = "ledger/backlog.rs"]
@@ -37,6 +39,8 @@ mod outgrown;
 mod plan;
 #[path = "ledger/plugins.rs"]
 mod plugins;
+#[path = "ledger/retries.rs"]
+mod retries;
 #[path = "ledger/room.rs"]
 mod room;
 #[path = "ledger/schedule.rs"]

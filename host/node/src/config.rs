@@ -123,6 +123,8 @@ pub struct Worker {
     pub key_cache_bytes: u64,
     /// How long a lease lasts without a heartbeat, in milliseconds.
     pub lease_ms: u64,
+    /// How many workers may be lost during one task before the task fails.
+    pub losses_max: u32,
     /// How long a shutdown lets running proofs finish before it hands them back, in milliseconds.
     pub drain_ms: u64,
 }
@@ -288,6 +290,7 @@ impl Default for Worker {
             // A key of the k = 14 planning shape takes about 60 MB: some thirty circuits stay warm.
             key_cache_bytes: 2 << 30,
             lease_ms: 10_000,
+            losses_max: aureole_ledger::limits::LOSSES_DEFAULT,
             drain_ms: 20_000,
         }
     }
@@ -380,6 +383,8 @@ impl Config {
             0..=600_000,
             "0 to 600000",
         )?;
+        let losses = self.worker.losses_max.into();
+        within("worker.losses_max", losses, 1..=100, "1 to 100")?;
         within("limits.k_max", self.limits.k_max.into(), 4..=18, "4 to 18")?;
         let plugin = self.limits.plugin_cpu_ms;
         within(

@@ -93,6 +93,14 @@ pub enum CacheError {
 // === impl Trusted ===
 
 impl Trusted {
+    /// Wraps code that never was on disk. As for [`CodeCache::put`], the caller vouches that `code` is
+    /// the output of our own compiler for `component`: loading it is running it.
+    #[must_use]
+    pub fn vouch(component: [u8; 32], code: &[u8]) -> Self {
+        let file = [&[0; HEADER_BYTES], code].concat();
+        Self { component, file }
+    }
+
     /// The digest of the component it was compiled from.
     #[must_use]
     pub fn component(&self) -> [u8; 32] {
@@ -316,8 +324,13 @@ fn secret(dir: &Path) -> Result<[u8; SECRET_BYTES], CacheError> {
 /// Writes beside the place, syncs, and moves it there: a reader sees all or nothing.
 fn write_whole(path: &Path, parts: &[&[u8]]) -> Result<(), CacheError> {
     let staged = staged(path)?;
-    write_private(&staged, parts)?;
-    fs::rename(&staged, path).map_err(io_error("move into place", path))?;
+    let written = write_private(&staged, parts)
+        .and_then(|()| fs::rename(&staged, path).map_err(io_error("move into place", path)));
+    if written.is_err() {
+        // Half a file would take the last free space of a full disk.
+        let _ = fs::remove_file(&staged);
+    }
+    written?;
     path.parent().map_or(Ok(()), sync_dir)
 }
 

@@ -59,6 +59,10 @@ pub(crate) const COMPILE_MEMORY: u64 = 2 << 30;
 /// the result.
 pub(crate) const SANDBOX_GRACE: Duration = Duration::from_secs(15);
 
+/// Bytes of compiled code that a worker keeps in memory while its disk does not take them: fifty
+/// first-party plugins, or two of the largest allowed size.
+pub(crate) const UNSAVED_CODE_BYTES: usize = 128 << 20;
+
 /// Plugins that a sandbox child keeps loaded. One takes some megabytes of code.
 pub(crate) const LOADED_PLUGINS_MAX: usize = 32;
 

@@ -21,6 +21,9 @@ pub(crate) enum Request {
     Start(Start),
     /// Compile child: scan and compile. Blobs: component. Reply: [`Reply::Compiled`].
     Compile,
+    /// Sandbox child: load a plugin whose code is not in the cache. Blobs: compiled code. Reply:
+    /// [`Reply::Done`].
+    Load { component: Key },
     /// Sandbox child: the plugin's description. Reply: [`Reply::Described`].
     Describe { component: Key },
     /// Sandbox child: the circuit. Blobs: parameters. Reply: [`Reply::Made`].

@@ -13,30 +13,30 @@
 //! Only this process and the sandbox children know the secret that authenticates cached code. The
 //! compile child reads untrusted components, so it does not get the secret.
 
+mod code;
 mod share;
+mod unsaved;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use aureole_runtime::{CodeCache, Description, Limits};
+use aureole_runtime::{Description, Limits};
 use aureole_store::{Digest, Secret, SharedBlobs};
 use aureole_telemetry::WorkerMeters;
-use tokio::sync::{Mutex, OwnedSemaphorePermit};
+use tokio::sync::OwnedSemaphorePermit;
 
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
 use crate::lent::{Loan, Memory};
-use crate::limits::{
-    CLOCK_PER_CPU, COMPILE_CPU, COMPILE_MEMORY, COMPILE_NICE, COMPILE_TIMEOUT, COMPONENT_BYTES_MAX,
-    MESSAGE_BYTES_MAX, SANDBOX_GRACE,
-};
+use crate::limits::{CLOCK_PER_CPU, COMPILE_TIMEOUT, MESSAGE_BYTES_MAX, SANDBOX_GRACE};
 use crate::message::{Key, Reply, Request, Role, Start};
 use crate::pool::{Lease, Pool};
 use crate::problem::Problem;
-use crate::process::{ChildCommand, Process};
+use crate::process::ChildCommand;
 use crate::transit::{Held, Transit};
+use code::Code;
 use share::Shares;
 
 /// How plugins are run.
@@ -77,15 +77,8 @@ pub struct Sandboxes {
 struct Inner {
     config: SandboxesConfig,
     code: Code,
-    depot: SharedBlobs,
     shares: Shares,
-    /// One compilation at a time: each takes a core and up to 2 GiB, and a component must not be
-    /// compiled twice at once.
-    compiling: Mutex<()>,
 }
-
-/// The code cache, which has no `Debug` of its own.
-struct Code(CodeCache);
 
 /// A result, and the time the plugin took for it.
 #[derive(Debug)]
@@ -148,7 +141,7 @@ impl Sandboxes {
     /// # Errors
     /// [`Error::CodeCache`].
     pub fn new(config: SandboxesConfig, depot: SharedBlobs) -> Result<Self, Error> {
-        let code = Code(CodeCache::open(&config.code_dir).map_err(Error::CodeCache)?);
+        let code = Code::open(config.clone(), depot)?;
         let start = Start {
             memory_bytes: config.memory_bytes,
             cpu_seconds: None,
@@ -160,16 +153,13 @@ impl Sandboxes {
             },
         };
         let pool = Pool::new(config.command.clone(), Kind::Sandbox, start, config.size);
-        let compiling = Mutex::default();
         let shares = Shares::new(config.size);
         Ok(Self {
             pool,
             inner: Arc::new(Inner {
                 config,
                 code,
-                depot,
                 shares,
-                compiling,
             }),
         })
     }
@@ -190,48 +180,7 @@ impl Sandboxes {
     /// # Errors
     /// [`Error::Refused`] with a `plugin.*` code, and the errors of a child process.
     pub async fn compile(&self, component: &Digest) -> Result<Duration, Error> {
-        // Check before the wait too: a compiled component must not wait for another compilation.
-        if self.is_compiled(component).await? {
-            return Ok(Duration::ZERO);
-        }
-        let _one_at_a_time = self.inner.compiling.lock().await;
-        if self.is_compiled(component).await? {
-            return Ok(Duration::ZERO);
-        }
-        let key = *component.as_bytes();
-        let code = self.inner.code.0.clone();
-        let bytes = self.inner.depot.get(component, COMPONENT_BYTES_MAX).await?;
-        let config = &self.inner.config;
-        let start = Start {
-            memory_bytes: COMPILE_MEMORY,
-            cpu_seconds: Some(COMPILE_CPU.as_secs()),
-            nice: COMPILE_NICE,
-            role: Role::Compile {
-                limits: config.limits.clone(),
-            },
-        };
-        let during = "the compilation";
-        let mut process = Process::spawn(&config.command, Kind::Compile, start).await?;
-        let answer = process
-            .call(
-                &Request::Compile,
-                &[&bytes],
-                during,
-                config.compile_timeout,
-                &mut |_| {},
-            )
-            .await?;
-        let (Reply::Compiled { micros }, blobs) = answer else {
-            return Err(process.unexpected(during));
-        };
-        let Ok([compiled]) = <[Vec<u8>; 1]>::try_from(blobs) else {
-            return Err(process.unexpected(during));
-        };
-        drop((process, bytes));
-        blocking(move || code.put(&key, &compiled))
-            .await?
-            .map_err(Error::CodeCache)?;
-        Ok(Duration::from_micros(micros))
+        self.inner.code.ensure(component).await
     }
 
     /// Returns a plugin's description, after checking it.
@@ -400,13 +349,6 @@ impl Sandboxes {
         Ok(Secret::new(made.value))
     }
 
-    async fn is_compiled(&self, component: &Digest) -> Result<bool, Error> {
-        let key = *component.as_bytes();
-        let code = self.inner.code.0.clone();
-        // The code is not read into this process, which never runs it.
-        blocking(move || code.has(&key)).await
-    }
-
     async fn make(
         &self,
         component: &Digest,
@@ -450,6 +392,17 @@ impl Sandboxes {
                 .call(request, blobs, during, limit, &mut |_| {})
                 .await?;
         }
+        if matches!(reply, Reply::NeedCode) {
+            // The disk did not take the code, or the child cannot read it there.
+            let code = self.inner.code.in_memory(component).await?;
+            let load = Request::Load { component: key };
+            lease
+                .call(&load, &[&code], during, limit, &mut |_| {})
+                .await?;
+            (reply, answer) = lease
+                .call(request, blobs, during, limit, &mut |_| {})
+                .await?;
+        }
         lease.has(key);
         let called = Called {
             lease,
@@ -481,20 +434,6 @@ fn agreed(first: Timed<Vec<u8>>, second: &Timed<Vec<u8>>) -> Result<Timed<Vec<u8
 fn show(component: &Digest, log: &[String]) {
     for line in log {
         tracing::info!(%component, line, "plugin log");
-    }
-}
-
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, Error> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|_| Error::Stopped)
-}
-
-impl std::fmt::Debug for Code {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("CodeCache")
     }
 }
 

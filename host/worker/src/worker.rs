@@ -62,6 +62,8 @@ pub struct WorkerConfig {
     pub cores: u32,
     /// Memory that the worker may use. The scheduler places attempts by their estimated memory.
     pub memory_bytes: u64,
+    /// The largest k that the provers accept. The scheduler places larger circuits elsewhere.
+    pub k_max: u32,
     /// The metrics of attempts. The default records nothing.
     pub meters: WorkerMeters,
     /// How long draining waits for running attempts before it hands them back. A stop takes up to
@@ -124,6 +126,13 @@ impl WorkerMonitor {
     #[must_use]
     pub fn is_joined(&self) -> bool {
         self.route.leader().is_some()
+    }
+
+    /// The code of this worker's last failure, while the leader has it set aside.
+    #[must_use]
+    pub fn set_aside(&self) -> Option<String> {
+        let code = self.route.set_aside.borrow();
+        (!code.is_empty()).then(|| code.clone())
     }
 }
 

@@ -13,8 +13,8 @@ use aureole_ledger::commands::{
 use aureole_ledger::limits::PLAN_MAX;
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, CircuitId, Command, Completion, Digest, EventSet, Millis,
-    Outcome, PlanOptions, Priority, Quotas, TaskId, TaskPhase, TenantId, Timings, Visibility,
-    WebhookId, WebhookRecord, WorkerId, WorkerView, explain, plan,
+    Outcome, PlanOptions, PluginBackends, Priority, Quotas, TaskId, TaskPhase, TenantId, Timings,
+    Visibility, WebhookId, WebhookRecord, WorkerId, WorkerView, explain, plan,
 };
 
 pub use workers::honest_proof;
@@ -217,7 +217,13 @@ impl World {
         let state = &self.node.state;
         let open = state.tasks().filter(|task| !task.is_finished());
         let waits = open.map(|task| {
-            let told = explain(state, now, &task.id, &self.node.views());
+            let told = explain(
+                state,
+                now,
+                &task.id,
+                &self.node.views(),
+                &PluginBackends::new(),
+            );
             format!("{} waits for {:?}", task.id, told.map(|told| told.wait))
         });
         let waits: Vec<String> = waits.collect();
@@ -520,7 +526,13 @@ impl World {
             lease_ms: LEASE_MS,
             leads_since: BEGIN,
         };
-        let commands = plan(&self.node.state, now, &options, &self.node.views());
+        let commands = plan(
+            &self.node.state,
+            now,
+            &options,
+            &self.node.views(),
+            &PluginBackends::new(),
+        );
         if commands.len() > PLAN_MAX {
             return Err(format!("a plan of {} commands", commands.len()));
         }

@@ -10,12 +10,12 @@ use aureole_tests::{PATIENCE, binary, eventually, plugin};
 use serde_json::json;
 
 /// The ceremony's smallest file, for circuits of up to 2^8 rows.
-const CEREMONY: &str = concat!(
+pub(crate) const CEREMONY: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../host/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
 );
 
-fn element(value: u64) -> String {
+pub(crate) fn element(value: u64) -> String {
     format!("0x{value:064x}")
 }
 

@@ -29,5 +29,6 @@ mod restarts;
 mod same;
 mod secrets;
 mod story;
+mod unequal;
 mod webhooks;
 mod workers;

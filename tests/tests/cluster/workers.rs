@@ -1,4 +1,4 @@
-//! Workers that vanish: one in the middle of a proof, three with the same task, all at once, and
+//! Workers that vanish: one in the middle of a proof, five with the same task, all at once, and
 //! one that pauses until its lease or its task's time runs out.
 
 use std::cell::RefCell;
@@ -46,7 +46,7 @@ const BUSY_SLACK: Duration = Duration::from_secs(5);
 const TIMED: usize = 30;
 
 /// Workers that a task may lose before it gets no more.
-const LOSSES: usize = 3;
+const LOSSES: usize = aureole_ledger::limits::LOSSES_DEFAULT as usize;
 
 /// What a worker's log says of the end of an attempt whose result does not count.
 const ENDS_WITHOUT_RESULT: [&str; 4] = [
@@ -200,7 +200,7 @@ async fn ends_without_result(
 }
 
 #[tokio::test]
-async fn a_task_that_lost_three_workers_is_parked_and_the_others_go_on() -> anyhow::Result<()> {
+async fn a_task_that_lost_too_many_workers_is_parked_and_the_others_go_on() -> anyhow::Result<()> {
     rounds(layout(), async |cluster, random| {
         let client = cluster.client("c1")?;
         let mut task = slow_proof(cluster).await?;

@@ -4489,6 +4489,12 @@ pub struct JoinRequest {
     /// leader waits briefly for an election before it answers.
     #[prost(string, tag = "10")]
     pub lost_leader: ::prost::alloc::string::String,
+    /// The largest k of a circuit that the worker accepts; 0 means unknown.
+    #[prost(uint32, tag = "11")]
+    pub k_max: u32,
+    /// The version of the worker's program; empty means older than this field.
+    #[prost(string, tag = "12")]
+    pub version: ::prost::alloc::string::String,
 }
 /// Circuits whose keys a worker has in memory, most recently used last; at most 64.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -4601,6 +4607,10 @@ pub struct HeartbeatReply {
     /// The current members, as host:port. The worker tries them when it loses the leader.
     #[prost(string, repeated, tag = "2")]
     pub coordinators: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The code of the worker's last failure, from when it is set aside until it completes a task again.
+    /// Otherwise empty.
+    #[prost(string, tag = "3")]
+    pub set_aside: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ProgressRequest {

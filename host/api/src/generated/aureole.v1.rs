@@ -515,6 +515,24 @@ pub struct Worker {
     /// When it was put into quarantine because of them.
     #[prost(string, optional, tag = "9")]
     pub quarantined_at: ::core::option::Option<::prost::alloc::string::String>,
+    /// The backends that it proves with, while it is connected.
+    #[prost(string, repeated, tag = "10")]
+    pub backends: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The largest k of a circuit that it accepts.
+    #[prost(uint32, optional, tag = "11")]
+    pub k_max: ::core::option::Option<u32>,
+    /// The largest k of the ceremony's parameters that it gets for proofs on Ethereum.
+    #[prost(uint32, optional, tag = "12")]
+    pub ceremony_k: ::core::option::Option<u32>,
+    /// The memory of its provers.
+    #[prost(uint64, optional, tag = "13")]
+    pub memory_bytes: ::core::option::Option<u64>,
+    /// The version of its program.
+    #[prost(string, optional, tag = "14")]
+    pub version: ::core::option::Option<::prost::alloc::string::String>,
+    /// The code of its last failure, from when it is set aside until it completes a task again.
+    #[prost(string, optional, tag = "15")]
+    pub set_aside: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The state of the cluster.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -60,7 +60,7 @@ pub enum Wait {
     Circuit,
     /// The pause after a lost attempt.
     BackOff,
-    /// A worker: none is connected, or all are draining.
+    /// A worker: none is connected, or no connected one can run the task.
     Worker,
     /// A worker with more memory than the connected ones.
     LargerWorker,

@@ -31,6 +31,24 @@ pub struct WorkerInfo {
     /// When it was put into quarantine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quarantined_at: Option<Timestamp>,
+    /// The backends that it proves with, while it is connected.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backends: Vec<String>,
+    /// The largest k of a circuit that it accepts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub k_max: Option<u32>,
+    /// The largest k of the ceremony's parameters that it gets for proofs on Ethereum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ceremony_k: Option<u32>,
+    /// The memory of its provers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_bytes: Option<u64>,
+    /// The version of its program.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// The code of its last failure, from when it is set aside until it completes a task again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub set_aside: Option<String>,
 }
 
 /// The workers.

@@ -97,9 +97,9 @@ pub(crate) enum VerifyingKey {
 /// List workers, and lift a worker's quarantine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Worker {
-    /// List the workers that are connected or in quarantine
+    /// List the workers that are connected or in quarantine, and what each can do
     List,
-    /// Lift a worker's quarantine, so that it gets tasks again
+    /// Give tasks again to a worker that is in quarantine or set aside
     Trust {
         /// The worker's name
         name: String,

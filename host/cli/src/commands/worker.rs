@@ -1,6 +1,6 @@
 //! `aureole worker`: lists workers and lifts quarantines.
 
-use aureole_client::rest::WorkerList;
+use aureole_client::rest::{WorkerInfo, WorkerList};
 
 use super::Context;
 use crate::arguments::Worker;
@@ -18,15 +18,28 @@ pub(crate) async fn run(context: &Context, verb: Worker) -> anyhow::Result<()> {
 
 fn show(listed: &WorkerList) {
     for worker in &listed.workers {
-        let standing = match (&worker.quarantined_at, worker.joined, worker.draining) {
-            (Some(since), ..) => format!("in quarantine since {since}"),
-            (None, true, true) => "draining".to_owned(),
-            (None, true, false) => "joined".to_owned(),
-            (None, false, _) => "away".to_owned(),
+        let standing = match (&worker.quarantined_at, &worker.set_aside) {
+            (Some(since), _) => format!("in quarantine since {since}"),
+            (None, Some(code)) => format!("set aside after {code}"),
+            (None, None) if !worker.joined => "away".to_owned(),
+            (None, None) if worker.draining => "draining".to_owned(),
+            (None, None) => "joined".to_owned(),
         };
-        print::line(format_args!(
-            "{}  {standing}  {} invalid proofs",
-            worker.name, worker.invalid_proofs
-        ));
+        let invalid = format!("{} invalid proofs", worker.invalid_proofs);
+        let mut parts = vec![worker.name.clone(), standing, invalid];
+        parts.extend(abilities(worker));
+        print::line(format_args!("{}", parts.join("  ")));
     }
+}
+
+/// What a worker can do, as far as it has reported.
+fn abilities(worker: &WorkerInfo) -> impl Iterator<Item = String> {
+    let abilities = [
+        Some(worker.backends.join(", ")).filter(|backends| !backends.is_empty()),
+        worker.k_max.map(|k| format!("k up to {k}")),
+        worker.ceremony_k.map(|k| format!("ceremony up to k = {k}")),
+        worker.memory_bytes.map(|all| format!("{} MiB", all >> 20)),
+        worker.version.as_ref().map(|it| format!("version {it}")),
+    ];
+    abilities.into_iter().flatten()
 }

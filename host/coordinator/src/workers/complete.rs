@@ -195,7 +195,7 @@ impl Inner {
         let command = Command::from(CompleteTask {
             task,
             attempt,
-            worker,
+            worker: worker.clone(),
             completion,
             timings,
             now,
@@ -204,7 +204,10 @@ impl Inner {
         });
         match self.propose(command).await? {
             Outcome::Refused(refusal) => Ok(wire::refused(&refusal)),
-            _ => Ok(v1::CompleteReply::default()),
+            _ => {
+                self.count_success(&worker, &task, now);
+                Ok(v1::CompleteReply::default())
+            }
         }
     }
 
@@ -234,7 +237,9 @@ impl Inner {
             now,
         });
         // A refusal says that the attempt ended in the meantime.
-        let _ = self.propose(command).await?;
+        if let Outcome::AttemptEnded { .. } = self.propose(command).await? {
+            self.count_failure(AttemptRef { task, attempt });
+        }
         if let Some(worker) = liar {
             let distrust = self.facts.read(|state| state.distrust(&worker));
             if distrust.quarantined_at.is_some() {

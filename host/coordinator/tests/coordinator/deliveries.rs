@@ -106,7 +106,8 @@ async fn a_worker_that_joins_again_while_a_key_is_looked_for_is_handed_the_same_
     // Once it was handed over, it is lost with the stream.
     drop(worker);
     let _worker = node.join("w").await;
-    assert_eq!(node.task(1).strikes, 1);
+    let lost = node.task(1).attempts.remove(0).problem.unwrap();
+    assert_eq!(lost.code, aureole_ledger::codes::WORKER_RESTARTED);
 }
 
 #[tokio::test]

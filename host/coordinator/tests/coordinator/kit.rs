@@ -25,6 +25,8 @@ use tonic::Streaming;
 pub(crate) const LEASE: Duration = Duration::from_secs(10);
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 pub(crate) const PROOF: &[u8] = b"a proof of sixty-four bytes, which is what the circuit's have...";
+/// The description of the ready plugin. It is in the depot only if a test puts it there.
+pub(crate) const DESCRIPTION: &[u8] = br#"{"name": "merkle", "backend": "halo2-kzg"}"#;
 pub(crate) const KEY: [u8; 32] = [0x5e; 32];
 
 /// Clocks that move when they are told.
@@ -282,7 +284,7 @@ pub(crate) async fn make_ready(coordinator: &Coordinator) {
     let completion = Completion::PluginInspected {
         name: "merkle".to_owned(),
         version: "1.0.0".to_owned(),
-        description: Digest::of(b"description"),
+        description: Digest::of(DESCRIPTION),
         default_params: Some(Digest::of(b"params")),
         default_circuit: Some(facts()),
     };

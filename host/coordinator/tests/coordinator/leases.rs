@@ -130,7 +130,7 @@ async fn a_worker_that_comes_back_empty_handed_loses_its_leases_at_once() {
     worker.lease().await;
     let _again = node.join("w").await;
     let task = node.task(1);
-    assert_eq!((task.phase(), task.strikes), (TaskPhase::Queued, 1));
+    assert_eq!((task.phase(), task.returns), (TaskPhase::Queued, 0));
     assert_eq!(
         task.attempts[0].problem.as_ref().unwrap().code,
         codes::WORKER_RESTARTED

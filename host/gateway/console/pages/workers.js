@@ -9,6 +9,7 @@ const REFRESH = 3_000;
 
 const state = (worker) => {
   if (worker.quarantined_at) return "quarantined";
+  if (worker.set_aside) return "set aside";
   if (!worker.joined) return "away";
   return worker.draining ? "draining" : "joined";
 };
@@ -31,6 +32,8 @@ const coordinators = (cluster) => [
 const workerList = (workers, context, again) => table("All workers", [
   ["Name", (worker) => h("code", {}, worker.name)],
   ["State", (worker) => badge(state(worker))],
+  ["Backends", (worker) => worker.backends?.join(", ") ?? "–"],
+  ["Largest k", (worker) => number(worker.k_max), "right"],
   ["Slots", (worker) => number(worker.slots), "right"],
   ["Cores", (worker) => number(worker.cores), "right"],
   ["Tasks", (worker) => number(worker.leases), "right"],

@@ -947,6 +947,12 @@ fn worker(name: &str) -> WorkerInfo {
         warm: 0,
         invalid_proofs: 0,
         quarantined_at: None,
+        backends: vec!["halo2-ipa".to_owned()],
+        k_max: Some(14),
+        ceremony_k: None,
+        memory_bytes: Some(1 << 30),
+        version: Some("0.1.0".to_owned()),
+        set_aside: None,
     }
 }
 

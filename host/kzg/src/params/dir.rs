@@ -77,7 +77,8 @@ impl ParamsDir {
         })?;
         let params = Arc::new(Params::read(&stored.path, k)?);
         if stored.k > k {
-            self.keep(&params)?;
+            // A full disk only costs the next process the same transform.
+            let _ = self.keep(&params);
         }
         self.loaded().insert(k, Arc::clone(&params));
         Ok(params)

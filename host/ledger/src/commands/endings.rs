@@ -28,8 +28,8 @@ pub struct FailAttempt {
     pub now: Millis,
 }
 
-/// Ends an attempt whose worker has too little memory. The next attempt goes to a worker with at
-/// least the memory that this worker reported as needed.
+/// Ends an attempt whose worker cannot run the task. The next attempt goes to a worker with at least
+/// the memory that this worker reported as needed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OutgrowWorker {
     /// The task.
@@ -40,7 +40,7 @@ pub struct OutgrowWorker {
     pub worker: WorkerId,
     /// The problem that the worker reported.
     pub problem: Problem,
-    /// The memory that the task needs.
+    /// The memory that the task needs; 0 if the worker lacks something else.
     pub needed_bytes: u64,
     /// When the command was proposed.
     pub now: Millis,
@@ -57,6 +57,15 @@ pub struct ExpireLease {
     pub reason: Expiry,
     /// When the command was proposed.
     pub now: Millis,
+}
+
+/// Takes a lease away as [`ExpireLease`] does, but a lost worker is no strike against the task.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LoseLease {
+    /// The lease, and why it is taken away.
+    pub expired: ExpireLease,
+    /// The number of lost workers at which the task fails.
+    pub losses_max: u32,
 }
 
 /// Why a lease is taken away.
@@ -100,6 +109,8 @@ enum Cost {
     Strike,
     /// Counts towards `RETURNS_MAX`. The first `RETURNS_AT_ONCE` returns have no back-off.
     Return,
+    /// Counts towards this limit of lost workers, with a back-off.
+    Loss(u32),
 }
 
 // === impl FailAttempt ===
@@ -138,6 +149,10 @@ impl OutgrowWorker {
 
 impl ExpireLease {
     pub(super) fn apply(&self, state: &mut State) -> Step {
+        self.end(state, Cost::Strike)
+    }
+
+    fn end(&self, state: &mut State, cost_of_lost_worker: Cost) -> Step {
         let attempt = AttemptRef::new(self.task, self.attempt);
         let (_, lease) = state.check_running(attempt)?;
         if self.reason == Expiry::Deadline && self.now < lease.expires_at {
@@ -149,12 +164,12 @@ impl ExpireLease {
         let worker = &lease.worker;
         let (cost, code, detail) = match self.reason {
             Expiry::Deadline => (
-                Cost::Strike,
+                cost_of_lost_worker,
                 codes::LEASE_EXPIRED,
                 format!("worker {worker} was not heard of before the lease ended"),
             ),
             Expiry::WorkerRestarted => (
-                Cost::Strike,
+                cost_of_lost_worker,
                 codes::WORKER_RESTARTED,
                 format!("worker {worker} came back without the attempt"),
             ),
@@ -168,6 +183,14 @@ impl ExpireLease {
             ),
         };
         Ok(state.end_attempt(attempt, &Problem::new(code, detail), cost, self.now))
+    }
+}
+
+// === impl LoseLease ===
+
+impl LoseLease {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        self.expired.end(state, Cost::Loss(self.losses_max))
     }
 }
 
@@ -235,16 +258,23 @@ impl State {
         let stop = others(task, attempt.attempt);
         let strikes = task.strikes + u32::from(cost == Cost::Strike);
         let returns = task.returns + u32::from(cost == Cost::Return);
+        let losses = self.losses(id).saturating_add(1);
         let verdict = match cost {
+            // A second attempt that still runs may succeed.
+            Cost::Loss(most) => (losses >= most && stop.is_empty()).then(|| lost(losses, problem)),
             Cost::Final => Some(problem.clone()),
             Cost::Strike | Cost::Return => exhausted(strikes, returns, problem),
         };
+        if let Cost::Loss(_) = cost {
+            self.facts_mut().losses.insert(*id, losses);
+        }
         self.update_task(id, |task| {
             task.strikes = strikes;
             task.returns = returns;
             if verdict.is_none() {
                 let failures = match cost {
                     Cost::Strike => strikes,
+                    Cost::Loss(_) => losses,
                     Cost::Return | Cost::Final => returns.saturating_sub(RETURNS_AT_ONCE),
                 };
                 let wait = backoff_ms(failures).map_or(0, |wait| now.saturating_add(wait));
@@ -359,6 +389,16 @@ fn exhausted(strikes: u32, returns: u32, last: &Problem) -> Option<Problem> {
         Some(path) => problem.at(path.clone()),
         None => problem,
     })
+}
+
+/// Says that too many workers were lost.
+fn lost(losses: u32, last: &Problem) -> Problem {
+    let detail = format!(
+        "{losses} workers were lost while they ran the task, the last with {}: {}. Submit the task \
+         again; operators raise the limit with `losses_max` in [worker]",
+        last.code, last.detail
+    );
+    Problem::new(codes::ATTEMPTS_EXHAUSTED, detail)
 }
 
 /// Returns the back-off, which doubles with each failure. `None` if there were no failures.

@@ -263,6 +263,7 @@ impl State {
         }
         self.count_end(id, &state);
         self.facts_mut().needs.remove(id);
+        self.facts_mut().losses.remove(id);
         self.settle_cut_off(id, now);
         self.update_task(id, |task| {
             for attempt in task

@@ -7,12 +7,12 @@ use aureole_ledger::{
     admit, codes, explain, speedup,
 };
 
-use crate::kit::{Ledger, digest, proved, task_id, view, wide_id, worker};
+use crate::kit::{Ledger, UNKNOWN, digest, proved, task_id, view, wide_id, worker};
 
 const GIB: u64 = 1 << 30;
 
 fn told(ledger: &Ledger, task: u8, workers: &[WorkerView]) -> Explanation {
-    explain(&ledger.state, ledger.now, &task_id(task), workers).unwrap()
+    explain(&ledger.state, ledger.now, &task_id(task), workers, &UNKNOWN).unwrap()
 }
 
 fn proof(circuit: CircuitId) -> TaskKind {
@@ -85,7 +85,10 @@ fn every_reason_to_wait_is_told() {
     ));
     let _ = ledger.apply(&ledger.cancel_command(3));
     assert_eq!(told(&ledger, 3, &one).wait, Wait::Ended);
-    assert_eq!(explain(&ledger.state, ledger.now, &task_id(99), &one), None);
+    assert_eq!(
+        explain(&ledger.state, ledger.now, &task_id(99), &one, &UNKNOWN),
+        None
+    );
 }
 
 #[test]
@@ -119,17 +122,21 @@ fn a_position_counts_fair_turns() {
 fn a_proof_too_large_for_all_workers_is_refused_with_the_figures() {
     let (mut ledger, _) = Ledger::with_circuit();
     let circuit = ledger.add_circuit("large", 9 * GIB, 1);
-    assert_eq!(admit(&ledger.state, &circuit, &[]), Ok(()), "one may join");
+    assert_eq!(
+        admit(&ledger.state, &circuit, &[], &UNKNOWN),
+        Ok(()),
+        "one may join"
+    );
     let small = [view("a", 1, 1, GIB), view("b", 1, 1, 2 * GIB)];
-    let problem = admit(&ledger.state, &circuit, &small).unwrap_err();
+    let problem = admit(&ledger.state, &circuit, &small, &UNKNOWN).unwrap_err();
     assert_eq!(problem.code, codes::TOO_LARGE);
     for figure in [9 * GIB, 2 * GIB] {
         assert!(problem.detail.contains(&figure.to_string()), "{problem:?}");
     }
     let silent = [view("silent", 1, 1, 0)];
-    assert_eq!(admit(&ledger.state, &circuit, &silent), Ok(()));
+    assert_eq!(admit(&ledger.state, &circuit, &silent, &UNKNOWN), Ok(()));
     let unknown = CircuitId::of(&digest("x"), &digest("y"));
-    assert_eq!(admit(&ledger.state, &unknown, &small), Ok(()));
+    assert_eq!(admit(&ledger.state, &unknown, &small, &UNKNOWN), Ok(()));
 }
 
 #[test]

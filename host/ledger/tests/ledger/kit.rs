@@ -6,8 +6,8 @@ use aureole_ledger::commands::{
 };
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, CircuitId, Command, Completion, Digest, Expiry,
-    Idempotency, Millis, Outcome, PlanOptions, Priority, Problem, Refusal, State, TaskId,
-    TaskRecord, TenantId, Timings, Visibility, WorkerId, WorkerView, plan,
+    Idempotency, Millis, Outcome, PlanOptions, PluginBackends, Priority, Problem, Refusal, State,
+    TaskId, TaskRecord, TenantId, Timings, Visibility, WorkerId, WorkerView, plan,
 };
 
 pub(crate) const LEASE_MS: Millis = 10_000;
@@ -17,6 +17,9 @@ pub(crate) const OPTIONS: PlanOptions = PlanOptions {
     lease_ms: LEASE_MS,
     leads_since: 0,
 };
+
+/// Of a leader that has read no plugin's description.
+pub(crate) static UNKNOWN: PluginBackends = PluginBackends::new();
 
 pub(crate) fn digest(name: &str) -> Digest {
     Digest::of(name.as_bytes())
@@ -242,7 +245,7 @@ impl Ledger {
             .iter()
             .map(|(name, slots)| WorkerView::with_slots(worker(name), *slots))
             .collect();
-        plan(&self.state, self.now, &OPTIONS, &views)
+        plan(&self.state, self.now, &OPTIONS, &views, &UNKNOWN)
     }
 
     /// The tasks that a plan leases, in its order.
@@ -379,7 +382,7 @@ impl Ledger {
     }
 
     pub(crate) fn plan_on(&self, views: &[WorkerView]) -> Vec<Command> {
-        plan(&self.state, self.now, &OPTIONS, views)
+        plan(&self.state, self.now, &OPTIONS, views, &UNKNOWN)
     }
 
     /// Carries out plans until there is nothing left to do; returns what was leased, in order.

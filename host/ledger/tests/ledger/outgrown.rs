@@ -10,7 +10,7 @@ use aureole_ledger::{
     State, TaskPhase, Wait, WorkerView, codes, explain, plan,
 };
 
-use crate::kit::{Leased, Ledger, OPTIONS, digest, inspected, task_id, view, worker};
+use crate::kit::{Leased, Ledger, OPTIONS, UNKNOWN, digest, inspected, task_id, view, worker};
 
 const GIB: u64 = 1 << 30;
 
@@ -117,7 +117,7 @@ fn a_worker_that_says_a_proof_needs_more_than_anybody_has_does_not_make_it_wait(
 fn what_no_worker_has_the_memory_for_is_refused_with_the_figures() {
     let mut ledger = outgrown();
     let workers = [small(), view("middle", 1, 1, 2 * GIB)];
-    let wait = explain(&ledger.state, ledger.now, &task_id(1), &workers);
+    let wait = explain(&ledger.state, ledger.now, &task_id(1), &workers, &UNKNOWN);
     let larger = Wait::LargerWorker {
         needed: 4 * GIB,
         largest: 2 * GIB,
@@ -156,7 +156,7 @@ fn a_new_leader_gives_larger_workers_time_to_come_back() {
         leads_since: ledger.now - WORKER_RETURN_MS + 1,
         ..OPTIONS
     };
-    let planned = |now| plan(&ledger.state, now, &options, &[small()]);
+    let planned = |now| plan(&ledger.state, now, &options, &[small()], &UNKNOWN);
     assert_eq!(planned(ledger.now), []);
     assert!(matches!(
         planned(ledger.now + 1)[..],

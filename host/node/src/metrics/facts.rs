@@ -75,6 +75,7 @@ pub(super) struct JoinedWorker {
     pub(super) available: bool,
     pub(super) draining: bool,
     pub(super) quarantined: bool,
+    pub(super) set_aside: bool,
 }
 
 /// A worker's own values.

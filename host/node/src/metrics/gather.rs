@@ -88,7 +88,8 @@ impl Sources {
         let member = self.member.as_ref();
         let member = member.map(|member| health::member(&member.coordinator));
         let worker = self.worker.as_ref();
-        let worker = worker.map(|worker| health::worker(worker.monitor.is_joined()));
+        let worker = worker
+            .map(|worker| health::worker(worker.monitor.is_joined(), worker.monitor.set_aside()));
         let mut checks: Vec<_> = member.into_iter().chain(worker).collect();
         let ready = checks.iter().all(|check| check.ok);
         if let Some(member) = &self.member {
@@ -193,6 +194,7 @@ impl MemberSource {
             slots: worker.slots,
             available: worker.takes_tasks(),
             draining: worker.draining,
+            set_aside: worker.set_aside.is_some(),
             quarantined: worker.distrust.quarantined_at.is_some(),
         });
         facts.workers = joined.collect();

@@ -314,7 +314,7 @@ fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
         ),
         (
             "aureole_workers_available",
-            "Joined workers that can get tasks: neither draining nor in quarantine.",
+            "Joined workers that can get tasks: not draining, set aside or in quarantine.",
             count(|worker| worker.available),
         ),
         (
@@ -326,6 +326,11 @@ fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
             "aureole_workers_quarantined",
             "Joined workers in quarantine for invalid proofs.",
             count(|worker| worker.quarantined),
+        ),
+        (
+            "aureole_workers_set_aside",
+            "Joined workers that are set aside because their attempts keep failing.",
+            count(|worker| worker.set_aside),
         ),
     ] {
         sheet.figure(Gauge, name, help, figure(value))?;
@@ -524,6 +529,7 @@ mod tests {
             available: !draining && !quarantined,
             draining,
             quarantined,
+            set_aside: false,
         };
         let leader = LeaderFacts {
             workers: vec![worker("a", true, true), worker("b", false, false)],

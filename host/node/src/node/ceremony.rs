@@ -68,14 +68,30 @@ impl Sharing {
                 Ok(fetch_ceremony(&self.folder, &self.depot, &known.digest).await?)
             }
             (_, Some(params)) if rows(known) < Some(params.k) => {
-                let file = self.folder.join(format!("{}.params", params.digest));
-                let stored = self.depot.put(tokio::fs::read(&file).await?.into()).await?;
-                if stored != params.digest {
-                    return Err(format!("{} is damaged: import it again", file.display()).into());
+                // A large file takes long to store. Circuits that lack the parameters wait meanwhile.
+                let announce = async {
+                    loop {
+                        self.coordinator.expect_params();
+                        tokio::time::sleep(ROUND).await;
+                    }
+                };
+                tokio::select! {
+                    biased;
+                    never = announce => never,
+                    shared = self.share(params) => shared,
                 }
-                Ok(self.relay.tell_leader(KeepParams { params }).await?)
             }
             _ => Ok(()),
         }
+    }
+
+    /// Stores imported parameters in the depot, and names them in the ledger.
+    async fn share(&self, params: CeremonyParams) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let file = self.folder.join(format!("{}.params", params.digest));
+        let stored = self.depot.put(tokio::fs::read(&file).await?.into()).await?;
+        if stored != params.digest {
+            return Err(format!("{} is damaged: import it again", file.display()).into());
+        }
+        Ok(self.relay.tell_leader(KeepParams { params }).await?)
     }
 }

@@ -394,6 +394,7 @@ fn member_config(
     if let Some(entries) = config.cluster.snapshot_entries {
         member.snapshot_every = entries.get().into();
     }
+    member.losses_max = config.worker.losses_max;
     member.receipts_dir = config.data_dir.join("receipts");
     member.address = config.cluster.advertised()?.unwrap_or_default();
     member.stays_alone = match config.archive_place()? {

@@ -85,6 +85,7 @@ pub(super) async fn start(
         slots,
         cores: cores(),
         memory_bytes: provers.limits.memory_bytes,
+        k_max: config.limits.k_max,
         meters,
         drain: Duration::from_millis(config.worker.drain_ms),
     };

@@ -148,12 +148,13 @@ fn a_directory_that_cannot_be_made_is_named() {
 }
 
 #[test]
-fn a_file_that_cannot_be_written_is_an_error_and_leaves_nothing() {
+fn a_file_that_cannot_be_written_stops_no_proof_and_leaves_nothing() {
     let dir = TempDir::new().unwrap();
     let params = ParamsDir::open(dir.path()).unwrap();
     // A directory in the file's place: it can be neither read as a file nor replaced by one.
     fs::create_dir(file(&dir, 3)).unwrap();
-    let error = params.get(3).unwrap_err();
+    params.get(3).unwrap();
+    let error = params.generate_missing(3..=3, |_| {}).unwrap_err();
     assert!(matches!(error, Error::ParamsFile { .. }), "{error}");
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 }

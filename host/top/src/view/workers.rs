@@ -46,6 +46,7 @@ pub(super) fn draw(app: &App, frame: &Frame, area: Rect, buffer: &mut Buffer) {
 fn state(worker: &WorkerInfo) -> (&'static str, Tone) {
     match (worker.quarantined_at, worker.joined, worker.draining) {
         (Some(_), ..) => ("quarantine", Tone::Bad),
+        _ if worker.set_aside.is_some() => ("set aside", Tone::Bad),
         (None, false, _) => ("away", Tone::Bad),
         (None, true, true) => ("draining", Tone::Quiet),
         (None, true, false) => ("joined", Tone::Good),

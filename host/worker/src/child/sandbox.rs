@@ -9,7 +9,8 @@ use std::str;
 
 use aureole_ir::FieldElement;
 use aureole_runtime::{
-    Call, CodeCache, Error, Failure, Handed, Limits, LogLevel, Plugin, Sandbox, Taker,
+    CacheError, Call, CodeCache, Error, Failure, Handed, Limits, LogLevel, Plugin, Sandbox, Taker,
+    Trusted,
 };
 
 use super::process::{Connection, wipe, wipe_witness};
@@ -24,7 +25,8 @@ use crate::problem::{Problem, clean_problem_at};
 
 pub(super) struct Plugins {
     sandbox: Sandbox,
-    code: CodeCache,
+    /// `None` if the folder could not be opened: the node then sends the code.
+    code: Option<CodeCache>,
     /// Whether the message of a plugin's panic is shown for a call with an input.
     show_panics: bool,
     loaded: Recent<Loaded>,
@@ -45,7 +47,11 @@ enum Privacy {
 
 impl Plugins {
     pub(super) fn new(limits: Limits, code_dir: &Path, show_panics: bool) -> Result<Self, String> {
-        let code = CodeCache::open(code_dir).map_err(|error| error.to_string())?;
+        let code = match CodeCache::open(code_dir) {
+            Ok(code) => Some(code),
+            Err(CacheError::Io { .. }) => None,
+            Err(error) => return Err(error.to_string()),
+        };
         let sandbox = Sandbox::new(limits).map_err(|error| error.to_string())?;
         Ok(Self {
             sandbox,
@@ -59,8 +65,13 @@ impl Plugins {
         if let Some(loaded) = self.loaded.get(component) {
             return Ok(loaded.plugin.clone());
         }
-        let trusted = self.code.get(&component.0).ok_or(Reply::NeedCode)?;
-        let plugin = match self.sandbox.load(&trusted) {
+        let trusted = self.code.as_ref().and_then(|code| code.get(&component.0));
+        self.load(&trusted.ok_or(Reply::NeedCode)?)
+    }
+
+    fn load(&mut self, trusted: &Trusted) -> Result<Plugin, Reply> {
+        let component = Key(trusted.component());
+        let plugin = match self.sandbox.load(trusted) {
             Ok(plugin) => plugin,
             // Code of another engine version: it is compiled again like missing code.
             Err(Error::Artifact) => return Err(Reply::NeedCode),
@@ -76,6 +87,12 @@ impl Plugins {
 
     fn answer(&mut self, request: &Request, blobs: Blobs) -> Result<(Reply, Blobs), Reply> {
         match request {
+            Request::Load { component } => {
+                let [code] = take(blobs)?;
+                // Only the node writes to this process's pipe, and it sends its compiler's output.
+                self.load(&Trusted::vouch(component.0, &code))?;
+                Ok(plain(Reply::Done))
+            }
             Request::Describe { component } => {
                 let call = self
                     .plugin(*component)?

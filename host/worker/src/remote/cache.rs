@@ -80,7 +80,8 @@ impl Cache {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
                     "a cached blob is unusable");
                 drop(error);
-                self.remove(digest).await?;
+                // The blob is out of the index even if the disk keeps the file.
+                let _ = self.remove(digest).await;
                 Ok(None)
             }
         }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use aureole_api::internal::v1::{self, complete_request, lease};
+use aureole_ledger::codes::CEREMONY_MISSING;
 use aureole_store::{DepotError, Digest, Secret, open_input};
 use bytes::Bytes;
 use tokio::time::{Instant, sleep_until};
@@ -34,14 +35,21 @@ pub(super) async fn run(
     ceremony: &[u8],
     stock: bool,
 ) -> Result<Done, Error> {
+    let mut fetched = Ok(());
     if aureole_prover::USES_CEREMONY && !ceremony.is_empty() {
-        let ceremony = digest(ceremony)?;
-        context.provers.fetch_ceremony(&ceremony).await?;
+        fetched = context.provers.fetch_ceremony(&digest(ceremony)?).await;
     }
-    match work {
+    let done = match work {
         lease::Work::InspectPlugin(work) => inspect(context, key, &work, threads).await,
         lease::Work::PrepareCircuit(work) => prepare(context, key, &work, threads).await,
         lease::Work::Prove(work) => prove(context, key, work, threads, stock).await,
+    };
+    // A failed fetch matters only to work that needs the parameters, and is then this worker's fault.
+    match (done, fetched) {
+        (Err(Error::Refused(problem)), Err(error)) if problem.code == CEREMONY_MISSING => {
+            Err(error)
+        }
+        (done, _) => done,
     }
 }
 

@@ -147,6 +147,7 @@ impl Beats {
 
     fn heed(&self, reply: &HeartbeatReply) {
         self.route.search.learn(&reply.coordinators);
+        self.route.set_aside.send_replace(reply.set_aside.clone());
         for lost in reply.lost.iter().filter_map(AttemptKey::parse) {
             self.running.end(&lost, Ended::Lost);
         }

@@ -203,6 +203,8 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         warm: Some(warm(&context.provers)),
         draining: context.running.is_refusing(),
         lost_leader: context.route.lost_leader().unwrap_or_default(),
+        k_max: config.k_max,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
     }
 }
 

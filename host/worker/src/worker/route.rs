@@ -27,6 +27,8 @@ pub(super) struct Leader {
 #[derive(Debug)]
 pub(super) struct Route {
     pub(super) search: LeaderSearch,
+    /// From the last heartbeat's reply: why the leader has set this worker aside, or empty.
+    pub(super) set_aside: watch::Sender<String>,
     /// The newest leader, also after it was lost.
     newest: Mutex<Option<Leader>>,
     leader: watch::Sender<Option<Leader>>,
@@ -38,6 +40,7 @@ impl Route {
     pub(super) fn new(seeds: Vec<String>) -> Self {
         Self {
             search: LeaderSearch::new(seeds),
+            set_aside: watch::Sender::default(),
             newest: Mutex::default(),
             leader: watch::Sender::new(None),
         }

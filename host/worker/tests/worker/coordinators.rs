@@ -430,7 +430,11 @@ impl Workers for Service {
         this.hear(Said::Heartbeat(beat));
         let lost = this.state.lost.lock().unwrap().clone();
         let coordinators = this.state.members.lock().unwrap().clone();
-        Ok(Response::new(v1::HeartbeatReply { lost, coordinators }))
+        Ok(Response::new(v1::HeartbeatReply {
+            lost,
+            coordinators,
+            ..v1::HeartbeatReply::default()
+        }))
     }
 
     async fn progress(

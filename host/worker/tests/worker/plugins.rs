@@ -57,6 +57,26 @@ async fn a_plugin_is_compiled_once_and_then_called() {
 }
 
 #[tokio::test]
+async fn a_code_cache_that_cannot_be_used_is_no_failure() {
+    let fixture = Fixture::new("no-cache");
+    let component = upload(&fixture.depot).await;
+    let (folder, earlier) = (fixture.path().join("code"), fixture.sandboxes());
+    std::fs::remove_dir_all(&folder).unwrap();
+    // The sandbox makes the folder again, with a secret that its parent does not know.
+    earlier.describe(&component).await.unwrap();
+    drop(earlier);
+
+    let earlier = fixture.sandboxes();
+    std::fs::remove_dir_all(&folder).unwrap();
+    std::fs::write(&folder, "a file in the folder's place").unwrap();
+    for sandboxes in [earlier, fixture.sandboxes()] {
+        let described = sandboxes.describe(&component).await.unwrap();
+        assert_eq!(described.value.name, "tiny");
+        assert_eq!(sandboxes.compile(&component).await.unwrap(), Duration::ZERO);
+    }
+}
+
+#[tokio::test]
 async fn a_call_compiles_what_is_not_compiled_yet() {
     let fixture = Fixture::new("uncompiled");
     let component = upload(&fixture.depot).await;

@@ -44,6 +44,7 @@ pub async fn start_worker_at(
     let call_time = Duration::from_secs(300);
     let sandboxes = fixture.sandboxes_config().with_call_time(call_time);
     let config = WorkerConfig {
+        k_max: 14,
         id: "w1".to_owned(),
         coordinators: coordinators.iter().map(ToString::to_string).collect(),
         slots,

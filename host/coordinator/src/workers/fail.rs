@@ -1,0 +1,104 @@
+//! Decides what an attempt without a result costs its task.
+
+use aureole_ledger::commands::{ExpireLease, FailAttempt, LoseLease, OutgrowWorker};
+use aureole_ledger::{
+    AttemptRef, Command, Outcome, Problem, State, TaskRecord, WorkerId, codes, is_workers_refusal,
+};
+
+use crate::inner::Inner;
+use crate::limits::PARAMS_WAIT_MAX_MS;
+use crate::proposer::ProposeError;
+use crate::wire;
+
+/// The failure that a worker reports.
+pub(super) struct Reported {
+    pub(super) worker: WorkerId,
+    pub(super) attempt: AttemptRef,
+    pub(super) problem: Problem,
+    pub(super) retryable: bool,
+    /// The memory that the task needs, if the worker has less; otherwise 0.
+    pub(super) needed_bytes: u64,
+}
+
+// === impl Inner ===
+
+impl Inner {
+    /// Ends the attempt. If only this worker cannot run the task, the attempt is no strike.
+    pub(super) async fn fail(&self, reported: Reported) -> Result<(), ProposeError> {
+        let retryable = reported.retryable || wire::is_handed_back(&reported.problem);
+        let is_unable =
+            reported.needed_bytes > 0 || (!retryable && self.may_succeed_later(&reported));
+        let Reported {
+            worker,
+            attempt: AttemptRef { task, attempt },
+            problem,
+            needed_bytes,
+            ..
+        } = reported;
+        let now = self.clock.now();
+        let command = match is_unable {
+            true => Command::from(OutgrowWorker {
+                task,
+                attempt,
+                worker,
+                problem,
+                needed_bytes,
+                now,
+            }),
+            false => Command::from(FailAttempt {
+                task,
+                attempt,
+                worker,
+                problem,
+                retryable,
+                now,
+            }),
+        };
+        // A refusal says that the attempt has ended already, which is what the worker wants.
+        let has_ended = matches!(self.propose(command).await?, Outcome::AttemptEnded { .. });
+        if has_ended && retryable {
+            self.count_failure(AttemptRef { task, attempt });
+        }
+        Ok(())
+    }
+
+    /// Returns the command that takes a lost worker's lease away. While some members run an older
+    /// build, the loss is a strike against the task.
+    pub(crate) fn lost_lease(&self, expired: ExpireLease) -> Command {
+        let lost = Command::from(LoseLease {
+            expired: expired.clone(),
+            losses_max: self.config.losses_max,
+        });
+        match lost.level() <= self.facts.read(State::level) {
+            true => lost,
+            false => expired.into(),
+        }
+    }
+
+    /// Says whether another worker, or this one later, may accept what this worker refused.
+    fn may_succeed_later(&self, reported: &Reported) -> bool {
+        let workers = self.hub.views(self.clock.now());
+        let backends = self.placement.backends();
+        let code = reported.problem.code.as_str();
+        self.facts.read(|state| {
+            state.task(&reported.attempt.task).is_some_and(|task| {
+                is_workers_refusal(state, task, (&reported.worker, code), &workers, &backends)
+                    || (code == codes::CEREMONY_MISSING && self.may_get_params(task))
+            })
+        })
+    }
+
+    /// Says whether imported parameters may still reach a task's next attempt. The first refusal is
+    /// never final, because a coordinator may not have noticed an import yet.
+    fn may_get_params(&self, task: &TaskRecord) -> bool {
+        let problems = task.attempts.iter().filter_map(|it| it.problem.as_ref());
+        let mut seen = problems.map(|problem| problem.code.as_str());
+        if !seen.any(|code| code == codes::CEREMONY_MISSING) {
+            return true;
+        }
+        task.lease().is_some_and(|lease| {
+            lease.leased_at.saturating_sub(task.submitted_at) < PARAMS_WAIT_MAX_MS
+                && self.placement.params_moved_since(lease.leased_at)
+        })
+    }
+}

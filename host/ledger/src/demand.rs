@@ -1,0 +1,298 @@
+//! Decides which workers may run a task.
+//!
+//! A worker needs the task's backend, its k and its memory. Earlier attempts narrow the choice:
+//! - After a refusal, the task goes to a worker that can do more than the one that refused it.
+//! - After a failure, the task goes to another worker, and waits for it if it is busy.
+//!
+//! The task's own record has these attempts, so a new leader decides in the same way.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::limits::{CEREMONY_WAIT_MS, REFUSED_PROOF_WAIT_MS};
+use crate::{
+    Attempt, Digest, Millis, Need, State, TaskKind, TaskRecord, WorkerHealth, WorkerId, WorkerView,
+    codes,
+};
+
+/// The backend that a task is assumed to need while its plugin's backend is unknown.
+const USUAL_BACKEND: &str = "halo2-ipa";
+
+/// Refusals that depend on a worker's build or configuration. A proof's circuit was accepted
+/// before, so these never blame a proof.
+const WORKER_REFUSALS: [&str; 4] = [
+    codes::BACKEND,
+    codes::K,
+    codes::CEREMONY_MISSING,
+    "plugin.world_mismatch",
+];
+
+/// The groups of codes with which a worker refuses a plugin or a circuit. A newer version may
+/// accept both.
+const REFUSAL_GROUPS: [&str; 4] = ["plugin.", "circuit.", "ir.", "limits."];
+
+/// Ends of an attempt that are no reason to avoid its worker.
+const BLAMELESS: [&str; 6] = [
+    codes::HANDED_BACK,
+    codes::WORKER_RESTARTED,
+    codes::NODE_RESTARTED,
+    codes::SUPERSEDED,
+    "node.input_key",
+    "node.verifier_failed",
+];
+
+/// The backend of each plugin, by component. The leader reads it from the plugin's description.
+pub type PluginBackends = BTreeMap<Digest, String>;
+
+/// Why a worker does not get a task.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Lack {
+    /// The worker's build lacks this backend.
+    Backend(String),
+    /// The worker's largest k is too small.
+    K {
+        /// The circuit's k.
+        needed: u32,
+        /// The worker's largest k.
+        largest: u32,
+    },
+    /// The worker is set aside after repeated failures.
+    Health,
+    /// This worker, or one like it, refused the task with this code.
+    Refusal(String),
+}
+
+/// What a task needs from a worker.
+#[derive(Debug)]
+pub(crate) struct Demand<'a> {
+    pub(crate) memory: Need,
+    backend: &'a str,
+    /// 0 until the circuit is prepared.
+    k: u32,
+    /// The workers that earlier attempts leave; `None` if no attempt has failed.
+    among: Option<BTreeSet<&'a WorkerId>>,
+}
+
+/// An attempt that ended with a problem.
+#[derive(Clone, Copy)]
+struct Setback<'a> {
+    worker: &'a WorkerId,
+    code: &'a str,
+    at: Millis,
+}
+
+/// Says whether a worker's final refusal may be its own, so that the task deserves another attempt.
+pub fn is_workers_refusal(
+    state: &State,
+    task: &TaskRecord,
+    (worker, code): (&WorkerId, &str),
+    workers: &[WorkerView],
+    backends: &PluginBackends,
+) -> bool {
+    if matches!(task.kind, TaskKind::Prove { .. }) && WORKER_REFUSALS.contains(&code) {
+        return true;
+    }
+    if !is_refusal(code) || !workers.iter().any(|view| view.id == *worker) {
+        return false;
+    }
+    let mut setbacks = setbacks(task);
+    setbacks.push(Setback {
+        worker,
+        code,
+        at: 0,
+    });
+    let demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
+    let able = demand.able(state, workers);
+    able.iter()
+        .any(|view| outdoes_refusers(view, &setbacks, workers))
+}
+
+// === impl Demand ===
+
+impl<'a> Demand<'a> {
+    /// Returns what any task of this kind needs.
+    pub(crate) fn of_kind(
+        state: &State,
+        kind: &TaskKind,
+        memory: Need,
+        backends: &'a PluginBackends,
+    ) -> Self {
+        let plugin = state.plugin_of(kind);
+        let backend = plugin.and_then(|plugin| backends.get(&plugin));
+        let k = match kind {
+            TaskKind::Prove { circuit, .. } => state.ready_circuit(circuit).map(|(_, it)| it.k),
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => None,
+        };
+        Self {
+            memory,
+            backend: backend.map_or(USUAL_BACKEND, String::as_str),
+            k: k.unwrap_or(0),
+            among: None,
+        }
+    }
+
+    /// Returns what the next attempt at a task needs.
+    pub(crate) fn of(
+        state: &State,
+        task: &TaskRecord,
+        now: Millis,
+        workers: &'a [WorkerView],
+        backends: &'a PluginBackends,
+    ) -> Self {
+        let mut demand = Self::of_kind(state, &task.kind, state.need_of(task), backends);
+        let setbacks = setbacks(task);
+        let Some(last) = setbacks.last() else {
+            return demand;
+        };
+        let mut left = demand.able(state, workers);
+        left.retain(|view| !setbacks.iter().any(|it| it.bars(view, &task.kind, now)));
+        // A better worker is worth waiting for even while it restarts.
+        prefer(&mut left, |view| outdoes_refusers(view, &setbacks, workers));
+        left.retain(|view| view.takes_tasks());
+        prefer(&mut left, |view| view.health == WorkerHealth::Healthy);
+        prefer(&mut left, |view| view.id != *last.worker);
+        prefer(&mut left, |view| {
+            setbacks.iter().all(|setback| view.id != *setback.worker)
+        });
+        demand.among = Some(left.into_iter().map(|view| &view.id).collect());
+        demand
+    }
+
+    /// Says whether the task may go to a worker that has nothing else to do.
+    pub(crate) fn allows(&self, view: &WorkerView) -> bool {
+        let among = self.among.as_ref();
+        self.fits(view) && among.is_none_or(|among| among.contains(&view.id))
+    }
+
+    /// Says whether the other tasks in the lane need at least as much as this one.
+    pub(crate) fn holds_for_lane(&self, kind: &TaskKind) -> bool {
+        // Preparations of all plugins share a lane.
+        let is_proof = matches!(kind, TaskKind::Prove { .. });
+        self.among.is_none() && (is_proof || self.backend == USUAL_BACKEND)
+    }
+
+    /// Returns what a worker's build or configuration lacks, apart from memory.
+    pub(crate) fn lack(&self, view: &WorkerView) -> Option<Lack> {
+        if !view.backends.is_empty() && !view.backends.contains(self.backend) {
+            return Some(Lack::Backend(self.backend.to_owned()));
+        }
+        (view.k_max != 0 && view.k_max < self.k).then_some(Lack::K {
+            needed: self.k,
+            largest: view.k_max,
+        })
+    }
+
+    /// Returns why a worker does not get the task, apart from memory.
+    pub(crate) fn obstacle(&self, view: &WorkerView, task: &TaskRecord) -> Option<Lack> {
+        if let Some(lack) = self.lack(view) {
+            return Some(lack);
+        }
+        if view.health == WorkerHealth::SetAside {
+            return Some(Lack::Health);
+        }
+        let refusal = setbacks(task).into_iter().rfind(|it| is_refusal(it.code))?;
+        self.fits(view)
+            .then(|| Lack::Refusal(refusal.code.to_owned()))
+    }
+
+    fn fits(&self, view: &WorkerView) -> bool {
+        view.slots > 0 && self.lack(view).is_none() && self.memory.on(view.memory_bytes).is_some()
+    }
+
+    fn able<'w>(&self, state: &State, workers: &'w [WorkerView]) -> Vec<&'w WorkerView> {
+        let trusted = |view: &&WorkerView| !state.distrust(&view.id).is_quarantined();
+        let able = workers.iter().filter(|view| self.fits(view));
+        able.filter(trusted).collect()
+    }
+}
+
+// === impl Setback ===
+
+impl Setback<'_> {
+    /// Says whether this refusal is so recent that the worker would repeat it.
+    fn bars(&self, view: &WorkerView, kind: &TaskKind, now: Millis) -> bool {
+        let age = now.saturating_sub(self.at);
+        match kind {
+            TaskKind::Prove { .. } => {
+                view.id == *self.worker
+                    && WORKER_REFUSALS.contains(&self.code)
+                    && age < REFUSED_PROOF_WAIT_MS
+            }
+            // All workers get their parameters from the leader.
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => {
+                self.code == codes::CEREMONY_MISSING && age < CEREMONY_WAIT_MS
+            }
+        }
+    }
+}
+
+// === impl Attempt ===
+
+impl Attempt {
+    /// Says whether the attempt failed in a way that its worker may have caused.
+    pub fn may_be_workers_fault(&self) -> bool {
+        let problem = self.problem.as_ref();
+        problem.is_some_and(|problem| !BLAMELESS.contains(&problem.code.as_str()))
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Returns the plugin whose circuit a task prepares or proves.
+    pub fn plugin_of(&self, kind: &TaskKind) -> Option<Digest> {
+        match kind {
+            TaskKind::Prove { circuit, .. } | TaskKind::PrepareCircuit { circuit } => {
+                self.circuit(circuit).map(|record| record.plugin)
+            }
+            TaskKind::InspectPlugin { .. } => None,
+        }
+    }
+}
+
+/// Returns the attempts that their workers may have spoiled, oldest first.
+fn setbacks(task: &TaskRecord) -> Vec<Setback<'_>> {
+    let failed = task.attempts.iter().filter(|it| it.may_be_workers_fault());
+    let setbacks = failed.filter_map(|attempt| {
+        Some(Setback {
+            worker: &attempt.worker,
+            code: &attempt.problem.as_ref()?.code,
+            at: attempt.ended_at?,
+        })
+    });
+    setbacks.collect()
+}
+
+fn is_refusal(code: &str) -> bool {
+    WORKER_REFUSALS.contains(&code) || REFUSAL_GROUPS.iter().any(|group| code.starts_with(group))
+}
+
+/// Keeps only the preferred workers, if there are any.
+fn prefer(workers: &mut Vec<&WorkerView>, is_preferred: impl Fn(&WorkerView) -> bool) {
+    if workers.iter().any(|view| is_preferred(view)) {
+        workers.retain(|view| is_preferred(view));
+    }
+}
+
+/// Says whether a worker can do more than each known worker that refused the task.
+fn outdoes_refusers(view: &WorkerView, setbacks: &[Setback<'_>], workers: &[WorkerView]) -> bool {
+    let mut refusals = setbacks.iter().filter(|it| is_refusal(it.code));
+    refusals.all(|refusal| {
+        let refuser = workers.iter().find(|other| other.id == *refusal.worker);
+        refuser.is_none_or(|refuser| outdoes(view, refuser, refusal.code))
+    })
+}
+
+fn outdoes(view: &WorkerView, refuser: &WorkerView, code: &str) -> bool {
+    let has_more = match code {
+        codes::BACKEND => !view.backends.is_subset(&refuser.backends),
+        codes::K => view.k_max > refuser.k_max || (view.k_max == 0 && refuser.k_max != 0),
+        _ => false,
+    };
+    has_more || release(&view.version) > release(&refuser.version)
+}
+
+/// Returns a version's numbers. A worker that reports no version is older than all that do.
+fn release(version: &str) -> Vec<u64> {
+    let parts = version.split(['.', '-', '+']).take(3);
+    parts.map_while(|part| part.parse().ok()).collect()
+}
