@@ -65,6 +65,7 @@ impl Outbox for LedgerOutbox {
             let pending = state.pending_events(limits::LOOKAHEAD);
             let endpoint = |(record, events): (&aureole_ledger::WebhookRecord, _)| Endpoint {
                 webhook: record.id,
+                tenant: record.tenant.clone(),
                 url: record.url.clone(),
                 disabled: state.webhook_status(&record.id).disabled_at.is_some(),
                 events,

@@ -39,7 +39,7 @@ impl Handle<CreateWebhook> for Desk {
         let id = self.webhook_id(caller, fresh, request.idempotency_key.as_deref());
         // Check the limit first, so that a tenant at its limit causes no DNS lookup.
         self.admit_webhook(caller, id)?;
-        let checked = courier.check(&request.url).await;
+        let checked = courier.check(&caller.tenant, &request.url).await;
         checked.map_err(|denied| denied_problem(&denied))?;
         let webhook = WebhookRecord {
             id,
@@ -113,7 +113,7 @@ impl Handle<TestWebhook> for Desk {
             keys: &self.signing_keys(&id),
         };
         let begun = Instant::now();
-        let sent = courier.test(&url, &letter).await;
+        let sent = courier.test(&caller.tenant, &url, &letter).await;
         let took_ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
         let (answer, failure) = match sent {
             Ok(answer) => {

@@ -13,16 +13,24 @@ use std::{
 };
 
 use aureole_api::{Problem, codes};
-use aureole_ledger::Role;
+use aureole_ledger::{Role, TenantId};
 use aureole_verbs::{ApiKey, Caller, Verb, unauthenticated};
 use axum::{
     extract::{Request, State},
-    http::{HeaderMap, header},
+    http::{HeaderMap, HeaderValue, Version, header},
     middleware::Next,
-    response::Response,
+    response::{IntoResponse as _, Response},
 };
 
-use crate::{answer::Refusal, client_address::Client, limits::CREDENTIAL_MAX, shared::Shared};
+use crate::{
+    answer::Refusal,
+    client_address::Client,
+    limits::CREDENTIAL_MAX,
+    serve::Streaming,
+    shared::Shared,
+    shares::Share,
+    tenant_connections::{ConnectionUse, ConnectionUsers},
+};
 
 /// Which callers may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,11 +65,42 @@ pub(crate) async fn guard(
     let client = request.extensions().get::<Client>().copied();
     let caller = identify(&guard.shared, request.headers(), client).await?;
     caller.check_role(roles)?;
-    let most = guard.shared.config.tenant_requests_max;
-    let tenant_requests = guard.shared.tenant_requests.take(&caller.tenant, most);
-    let _tenant_slot = tenant_requests.map_err(too_many_at_once)?;
+    let users = request.extensions().get::<ConnectionUsers>().cloned();
+    let (_request, connection) = match admit(&guard.shared, &caller, &users.unwrap_or_default()) {
+        Ok(held) => held,
+        Err(problem) => {
+            let mut response = Refusal(problem).into_response();
+            if request.version() <= Version::HTTP_11 {
+                // Left open, the refused connection would hold a slot until it has been idle for long.
+                let close = HeaderValue::from_static("close");
+                response.headers_mut().insert(header::CONNECTION, close);
+            }
+            return Ok(response);
+        }
+    };
     request.extensions_mut().insert(caller);
-    Ok(next.run(request).await)
+    let mut response = next.run(request).await;
+    if let Some(streaming) = response.extensions_mut().get_mut::<Streaming>() {
+        streaming.keep(connection);
+    }
+    Ok(response)
+}
+
+/// Counts a request and its connection for the caller's tenant.
+fn admit(
+    shared: &Shared,
+    caller: &Caller,
+    users: &ConnectionUsers,
+) -> Result<(Share<TenantId>, ConnectionUse), Problem> {
+    let config = &shared.config;
+    let mut request = shared.tenant_requests.open(&caller.tenant);
+    let counted = request.grow_if(1, |has, taken| {
+        let free = config.requests_max.saturating_sub(taken);
+        has < config.tenant_requests_max && (has < free || !config.shares_fairly())
+    });
+    counted.map_err(too_many_at_once)?;
+    let connection = shared.tenant_connections.enter(users, &caller.tenant)?;
+    Ok((request, connection))
 }
 
 /// Authenticates the caller and applies its rate limit.
@@ -97,7 +136,8 @@ fn too_many(wait: Duration) -> Problem {
 }
 
 fn too_many_at_once(count: u32) -> Problem {
-    let detail = format!("the tenant has {count} requests in progress, which is its limit");
+    let detail =
+        format!("the tenant has {count} requests in progress, which is its limit at the moment");
     Problem::new(codes::access::CONCURRENCY, detail).retry_after(1)
 }
 

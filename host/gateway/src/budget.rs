@@ -1,4 +1,5 @@
-//! The memory budget for request bodies. It has a total, and one tenant may use half of it.
+//! The memory budget for request bodies. It has a total, and a tenant may use as much as it leaves
+//! free.
 //!
 //! A body reserves memory as it arrives, by its estimated size in memory rather than its length.
 //! When the budget is used up, the request is refused with `node.busy`. It is never queued, because
@@ -36,7 +37,7 @@ const ROOM_MAX: u64 = VALUES_MAX as u64 / 2 * OBJECT;
 pub(crate) struct Budget {
     all: Arc<Semaphore>,
     of_tenants: Shares<TenantId>,
-    of_tenant_max: u32,
+    bytes: u32,
 }
 
 /// The memory reserved by one request; clones share it. It is released explicitly, or when the last
@@ -69,7 +70,7 @@ impl Budget {
         Self {
             all: Arc::new(Semaphore::new(all.min(Semaphore::MAX_PERMITS))),
             of_tenants: Shares::default(),
-            of_tenant_max: u32::try_from(bytes / 2).unwrap_or(u32::MAX),
+            bytes: u32::try_from(bytes).unwrap_or(u32::MAX),
         }
     }
 
@@ -92,7 +93,7 @@ impl Reservation {
     /// Grows the reservation to cover a body of this weight.
     ///
     /// # Errors
-    /// `node.busy`, when the tenant's half or the whole budget is used up.
+    /// `node.busy`, when the tenant's share or the whole budget is used up.
     pub(crate) fn grow_to(&self, weight: Weight) -> Result<(), Problem> {
         let mut held = self.held();
         let has = held.of_all.as_ref();
@@ -109,7 +110,7 @@ impl Reservation {
         let all = Arc::clone(&self.budget.all);
         let more = all.try_acquire_many_owned(wanted).map_err(|_| busy())?;
         if let Some(of_tenant) = &mut held.of_tenant {
-            let grown = of_tenant.grow(wanted, self.budget.of_tenant_max);
+            let grown = of_tenant.grow_fairly(wanted, self.budget.bytes);
             grown.map_err(|_| {
                 let detail = "your tenant's large bodies have reached their memory limit; try \
                     again later";
@@ -205,10 +206,12 @@ mod tests {
         second.grow_to(bytes(FREE + 100)).unwrap();
         second.grow_to(bytes(FREE)).unwrap();
         let beside = budget.open(Some(&other));
-        beside.grow_to(bytes(FREE + 500)).unwrap();
-        // The whole budget is used up.
-        assert!(budget.open(None).grow_to(bytes(FREE + 1)).is_err());
+        // The second tenant takes half of the rest.
+        assert!(beside.grow_to(bytes(FREE + 251)).is_err());
+        beside.grow_to(bytes(FREE + 250)).unwrap();
+        assert!(budget.open(None).grow_to(bytes(FREE + 251)).is_err());
         first.release();
+        beside.release();
         second.grow_to(bytes(FREE + 500)).unwrap();
         drop((first, second, beside));
         budget.open(None).grow_to(bytes(FREE + 1000)).unwrap();

@@ -56,6 +56,14 @@ pub struct Config {
 
 // === impl Config ===
 
+impl Config {
+    /// Says whether a tenant must leave as many requests and connections free as it takes. An
+    /// operator turns this off by allowing one tenant more than half of the requests.
+    pub(crate) const fn shares_fairly(&self) -> bool {
+        self.tenant_requests_max <= self.requests_max / 2
+    }
+}
+
 impl Default for Config {
     fn default() -> Self {
         Self {

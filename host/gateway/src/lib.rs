@@ -26,6 +26,7 @@ mod serve;
 mod shared;
 mod shares;
 mod submission;
+mod tenant_connections;
 mod watch;
 
 pub use access::Access;

@@ -33,6 +33,10 @@ pub const CONNECTIONS_MAX: u32 = 1024;
 /// take them all. Trusted proxies carry many clients and are exempt.
 pub const CONNECTIONS_OF_ADDRESS_MAX: u32 = CONNECTIONS_MAX / 2;
 
+/// The connections divided by this are kept for calls without a key, such as health checks. Tenants
+/// share the others: each may keep fewer busy than it leaves free.
+pub const CONNECTIONS_RESERVED_PART: u32 = 32;
+
 /// Concurrent requests over all connections; HTTP/2 carries several on one. Further requests get
 /// 503. Health checks are exempt.
 pub const REQUESTS_MAX: u32 = 2048;
@@ -114,11 +118,8 @@ pub const BATCH_KEY_MAX: u32 = IDEMPOTENCY_KEY_MAX - 4;
 pub const BATCH_AT_ONCE: u32 = 16;
 
 /// Concurrent watchers over all tasks; further ones get `node.busy`. Each holds a connection and a
-/// few hundred bytes.
+/// few hundred bytes. A tenant may take as many as it leaves free.
 pub const WATCHERS_MAX: u32 = 2048;
-
-/// Concurrent watchers of one tenant: half of all, so that one tenant cannot take every slot.
-pub const WATCHERS_OF_TENANT_MAX: u32 = WATCHERS_MAX / 2;
 
 /// Concurrent health watchers. They need no key, so they have separate slots. A load balancer uses
 /// one for each of its connections.

@@ -8,7 +8,10 @@ use aureole_verbs::{Caller, GetPlugin, Perform, Verb};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Config, Limiter, Platform, budget::Budget, shares::Shares, watch::Hub};
+use crate::{
+    Config, Limiter, Platform, budget::Budget, shares::Shares,
+    tenant_connections::TenantConnections, watch::Hub,
+};
 
 /// Cheap to clone; clones share everything.
 #[derive(Clone)]
@@ -21,6 +24,8 @@ pub(crate) struct Shared {
     pub(crate) limiter: Arc<dyn Limiter>,
     /// The number of active requests of each tenant.
     pub(crate) tenant_requests: Shares<TenantId>,
+    /// The connections that each tenant keeps busy.
+    pub(crate) tenant_connections: TenantConnections,
     /// The free request slots.
     pub(crate) requests: Arc<Semaphore>,
     /// The tasks that are watched.
@@ -41,6 +46,7 @@ impl Shared {
             platform,
             limiter,
             tenant_requests: Shares::default(),
+            tenant_connections: TenantConnections::new(&config),
             bodies: Budget::new(config.json_in_flight_max),
             requests: Arc::new(Semaphore::new(config.requests_max as usize)),
             hub: Hub::new(config.watchers_max),

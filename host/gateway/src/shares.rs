@@ -74,13 +74,43 @@ impl<K: Ord> Share<K> {
     where
         K: Clone,
     {
+        self.grow_if(more, |has, _| has.saturating_add(more) <= max)
+    }
+
+    /// Adds `more`, if the owner then leaves about as much of `all` free as it holds. So the first
+    /// owner can take half, the next one half of the rest, and two owners never take everything.
+    ///
+    /// # Errors
+    /// The owner's current count, if the rest is kept for others.
+    pub(crate) fn grow_fairly(&mut self, more: u32, all: u32) -> Result<(), u32>
+    where
+        K: Clone,
+    {
+        self.grow_if(more, |has, taken| {
+            let left = all.checked_sub(taken.saturating_add(more));
+            left.is_some_and(|left| has.saturating_add(more) <= left.saturating_add(1))
+        })
+    }
+
+    /// Adds `more`, if `allows` accepts the owner's count and the count of all owners.
+    ///
+    /// # Errors
+    /// The owner's current count, if it does not.
+    pub(crate) fn grow_if(
+        &mut self,
+        more: u32,
+        allows: impl FnOnce(u32, u32) -> bool,
+    ) -> Result<(), u32>
+    where
+        K: Clone,
+    {
         let mut taken = self.shares.lock();
         let has = taken.get(&self.owner).copied().unwrap_or(0);
-        let wanted = has.saturating_add(more);
-        if wanted > max {
+        let of_all = taken.values().fold(0, |sum, it| it.saturating_add(sum));
+        if !allows(has, of_all) {
             return Err(has);
         }
-        taken.insert(self.owner.clone(), wanted);
+        taken.insert(self.owner.clone(), has.saturating_add(more));
         self.count = self.count.saturating_add(more);
         Ok(())
     }

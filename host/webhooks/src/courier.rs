@@ -11,10 +11,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_ledger::{Failure, Millis, PendingEvent, Settlement, TaskId, WebhookId};
+use aureole_ledger::{Failure, Millis, PendingEvent, Settlement, TaskId, TenantId, WebhookId};
 use bytes::Bytes;
 use thiserror::Error;
-use tokio::sync::{Notify, Semaphore, SemaphorePermit};
+use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -23,6 +23,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::guard::Denied;
 use crate::journal::{Attempt, Journal, Progress};
 use crate::limits::{FLIGHTS_MAX, FLIGHTS_OF_ENDPOINT_MAX, ROUND, TRIALS_MAX, TRIED_MIN};
+use crate::permits::{Permit, Permits};
 use crate::schedule::Schedule;
 use crate::send::{Letter, SendError, Sender};
 use crate::sign::SigningKey;
@@ -71,6 +72,8 @@ pub trait Outbox: Send + Sync + 'static {
 pub struct Endpoint {
     /// The subscription.
     pub webhook: WebhookId,
+    /// The tenant that owns the subscription.
+    pub tenant: TenantId,
     /// Where to.
     pub url: String,
     /// Whether nothing is sent to it until it is enabled again.
@@ -114,7 +117,7 @@ struct Shared {
     journal: Mutex<Journal>,
     wake: Notify,
     /// Checks and tests that callers wait for.
-    trials: Semaphore,
+    trials: Permits,
 }
 
 /// Attempts in the air.
@@ -138,7 +141,7 @@ impl Courier {
                 schedule,
                 journal: Mutex::default(),
                 wake: Notify::new(),
-                trials: Semaphore::new(TRIALS_MAX),
+                trials: Permits::new(TRIALS_MAX),
             }),
         }
     }
@@ -146,19 +149,24 @@ impl Courier {
     /// Checks a URL and its current addresses, for a waiting caller.
     ///
     /// # Errors
-    /// [`Denied`]: what is wrong with it; [`Denied::Busy`] beyond [`TRIALS_MAX`].
-    pub async fn check(&self, url: &str) -> Result<(), Denied> {
-        let _permit = self.shared.trial()?;
-        self.shared.sender.check(url).await
+    /// [`Denied`]: what is wrong with it; [`Denied::Busy`] beyond the tenant's share of [`TRIALS_MAX`].
+    pub async fn check(&self, tenant: &TenantId, url: &str) -> Result<(), Denied> {
+        let _permit = self.shared.trial(tenant)?;
+        self.shared.sender.of(tenant).check(url).await
     }
 
     /// Makes a single attempt without the outbox, for a waiting caller: a test event.
     ///
     /// # Errors
-    /// As [`Sender::send`]; [`Denied::Busy`] beyond [`TRIALS_MAX`].
-    pub async fn test(&self, url: &str, letter: &Letter<'_>) -> Result<u16, SendError> {
-        let _permit = self.shared.trial()?;
-        self.shared.sender.send(url, letter).await
+    /// As [`Sender::send`]; [`Denied::Busy`] beyond the tenant's share of [`TRIALS_MAX`].
+    pub async fn test(
+        &self,
+        tenant: &TenantId,
+        url: &str,
+        letter: &Letter<'_>,
+    ) -> Result<u16, SendError> {
+        let _permit = self.shared.trial(tenant)?;
+        self.shared.sender.of(tenant).send(url, letter).await
     }
 
     /// Hints that there may be more to deliver.
@@ -248,7 +256,8 @@ impl Courier {
                 flights.launch(endpoint.webhook, event.task, {
                     let (shared, url) = (Arc::clone(shared), endpoint.url.clone());
                     let (webhook, task) = (endpoint.webhook, event.task);
-                    async move { shared.deliver(webhook, task, &url).await }
+                    let sender = shared.sender.of(&endpoint.tenant);
+                    async move { shared.deliver(&sender, webhook, task, &url).await }
                 });
             }
         }
@@ -279,8 +288,8 @@ impl fmt::Debug for Courier {
 
 impl Shared {
     /// Room for one more check or test.
-    fn trial(&self) -> Result<SemaphorePermit<'_>, Denied> {
-        self.trials.try_acquire().map_err(|_| Denied::Busy {
+    fn trial(&self, tenant: &TenantId) -> Result<Permit, Denied> {
+        self.trials.take(tenant).ok_or(Denied::Busy {
             max: TRIALS_MAX as u64,
         })
     }
@@ -289,7 +298,7 @@ impl Shared {
         self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn deliver(&self, webhook: WebhookId, task: TaskId, url: &str) {
+    async fn deliver(&self, sender: &Sender, webhook: WebhookId, task: TaskId, url: &str) {
         let parcel = match self.outbox.parcel(webhook, task).await {
             Ok(parcel) => parcel,
             Err(Unsent::Forgotten) => {
@@ -308,7 +317,7 @@ impl Shared {
             body: parcel.body,
             keys: &parcel.keys,
         };
-        match self.sender.send(url, &letter).await {
+        match sender.send(url, &letter).await {
             Ok(status) => self.delivered(webhook, task, status).await,
             Err(error) => {
                 tracing::info!(

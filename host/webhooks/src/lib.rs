@@ -8,6 +8,7 @@ mod courier;
 mod guard;
 mod journal;
 pub mod limits;
+mod permits;
 mod range;
 mod resolve;
 mod schedule;

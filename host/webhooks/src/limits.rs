@@ -27,11 +27,13 @@ pub const ADDRESSES_MAX: usize = 64;
 
 /// Names that are being looked up. Each holds a thread of the process's 512 until the resolver gives up,
 /// which takes half a minute for a silent name server; sixteen are a thirtieth of them. One more is
-/// refused: a look-up that waits for silent ones would outlast its attempt.
+/// refused: a look-up that waits for silent ones would outlast its attempt. A tenant may take as many
+/// as it leaves free.
 pub const LOOK_UPS_MAX: usize = 16;
 
 /// The number of simultaneous checks and tests for waiting callers. Half of the look-ups are
-/// reserved for deliveries. Further calls are refused and can be repeated.
+/// reserved for deliveries. Further calls are refused and can be repeated. A tenant may take as many
+/// as it leaves free.
 pub const TRIALS_MAX: usize = 8;
 
 /// Bytes of a URL. The ledger has the same limit.

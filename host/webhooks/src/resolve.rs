@@ -2,22 +2,27 @@
 
 use std::io;
 use std::net::{IpAddr, ToSocketAddrs as _};
-use std::sync::Arc;
 
 use async_trait::async_trait;
+use aureole_ledger::TenantId;
 use thiserror::Error;
-use tokio::sync::Semaphore;
 
 use crate::limits::{ADDRESSES_MAX, LOOK_UPS_MAX};
+use crate::permits::Permits;
 
 /// Looks names up.
 #[async_trait]
 pub trait Resolve: Send + Sync + 'static {
-    /// The addresses of a name, in the order they should be tried in.
+    /// The addresses of a tenant's host name, in the order they should be tried in.
     ///
     /// # Errors
     /// [`ResolveError`]: the name has none, the resolver does not answer, or it was not asked.
-    async fn resolve(&self, name: &str, port: u16) -> Result<Vec<IpAddr>, ResolveError>;
+    async fn resolve(
+        &self,
+        tenant: &TenantId,
+        name: &str,
+        port: u16,
+    ) -> Result<Vec<IpAddr>, ResolveError>;
 }
 
 /// Why a name led nowhere.
@@ -41,7 +46,7 @@ pub enum ResolveError {
 /// permit, so names with silent servers never use more threads than there are permits.
 #[derive(Clone, Debug)]
 pub struct SystemResolver {
-    permits: Arc<Semaphore>,
+    permits: Permits,
 }
 
 // === impl SystemResolver ===
@@ -49,7 +54,7 @@ pub struct SystemResolver {
 impl Default for SystemResolver {
     fn default() -> Self {
         Self {
-            permits: Arc::new(Semaphore::new(LOOK_UPS_MAX)),
+            permits: Permits::new(LOOK_UPS_MAX),
         }
     }
 }
@@ -58,14 +63,13 @@ impl SystemResolver {
     /// Runs a look-up on a thread, if one more may be taken.
     async fn on_thread(
         &self,
+        tenant: &TenantId,
         look_up: impl FnOnce() -> io::Result<Vec<IpAddr>> + Send + 'static,
     ) -> Result<Vec<IpAddr>, ResolveError> {
-        let busy = |_| ResolveError::Busy {
+        let busy = ResolveError::Busy {
             max: LOOK_UPS_MAX as u64,
         };
-        let permit = Arc::clone(&self.permits)
-            .try_acquire_owned()
-            .map_err(busy)?;
+        let permit = self.permits.take(tenant).ok_or(busy)?;
         let found = tokio::task::spawn_blocking(move || {
             let found = look_up();
             drop(permit);
@@ -77,9 +81,14 @@ impl SystemResolver {
 
 #[async_trait]
 impl Resolve for SystemResolver {
-    async fn resolve(&self, name: &str, port: u16) -> Result<Vec<IpAddr>, ResolveError> {
+    async fn resolve(
+        &self,
+        tenant: &TenantId,
+        name: &str,
+        port: u16,
+    ) -> Result<Vec<IpAddr>, ResolveError> {
         let name = name.to_owned();
-        self.on_thread(move || {
+        self.on_thread(tenant, move || {
             let found = (name.as_str(), port).to_socket_addrs()?;
             let found = found.map(|address| address.ip());
             Ok(found.take(ADDRESSES_MAX).collect())
@@ -100,13 +109,14 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn look_ups_that_were_given_up_hold_their_threads_and_no_more_are_taken() {
+    async fn look_ups_that_were_given_up_hold_their_threads_and_leave_some_to_other_tenants() {
         let resolver = SystemResolver::default();
         let mut ends = Vec::new();
-        for _ in 0..LOOK_UPS_MAX {
+        let (tenant, other) = (TenantId::default(), "other".parse().unwrap());
+        for _ in 0..LOOK_UPS_MAX / 2 {
             let (end, silent) = mpsc::channel::<()>();
             ends.push(end);
-            let mut look_up = Box::pin(resolver.on_thread(move || {
+            let mut look_up = Box::pin(resolver.on_thread(&tenant, move || {
                 let _ended = silent.recv();
                 Ok(Vec::new())
             }));
@@ -117,14 +127,19 @@ mod tests {
             // The caller's patience is over; the thread goes on.
             drop(look_up);
         }
-        let refused = resolver.resolve("localhost", 443).await.unwrap_err();
+        let refused = resolver
+            .resolve(&tenant, "localhost", 443)
+            .await
+            .unwrap_err();
         assert!(
             matches!(refused, ResolveError::Busy { max: 16 }),
             "{refused}"
         );
+        resolver.resolve(&other, "localhost", 443).await.unwrap();
         drop(ends.pop());
-        let permit = resolver.permits.acquire().await.unwrap();
-        drop(permit);
-        assert!(!resolver.resolve("localhost", 443).await.unwrap().is_empty());
+        while resolver.permits.take(&tenant).is_none() {
+            tokio::task::yield_now().await;
+        }
+        resolver.resolve(&tenant, "localhost", 443).await.unwrap();
     }
 }

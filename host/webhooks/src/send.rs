@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use aureole_ledger::Failure;
+use aureole_ledger::{Failure, TenantId};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
@@ -42,6 +42,8 @@ pub struct Sender {
     resolver: Arc<dyn Resolve>,
     tls: TlsConnector,
     patience: Duration,
+    /// The tenant that look-ups count for.
+    tenant: TenantId,
 }
 
 /// What is sent.
@@ -147,7 +149,16 @@ impl Sender {
             resolver,
             tls: TlsConnector::from(Arc::new(config)),
             patience: ATTEMPT_MAX,
+            tenant: TenantId::default(),
         })
+    }
+
+    /// The same sender, whose look-ups count for another tenant.
+    pub(crate) fn of(&self, tenant: &TenantId) -> Self {
+        Self {
+            tenant: tenant.clone(),
+            ..self.clone()
+        }
     }
 
     /// The same sender with another limit on an attempt's time.
@@ -219,7 +230,10 @@ impl Sender {
             (_, Some(address)) => vec![address],
             (host, None) => {
                 let name = host.to_string();
-                let found = self.resolver.resolve(&name, target.port).await;
+                let found = self
+                    .resolver
+                    .resolve(&self.tenant, &name, target.port)
+                    .await;
                 found.map_err(|error| match error {
                     ResolveError::Busy { max } => Denied::Busy { max },
                     error => Denied::Unresolved {

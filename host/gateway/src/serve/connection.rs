@@ -25,7 +25,7 @@ use super::{
     slots::Slot,
     stream::{Streaming, hold},
 };
-use crate::{Config, client_address::Peer, limits};
+use crate::{Config, client_address::Peer, limits, tenant_connections::ConnectionUsers};
 
 /// The state shared by all connections.
 #[derive(Clone, Debug)]
@@ -139,8 +139,10 @@ impl Connections {
         let (router, stall_max) = (self.router.clone(), self.stall_max);
         let service = service_fn({
             let activity = activity.clone();
+            let users = ConnectionUsers::default();
             move |mut request: Request<Incoming>| {
                 request.extensions_mut().insert(Peer(peer));
+                request.extensions_mut().insert(users.clone());
                 let (router, active) = (router.clone(), activity.begin());
                 async move {
                     let Ok(mut response) = router.oneshot(request.map(Body::new)).await;

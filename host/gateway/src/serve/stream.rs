@@ -17,13 +17,14 @@ use hyper::body::{Frame, SizeHint};
 use tokio::{sync::Notify, time::timeout};
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::watch::slots::WatcherSlot;
+use crate::{tenant_connections::ConnectionUse, watch::slots::WatcherSlot};
 
 /// A response extension that marks a stream. It holds the watcher's slot as long as the client
 /// reads.
 #[derive(Clone, Debug)]
 pub(crate) struct Streaming {
     _slot: Arc<WatcherSlot>,
+    connection: Option<ConnectionUse>,
 }
 
 /// A body that keeps a value alive as long as it is polled.
@@ -40,7 +41,13 @@ impl Streaming {
     pub(crate) fn new(slot: WatcherSlot) -> Self {
         Self {
             _slot: Arc::new(slot),
+            connection: None,
         }
+    }
+
+    /// Counts the connection for the watcher's tenant as long as the stream lasts.
+    pub(crate) fn keep(&mut self, connection: ConnectionUse) {
+        self.connection = Some(connection);
     }
 }
 

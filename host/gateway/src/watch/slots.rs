@@ -16,6 +16,7 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(crate) struct WatcherSlots {
     all: Arc<Semaphore>,
+    watchers_max: u32,
     of_health: Arc<Semaphore>,
     of_tenants: Shares<TenantId>,
 }
@@ -33,6 +34,7 @@ impl WatcherSlots {
     pub(crate) fn new(watchers_max: u32) -> Self {
         Self {
             all: Arc::new(Semaphore::new(watchers_max as usize)),
+            watchers_max,
             of_health: Arc::new(Semaphore::new(limits::HEALTH_WATCHERS_MAX as usize)),
             of_tenants: Shares::default(),
         }
@@ -44,9 +46,10 @@ impl WatcherSlots {
     /// `node.busy` when all slots are taken, or the tenant has reached its limit.
     pub(crate) fn take(&self, tenant: &TenantId) -> Result<WatcherSlot, Problem> {
         let permit = permit(&self.all)?;
-        let share = self.of_tenants.take(tenant, limits::WATCHERS_OF_TENANT_MAX);
-        let share = share.map_err(|count| {
-            let detail = format!("the tenant has {count} watchers already");
+        let mut share = self.of_tenants.open(tenant);
+        share.grow_fairly(1, self.watchers_max).map_err(|count| {
+            let detail =
+                format!("the tenant has {count} watchers, and the rest is kept for others");
             Problem::new(codes::node::BUSY, detail)
         })?;
         Ok(WatcherSlot {
@@ -89,7 +92,7 @@ mod tests {
     fn a_tenant_that_watches_all_it_may_leaves_slots_to_others() {
         let slots = WatcherSlots::new(limits::WATCHERS_MAX);
         let (greedy, other) = ("greedy".parse().unwrap(), "other".parse().unwrap());
-        let mut taken: Vec<WatcherSlot> = (0..limits::WATCHERS_OF_TENANT_MAX)
+        let mut taken: Vec<WatcherSlot> = (0..limits::WATCHERS_MAX / 2)
             .map(|_| slots.take(&greedy).unwrap())
             .collect();
         let refused = slots.take(&greedy).unwrap_err();

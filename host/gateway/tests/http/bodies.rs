@@ -312,7 +312,7 @@ async fn large_bodies_over_the_budget_are_turned_away_and_small_ones_are_not() {
 #[tokio::test]
 async fn a_tenant_with_its_half_of_the_budget_leaves_others_theirs() {
     let server = server_with(Config {
-        json_in_flight_max: 400 * 1024,
+        json_in_flight_max: 500 * 1024,
         ..Config::default()
     })
     .await;

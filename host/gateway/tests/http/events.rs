@@ -252,7 +252,7 @@ async fn a_thousand_watch_one_task_by_one_question_and_one_more_place_is_refused
     let config = Config {
         connections_max: 2048,
         connections_of_address_max: 2048,
-        watchers_max: 1000,
+        watchers_max: 2000,
         ..Config::default()
     };
     let server = with_a_task(config).await;

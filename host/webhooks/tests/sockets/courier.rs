@@ -10,7 +10,7 @@ use std::task::{Context, Waker};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_ledger::{Failure, Settlement, TaskId};
+use aureole_ledger::{Failure, Settlement, TaskId, TenantId};
 use aureole_webhooks::limits::TRIALS_MAX;
 use aureole_webhooks::{Courier, Denied, Letter, Resolve, ResolveError, Rules, SendError, Sender};
 
@@ -27,7 +27,7 @@ struct Silent {
 
 #[async_trait]
 impl Resolve for Silent {
-    async fn resolve(&self, _: &str, _: u16) -> Result<Vec<IpAddr>, ResolveError> {
+    async fn resolve(&self, _: &TenantId, _: &str, _: u16) -> Result<Vec<IpAddr>, ResolveError> {
         self.asked.fetch_add(1, Ordering::SeqCst);
         std::future::pending().await
     }
@@ -269,7 +269,7 @@ async fn only_who_leads_delivers() {
 }
 
 #[tokio::test]
-async fn more_trials_than_may_run_at_a_time_are_refused_before_the_resolver_is_asked() {
+async fn trials_beyond_a_tenants_share_are_refused_before_the_resolver_is_asked() {
     let resolver = Arc::new(Silent::default());
     let sender = Sender::new(Rules::default(), resolver.clone(), None).unwrap();
     let schedule = aureole_webhooks::Schedule {
@@ -278,8 +278,9 @@ async fn more_trials_than_may_run_at_a_time_are_refused_before_the_resolver_is_a
         give_up: NEVER,
     };
     let courier = Courier::new(MemoryOutbox::new(Vec::new()), sender, schedule);
-    let mut trials: Vec<_> = (0..TRIALS_MAX)
-        .map(|_| Box::pin(courier.check("https://slow.example/")))
+    let (tenant, other) = (TenantId::default(), "other".parse().unwrap());
+    let mut trials: Vec<_> = (0..TRIALS_MAX / 2)
+        .map(|_| Box::pin(courier.check(&tenant, "https://slow.example/")))
         .collect();
     for trial in &mut trials {
         let mut context = Context::from_waker(Waker::noop());
@@ -290,16 +291,20 @@ async fn more_trials_than_may_run_at_a_time_are_refused_before_the_resolver_is_a
         body: "{}".into(),
         keys: &[KEY],
     };
-    let checked = courier.check("https://slow.example/").await;
-    let tested = courier.test("https://slow.example/", &letter).await;
+    let checked = courier.check(&tenant, "https://slow.example/").await;
+    let tested = courier
+        .test(&tenant, "https://slow.example/", &letter)
+        .await;
     assert!(matches!(checked, Err(Denied::Busy { .. })), "{checked:?}");
     assert!(
         matches!(tested, Err(SendError::Denied(Denied::Busy { .. }))),
         "{tested:?}"
     );
-    assert_eq!(resolver.asked.load(Ordering::SeqCst), TRIALS_MAX);
+    assert_eq!(resolver.asked.load(Ordering::SeqCst), TRIALS_MAX / 2);
+    let checked = courier.check(&other, "ftp://slow.example/").await;
+    assert!(matches!(checked, Err(Denied::Scheme { .. })), "{checked:?}");
     drop(trials);
-    let checked = courier.check("ftp://slow.example/").await;
+    let checked = courier.check(&tenant, "ftp://slow.example/").await;
     assert!(matches!(checked, Err(Denied::Scheme { .. })), "{checked:?}");
 }
 

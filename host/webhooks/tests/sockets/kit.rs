@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
-use aureole_ledger::{Millis, PendingEvent, Settlement, TaskId, WebhookId};
+use aureole_ledger::{Millis, PendingEvent, Settlement, TaskId, TenantId, WebhookId};
 use aureole_webhooks::{
     Courier, Endpoint, Outbox, Parcel, Resolve, ResolveError, Rules, Schedule, Sender, SigningKey,
     Unsent, verify,
@@ -192,7 +192,7 @@ impl ScriptedResolver {
 
 #[async_trait]
 impl Resolve for ScriptedResolver {
-    async fn resolve(&self, name: &str, _: u16) -> Result<Vec<IpAddr>, ResolveError> {
+    async fn resolve(&self, _: &TenantId, name: &str, _: u16) -> Result<Vec<IpAddr>, ResolveError> {
         self.asked.lock().unwrap().push(name.to_owned());
         let mut answers = self.answers.lock().unwrap();
         let answer = match answers.len() {
@@ -236,6 +236,7 @@ impl MemoryOutbox {
         let since = millis();
         let endpoint = |(webhook, url, tasks): (WebhookId, String, Vec<TaskId>)| Endpoint {
             webhook,
+            tenant: TenantId::default(),
             url,
             disabled: false,
             events: tasks
