@@ -26,6 +26,9 @@ pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
 pub(crate) use task::{List, Moment, Order, Submit, Task};
 pub(crate) use webhook::Webhook;
 
+/// The address of a node with the default configuration.
+pub(crate) const DEFAULT_URL: &str = "http://127.0.0.1:8080";
+
 /// Zero-knowledge proofs of sandboxed halo2 circuits, on your own machines.
 ///
 /// Start a node with `aureole dev`, upload a plugin, submit an input, and get a proof. Most other
@@ -46,7 +49,7 @@ pub(crate) struct Arguments {
         long,
         global = true,
         env = "AUREOLE_URL",
-        default_value = "http://127.0.0.1:8080"
+        default_value = DEFAULT_URL
     )]
     pub(crate) url: String,
     /// File with the API key. Without it: the key in AUREOLE_KEY, or, for a node on this machine,

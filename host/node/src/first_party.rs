@@ -5,6 +5,10 @@
 //! there uploads the plugins as the administrator, shares them with all tenants, then removes the
 //! marker. A process that was stopped halfway finds the marker again. Existing nodes never get a
 //! marker, so a retired plugin stays retired.
+//!
+//! The node serves requests meanwhile: see `pending`.
+
+mod pending;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -20,6 +24,7 @@ use futures::FutureExt as _;
 use futures::future::{self, BoxFuture, Shared};
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::pending::Pending;
 use crate::config::{Config, Founding, NodeRole};
 use crate::node::StartError;
 
@@ -72,17 +77,19 @@ pub(crate) type Registration = Shared<BoxFuture<'static, ()>>;
 pub(crate) fn register(
     config: &Config,
     administrator: Option<(Arc<dyn Platform>, Caller)>,
+    pending: Pending,
     stop: &CancellationToken,
 ) -> Registration {
     let marker = config.data_dir.join(MARKER);
     let Some((platform, administrator)) = administrator.filter(|_| marker.exists()) else {
         return future::ready(()).boxed().shared();
     };
+    pending.fill(COMPONENTS.iter().map(|(name, _)| *name));
     let stopped = stop.clone().cancelled_owned();
     let registration = async move {
         tokio::select! {
             () = stopped => {}
-            () = register_all(platform, administrator, marker) => {}
+            () = register_all(platform, administrator, marker, pending) => {}
         }
     };
     let registration = registration.boxed().shared();
@@ -91,9 +98,15 @@ pub(crate) fn register(
     registration
 }
 
-async fn register_all(platform: Arc<dyn Platform>, administrator: Caller, marker: PathBuf) {
+async fn register_all(
+    platform: Arc<dyn Platform>,
+    administrator: Caller,
+    marker: PathBuf,
+    pending: Pending,
+) {
     tracing::info!("registering the first-party plugins, once for this node");
-    for (name, component) in COMPONENTS {
+    let named = |name| COMPONENTS.into_iter().find(|(known, _)| *known == name);
+    while let Some((name, component)) = pending.next().and_then(named) {
         match register_one(platform.as_ref(), &administrator, component).await {
             Ok(()) => tracing::info!(plugin = name, "a first-party plugin is ready"),
             Err(problem) => tracing::warn!(
@@ -101,10 +114,14 @@ async fn register_all(platform: Arc<dyn Platform>, administrator: Caller, marker
                 "the node runs without a first-party plugin; `aureole plugin upload` can add it later"
             ),
         }
-    }
-    if let Err(error) = remove(&marker) {
-        tracing::warn!(path = %marker.display(), %error,
-            "this file cannot be removed: the next start registers the first-party plugins again");
+        // Before requests go on: a plugin that is retired next must stay retired.
+        if pending.count() == 1
+            && let Err(error) = remove(&marker)
+        {
+            tracing::warn!(path = %marker.display(), %error,
+                "this file cannot be removed: the next start registers the first-party plugins again");
+        }
+        pending.finish(name);
     }
 }
 

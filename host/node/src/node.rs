@@ -33,7 +33,7 @@ use crate::rates::SharedLimiter;
 use crate::relay::{AuthCache, Local, Relay};
 use crate::tls::{AuthorityError, Identity, IdentityError, Role, Transport, TransportError};
 
-/// How long a start waits for the first-party plugins. Two slow cores prepare them in a third of it.
+/// How long a cluster's start waits for the first-party plugins. Two slow cores prepare them in a third of it.
 const FIRST_PARTY_WAIT: Duration = Duration::from_secs(60);
 
 /// Why a node does not start.
@@ -114,7 +114,8 @@ pub struct Node {
     metrics_addr: Option<SocketAddr>,
     metrics: Option<JoinHandle<()>>,
     gateway: Option<JoinHandle<()>>,
-    first_party: Registration,
+    /// `None` on a single node, whose requests wait for the plugins that they need.
+    first_party: Option<Registration>,
     gateway_stop: CancellationToken,
     stop: CancellationToken,
 }
@@ -193,13 +194,17 @@ impl Node {
             };
             tokio::spawn(sharing.run(stop.clone()));
         }
-        let gateway = listener.map(|listener| {
+        if listener.is_some() {
             sources.platform = Some(relay.clone());
+        }
+        // Before the first request, which must find the plugins pending.
+        let administrator = sources.platform.clone().zip(administrator);
+        let pending = relay.first_party.clone();
+        let first_party = first_party::register(&config, administrator, pending, &stop);
+        let gateway = listener.map(|listener| {
             let limiter = limiter(&config, cache);
             serve(&config, listener, relay, limiter, &meters, &gateway_stop)
         });
-        let administrator = sources.platform.clone().zip(administrator);
-        let first_party = first_party::register(&config, administrator, &stop);
         if let Some(blobs) = blobs {
             params::make_missing(&config, blobs, first_party.clone(), &stop)?;
         }
@@ -214,7 +219,7 @@ impl Node {
             worker,
             metrics,
             gateway,
-            first_party,
+            first_party: (config.cluster.founding != Founding::Alone).then_some(first_party),
             gateway_stop,
             stop,
         })
@@ -232,10 +237,13 @@ impl Node {
         self.http_addr
     }
 
-    /// Waits up to a minute for a new node's first-party plugins. The node serves requests
-    /// meanwhile, and keeps preparing the plugins after the timeout.
+    /// Waits up to a minute for a new cluster's first-party plugins, because its other gateways do not
+    /// know that they are coming. The node keeps preparing them after the timeout.
     pub async fn first_party_ready(&self) {
-        let registered = tokio::time::timeout(FIRST_PARTY_WAIT, self.first_party.clone());
+        let Some(first_party) = self.first_party.clone() else {
+            return;
+        };
+        let registered = tokio::time::timeout(FIRST_PARTY_WAIT, first_party);
         if registered.await.is_err() {
             tracing::warn!(
                 "the first-party plugins are not ready yet; the node keeps preparing them"

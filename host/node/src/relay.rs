@@ -43,6 +43,7 @@ use self::probe::LeaderProbe;
 use self::remote::Remote;
 use self::retries::{Retries, Wait};
 use crate::desk::Desk;
+use crate::first_party::Pending;
 use crate::health;
 use crate::hot::TaskCache;
 use crate::tls::Transport;
@@ -72,6 +73,8 @@ pub(crate) struct Relay {
     probe: LeaderProbe,
     task_cache: TaskCache,
     auth_cache: AuthCache,
+    /// The first-party plugins that this process has yet to register.
+    pub(crate) first_party: Pending,
 }
 
 // === impl Relay ===
@@ -91,6 +94,7 @@ impl Relay {
             probe: LeaderProbe::default(),
             task_cache,
             auth_cache,
+            first_party: Pending::default(),
         }
     }
 
@@ -108,6 +112,7 @@ impl Relay {
             probe: LeaderProbe::default(),
             task_cache,
             auth_cache,
+            first_party: Pending::default(),
         }
     }
 
@@ -152,6 +157,26 @@ impl Relay {
                 return Err(no_leader(retries.took()));
             }
         }
+    }
+
+    /// Performs a verb on a new node. If the verb needs a first-party plugin, it waits for it.
+    async fn with_first_party<V: Verb>(
+        &self,
+        caller: &Caller,
+        verb: V,
+    ) -> Result<V::Answer, Problem>
+    where
+        Desk: Perform<V>,
+    {
+        if V::NAME != <aureole_verbs::ListPlugins as Verb>::NAME {
+            let unknown = [codes::plugin::UNKNOWN, codes::circuit::UNKNOWN];
+            match self.at_leader(caller, verb.clone()).await {
+                Err(problem) if unknown.into_iter().any(|code| problem.is(code)) => {}
+                answer => return answer,
+            }
+        }
+        self.first_party.wait(verb.plugin()).await?;
+        self.at_leader(caller, verb).await
     }
 
     /// Tries a verb once, at the current leader.
@@ -210,7 +235,10 @@ where
         {
             return Ok(answer);
         }
-        let answer = self.at_leader(caller, verb).await?;
+        let answer = match self.first_party.count() {
+            0 => self.at_leader(caller, verb).await?,
+            _ => Box::pin(self.with_first_party(caller, verb)).await?,
+        };
         if let Some(task) = TaskCache::whole_task::<V>(&answer) {
             self.note_accepted(caller);
             self.task_cache.keep(caller, task);

@@ -65,6 +65,10 @@ impl Verb for PutCircuit {
     type Answer = (Circuit, bool);
     const NAME: &'static str = "put_circuit";
     const ROLES: Roles = USERS;
+
+    fn plugin(&self) -> Option<&PluginRef> {
+        Some(&self.plugin)
+    }
 }
 
 impl Verb for GetCircuit {

@@ -84,6 +84,11 @@ pub trait Verb<By = Caller>: Clone + Serialize + Send + Sync + 'static {
         None
     }
 
+    /// Returns the plugin that the verb names, if it names one.
+    fn plugin(&self) -> Option<&aureole_api::rest::PluginRef> {
+        None
+    }
+
     /// Returns the verb if it is an upload. An upload is too large for one message, so it is sent
     /// in parts.
     fn upload(&self) -> Option<&PutPlugin> {

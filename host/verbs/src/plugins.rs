@@ -109,6 +109,10 @@ impl Verb for ListVersions {
     type Answer = PluginList;
     const NAME: &'static str = "versions";
     const ROLES: Roles = READERS;
+
+    fn plugin(&self) -> Option<&PluginRef> {
+        Some(&self.plugin)
+    }
 }
 
 impl Verb for GetPlugin {
@@ -119,16 +123,28 @@ impl Verb for GetPlugin {
     fn wait(&mut self) -> Option<&mut Duration> {
         Some(&mut self.wait)
     }
+
+    fn plugin(&self) -> Option<&PluginRef> {
+        Some(&self.plugin)
+    }
 }
 
 impl Verb for RetirePlugin {
     type Answer = Plugin;
     const NAME: &'static str = "retire_plugin";
     const ROLES: Roles = AUTHORS;
+
+    fn plugin(&self) -> Option<&PluginRef> {
+        Some(&self.plugin)
+    }
 }
 
 impl Verb for SharePlugin {
     type Answer = Plugin;
     const NAME: &'static str = "share_plugin";
     const ROLES: Roles = AUTHORS;
+
+    fn plugin(&self) -> Option<&PluginRef> {
+        Some(&self.plugin)
+    }
 }

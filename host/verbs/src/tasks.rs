@@ -175,6 +175,13 @@ impl Verb for SubmitTask {
     type Answer = Task;
     const NAME: &'static str = "submit";
     const ROLES: Roles = USERS;
+
+    fn plugin(&self) -> Option<&PluginRef> {
+        match &self.target {
+            Target::Plugin { plugin, .. } => Some(plugin),
+            Target::Circuit(_) => None,
+        }
+    }
 }
 
 impl Serialize for SubmitTask {

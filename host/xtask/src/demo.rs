@@ -73,11 +73,18 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         Some(dir) => std::path::absolute(dir)?,
         None => emptied(workspace.join("target/demo"))?,
     };
-    shell::step("starting a node; a new one prepares its plugins first");
+    shell::step("starting a node");
     let params_dir = workspace.join("target/params");
     let mut node = Node::start(&program, &options.listen, &data_dir, &params_dir)?;
     let key_file = data_dir.join("admin.key");
     let api = Api::new(&node.url, &key_file)?;
+    shell::step("waiting for the new node to prepare the plugin");
+    let asked = Instant::now();
+    while let Err(error) = api.get("/api/v1/plugins/merkle") {
+        if !error.to_string().contains("node.starting") || asked.elapsed() > PROOF {
+            return Err(error);
+        }
+    }
     shell::step("submitting a Merkle membership proof");
     eprintln!("    POST {}/api/v1/tasks/merkle\n    {REQUEST}", node.url);
     let mut last = None;

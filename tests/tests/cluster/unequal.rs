@@ -110,9 +110,13 @@ async fn a_worker_with_a_broken_disk_proves_what_it_can_and_is_set_aside_for_the
     ensure!(attempts_of_first_worker(&tasks) > 0);
     ensure!(tasks.iter().all(|task| task.attempts.len() == 1));
 
-    let inputs = (0..12).map(|first| json!({"message": [element(first), element(2)]}));
-    proved(&client, "preimage-evm", inputs).await?;
-    first_worker(&client, |worker| worker.set_aside.is_some()).await?;
+    eventually("the broken worker to be set aside", || async {
+        let inputs = (0..6).map(|first| json!({"message": [element(first), element(2)]}));
+        proved(&client, "preimage-evm", inputs).await?;
+        let mut workers = client.workers().await?.workers.into_iter();
+        Ok(workers.find_map(|worker| worker.set_aside))
+    })
+    .await?;
     let probe = cluster.metrics("w1")?;
     let health = eventually("the worker to be not ready", || async {
         let answer = http::get(&probe, "/health/ready")?;

@@ -1,10 +1,14 @@
 //! A new node installs the first-party plugins once, without an upload. The administrator's later
 //! changes to them persist.
 
+use std::io::{BufRead as _, BufReader};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use aureole_client::rest::{Plugin, PluginState, Role, Sharing};
-use aureole_tests::{MERKLE_REQUEST, Node, Options, client_of, http};
+use aureole_tests::{
+    MERKLE_REQUEST, Node, Options, binary, client_of, eventually, http, params_dir,
+};
 
 /// How long a node takes to end that does nothing.
 const STOP: Duration = Duration::from_secs(30);
@@ -17,7 +21,14 @@ fn as_users_start_it() -> Options {
 }
 
 async fn ready(node: &Node) -> anyhow::Result<Vec<Plugin>> {
-    let mut plugins = node.client()?.plugins().await?.plugins;
+    let client = node.client()?;
+    let mut plugins = eventually("the list of plugins", || async {
+        match client.plugins().await {
+            Err(error) if error.to_string().contains("node.starting") => Ok(None),
+            listed => Ok(Some(listed?.plugins)),
+        }
+    })
+    .await?;
     plugins.retain(|plugin| plugin.state == PluginState::Ready);
     Ok(plugins)
 }
@@ -31,7 +42,11 @@ fn names(plugins: &[Plugin]) -> Vec<&str> {
 async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_its_plugins_once()
 -> anyhow::Result<()> {
     let mut node = Node::start_with(as_users_start_it())?;
-    let answer = http::post_json(node.url(), "/api/v1/tasks/merkle", MERKLE_REQUEST)?;
+    let answer = eventually("the plugin", || async {
+        let answer = http::post_json(node.url(), "/api/v1/tasks/merkle", MERKLE_REQUEST)?;
+        Ok((answer.status != 503).then_some(answer))
+    })
+    .await?;
     let task = answer.json()?;
     // The plain call waits for the proof; a machine too slow for that answers 202 and goes on.
     assert!([200, 202].contains(&answer.status), "{task}");
@@ -54,6 +69,52 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     for (before, after) in first.iter().zip(&second) {
         assert_eq!(before.registered_at, after.registered_at);
     }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_new_node_lets_a_request_wait_only_for_a_plugin_that_it_brings() -> anyhow::Result<()> {
+    let node = Node::start_with(as_users_start_it())?;
+    let first = http::get(node.url(), "/api/v1/plugins/range")?;
+    assert!([200, 503].contains(&first.status), "{}", first.json()?);
+    assert_eq!(http::get(node.url(), "/api/v1/plugins/other")?.status, 404);
+    Ok(())
+}
+
+#[test]
+fn the_banners_command_reaches_a_node_with_another_port_and_folder() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let mut node = Command::new(binary()?)
+        .args(["dev", "--no-plugins", "--listen", "127.0.0.1:0"])
+        .args(["--data-dir", "my data", "--params-dir"])
+        .arg(params_dir()?)
+        .current_dir(folder.path())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()?;
+    let mut banner = node
+        .stdout
+        .take()
+        .into_iter()
+        .flat_map(|it| BufReader::new(it).lines());
+    let command = banner.find_map(|line| {
+        let line = line.ok()?;
+        Some(
+            line.split_once("its plugins:")?
+                .1
+                .trim()
+                .replacen("aureole", "\"$0\"", 1),
+        )
+    });
+    let listed = Command::new("sh")
+        .args(["-c", command.as_deref().unwrap_or("false")])
+        .arg(binary()?)
+        .current_dir(folder.path())
+        .output();
+    node.kill()?;
+    node.wait()?;
+    let listed = listed?;
+    assert!(listed.status.success(), "{command:?}: {listed:?}");
     Ok(())
 }
 

@@ -5,7 +5,7 @@ codes! {
         "The node has reached a limit on connections, requests, queued tasks or memory.",
         "Try again after Retry-After.";
     STARTING = "node.starting", 503, "the node is starting",
-        "The node reads its stored state before it answers requests.",
+        "The node is reading its stored state, or is new and still prepares the plugins that it brings.",
         "Try again after Retry-After.";
     STOPPING = "node.stopping", 503, "the node is stopping",
         "The node finishes its running work and accepts no new requests.",

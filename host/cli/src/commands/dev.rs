@@ -2,12 +2,14 @@
 
 mod cluster;
 
+use std::path::Path;
 use std::process::ExitCode;
 
+use aureole_client::is_loopback;
 use aureole_node::{Access, NodeRole, first_key, mark_for_first_party, telemetry};
 
-use super::{Context, serve};
-use crate::arguments::Dev;
+use super::{Context, FIRST_KEYS, serve};
+use crate::arguments::{DEFAULT_URL, Dev};
 use crate::print;
 
 /// Runs a node, or a cluster of processes, until SIGINT or SIGTERM.
@@ -45,21 +47,26 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
     let ended = serve::node(context, config, |url| {
         let url = url.unwrap_or_default();
         print::announce(format_args!("aureole is ready at {url}"));
+        let flags = flags(url, first.as_ref().map(|(_, path)| path.as_path()));
         if let Some((key, path)) = &first {
             print::announce(format_args!(
                 "  with curl:        curl -sS {url}/api/v1/me -H 'authorization: Bearer {}'",
                 *key.text()
             ));
-            let path = path.display();
+            let path = quoted(&std::path::absolute(path).unwrap_or_else(|_| path.clone()));
             print::announce(format_args!(
-                "  with aureole:     no key needed in this folder; elsewhere use --key-file {path}"
+                "  with aureole:     in any folder, add --url {url} --key-file {path}"
             ));
         }
         print::announce(format_args!(
             "  in a browser:     {url}/console, with the same key"
         ));
-        print::announce("  its plugins:      aureole plugin list");
-        print::announce("  upload a plugin:  aureole plugin upload FILE.wasm");
+        print::announce(format_args!(
+            "  its plugins:      aureole plugin list{flags}"
+        ));
+        print::announce(format_args!(
+            "  upload a plugin:  aureole plugin upload FILE.wasm{flags}"
+        ));
         print::announce("  stop:             Ctrl-C");
         if forgeable {
             print::announce(format_args!("warning: {}", print::FORGEABLE));
@@ -69,4 +76,29 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
     serve::close(told).await?;
     ended?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// The flags with which a command in this folder reaches this node.
+fn flags(url: &str, key_file: Option<&Path>) -> String {
+    let mut flags = String::new();
+    if url != DEFAULT_URL || std::env::var_os("AUREOLE_URL").is_some() {
+        flags = format!(" --url {url}");
+    }
+    let is_found = |path: &&Path| is_loopback(url) && *path == Path::new(FIRST_KEYS[0]);
+    match key_file.filter(|path| !is_found(path)) {
+        Some(path) => format!("{flags} --key-file {}", quoted(path)),
+        None => flags,
+    }
+}
+
+/// A path as one word for a shell.
+fn quoted(path: &Path) -> String {
+    let path = path.display().to_string();
+    match path
+        .chars()
+        .all(|it| it.is_alphanumeric() || "/._-".contains(it))
+    {
+        true => path,
+        false => format!("'{}'", path.replace('\'', r"'\''")),
+    }
 }

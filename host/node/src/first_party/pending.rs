@@ -1,0 +1,124 @@
+//! The first-party plugins that a new node has not prepared yet. A request for one moves it to the
+//! front, and waits for it.
+
+use std::time::Duration;
+
+use aureole_api::rest::PluginRef;
+use aureole_api::{Problem, codes};
+use tokio::sync::watch;
+
+/// How long a request waits. Clients give up on a silent node after half a minute.
+const REQUEST_WAIT: Duration = Duration::from_secs(25);
+
+/// The unprepared plugins, in the order of preparation; clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Pending(watch::Sender<Vec<Entry>>);
+
+#[derive(Debug)]
+struct Entry {
+    name: &'static str,
+    is_wanted: bool,
+}
+
+// === impl Pending ===
+
+impl Pending {
+    pub(super) fn fill(&self, names: impl Iterator<Item = &'static str>) {
+        let entry = |name| Entry {
+            name,
+            is_wanted: false,
+        };
+        self.0.send_replace(names.map(entry).collect());
+    }
+
+    /// Returns the plugin to prepare next.
+    pub(super) fn next(&self) -> Option<&'static str> {
+        self.0.borrow().first().map(|entry| entry.name)
+    }
+
+    /// Notes that a plugin is ready or was refused, and lets its requests go on.
+    pub(super) fn finish(&self, name: &str) {
+        self.0
+            .send_modify(|all| all.retain(|entry| entry.name != name));
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.0.borrow().len()
+    }
+
+    /// Waits until a plugin is not pending. Without a plugin's name, waits for all.
+    ///
+    /// # Errors
+    /// `node.starting`, if that takes too long.
+    pub(crate) async fn wait(&self, plugin: Option<&PluginRef>) -> Result<(), Problem> {
+        self.wait_up_to(plugin, REQUEST_WAIT).await
+    }
+
+    async fn wait_up_to(&self, plugin: Option<&PluginRef>, limit: Duration) -> Result<(), Problem> {
+        let name = match plugin {
+            Some(PluginRef::Name { name, .. }) => Some(name.as_str()),
+            Some(PluginRef::Digest(_)) | None => None,
+        };
+        self.0.send_if_modified(|all| {
+            for entry in all.iter_mut() {
+                entry.is_wanted |= Some(entry.name) == name;
+            }
+            // The sort is stable, so wanted plugins stay in the order of their first requests.
+            all.sort_by_key(|entry| !entry.is_wanted);
+            false
+        });
+        let is_awaited = |entry: &Entry| name.is_none_or(|name| name == entry.name);
+        let mut changes = self.0.subscribe();
+        let done = changes.wait_for(|all| !all.iter().any(is_awaited));
+        if tokio::time::timeout(limit, done).await.is_ok() {
+            return Ok(());
+        }
+        let detail = format!(
+            "this new node is still preparing {}; send the request again",
+            name.map_or("its plugins".into(), |name| format!("the plugin `{name}`"))
+        );
+        Err(Problem::new(codes::node::STARTING, detail).retry_after(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! The order of preparation, and what requests wait for.
+    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    fn three() -> Pending {
+        let pending = Pending::default();
+        pending.fill(["merkle", "preimage", "range"].into_iter());
+        pending
+    }
+
+    #[tokio::test]
+    async fn a_wanted_plugin_is_prepared_first_and_its_request_waits_for_no_other() {
+        let (pending, range) = (three(), "range".parse().unwrap());
+        let mut request = Box::pin(pending.wait(Some(&range)));
+        let mut list = Box::pin(pending.wait(None));
+        assert!(request.as_mut().now_or_never().is_none());
+        assert_eq!(pending.next(), Some("range"));
+        pending.finish("range");
+        request.await.unwrap();
+        assert_eq!(pending.next(), Some("merkle"));
+        assert!(list.as_mut().now_or_never().is_none());
+        let other = "other".parse().unwrap();
+        pending.wait(Some(&other)).now_or_never().unwrap().unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_request_that_waited_too_long_is_told_to_come_again() {
+        let merkle = "merkle".parse().unwrap();
+        let problem = three()
+            .wait_up_to(Some(&merkle), Duration::ZERO)
+            .await
+            .unwrap_err();
+        assert!(problem.is(codes::node::STARTING), "{problem}");
+        assert_eq!(problem.retry_seconds(), Some(1));
+    }
+}
