@@ -1119,7 +1119,7 @@ export interface VerifyingKeyVersion {
  * - `result`: The result: a worker runs the task.
  * - `circuit`: The preparation of its circuit.
  * - `back_off`: The pause after a lost attempt.
- * - `worker`: A worker: none is connected, or all are draining.
+ * - `worker`: A worker: none is connected, or no connected one can run the task.
  * - `larger_worker`: A worker with more memory than the connected ones.
  * - `memory`: Memory that other tasks use at the moment.
  * - `slot`: A slot: all are in use.
@@ -1189,6 +1189,10 @@ export interface WebhookTest {
 
 /** A worker that is connected or has delivered invalid proofs. */
 export interface Worker {
+  /** The backends that it proves with, while it is connected. */
+  backends?: string[];
+  /** The largest k of the ceremony's parameters that it gets for proofs on Ethereum. */
+  ceremony_k?: number;
   /** The number of cores that it uses, while it is connected. */
   cores?: number;
   /** Whether it is draining: it finishes its tasks and accepts no more. */
@@ -1197,14 +1201,22 @@ export interface Worker {
   invalid_proofs: number;
   /** Whether it is connected. */
   joined: boolean;
+  /** The largest k of a circuit that it accepts. */
+  k_max?: number;
   /** The number of its running attempts. */
   leases: number;
+  /** The memory of its provers. */
+  memory_bytes?: number;
   /** Its name. */
   name: string;
   /** When it was put into quarantine. */
   quarantined_at?: string;
+  /** The code of its last failure, from when it is set aside until it completes a task again. */
+  set_aside?: string;
   /** The number of tasks that it runs at the same time, while it is connected. */
   slots?: number;
+  /** The version of its program. */
+  version?: string;
   /** The number of circuits whose keys it has in memory. */
   warm: number;
 }

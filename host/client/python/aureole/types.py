@@ -1172,6 +1172,10 @@ class WebhookTest(Document):
 class Worker(Document):
     """A worker that is connected or has delivered invalid proofs."""
 
+    backends: list[str]
+    """The backends that it proves with, while it is connected."""
+    ceremony_k: int | None
+    """The largest k of the ceremony's parameters that it gets for proofs on Ethereum."""
     cores: int | None
     """The number of cores that it uses, while it is connected."""
     draining: bool
@@ -1180,14 +1184,22 @@ class Worker(Document):
     """The number of its invalid proofs."""
     joined: bool
     """Whether it is connected."""
+    k_max: int | None
+    """The largest k of a circuit that it accepts."""
     leases: int
     """The number of its running attempts."""
+    memory_bytes: int | None
+    """The memory of its provers."""
     name: str
     """Its name."""
     quarantined_at: str | None
     """When it was put into quarantine."""
+    set_aside: str | None
+    """The code of its last failure, from when it is set aside until it completes a task again."""
     slots: int | None
     """The number of tasks that it runs at the same time, while it is connected."""
+    version: str | None
+    """The version of its program."""
     warm: int
     """The number of circuits whose keys it has in memory."""
 
