@@ -119,7 +119,7 @@ async fn a_worker_with_a_broken_disk_proves_what_it_can_and_is_set_aside_for_the
     .await?;
     let probe = cluster.metrics("w1")?;
     let health = eventually("the worker to be not ready", || async {
-        let answer = http::get(&probe, "/health/ready")?;
+        let answer = http::get(probe, "/health/ready")?;
         (answer.status == 503).then(|| answer.json()).transpose()
     })
     .await?;
