@@ -103,14 +103,23 @@ impl<P: Plugin> Native<P> {
 
     /// Whether stock `verify_proof` takes a proof under the author's own key.
     pub fn verifies(&self, instance: &Instance, proof: &[u8]) -> bool {
-        let columns: Vec<&[Fp]> = instance.iter().map(Vec::as_slice).collect();
+        self.verifies_together(std::slice::from_ref(instance), proof)
+    }
+
+    /// As [`Self::verifies`], for one proof of several inputs.
+    pub fn verifies_together(&self, instances: &[Instance], proof: &[u8]) -> bool {
+        let each = instances
+            .iter()
+            .map(|instance| instance.iter().map(Vec::as_slice).collect());
+        let each: Vec<Vec<&[Fp]>> = each.collect();
+        let each: Vec<&[&[Fp]]> = each.iter().map(Vec::as_slice).collect();
         let strategy = SingleVerifier::new(&self.params);
         let mut transcript = Blake2bRead::<_, EqAffine, Challenge255<_>>::init(proof);
         verify_proof(
             &self.params,
             self.key.get_vk(),
             strategy,
-            &[&columns],
+            &each,
             &mut transcript,
         )
         .is_ok()

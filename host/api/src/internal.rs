@@ -19,6 +19,9 @@ use std::fmt;
 #[path = "generated/aureole.internal.v1.rs"]
 pub mod v1;
 
+/// Among the `backends` of a worker that can make one proof of several inputs.
+pub const TOGETHER: &str = "together";
+
 /// Hides the key, because debug output ends up in logs.
 impl fmt::Debug for v1::Prove {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

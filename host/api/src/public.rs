@@ -42,6 +42,17 @@ impl fmt::Debug for v1::submit_task_request::Target {
     }
 }
 
+/// Shows only the number of inputs.
+impl fmt::Debug for v1::SubmitTogetherRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("SubmitTogetherRequest")
+            .field("circuit", &self.circuit)
+            .field("plugin", &self.plugin)
+            .field("inputs", &self.inputs.len())
+            .finish_non_exhaustive()
+    }
+}
+
 /// Shows only the number of tasks.
 impl fmt::Debug for v1::SubmitTasksRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -128,7 +139,11 @@ mod tests {
             tasks: vec![task.clone()],
             ..v1::SubmitTasksRequest::default()
         };
-        let shown = format!("{task:?} {check:?} {report:?} {batch:?}");
+        let together = v1::SubmitTogetherRequest {
+            inputs: vec!["canary".to_owned()],
+            ..v1::SubmitTogetherRequest::default()
+        };
+        let shown = format!("{task:?} {check:?} {report:?} {batch:?} {together:?}");
         assert!(shown.contains("priority: Some(7)"), "{shown}");
         assert!(!shown.contains("canary"), "{shown}");
     }

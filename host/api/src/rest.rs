@@ -21,6 +21,7 @@ mod signature;
 mod table;
 mod task;
 mod time;
+mod together;
 mod verifying_key;
 mod webhook;
 mod worker;
@@ -54,6 +55,9 @@ pub use task::{
     TaskState, Timings,
 };
 pub use time::{Timestamp, TimestampError};
+pub use together::{
+    ProvedInput, TOGETHER_INPUTS_MAX, TogetherCircuitRequest, TogetherRequest, together_count,
+};
 pub use verifying_key::{
     CircuitKey, Revocation, RevocationRequest, VerifyingKey, VerifyingKeyList, VerifyingKeyRequest,
     VerifyingKeyState, VerifyingKeyVersion,

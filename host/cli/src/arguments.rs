@@ -282,8 +282,19 @@ pub(crate) struct Prove {
     #[arg(long, value_name = "FILE.wasm")]
     pub(crate) local: Option<PathBuf>,
     /// JSON file with the input; `-` reads standard input
-    #[arg(long, value_name = "FILE")]
-    pub(crate) input: PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "inputs")]
+    pub(crate) input: Option<PathBuf>,
+    /// File with up to 64 inputs, one JSON document on each line; `-` reads standard input
+    #[arg(
+        long,
+        value_name = "FILE.jsonl",
+        conflicts_with = "input",
+        requires = "together"
+    )]
+    pub(crate) inputs: Option<PathBuf>,
+    /// Make one proof of all inputs, which is faster and smaller than a proof for each
+    #[arg(long, requires = "inputs", conflicts_with = "input")]
+    pub(crate) together: bool,
     /// JSON file with the plugin's parameters [default: the plugin's own]
     #[arg(long, value_name = "FILE")]
     pub(crate) params: Option<PathBuf>,

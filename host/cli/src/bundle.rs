@@ -3,7 +3,7 @@
 //! | file | what |
 //! |---|---|
 //! | `bundle.json` | format, digests, public inputs by name |
-//! | `circuit.bin` | the circuit's canonical bytes |
+//! | `circuit.bin` | the circuit's canonical bytes, after the number of inputs if they were proved together |
 //! | `circuit-params.json` | the plugin's parameters, by which a node finds the circuit; optional |
 //! | `proof.bin` | the proof |
 //! | `calldata.hex` | of proofs for Ethereum: what to call the contract with |
@@ -17,8 +17,12 @@ use std::io::{ErrorKind, Read as _};
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_client::{json, rest::Revocation};
+use aureole_client::{
+    json,
+    rest::{Elements, ProvedInput, Revocation},
+};
 use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
+use aureole_worker::together;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -48,7 +52,8 @@ pub(crate) struct Manifest {
     pub(crate) plugin: String,
     pub(crate) circuit_digest: String,
     pub(crate) key_digest: String,
-    /// Field elements by name, `0x` and 64 hex digits each, in the circuit's order.
+    /// Field elements by name, `0x` and 64 hex digits each, in the circuit's order. In a proof of several
+    /// inputs, each name has the elements of all inputs, in order.
     pub(crate) public_inputs: BTreeMap<String, Vec<String>>,
     /// That the key was revoked when the bundle was made. A reader that does not know the field
     /// refuses the bundle.
@@ -122,11 +127,11 @@ impl Manifest {
         }
     }
 
-    /// The public inputs as the prover takes them: 32 bytes each, in the circuit's order.
+    /// The public inputs as the prover takes them: 32 bytes each, in the circuit's order, input after input.
     ///
     /// # Errors
     /// A name that is missing, superfluous, of the wrong length or no field element.
-    pub(crate) fn flat_public_inputs(&self, circuit: &Circuit) -> anyhow::Result<Vec<u8>> {
+    fn flat_public_inputs(&self, circuit: &Circuit, inputs: u32) -> anyhow::Result<Vec<u8>> {
         let known = |name: &String| {
             circuit
                 .public_inputs
@@ -137,18 +142,18 @@ impl Manifest {
             let name = print::foreign(name);
             bail!("the bundle has a public input `{name}`, which its circuit does not have");
         }
-        let mut flat = Vec::new();
+        let mut flat = vec![Vec::new(); inputs as usize];
         for input in &circuit.public_inputs {
             let name = print::foreign(&input.name);
             let values = self
                 .public_inputs
                 .get(&input.name)
                 .with_context(|| format!("the bundle lacks the public input `{name}`"))?;
+            let rows = u64::from(input.rows) * u64::from(inputs);
             ensure!(
-                u32::try_from(values.len()) == Ok(input.rows),
-                "public input `{name}` has {} elements, its circuit needs {}",
-                values.len(),
-                input.rows
+                values.len() as u64 == rows,
+                "public input `{name}` has {} elements, its circuit needs {rows}",
+                values.len()
             );
             for (row, value) in values.iter().enumerate() {
                 let place = || format!("element {row} of public input `{name}`");
@@ -160,35 +165,59 @@ impl Manifest {
                     ),
                     Err(error) => bail!("{} {error}", place()),
                 };
-                flat.extend_from_slice(&element.0);
+                flat[row / input.rows as usize].extend_from_slice(&element.0);
             }
         }
-        Ok(flat)
+        Ok(flat.concat())
     }
 }
 
-/// Public inputs by name from the flat form, as a manifest holds them.
+/// Public inputs by name from the flat form of one or more inputs, as a manifest holds them.
 pub(crate) fn named_public_inputs(circuit: &Circuit, flat: &[u8]) -> BTreeMap<String, Vec<String>> {
-    let mut elements = flat
-        .as_chunks::<32>()
-        .0
-        .iter()
-        .map(|bytes| FieldElement(*bytes).to_hex());
-    circuit
+    let names = circuit
         .public_inputs
         .iter()
-        .map(|input| {
-            (
-                input.name.clone(),
-                elements.by_ref().take(input.rows as usize).collect(),
-            )
-        })
-        .collect()
+        .flat_map(|input| std::iter::repeat_n(&input.name, input.rows as usize));
+    let mut named: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (name, bytes) in names.cycle().zip(flat.as_chunks::<32>().0) {
+        named
+            .entry(name.clone())
+            .or_default()
+            .push(FieldElement(*bytes).to_hex());
+    }
+    named
+}
+
+/// The public inputs of each input, as a task shows them. Empty for a proof of a single input.
+pub(crate) fn of_each_input(
+    named: &BTreeMap<String, Vec<String>>,
+    inputs: Option<u32>,
+) -> Vec<ProvedInput> {
+    let joined = named
+        .iter()
+        .map(|(name, values)| (name.clone(), Elements::Many(values.clone())));
+    ProvedInput::split(&joined.collect(), inputs.unwrap_or(0))
 }
 
 // === impl Bundle ===
 
 impl Bundle {
+    /// The number of inputs, if they were proved together.
+    pub(crate) fn inputs(&self) -> Option<u32> {
+        together::split(&self.circuit).0
+    }
+
+    /// Decodes the circuit. It is not checked yet.
+    pub(crate) fn decode(&self) -> anyhow::Result<Circuit> {
+        Circuit::decode(together::split(&self.circuit).1).context("circuit.bin is not a circuit")
+    }
+
+    /// See [`Manifest::flat_public_inputs`].
+    pub(crate) fn flat_public_inputs(&self, circuit: &Circuit) -> anyhow::Result<Vec<u8>> {
+        self.manifest
+            .flat_public_inputs(circuit, self.inputs().unwrap_or(1))
+    }
+
     /// Writes the bundle's files into a folder, which is made if it is not there. No file of an
     /// earlier bundle stays.
     pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
@@ -223,15 +252,15 @@ impl Bundle {
         let Some(calldata) = &self.calldata else {
             return Ok(None);
         };
-        let circuit = Circuit::decode(&self.circuit).context("circuit.bin is not a circuit")?;
+        let circuit = self.decode()?;
         if Chain::of(&circuit).is_none() {
             return Ok(Some(format!(
                 "{CALLDATA} belongs to another proof, because this one is not for Ethereum: remove \
                  the file"
             )));
         }
-        let flat = self.manifest.flat_public_inputs(&circuit)?;
-        let expected = aureole_ir::calldata(&circuit.public_inputs, &flat, &self.proof);
+        let flat = self.flat_public_inputs(&circuit)?;
+        let expected = together::calldata(&circuit.public_inputs, &flat, &self.proof);
         let digits = calldata.strip_prefix("0x").unwrap_or(calldata);
         let is_right = hex::decode(digits).is_ok_and(|found| found == expected);
         Ok((!is_right).then(|| {

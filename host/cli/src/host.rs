@@ -12,6 +12,7 @@ use aureole_node::Schema;
 use aureole_prover::{K_MAX, check_unused_rows};
 use aureole_runtime::{Description, ScanReport};
 use aureole_store::{Digest, Secret};
+use aureole_worker::together::{self, BadInput};
 use aureole_worker::{
     Pipeline, Prepared, Problem, Proved, ProvedInput, Stage, Unsatisfied, clean_problem,
     clean_problem_at,
@@ -213,8 +214,21 @@ impl Host {
         &self,
         made: &Recording,
         input: &Value,
-        mut on_stage: impl FnMut(Stage) + Send,
+        on_stage: impl FnMut(Stage) + Send,
     ) -> Answer<Result<Verified, Unsatisfied>> {
+        let proved = self
+            .prove_all(made, std::slice::from_ref(input), on_stage)
+            .await?;
+        Ok(proved.map_err(|bad| bad.unsatisfied))
+    }
+
+    /// As [`Host::prove`], with as many inputs as each proof of the circuit covers.
+    pub(crate) async fn prove_all(
+        &self,
+        made: &Recording,
+        inputs: &[Value],
+        mut on_stage: impl FnMut(Stage) + Send,
+    ) -> Answer<Result<Verified, BadInput>> {
         let params = made.params.to_string().into_bytes();
         for stock in [false, true] {
             let pipeline = Pipeline {
@@ -226,12 +240,27 @@ impl Host {
                 threads: 0,
                 stock,
             };
-            let proving = pipeline.prove(secret(input), &mut on_stage);
+            let proving = match (together::split(&made.bytes).0, inputs) {
+                (None, [input]) => {
+                    let proved = pipeline.prove(secret(input), &mut on_stage).await;
+                    proved.map(|proved| {
+                        proved.map_err(|unsatisfied| BadInput {
+                            index: 0,
+                            unsatisfied,
+                        })
+                    })
+                }
+                _ => {
+                    pipeline
+                        .prove_together(together::lines(inputs), &mut on_stage)
+                        .await
+                }
+            };
             let ProvedInput {
                 proved, witness, ..
-            } = match proving.await.map_err(refused)? {
+            } = match proving.map_err(refused)? {
                 Ok(proved) => proved,
-                Err(unsatisfied) => return Ok(Err(unsatisfied)),
+                Err(bad) => return Ok(Err(bad)),
             };
             let verifying =
                 self.bench

@@ -10,6 +10,7 @@ mod bundle;
 mod commands;
 mod files;
 mod host;
+mod inputs;
 mod print;
 mod progress;
 mod workbench;

@@ -200,6 +200,7 @@ pub(crate) fn circuit(circuit: &rest::Circuit) {
     say!("{}  {:?}", circuit.id, circuit.state);
     fact("plugin", circuit.plugin.as_deref());
     fact("params", Some(&circuit.params));
+    fact("inputs", circuit.inputs);
     if let Some(shape) = &circuit.shape {
         fact(
             "size",
@@ -266,7 +267,13 @@ pub(crate) fn task(task: &rest::Task) {
             .collect();
         fact("times", Some(shown.join(", ")));
     }
-    for (name, elements) in task.public_inputs.iter().flatten() {
+    together(&task.together);
+    for (name, elements) in task
+        .public_inputs
+        .iter()
+        .flatten()
+        .filter(|_| task.together.is_empty())
+    {
         fact(
             "public",
             Some(format!("{name} = {}", elements.texts().join(", "))),
@@ -280,6 +287,19 @@ pub(crate) fn task(task: &rest::Task) {
         fact("warning", proof.forgeable.then_some(FORGEABLE));
     }
     fact("error", task.error.as_ref());
+}
+
+/// The public inputs of each input of one proof.
+pub(crate) fn together(inputs: &[rest::ProvedInput]) {
+    for (index, input) in inputs.iter().enumerate() {
+        for (name, elements) in &input.public_inputs {
+            let elements = elements.texts().join(", ");
+            fact(
+                &format!("input {index}"),
+                Some(foreign(format_args!("{name} = {elements}"))),
+            );
+        }
+    }
 }
 
 /// Why a task waits.

@@ -205,7 +205,7 @@ impl Client {
             .await
     }
 
-    async fn submitted<T: Serialize + Sync + ?Sized>(
+    pub(crate) async fn submitted<T: Serialize + Sync + ?Sized>(
         &self,
         segments: &[&str],
         body: &T,

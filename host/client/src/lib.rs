@@ -26,6 +26,7 @@ mod log;
 mod retry;
 mod sse;
 mod tagged;
+mod together;
 mod trust;
 mod upload;
 mod wait;

@@ -33,7 +33,7 @@ const PUBLIC_PACKAGE: &str = "aureole.v1";
 
 /// Messages that carry a secret. Their `Debug` is written by hand, in `host/api/src/internal.rs`
 /// and `host/api/src/public.rs`.
-const SECRET_MESSAGES: [&str; 11] = [
+const SECRET_MESSAGES: [&str; 12] = [
     ".aureole.internal.v1.GetKeyReply",
     ".aureole.internal.v1.Prove",
     ".aureole.internal.v1.PutKeyRequest",
@@ -45,6 +45,7 @@ const SECRET_MESSAGES: [&str; 11] = [
     ".aureole.v1.CreateWebhookReply",
     ".aureole.v1.SubmitTaskRequest",
     ".aureole.v1.SubmitTasksRequest",
+    ".aureole.v1.SubmitTogetherRequest",
 ];
 
 /// Fields of many bytes, which are passed on without a copy.

@@ -104,7 +104,7 @@ impl Handle<CheckInput> for Desk {
         let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
         usable(&self.plugin_record(caller, &reference)?, &reference)?;
         let input = Arc::new(input);
-        self.check_input(caller, &circuit, &input).await?;
+        self.check_input(caller, &circuit, &input, false).await?;
         let input = blocking(move || Secret::new(input.to_string().into_bytes())).await?;
         let params = self
             .depot
@@ -114,7 +114,7 @@ impl Handle<CheckInput> for Desk {
         let job = Job {
             component: record.plugin,
             circuit: facts.circuit_digest,
-            params: params.to_vec(),
+            params: aureole_worker::together::split(&params).1.to_vec(),
             input,
             values: if reveal {
                 Values::Shown

@@ -6,6 +6,7 @@ use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Digest, Outcome, PluginFacts, PluginRecord, PluginState,
 };
 use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
+use aureole_worker::together;
 use serde_json::Value;
 
 use super::{Desk, Handle, api_problem, intake::Incoming, plugins::sees, storage};
@@ -60,7 +61,7 @@ impl Handle<PutCircuit> for Desk {
     ) -> Result<(rest::Circuit, bool), Problem> {
         let record = self.plugin_record(caller, &plugin)?;
         let (id, created) = self
-            .register(caller, &record, &plugin, params.as_ref())
+            .register(caller, &record, &plugin, params.as_ref(), None)
             .await?;
         Ok((
             self.circuit_view(&self.circuit_record(caller, &id)?)
@@ -72,13 +73,14 @@ impl Handle<PutCircuit> for Desk {
 
 impl Desk {
     /// Registers a plugin's circuit if necessary, without waiting for its preparation. `plugin` is
-    /// the reference that the caller used.
+    /// the reference that the caller used. `inputs` is the number of inputs, if they are proved together.
     pub(super) async fn register(
         &self,
         caller: &Caller,
         record: &PluginRecord,
         plugin: &rest::PluginRef,
         params: Option<&Value>,
+        inputs: Option<u32>,
     ) -> Result<(CircuitId, bool), Problem> {
         let facts = usable(record, plugin)?;
         let Some(params) = params else {
@@ -105,8 +107,15 @@ impl Desk {
             Problem::new(codes::circuit::PARAMS_SCHEMA, mismatch.message)
                 .at(format!("/params{}", mismatch.path))
         })?;
-        self.register_with(caller, record.component, canonical)
-            .await
+        if inputs.is_some() {
+            self.admit_together()?;
+        }
+        self.register_with(
+            caller,
+            record.component,
+            together::mark(inputs, canonical.into_bytes()),
+        )
+        .await
     }
 
     /// Registers a new circuit, after storing its parameters.
@@ -114,9 +123,9 @@ impl Desk {
         &self,
         caller: &Caller,
         plugin: Digest,
-        canonical: String,
+        canonical: Vec<u8>,
     ) -> Result<(CircuitId, bool), Problem> {
-        let id = CircuitId::of(&plugin, &Digest::of(canonical.as_bytes()));
+        let id = CircuitId::of(&plugin, &Digest::of(&canonical));
         let known = self.coordinator.read(|state| {
             state
                 .circuit(&id)

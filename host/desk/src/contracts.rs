@@ -88,13 +88,16 @@ impl Desk {
             .map(|input| PublicInput::new(input.name, input.column, input.rows))
             .collect();
         let mut flat = Vec::new();
-        let elements = inputs.iter().filter_map(|input| named.get(&input.name));
+        let each = task.together.iter().map(|each| &each.public_inputs);
+        let each = each.chain(task.together.is_empty().then_some(named));
+        let elements =
+            each.flat_map(|named| inputs.iter().filter_map(|input| named.get(&input.name)));
         for text in elements.flat_map(rest::Elements::texts) {
             let element = parse_element(text)
                 .map_err(|error| storage(&error, "a task's public inputs are damaged"))?;
             flat.extend(element.0);
         }
-        let calldata = aureole_ir::calldata(&inputs, &flat, bytes);
+        let calldata = aureole_worker::together::calldata(&inputs, &flat, bytes);
         proof.calldata = Some(format!("0x{}", hex::encode(calldata)));
         // A task that an older version archived has no mark yet.
         proof.forgeable = contract.forgeable;

@@ -35,10 +35,14 @@ impl Desk {
         circuit: Option<CircuitId>,
         options: SubmissionOptions,
         input: &Arc<Value>,
+        is_list: bool,
     ) -> Result<(Private, Option<Idempotency>), Problem> {
         let (desk, tenant, input) = (self.clone(), tenant.clone(), Arc::clone(input));
         let taken = blocking(move || {
-            let plain = Private::new(input.to_string().into_bytes());
+            let plain = match input.as_array().filter(|_| is_list) {
+                Some(inputs) => aureole_worker::together::lines(inputs),
+                None => Private::new(input.to_string().into_bytes()),
+            };
             let idempotency = circuit.and_then(|circuit| {
                 idempotency(&desk.secret, &tenant, &circuit, &options, plain.expose())
             });

@@ -29,6 +29,7 @@ pub mod signers;
 mod single;
 mod target;
 mod tasks;
+mod together;
 pub mod verdicts;
 pub mod verifier;
 mod verifying_keys;

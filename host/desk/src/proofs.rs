@@ -126,8 +126,8 @@ pub(super) fn verdict(
     }
 }
 
-/// Encodes public inputs in the circuit's order, as 32 little-endian bytes each. Refuses unknown
-/// names, wrong lengths and non-canonical elements.
+/// Encodes public inputs in the circuit's order, input after input, as 32 little-endian bytes each.
+/// Refuses unknown names, wrong lengths and non-canonical elements.
 pub(super) fn flat(
     circuit: &rest::Circuit,
     given: &BTreeMap<String, Vec<[u8; 32]>>,
@@ -145,16 +145,18 @@ pub(super) fn flat(
         );
         return Err(Problem::new(codes::proof::PUBLIC_INPUTS_LENGTH, detail).at("/public_inputs"));
     }
-    let mut flat = Vec::new();
+    let count = circuit.inputs.unwrap_or(1) as usize;
+    let mut flat = vec![Vec::new(); count];
     for input in inputs {
         let path = format!("/public_inputs/{}", input.name);
         let values = given.get(&input.name).map_or(&[][..], Vec::as_slice);
-        if values.len() != input.rows as usize {
-            let (name, count, rows) = (&input.name, values.len(), input.rows);
+        let rows = input.rows as usize;
+        if values.len() != rows * count {
+            let (name, count, rows) = (&input.name, values.len(), rows * count);
             let detail = format!("`{name}` has {count} elements, the circuit expects {rows}");
             return Err(Problem::new(codes::proof::PUBLIC_INPUTS_LENGTH, detail).at(path));
         }
-        for big_endian in values {
+        for (at, big_endian) in values.iter().enumerate() {
             let mut element = FieldElement(*big_endian);
             element.0.reverse();
             if !element.is_canonical(field) {
@@ -162,8 +164,8 @@ pub(super) fn flat(
                 let code = codes::proof::PUBLIC_INPUTS_NON_CANONICAL;
                 return Err(Problem::new(code, detail).at(&path));
             }
-            flat.extend_from_slice(&element.0);
+            flat[at / rows].extend_from_slice(&element.0);
         }
     }
-    Ok(flat)
+    Ok(flat.concat())
 }

@@ -4,6 +4,7 @@
 use aureole_api::{Problem, rest};
 use aureole_ledger::{CircuitId, Digest, PluginRecord};
 use aureole_verbs::{Caller, Target};
+use aureole_worker::together;
 use serde_json::Value;
 
 use super::{Desk, circuits::usable};
@@ -16,6 +17,8 @@ pub(super) enum ResolvedTarget<'a> {
         record: Box<PluginRecord>,
         reference: &'a rest::PluginRef,
         params: Option<&'a Value>,
+        /// The number of inputs, if they are proved together.
+        inputs: Option<u32>,
     },
 }
 
@@ -27,9 +30,15 @@ impl ResolvedTarget<'_> {
     pub(super) fn circuit(&self) -> Option<CircuitId> {
         match self {
             Self::Circuit(id) => Some(*id),
-            Self::Plugin { record, params, .. } => match params {
+            Self::Plugin {
+                record,
+                params,
+                inputs,
+                ..
+            } => match params {
                 Some(params) => {
-                    let params = Digest::of(params.to_string().as_bytes());
+                    let params =
+                        Digest::of(&together::mark(*inputs, params.to_string().into_bytes()));
                     Some(CircuitId::of(&record.component, &params))
                 }
                 None => record.facts.as_ref()?.default_circuit,
@@ -46,6 +55,7 @@ impl Desk {
         &self,
         caller: &Caller,
         target: &'a Target,
+        inputs: Option<u32>,
     ) -> Result<ResolvedTarget<'a>, Problem> {
         Ok(match target {
             Target::Circuit(id) => ResolvedTarget::Circuit(*id),
@@ -53,6 +63,7 @@ impl Desk {
                 record: Box::new(self.plugin_record(caller, plugin)?),
                 reference: plugin,
                 params: params.as_ref(),
+                inputs,
             },
         })
     }
@@ -68,14 +79,16 @@ impl Desk {
                 let record = self.circuit_record(caller, id)?;
                 let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
                 usable(&self.plugin_record(caller, &reference)?, &reference)?;
+                self.admit_single(caller, id).await?;
                 Ok(*id)
             }
             ResolvedTarget::Plugin {
                 record,
                 reference,
                 params,
+                inputs,
             } => self
-                .register(caller, record, reference, *params)
+                .register(caller, record, reference, *params, *inputs)
                 .await
                 .map(|(id, _)| id),
         }

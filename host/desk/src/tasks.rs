@@ -19,7 +19,7 @@ use super::{
     Desk, Handle, blocking,
     idempotency::SubmissionOptions,
     intake::{Incoming, SubmissionId},
-    no_history, storage,
+    no_history, storage, together,
 };
 
 /// Largest input as canonical JSON. It equals the gateway's limit for a body.
@@ -27,11 +27,22 @@ pub(crate) const INPUT_BYTES_MAX: usize = 8 << 20;
 
 // === impl Desk ===
 
-/// A repeated submission with the same id returns the first one's task, even while the first is in
-/// progress or after a change of leader. The submission is spawned, so it completes even if the
-/// caller disconnects.
 impl Handle<SubmitTask> for Desk {
     async fn handle(&self, caller: &Caller, submission: SubmitTask) -> Result<rest::Task, Problem> {
+        self.submit(caller, submission, None).await
+    }
+}
+
+impl Desk {
+    /// A repeated submission with the same id returns the first one's task, even while the first is
+    /// in progress or after a change of leader. The submission is spawned, so it completes even if
+    /// the caller disconnects. `inputs` is the length of the input, if it is a list to prove together.
+    pub(super) async fn submit(
+        &self,
+        caller: &Caller,
+        submission: SubmitTask,
+        inputs: Option<u32>,
+    ) -> Result<rest::Task, Problem> {
         let (desk, caller) = (self.clone(), caller.clone());
         let id = submission.task;
         let work = async move {
@@ -41,7 +52,7 @@ impl Handle<SubmitTask> for Desk {
                 Arc::clone(submitting.entry(id).or_default())
             };
             let held = turn.lock().await;
-            let made = desk.submit_task(&caller, submission).await;
+            let made = desk.submit_task(&caller, submission, inputs).await;
             drop(held);
             made
         };
@@ -200,6 +211,7 @@ impl Desk {
         &self,
         caller: &Caller,
         submission: SubmitTask,
+        inputs: Option<u32>,
     ) -> Result<rest::Task, Problem> {
         let SubmitTask {
             task: fresh,
@@ -213,14 +225,14 @@ impl Desk {
             // An earlier attempt succeeded.
             return self.task_anywhere(caller, fresh).await;
         }
-        let resolved = self.resolve_target(caller, &target)?;
+        let resolved = self.resolve_target(caller, &target, inputs)?;
         let options = SubmissionOptions {
             priority,
             deadline,
             key,
         };
-        let input = Arc::new(input);
-        let taken = self.take_input(&caller.tenant, resolved.circuit(), options, &input);
+        let (input, is_list) = (Arc::new(input), inputs.is_some());
+        let taken = self.take_input(&caller.tenant, resolved.circuit(), options, &input, is_list);
         let (plain, idempotency) = taken.await?;
         // Look for a repetition before the checks for new tasks: by now the plugin may be retired
         // or the archive down.
@@ -234,7 +246,7 @@ impl Desk {
         self.history.admit(finished, members, known)?;
         let circuit = self.ensure_circuit(caller, &resolved).await?;
         self.admit_proof(&circuit)?;
-        self.check_input(caller, &circuit, &input).await?;
+        self.check_input(caller, &circuit, &input, is_list).await?;
         drop(input);
         self.admit_deadline(deadline)?;
         let input_bytes = plain.len() as u64;
@@ -322,13 +334,14 @@ impl Desk {
         Err(Problem::new(codes::task::DEADLINE_PAST, detail).at("/deadline"))
     }
 
-    /// Checks an input against its plugin's schema. Runs on a blocking thread, because an input may
-    /// have 8 MiB.
+    /// Checks an input, or each of a list, against its plugin's schema. Runs on a blocking thread,
+    /// because an input may have 8 MiB.
     pub(super) async fn check_input(
         &self,
         caller: &Caller,
         circuit: &CircuitId,
         input: &Arc<Value>,
+        is_list: bool,
     ) -> Result<(), Problem> {
         let plugin = self.circuit_record(caller, circuit)?.plugin;
         let description = self.coordinator.read(|state| {
@@ -346,7 +359,11 @@ impl Desk {
         };
         let schema = self.schema(&description, "input_schema").await?;
         let input = Arc::clone(input);
-        let checked = blocking(move || schema.check(&input)).await?;
+        let checked = blocking(move || match is_list {
+            true => together::check_each(&schema, &input),
+            false => schema.check(&input),
+        })
+        .await?;
         checked.map_err(|mismatch| {
             Problem::new(codes::witness::INPUT_SCHEMA, mismatch.message).at(mismatch.path)
         })

@@ -122,6 +122,7 @@ impl Desk {
             component: record.plugin.to_string(),
             plugin: Some(self.plugin_label(&record.plugin)),
             params: Value::clone(&*self.documents.get(&record.params).await?),
+            inputs: self.documents.inputs(&record.params).await?,
             registered_at: rest::Timestamp::from_millis(record.registered_at),
             circuit_digest: None,
             key_digest: None,
@@ -186,6 +187,7 @@ impl Desk {
             attempts: record.attempts.iter().map(attempt).collect(),
             timings_ms: timings(record),
             public_inputs: None,
+            together: Vec::new(),
             proof: None,
             receipt: None,
             error: None,
@@ -216,7 +218,9 @@ impl Desk {
                 calldata: None,
                 forgeable: contract.is_some_and(|cost| cost.forgeable),
             });
-            view.public_inputs = Some(self.public_inputs(&facts.report, public_inputs).await?);
+            let (named, inputs) = self.public_inputs(&facts.report, public_inputs).await?;
+            view.together = rest::ProvedInput::split(&named, inputs.unwrap_or(0));
+            view.public_inputs = Some(named);
             view.receipt = record.accepted.map(|accepted| rest::TaskReceipt {
                 leaf: accepted.leaf,
                 salt: accepted.salt.to_string(),
@@ -227,12 +231,12 @@ impl Desk {
         Ok(view)
     }
 
-    /// Public inputs by name.
+    /// Public inputs by name, and the number of inputs if they were proved together.
     async fn public_inputs(
         &self,
         report: &Digest,
         public_inputs: &Digest,
-    ) -> Result<rest::PublicInputs, Problem> {
+    ) -> Result<(rest::PublicInputs, Option<u32>), Problem> {
         let report = self.documents.get(report).await?;
         let names: Vec<rest::PublicInput> = part(&report, "public_inputs")?.unwrap_or_default();
         let flat = self
@@ -245,12 +249,17 @@ impl Desk {
             element.reverse();
             element
         });
-        let mut inputs = BTreeMap::new();
-        for input in names {
-            let values: Vec<[u8; 32]> = elements.by_ref().take(input.rows as usize).collect();
-            inputs.insert(input.name, rest::Elements::from_big_endian(&values));
+        let inputs =
+            part(&report, "inputs")?.map(|inputs: u32| inputs.min(rest::TOGETHER_INPUTS_MAX));
+        let mut named: BTreeMap<&str, Vec<[u8; 32]>> = BTreeMap::new();
+        for input in (0..inputs.unwrap_or(1)).flat_map(|_| &names) {
+            let values = named.entry(&input.name).or_default();
+            values.extend(elements.by_ref().take(input.rows as usize));
         }
-        Ok(inputs)
+        let named = named
+            .into_iter()
+            .map(|(name, values)| (name.to_owned(), rest::Elements::from_big_endian(&values)));
+        Ok((named.collect(), inputs))
     }
 
     /// `name@version`, or the component's digest while it has no name.

@@ -97,6 +97,8 @@ const system = (r) => ({
 // Decodes a circuit. It reads the positions of the layout's cells, not their values.
 export const decode = (bytes) => {
   const r = new Reader(bytes);
+  // A circuit for several inputs begins with a marker and their number.
+  if (bytes[0] === 0xff) r.take(20);
   const magic = r.take(16);
   if (new TextDecoder().decode(bytes.subarray(magic, magic + 16)) !== MAGIC)
     throw new Error(`the bytes do not begin with "${MAGIC}"`);

@@ -108,9 +108,9 @@ export const isSigned = async (opened, keyText) => {
 export const committed = (opening) =>
   hex(sha256(join(utf8.encode("aureole public inputs v1"), unhex(opening.salt), unhex(opening.public_inputs))));
 
-// The digest of public inputs as the log has it: little-endian, in the circuit's order.
+// The digest of public inputs as the log has it: little-endian, in the circuit's order, input after input.
 export const publicInputsDigest = (given, order) => {
-  const texts = order.flatMap(({ name }) => [given?.[name] ?? []].flat());
+  const texts = [given].flat().flatMap((one) => order.flatMap(({ name }) => [one?.[name] ?? []].flat()));
   return hex(sha256(join(...texts.map((text) => unhex(text).reverse()))));
 };
 

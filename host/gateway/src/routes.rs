@@ -118,6 +118,12 @@ fn work() -> Vec<Row> {
         .rpc("/aureole.v1.Plugins/SharePlugin"),
         post("/api/v1/circuits", of::<PutCircuit>(), circuits::put)
             .rpc("/aureole.v1.Circuits/PutCircuit"),
+        post(
+            "/api/v1/circuits/{circuit}/together",
+            of::<PutTogetherCircuit>(),
+            circuits::put_together,
+        )
+        .rpc("/aureole.v1.Circuits/PutTogetherCircuit"),
         get(
             "/api/v1/circuits/{circuit}",
             of::<GetCircuit>(),
@@ -168,6 +174,12 @@ fn work() -> Vec<Row> {
         ),
         post("/api/v1/tasks:batch", of::<SubmitTask>(), batch::submit)
             .rpc("/aureole.v1.Tasks/SubmitTasks"),
+        post(
+            "/api/v1/tasks:together",
+            of::<SubmitTogether>(),
+            tasks::submit_together,
+        )
+        .rpc("/aureole.v1.Tasks/SubmitTogether"),
         post("/api/v1/proofs/verify", of::<VerifyProof>(), proofs::verify)
             .rpc("/aureole.v1.Proofs/VerifyProof"),
         post(

@@ -8,9 +8,9 @@ use aureole_api::{
     rest::{PRIORITY_MAX, Task, TaskRequest, Timestamp},
 };
 use aureole_ledger::{Priority, TaskId};
-use aureole_verbs::{Caller, GetTask, SubmitTask, Target};
+use aureole_verbs::{Caller, GetTask, Perform, SubmitTask, Target, Verb};
 
-use crate::{budget::Reservation, shared::Shared};
+use crate::{Platform, budget::Reservation, shared::Shared};
 
 /// Validates a request and converts it into a submission.
 ///
@@ -45,13 +45,16 @@ pub(crate) fn fresh_id<T>(from_bytes: impl FnOnce([u8; 16]) -> T) -> Result<T, P
 /// # Errors
 /// The platform's refusal of the submission. A failed wait is not an error: the task was accepted,
 /// and a client that got an error would send it again and have it proved twice.
-pub(crate) async fn submit_and_wait(
+pub(crate) async fn submit_and_wait<V: Verb<Answer = Task>>(
     shared: &Shared,
     caller: &Caller,
-    submission: SubmitTask,
+    submission: V,
     wait: Duration,
     reservation: &Reservation,
-) -> Result<Task, Problem> {
+) -> Result<Task, Problem>
+where
+    dyn Platform: Perform<V>,
+{
     let task = shared.perform(caller, submission).await?;
     // The platform has the input, so release its memory before waiting.
     reservation.release();
@@ -61,7 +64,7 @@ pub(crate) async fn submit_and_wait(
     let Ok(id) = task.id.parse::<TaskId>() else {
         return Ok(task);
     };
-    let ended = shared.perform(caller, GetTask { task: id, wait });
+    let ended = shared.perform::<GetTask>(caller, GetTask { task: id, wait });
     match ended.await {
         Err(problem) if problem.status() >= 500 => {
             tracing::debug!(code = problem.code(), "waiting for a task failed");

@@ -18,6 +18,7 @@ mod plugins;
 mod proofs;
 mod tasks;
 mod tenants;
+mod together;
 mod webhooks;
 mod wire;
 mod workers;
@@ -41,6 +42,7 @@ pub use tenants::{
     CreateApiKey, CreatedKey, GetApiKey, GetMe, GetOverview, GetTenant, GetUsage, ListActs,
     ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
 };
+pub use together::{PutTogetherCircuit, SubmitTogether};
 pub use webhooks::{
     CreateWebhook, DeleteWebhook, GetWebhook, ListDeliveries, ListWebhooks, NewWebhook,
     ReplayDelivery, RotateWebhookSecret, TestWebhook,
@@ -177,11 +179,13 @@ verbs! {
         RetirePlugin,
         SharePlugin,
         PutCircuit,
+        PutTogetherCircuit,
         GetCircuit,
         DownloadCircuit,
         GetContract,
         CheckInput,
         SubmitTask,
+        SubmitTogether,
         GetTask,
         WatchTask,
         ListTasks,

@@ -14,6 +14,7 @@
 
 mod compile;
 mod key_makers;
+mod loaded;
 mod process;
 mod prover;
 mod recent;

@@ -27,6 +27,7 @@ mod provers;
 mod remote;
 mod sandboxes;
 mod spans;
+pub mod together;
 mod transit;
 mod unsatisfied;
 mod worker;

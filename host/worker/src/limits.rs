@@ -16,6 +16,9 @@ pub(crate) const MESSAGE_BYTES_MAX: u64 = 192 << 20;
 /// Most proofs in one batch. Larger batches are no cheaper for each proof.
 pub const VERIFY_BATCH_MAX: u32 = 256;
 
+/// Bytes of a proof of several inputs: the most that nodes serve and that bundles hold.
+pub(crate) const TOGETHER_PROOF_BYTES_MAX: u64 = 1 << 20;
+
 /// Bytes kept of a child's standard error: enough for the line that says why it died.
 pub(crate) const STDERR_TAIL_BYTES: usize = 4 << 10;
 

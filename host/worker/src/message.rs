@@ -53,11 +53,12 @@ pub(crate) enum Request {
         /// Threads to use, at most the child's number; 0 means all.
         threads: u32,
     },
-    /// Prover child: check the witness, then prove. Blobs: witness, unless it was lent. Replies:
+    /// Prover child: check the witnesses, then prove. Blobs: the witnesses that were not lent. Replies:
     /// [`Reply::Usage`], [`Reply::Proved`].
     Prove {
         circuit: Key,
-        lent: Option<Loan>,
+        /// One entry for each witness.
+        lent: Vec<Option<Loan>>,
         /// As in `Prepare`.
         threads: u32,
         /// Prove with stock halo2, whichever prover the child was started with.

@@ -123,7 +123,11 @@ impl Pipeline<'_> {
 
     /// Reports a witness's failures by name. `None` if that fails too: the check has already given the
     /// gate and row.
-    async fn explain(self, session: &mut Session, witness: &Transit) -> Option<Unsatisfied> {
+    pub(crate) async fn explain(
+        self,
+        session: &mut Session,
+        witness: &Transit,
+    ) -> Option<Unsatisfied> {
         let names = async {
             let annotations = self
                 .sandboxes

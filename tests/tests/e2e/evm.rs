@@ -153,6 +153,53 @@ async fn a_node_proves_for_ethereum_once_it_has_a_ceremonys_parameters() -> anyh
 }
 
 #[tokio::test]
+async fn a_contract_verifies_one_proof_of_two_inputs() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let folder = folder.path();
+    run(folder, &format!("params import {CEREMONY}"))?;
+    let node = Node::start_with(Options {
+        config: format!(
+            "ceremony_dir = {:?}\n",
+            aureole_tests::params_dir()?.join("bn254")
+        ),
+        ..Options::default()
+    })?;
+    node.upload(plugin("lean-imt")?).await?;
+    let lines = [[1, 2, 3], [4, 5, 6]]
+        .map(|leaves| json!({"leaves": leaves.map(element), "leaf_index": 1}).to_string());
+    fs::write(folder.join("lines.jsonl"), lines.join("\n"))?;
+    fs::write(folder.join("params.json"), r#"{"depth": 2}"#)?;
+    let at_node = |line: &str| {
+        let words = line
+            .split(' ')
+            .chain(["--params", "params.json", "--output", "json"]);
+        cli::aureole(Some(node.url()), folder, words)?.json()
+    };
+    let proved = at_node("prove lean-imt --inputs lines.jsonl --together --for evm -o proof")?;
+    assert_ne!(proved["together"][0], proved["together"][1]);
+    assert_eq!(run(folder, "verify proof")?["valid"], true);
+    let contract = at_node("circuit contract lean-imt --together 2 -o Verifier.sol")?;
+    verify_on_chain(folder, &contract, "proof")?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_circuit_with_challenges_proves_no_inputs_together() -> anyhow::Result<()> {
+    let node = Node::start_with(Options {
+        unsafe_setup: true,
+        ..Options::default()
+    })?;
+    let single = node.upload(fixture("shuffle")?).await?.default_circuit;
+    let (client, single) = (node.client()?, single.context("no circuit")?);
+    let refused = client
+        .together_circuit(&single, 2, aureole_tests::PATIENCE)
+        .await;
+    let refused = refused.expect_err("it has two phases");
+    assert_eq!(refused.code(), Some("circuit.together"), "{refused}");
+    Ok(())
+}
+
+#[tokio::test]
 async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them() -> anyhow::Result<()>
 {
     let node = Node::start_with(Options {

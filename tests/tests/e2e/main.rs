@@ -39,6 +39,7 @@ mod services;
 mod shutdown;
 mod strangers;
 mod tenants;
+mod together;
 mod tokens;
 mod top;
 mod webhooks;

@@ -19,6 +19,9 @@ codes! {
     BACKEND = "circuit.backend", 422, "the circuit is for another proof system",
         "The worker's program was built without this proof system.",
         "Use a program with the feature `evm`, or build the plugin over `Fp`, the field that the SDK takes by default.";
+    TOGETHER = "circuit.together", 422, "one proof of the circuit cannot cover so many inputs",
+        "The circuit has challenges, or the proof or its public inputs would be too large. The detail says which.",
+        "Prove fewer inputs together. Prove each input of a circuit with challenges alone.";
     NO_CONTRACT = "circuit.no_contract", 409, "no contract can verify the circuit's proofs",
         "Contracts on Ethereum verify proofs with KZG over BN254. This circuit's proofs are of another kind.",
         "Build the plugin for Ethereum: `aureole plugin new NAME --for evm` shows how.";

@@ -13,9 +13,9 @@ codes! {
     NO_LEADER = "node.no_leader", 503, "the cluster has no leader at the moment",
         "The coordinators must elect a leader before they can store changes.",
         "Try again after Retry-After.";
-    UPGRADING = "node.upgrading", 503, "a coordinator still has an earlier version",
-        "The request needs a feature that this coordinator does not have yet. The detail names the coordinator and its level.",
-        "Ask the operator to upgrade or remove that coordinator. All other requests work meanwhile.";
+    UPGRADING = "node.upgrading", 503, "a coordinator or worker still has an earlier version",
+        "The request needs a feature that a coordinator or worker does not have yet. The detail says which.",
+        "Ask the operator to upgrade or remove it. All other requests work meanwhile.";
     STORAGE = "node.storage", 503, "the node's storage does not answer",
         "The disk is full or has failed.",
         "Ask the operator. The node's log has the cause under the request id.";

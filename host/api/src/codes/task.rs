@@ -7,6 +7,9 @@ codes! {
     TARGET = "task.target", 422, "the task must name one circuit or one plugin",
         "A task names either a circuit by its id, or a plugin with optional parameters.",
         "Send exactly one of `circuit` and `plugin`. `params` is allowed only with `plugin`.";
+    INPUTS = "task.inputs", 422, "the number of inputs is wrong",
+        "One proof covers 1 to 64 inputs. A circuit for inputs that are proved together takes no single input.",
+        "Send 1 to 64 `inputs` to POST /api/v1/tasks:together. Split a longer list into several tasks.";
     PRIORITY = "task.priority", 422, "the priority is out of range",
         "The priority is a number from 0 to 9. Tasks with 9 run first, and 5 is the default.",
         "Send a number from 0 to 9.";

@@ -75,6 +75,17 @@ pub struct PutCircuitRequest {
     #[prost(string, optional, tag = "3")]
     pub wait: ::core::option::Option<::prost::alloc::string::String>,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PutTogetherCircuitRequest {
+    #[prost(string, tag = "1")]
+    pub circuit: ::prost::alloc::string::String,
+    /// The number of inputs of each proof, 1 to 64.
+    #[prost(uint32, tag = "2")]
+    pub inputs: u32,
+    /// How long to wait for the circuit, at most 60s. Default: 30s.
+    #[prost(string, optional, tag = "3")]
+    pub wait: ::core::option::Option<::prost::alloc::string::String>,
+}
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PutCircuitReply {
     #[prost(message, optional, tag = "1")]
@@ -208,6 +219,9 @@ pub struct Circuit {
     /// The cost of the Ethereum contract that verifies its proofs, if one can.
     #[prost(message, optional, tag = "17")]
     pub contract: ::core::option::Option<ContractCost>,
+    /// The number of inputs that each proof covers, if they are proved together.
+    #[prost(uint32, optional, tag = "18")]
+    pub inputs: ::core::option::Option<u32>,
 }
 /// Nested message and enum types in `Circuit`.
 pub mod circuit {
@@ -376,6 +390,31 @@ pub mod circuits_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Circuits", "PutCircuit"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Registers the circuit whose proofs cover several inputs of another, and waits for it.
+        pub async fn put_together_circuit(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PutTogetherCircuitRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PutCircuitReply>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Circuits/PutTogetherCircuit",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Circuits", "PutTogetherCircuit"));
             self.inner.unary(req, path, codec).await
         }
         /// Returns a circuit. With `wait`, it first waits for the keys.
@@ -2149,6 +2188,31 @@ pub mod submit_task_request {
         Plugin(::prost::alloc::string::String),
     }
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[prost(skip_debug)]
+pub struct SubmitTogetherRequest {
+    /// The id of a circuit. Exactly one of `circuit` and `plugin` is required.
+    #[prost(string, optional, tag = "1")]
+    pub circuit: ::core::option::Option<::prost::alloc::string::String>,
+    /// A plugin: its name, name@version or digest.
+    #[prost(string, optional, tag = "2")]
+    pub plugin: ::core::option::Option<::prost::alloc::string::String>,
+    /// Parameters for the plugin, as JSON. Default: the plugin's own.
+    #[prost(string, optional, tag = "3")]
+    pub params: ::core::option::Option<::prost::alloc::string::String>,
+    /// 1 to 64 inputs, each as JSON.
+    #[prost(string, repeated, tag = "4")]
+    pub inputs: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The remaining fields are as in SubmitTaskRequest.
+    #[prost(uint32, optional, tag = "5")]
+    pub priority: ::core::option::Option<u32>,
+    #[prost(string, optional, tag = "6")]
+    pub deadline: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "7")]
+    pub idempotency_key: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "8")]
+    pub wait: ::core::option::Option<::prost::alloc::string::String>,
+}
 #[derive(Clone, PartialEq, ::prost::Message)]
 #[prost(skip_debug)]
 pub struct SubmitTasksRequest {
@@ -2303,6 +2367,10 @@ pub struct Task {
     /// The position of its proof in the log of proofs.
     #[prost(message, optional, tag = "17")]
     pub receipt: ::core::option::Option<TaskReceipt>,
+    /// For a proof of several inputs: one entry for each input, in order. Each name in `public_inputs`
+    /// then has the elements of all inputs.
+    #[prost(message, repeated, tag = "18")]
+    pub together: ::prost::alloc::vec::Vec<ProvedInput>,
 }
 /// Nested message and enum types in `Task`.
 pub mod task {
@@ -2319,6 +2387,15 @@ pub mod task {
         #[prost(message, optional, tag = "5")]
         pub problem: ::core::option::Option<super::Problem>,
     }
+}
+/// One input's part of a proof of several.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ProvedInput {
+    #[prost(map = "string, message", tag = "1")]
+    pub public_inputs: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        Elements,
+    >,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TaskReceipt {
@@ -2613,6 +2690,28 @@ pub mod tasks_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Tasks", "SubmitTasks"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Submits a task that makes one proof of several inputs.
+        pub async fn submit_together(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SubmitTogetherRequest>,
+        ) -> std::result::Result<tonic::Response<super::Task>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Tasks/SubmitTogether",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Tasks", "SubmitTogether"));
             self.inner.unary(req, path, codec).await
         }
         /// Returns a task. With `wait`, it first waits for the end of the task.

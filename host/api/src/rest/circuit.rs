@@ -50,6 +50,10 @@ pub struct Circuit {
     pub plugin: Option<String>,
     /// The complete parameters.
     pub params: Value,
+    /// The number of inputs that each proof covers, if they are proved together. Shape, public
+    /// inputs and key are those of one input.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inputs: Option<u32>,
     /// When it was registered.
     pub registered_at: Timestamp,
     /// SHA-256 of the circuit's canonical bytes.

@@ -35,11 +35,20 @@ pub(crate) const BASE64: &str = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z
 /// Rewrites the schema of a submission as a `oneOf`: a circuit, or a plugin with optional
 /// parameters. Each alternative is complete, because client generators ignore fields outside it.
 pub(crate) fn one_target(schema: &mut Schema) {
+    targets(schema, "Task", "input");
+}
+
+/// As [`one_target`], for a submission of several inputs.
+pub(crate) fn one_target_together(schema: &mut Schema) {
+    targets(schema, "Together", "inputs");
+}
+
+fn targets(schema: &mut Schema, kind: &str, input: &str) {
     let form = |title: &str, target: &str, without: &[&str]| {
         let mut form = schema.clone();
         form.remove("description");
-        form.insert("title".to_owned(), title.into());
-        form.insert("required".to_owned(), json!([target, "input"]));
+        form.insert("title".to_owned(), format!("{kind}{title}").into());
+        form.insert("required".to_owned(), json!([target, input]));
         let fields = form.get_mut("properties").and_then(Value::as_object_mut);
         for (name, field) in fields.into_iter().flatten() {
             if without.contains(&name.as_str()) {
@@ -50,8 +59,8 @@ pub(crate) fn one_target(schema: &mut Schema) {
         }
         form
     };
-    let of_circuit = form("TaskOfCircuit", "circuit", &["plugin", "params"]);
-    let of_plugin = form("TaskOfPlugin", "plugin", &["circuit"]);
+    let of_circuit = form("OfCircuit", "circuit", &["plugin", "params"]);
+    let of_plugin = form("OfPlugin", "plugin", &["circuit"]);
     let mut whole = schemars::json_schema!({"oneOf": [of_circuit, of_plugin]});
     if let Some(says) = schema.remove("description") {
         whole.insert("description".to_owned(), says);

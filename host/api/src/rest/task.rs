@@ -7,7 +7,7 @@ use serde_json::Value;
 
 #[cfg(feature = "schema")]
 use super::form;
-use super::{PluginRef, ProofRecord, PublicInputs, TaskReceipt, Timestamp};
+use super::{PluginRef, ProofRecord, ProvedInput, PublicInputs, TaskReceipt, Timestamp};
 use crate::Problem;
 
 /// The highest priority; the lowest is 0.
@@ -192,9 +192,13 @@ pub struct Task {
     /// The time of each stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timings_ms: Option<Timings>,
-    /// The public inputs by name.
+    /// The public inputs by name. In a proof of several inputs, each name has the elements of all
+    /// inputs, in order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_inputs: Option<PublicInputs>,
+    /// For a proof of several inputs: one entry for each input, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub together: Vec<ProvedInput>,
     /// The proof.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof: Option<ProofRecord>,

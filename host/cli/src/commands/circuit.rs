@@ -42,6 +42,27 @@ pub(crate) async fn run(context: &Context, verb: Circuit) -> anyhow::Result<Exit
     }
 }
 
+/// The circuit whose proofs cover this many inputs of `circuit`; without a number, `circuit` itself.
+pub(super) async fn together(
+    context: &Context,
+    circuit: View,
+    inputs: Option<u32>,
+) -> anyhow::Result<View> {
+    let Some(inputs) = inputs.filter(|_| inputs != circuit.inputs) else {
+        return Ok(circuit);
+    };
+    let client = context.client()?;
+    let found = client
+        .together_circuit(&circuit.id, inputs, PREPARATION_WAIT)
+        .await?;
+    anyhow::ensure!(
+        found.is_settled(),
+        "circuit {} is still being prepared: try again later",
+        found.id
+    );
+    Ok(found)
+}
+
 /// A circuit by its id, or a plugin's circuit, which is prepared if it is new.
 pub(super) async fn ready(
     context: &Context,
@@ -110,7 +131,9 @@ async fn check(
         let bytes = client.circuit_ir(&ready.id).await.ok();
         (
             report,
-            bytes.and_then(|bytes| Recording::decode(&bytes).ok()),
+            bytes.and_then(|bytes| {
+                Recording::decode(aureole_worker::together::split(&bytes).1).ok()
+            }),
         )
     };
     print::result(context.output, &report, |report| {

@@ -29,6 +29,7 @@ fn params_for(circuit: &CheckedCircuit) -> anyhow::Result<Arc<Params>> {
 /// Verifies a bundle's proof and returns why it is invalid, if it is. `accept` checks the key's digest first.
 pub(super) fn verify(
     circuit: &CheckedCircuit,
+    witnesses: u32,
     made_with: &Kzg,
     public_inputs: &[u8],
     proof: &[u8],
@@ -54,7 +55,9 @@ pub(super) fn verify(
     let keys = VerifyingKeys::new(Arc::new(circuit.clone()), params)?;
     accept(&hex::encode(keys.digest()))?;
     let Chain::Evm = made_with.proof_for;
-    match keys.verify(public_inputs, proof, ProofFormat::Evm) {
+    aureole_prover::witness_count(circuit, witnesses as usize)?;
+    let mut results = keys.verify_batch_of(witnesses, &[(public_inputs, proof)], ProofFormat::Evm);
+    match results.pop().unwrap_or(Err(Error::Invalid)) {
         Ok(()) => Ok(None),
         Err(error @ (Error::Invalid | Error::ProofLength { .. })) => Ok(Some(error.to_string())),
         Err(error) => bail!(error),

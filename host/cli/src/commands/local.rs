@@ -10,21 +10,28 @@ use serde_json::{Value, json};
 
 use super::recorded::Recorded;
 use super::{Context, unsatisfied};
-use crate::bundle::{Bundle, Chain, Kzg, Manifest, named_public_inputs};
+use crate::bundle::{Bundle, Chain, Kzg, Manifest, named_public_inputs, of_each_input};
 use crate::host::{Verified, check_contract, failure};
+use crate::inputs::{Inputs, Lines};
 use crate::workbench::Purpose;
 use crate::{print, progress};
 
-/// Proves an input with a component on this machine. `chain` says whose contracts are to verify the proof.
+/// Proves an input, or several together, with a component on this machine. `chain` says whose
+/// contracts are to verify the proof.
 pub(crate) async fn run(
     context: &Context,
     component: Vec<u8>,
     chain: Option<Chain>,
     params: Option<Value>,
-    input: &Value,
+    input: Inputs,
     out: Option<&Path>,
 ) -> anyhow::Result<()> {
+    let (count, inputs, lines) = match input {
+        Inputs::One(input) => (None, vec![input], Lines::default()),
+        Inputs::Together(inputs, lines) => (Some(u32::try_from(inputs.len())?), inputs, lines),
+    };
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
+    let recorded = recorded.together(count).await?;
     let (plugin, host, recording) = (recorded.label(), &recorded.host, &recorded.recording);
     let circuit = recording.circuit.circuit();
     match (Chain::of(circuit), chain) {
@@ -38,11 +45,15 @@ pub(crate) async fn run(
         ),
         _ => {}
     }
-    recorded.check_input(input)?;
+    for (index, input) in inputs.iter().enumerate() {
+        recorded
+            .check_input(input)
+            .map_err(|error| lines.at(index, error))?;
+    }
 
     let spinner = progress::spinner(context.output, "making keys and witness");
     let proving = host
-        .prove(recording, input, |stage: Stage| {
+        .prove_all(recording, &inputs, |stage: Stage| {
             spinner.set_message(stage.name())
         })
         .await;
@@ -52,8 +63,13 @@ pub(crate) async fn run(
         witness,
         verify,
     } = proving
-        .map_err(failure)?
-        .map_err(|broken| unsatisfied::refusal(context.output, broken.0, circuit))?;
+        .map_err(|problem| lines.name(problem.path.clone().as_deref(), failure(problem)))?
+        .map_err(|bad| {
+            lines.at(
+                bad.index,
+                unsatisfied::refusal(context.output, bad.unsatisfied.0, circuit),
+            )
+        })?;
     // The keys are in memory by now.
     let prepared = host.keys(recording).await.map_err(failure)?;
 
@@ -78,11 +94,17 @@ pub(crate) async fn run(
             "verify": milliseconds(verify),
         },
     });
+    if count.is_some() {
+        document["together"] = json!(of_each_input(&manifest.public_inputs, count));
+    }
     let contract = prepared.report.contract;
     let mut calldata = None;
     if let Some(contract) = &contract {
-        let bytes =
-            aureole_ir::calldata(&circuit.public_inputs, &proved.public_inputs, &proved.proof);
+        let bytes = aureole_worker::together::calldata(
+            &circuit.public_inputs,
+            &proved.public_inputs,
+            &proved.proof,
+        );
         document["params_digest"] = json!(contract.params_digest);
         document["calldata_bytes"] = json!(bytes.len());
         document["gas"] = json!(contract.gas);

@@ -4,43 +4,79 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
-use aureole_client::rest::{TaskRequest, TaskState, Timestamp};
+use aureole_client::Problem;
+use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Prove};
 use crate::bundle::{Bundle, Chain, Kzg, Manifest};
+use crate::inputs::{self, Inputs, Lines};
 use crate::print;
 
 /// Submits, follows, downloads.
 pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()> {
-    let input = read_json(&options.input)?;
+    let input = match (&options.input, &options.inputs) {
+        (Some(file), _) => Inputs::One(read_json(file)?),
+        (None, Some(file)) if options.together => inputs::read(file)?,
+        _ => bail!("give --input FILE, or --inputs FILE.jsonl --together"),
+    };
     let params = options.params.as_deref().map(read_json).transpose()?;
     if let Some(file) = &options.local {
         let component =
             std::fs::read(file).with_context(|| format!("could not read {}", file.display()))?;
         let out = options.out.as_deref();
-        return local::run(context, component, options.chain, params, &input, out).await;
+        return local::run(context, component, options.chain, params, input, out).await;
     }
     let plugin = options
         .plugin
         .as_deref()
         .context("give a plugin, or --local FILE.wasm")?;
-    let request = TaskRequest {
-        circuit: None,
-        plugin: Some(plugin.parse().with_context(|| {
+    let plugin =
+        Some(plugin.parse().with_context(|| {
             format!("`{plugin}` is not a plugin: expected NAME or NAME@VERSION")
-        })?),
-        params,
-        input,
-        priority: options.priority,
-        deadline: options.deadline.map(deadline).transpose()?,
-    };
+        })?);
+    let (priority, deadline) = (
+        options.priority,
+        options.deadline.map(deadline).transpose()?,
+    );
     let client = context.client()?;
-    let submitted = client.submit(&request).await?;
+    let (submitted, lines) = match input {
+        Inputs::One(input) => {
+            let request = TaskRequest {
+                circuit: None,
+                plugin,
+                params,
+                input,
+                priority,
+                deadline,
+            };
+            (client.submit(&request).await, Lines::default())
+        }
+        Inputs::Together(inputs, lines) => {
+            let request = TogetherRequest {
+                circuit: None,
+                plugin,
+                params,
+                inputs,
+                priority,
+                deadline,
+            };
+            (client.submit_together(&request).await, lines)
+        }
+    };
+    let submitted = submitted.map_err(|error| {
+        let path = error.problem().and_then(Problem::path).map(str::to_owned);
+        lines.name(path.as_deref(), error.into())
+    })?;
     let task = task::follow(context, &submitted.id).await?;
     match (task.state, &task.error) {
         (TaskState::Done, _) => {}
-        (_, Some(problem)) => bail!("task {}: {problem}", task.id),
+        (_, Some(problem)) => {
+            return Err(lines.name(
+                problem.path(),
+                anyhow::anyhow!("task {}: {problem}", task.id),
+            ));
+        }
         (state, None) => bail!("task {} is {state}", task.id),
     }
     let proof = task.proof.as_ref();

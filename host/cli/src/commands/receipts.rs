@@ -179,9 +179,7 @@ fn is_of(receipt: &Receipt, bundle: &Bundle) -> anyhow::Result<()> {
              bundle's"
         );
     };
-    let circuit =
-        aureole_ir::Circuit::decode(&bundle.circuit).context("circuit.bin is not a circuit")?;
-    let inputs = Digest::of(&bundle.manifest.flat_public_inputs(&circuit)?).to_string();
+    let inputs = Digest::of(&bundle.flat_public_inputs(&bundle.decode()?)?).to_string();
     same("public inputs", inputs, &opening.public_inputs)?;
     match bundle.calldata_fault()? {
         Some(fault) => bail!(fault),

@@ -10,7 +10,7 @@ use aureole_ir::{Annotations, Witness};
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use aureole_store::Secret;
-use aureole_worker::SecondPhase;
+use aureole_worker::{SecondPhase, together};
 use serde_json::Value;
 
 use super::{Context, read_json};
@@ -71,6 +71,16 @@ impl Recorded {
             description,
             schemas,
         })
+    }
+
+    /// Makes it the circuit whose proofs cover this many inputs, if there is a number.
+    pub(crate) async fn together(mut self, inputs: Option<u32>) -> anyhow::Result<Self> {
+        if inputs.is_some() {
+            let recording = &mut self.recording;
+            recording.bytes = together::mark(inputs, std::mem::take(&mut recording.bytes));
+            recording.digest = self.host.bench.depot.put(recording.bytes.clone()).await?;
+        }
+        Ok(self)
     }
 
     /// `name@version`.

@@ -7,9 +7,10 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
-use aureole_client::rest::Revocation;
-use aureole_ir::{CheckedCircuit, Circuit, Limits};
-use aureole_prover::{Halo2Ipa, K_MAX, ParamsDir, Verdict};
+use aureole_client::rest::{ProvedInput, Revocation};
+use aureole_ir::{CheckedCircuit, Limits};
+use aureole_prover::{Backend as _, Halo2Ipa, K_MAX, ParamsDir, Verdict};
+use aureole_receipts::Digest;
 use serde::Serialize;
 use serde_json::json;
 
@@ -17,7 +18,7 @@ use super::Context;
 #[cfg(feature = "evm")]
 use super::evm;
 use crate::arguments::Verify;
-use crate::bundle::{Bundle, named_public_inputs};
+use crate::bundle::{Bundle, named_public_inputs, of_each_input};
 use crate::workbench::params_dir;
 use crate::{print, progress};
 
@@ -36,6 +37,8 @@ struct BundleVerdict {
     claimed_plugin: String,
     key_digest: String,
     public_inputs: BTreeMap<String, Vec<String>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    together: Vec<ProvedInput>,
 }
 
 /// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
@@ -92,6 +95,9 @@ fn in_full(judged: &BundleVerdict) {
         print::line(format_args!("  warning    {}", print::FORGEABLE));
     }
     print::line(format_args!("  key        {}", judged.key_digest));
+    if !judged.together.is_empty() {
+        return print::together(&judged.together);
+    }
     for (name, values) in &judged.public_inputs {
         let line = format!("  public     {name} = {}", values.join(", "));
         print::line(print::foreign(line));
@@ -121,7 +127,8 @@ fn check_key(key: &str, wanted: Option<&str>) -> anyhow::Result<()> {
 
 /// Verifies on this machine.
 fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Result<BundleVerdict> {
-    let circuit = Circuit::decode(&bundle.circuit).context("circuit.bin is not a circuit")?;
+    let circuit = bundle.decode()?;
+    let inputs = bundle.inputs();
     // The user chose the bundle, so only what the prover itself cannot do is refused.
     let limits = Limits {
         k_max: K_MAX,
@@ -131,13 +138,14 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         .check(&limits)
         .context("the bundle's circuit is refused")?;
     let manifest = &bundle.manifest;
+    let digest = Digest::of(&bundle.circuit).to_string();
     ensure!(
-        circuit.digest().to_string() == manifest.circuit_digest,
-        "circuit.bin has the digest {}, bundle.json says {}",
-        circuit.digest(),
+        digest == manifest.circuit_digest,
+        "circuit.bin has the digest {digest}, bundle.json says {}",
         manifest.circuit_digest.escape_debug()
     );
-    let public_inputs = manifest.flat_public_inputs(circuit.circuit())?;
+    let public_inputs = bundle.flat_public_inputs(circuit.circuit())?;
+    let witnesses = inputs.unwrap_or(1);
     let accept = |key: &str| {
         ensure!(
             key == manifest.key_digest,
@@ -149,9 +157,16 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
     };
     let spinner = progress::spinner(context.output, "rebuilding the verifying key");
     let fault = match &manifest.kzg {
-        None => with_ipa(&circuit, &public_inputs, &bundle.proof, accept)?,
+        None => with_ipa(&circuit, witnesses, &public_inputs, &bundle.proof, accept)?,
         #[cfg(feature = "evm")]
-        Some(kzg) => evm::verify(&circuit, kzg, &public_inputs, &bundle.proof, accept)?,
+        Some(kzg) => evm::verify(
+            &circuit,
+            witnesses,
+            kzg,
+            &public_inputs,
+            &bundle.proof,
+            accept,
+        )?,
         #[cfg(not(feature = "evm"))]
         Some(_) => anyhow::bail!(
             "the bundle has a proof for Ethereum, which this program cannot verify: build it with \
@@ -162,6 +177,7 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
     let reason = fault.or(bundle.calldata_fault()?);
     let manifest = bundle.manifest;
     let reason = reason.or_else(|| manifest.revoked.as_ref().map(revocation));
+    let public_inputs = named_public_inputs(circuit.circuit(), &public_inputs);
     Ok(BundleVerdict {
         valid: reason.is_none(),
         revoked: manifest.revoked,
@@ -170,23 +186,28 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         plugin: None,
         claimed_plugin: manifest.plugin,
         key_digest: manifest.key_digest,
-        public_inputs: named_public_inputs(circuit.circuit(), &public_inputs),
+        together: of_each_input(&public_inputs, inputs),
+        public_inputs,
     })
 }
 
 /// Verifies a proof and returns why it is invalid, if it is. `accept` checks the key's digest first.
 fn with_ipa(
     circuit: &CheckedCircuit,
+    witnesses: u32,
     public_inputs: &[u8],
     proof: &[u8],
     accept: impl FnOnce(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<Option<String>> {
     let prover = Halo2Ipa::new(ParamsDir::open(params_dir()?)?, 0);
     accept(&prover.verifying(circuit)?.key_digest().to_string())?;
-    Ok(match prover.verify(circuit, public_inputs, proof)? {
-        Verdict::Valid => None,
-        Verdict::Invalid { reason } => Some(reason.to_string()),
-    })
+    let mut verdicts = prover.verify_proofs(circuit, witnesses, &[(public_inputs, proof)])?;
+    Ok(
+        match verdicts.pop().context("the verifier gave no verdict")? {
+            Verdict::Valid => None,
+            Verdict::Invalid { reason } => Some(reason.to_string()),
+        },
+    )
 }
 
 fn revocation(revoked: &Revocation) -> String {

@@ -75,6 +75,14 @@ const COMMANDS: &[(&str, &str)] = &[
     ),
     ("submitTask", "task submit merkle --input input.json"),
     ("submitTasks", "task submit --batch tasks.jsonl"),
+    (
+        "submitTogether",
+        "prove merkle --inputs inputs.jsonl --together",
+    ),
+    (
+        "createTogetherCircuit",
+        "circuit contract CIRCUIT --together 2 -o Verifier.sol",
+    ),
     ("listTasks", "task list"),
     ("showTask", "task show TASK"),
     ("explainTask", "task explain TASK"),
@@ -145,6 +153,7 @@ fn lay_out(folder: &Path, key: &SignerKey) {
     let write = |name: &str, bytes: &[u8]| fs::write(folder.join(name), bytes).unwrap();
     write("plugin.wasm", b"\0asm");
     write("input.json", b"{}");
+    write("inputs.jsonl", b"{}\n{}\n");
     write("tasks.jsonl", b"{\"plugin\":\"merkle\",\"input\":{}}\n");
     write("checkpoint", checkpoint(key).as_bytes());
     fs::create_dir(folder.join("bundle")).unwrap();

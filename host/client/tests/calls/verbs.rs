@@ -101,6 +101,8 @@ const CALLS: &[(&str, Call)] = calls! {
     "submitTask": |client| client.submit(&TaskRequest::default());
     "prove": |client| client.submit_to("merkle", &json!({}));
     "submitTasks": |client| client.submit_batch(vec![TaskRequest::default()]);
+    "submitTogether": |client| client.submit_together(&Default::default());
+    "createTogetherCircuit": |client| client.together_circuit(CIRCUIT, 2, WAIT);
     "listTasks": |client| client.tasks(&query());
     "showTask": |client| client.task(TASK, WAIT);
     "explainTask": |client| client.explain(TASK);

@@ -20,11 +20,32 @@ pub(super) struct Reported {
     pub(super) needed_bytes: u64,
 }
 
+// === impl Reported ===
+
+impl Reported {
+    /// Recognises how a worker of an earlier build refuses a circuit for several inputs, so that
+    /// another worker gets the task. Only the parameters of such a circuit begin with a byte that is
+    /// not UTF-8.
+    fn explained(mut self) -> Self {
+        let Problem { code, detail, .. } = &self.problem;
+        if code == "params.invalid" && detail == "not UTF-8 after byte 0" {
+            let detail = format!(
+                "worker {} cannot prove inputs together: upgrade it",
+                self.worker
+            );
+            self.problem = Problem::new(aureole_api::codes::node::UPGRADING.code, detail);
+            self.retryable = true;
+        }
+        self
+    }
+}
+
 // === impl Inner ===
 
 impl Inner {
     /// Ends the attempt. If only this worker cannot run the task, the attempt is no strike.
     pub(super) async fn fail(&self, reported: Reported) -> Result<(), ProposeError> {
+        let reported = reported.explained();
         let retryable = reported.retryable || wire::is_handed_back(&reported.problem);
         let is_unable =
             reported.needed_bytes > 0 || (!retryable && self.may_succeed_later(&reported));

@@ -27,7 +27,7 @@ const ofReceipt = async (task, signal) => {
   ]);
   const { leaf, opening } = receipt;
   const checks = await receiptChecks(receipt, key);
-  const inputs = publicInputsDigest(task.public_inputs, circuit.public_inputs ?? []);
+  const inputs = publicInputsDigest(task.together?.map((each) => each.public_inputs) ?? task.public_inputs, circuit.public_inputs ?? []);
   return [{
     name: "The log's leaf names this task, this circuit, its key and this proof.",
     ok: leaf.task === task.id && leaf.proof === task.proof.digest && leaf.circuit === circuit.circuit_digest && leaf.key === circuit.key_digest,

@@ -31,12 +31,13 @@ const NAMES: [(&str, &str); 3] = [
 ];
 
 /// Fields that hold any JSON value as text.
-const JSON_TEXTS: [&str; 8] = [
+const JSON_TEXTS: [&str; 9] = [
     "default_params",
     "estimate",
     "failures",
     "input",
     "input_schema",
+    "inputs",
     "params",
     "params_schema",
     "shape",
@@ -141,6 +142,9 @@ pub(super) fn json(field: &FieldDescriptor, value: Value) -> Result<Json, Proble
             let items = items.into_iter().enumerate();
             let items = items.map(|(index, item)| match item {
                 Value::Message(item) => object(item).map_err(|problem| under(index, problem)),
+                item if field.name() == "inputs" => {
+                    one(field, item).map_err(|problem| under(index, problem))
+                }
                 item => one(field, item),
             });
             items.collect()

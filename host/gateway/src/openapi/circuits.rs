@@ -2,7 +2,7 @@
 
 use aureole_api::{
     codes::{circuit, node, plugin, request},
-    rest::{CheckReport, CheckRequest, Circuit, CircuitRequest, Contract},
+    rest::{CheckReport, CheckRequest, Circuit, CircuitRequest, Contract, TogetherCircuitRequest},
 };
 use axum::http::Method;
 use serde_json::json;
@@ -17,7 +17,7 @@ use super::{
 const TAG: &str = "circuits";
 
 pub(super) fn operations() -> Vec<Operation> {
-    vec![put(), show(), ir(), contract(), check()]
+    vec![put(), together(), show(), ir(), contract(), check()]
 }
 
 fn put() -> Operation {
@@ -54,6 +54,41 @@ fn put() -> Operation {
         .leads_to("showCircuit", "circuit", "$response.body#/id")
         .leads_to("downloadCircuit", "circuit", "$response.body#/id")
         .leads_to("checkInput", "circuit", "$response.body#/id")
+}
+
+fn together() -> Operation {
+    Operation::new(
+        TAG,
+        "createTogetherCircuit",
+        Method::POST,
+        "/api/v1/circuits/{circuit}/together",
+    )
+    .says(
+        "Registers a circuit for several inputs",
+        "Each proof of the new circuit covers this many inputs of the given one. It has the \
+             same key, and its own id, proof size, estimate and contract. `submitTogether` \
+             registers it too.",
+    )
+    .with(parameters::circuit())
+    .with(parameters::wait("30 s"))
+    .takes::<TogetherCircuitRequest>("The number of inputs.")
+    .example("two", json!({"inputs": 2}))
+    .answers::<Circuit>(
+        200,
+        &[Header::Location],
+        "The circuit already existed and is ready.",
+    )
+    .answers::<Circuit>(201, &[Header::Location], "The circuit is new and ready.")
+    .answers::<Circuit>(
+        202,
+        &[Header::Location],
+        "The circuit is still being prepared.",
+    )
+    .refuses(families(OF_COMPONENTS))
+    .refuses(families(&["task"]))
+    .refuses(node_errors())
+    .refuses(storage_errors())
+    .leads_to("showCircuit", "circuit", "$response.body#/id")
 }
 
 fn show() -> Operation {

@@ -3,7 +3,10 @@
 use aureole_api::{
     Problem,
     codes::{plugin, request, task, verifying_key},
-    rest::{BatchReport, BatchRequest, Explanation, Task, TaskEvent, TaskPage, TaskRequest},
+    rest::{
+        BatchReport, BatchRequest, Explanation, Task, TaskEvent, TaskPage, TaskRequest,
+        TogetherRequest,
+    },
 };
 use axum::http::Method;
 use schemars::{Schema, SchemaGenerator};
@@ -22,6 +25,7 @@ pub(super) fn operations() -> Vec<Operation> {
         submit(),
         submit_to(),
         batch(),
+        together(),
         list(),
         show(),
         cancel(),
@@ -113,6 +117,37 @@ fn batch() -> Operation {
         .example("merkle", json!({"tasks": [request(), request()]}))
         .answers::<BatchReport>(200, &[], "The result of each item.")
         .refuses([request::BATCH, request::ID, task::TARGET, task::PRIORITY])
+}
+
+fn together() -> Operation {
+    Operation::new(
+        TAG,
+        "submitTogether",
+        Method::POST,
+        "/api/v1/tasks:together",
+    )
+    .says(
+        "Submits a task that makes one proof of several inputs",
+        "The proof takes less time and fewer bytes than a proof for each input. All inputs are \
+             checked before proving begins. One bad input fails the task, and the error's path \
+             begins with `/inputs/` and its index. Responds as `submitTask` does.",
+    )
+    .with(parameters::wait("no wait"))
+    .with(parameters::idempotency_key(parameters::KEY_OF_TASK))
+    .takes::<TogetherRequest>("A circuit or a plugin, and the inputs.")
+    .example(
+        "merkle",
+        json!({"plugin": "merkle", "params": {"depth": 8}, "inputs": [input(), input()]}),
+    )
+    .answers::<Task>(200, &[Header::Location], "The task is done or cancelled.")
+    .answers::<Task>(202, &[Header::Location], "The task was accepted.")
+    .refuses([request::ID, request::IDEMPOTENCY_CONFLICT])
+    .refuses(families(OF_TASKS))
+    .refuses([verifying_key::REVOKED])
+    .refuses(node_errors())
+    .refuses(storage_errors())
+    .leads_to("showTask", "task", "$response.body#/id")
+    .leads_to("downloadProof", "task", "$response.body#/id")
 }
 
 fn list() -> Operation {

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
-use aureole_api::rest::{CheckRequest, CircuitRequest, CircuitState};
-use aureole_verbs::{CheckInput, DownloadCircuit, GetCircuit, PutCircuit};
+use aureole_api::rest::{
+    CheckRequest, Circuit, CircuitRequest, CircuitState, TogetherCircuitRequest, together_count,
+};
+use aureole_verbs::{CheckInput, DownloadCircuit, GetCircuit, PutCircuit, PutTogetherCircuit};
 use axum::{
     Extension, Json,
     extract::{Request, State},
@@ -35,13 +37,38 @@ pub(super) async fn put(
     let body = read_json(&shared, request).await?;
     let CircuitRequest { plugin, params } = json::typed(body.value)?;
     let put = shared.perform(&caller, PutCircuit { plugin, params });
-    let (mut circuit, new) = put.await?;
+    registered(&shared, &caller, put.await?, wait).await
+}
+
+/// Registers the circuit whose proofs cover several inputs of another, and answers as [`put`] does.
+pub(super) async fn put_together(
+    State(shared): State<Shared>,
+    caller: Caller,
+    segment: Segment,
+    StrictQuery(wait): StrictQuery<Wait>,
+    request: Request,
+) -> Answer {
+    let (circuit, wait) = (segment.circuit()?, wait.or(shared.config.wait_default)?);
+    let body = read_json(&shared, request).await?;
+    let TogetherCircuitRequest { inputs } = json::typed(body.value)?;
+    together_count(inputs as usize)?;
+    let put = shared.perform(&caller, PutTogetherCircuit { circuit, inputs });
+    registered(&shared, &caller, put.await?, wait).await
+}
+
+/// Waits for a circuit that was just registered.
+async fn registered(
+    shared: &Shared,
+    caller: &Caller,
+    (mut circuit, new): (Circuit, bool),
+    wait: Duration,
+) -> Answer {
     if !circuit.is_settled()
         && !wait.is_zero()
         && let Ok(id) = circuit.id.parse()
     {
         let verb = GetCircuit { circuit: id, wait };
-        circuit = shared.perform(&caller, verb).await?;
+        circuit = shared.perform(caller, verb).await?;
     }
     let status = match circuit.state {
         CircuitState::Preparing => StatusCode::ACCEPTED,

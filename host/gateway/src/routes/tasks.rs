@@ -5,10 +5,12 @@ use std::time::Duration;
 use aureole_api::{
     Problem,
     codes::node,
-    rest::{Task, TaskRequest, TaskState},
+    rest::{Task, TaskRequest, TaskState, TogetherRequest, together_count},
 };
 use aureole_ledger::{Priority, TaskId};
-use aureole_verbs::{CancelTask, GetProof, GetTask, SubmitTask, Target};
+use aureole_verbs::{
+    CancelTask, GetProof, GetTask, Perform, SubmitTask, SubmitTogether, Target, Verb,
+};
 use axum::{
     Json,
     extract::{Request, State},
@@ -17,7 +19,7 @@ use axum::{
 };
 
 use crate::{
-    Caller,
+    Caller, Platform,
     answer::{self, Answer},
     body::{JsonBody, read_json},
     budget::Reservation,
@@ -39,6 +41,30 @@ pub(super) async fn submit(
     let JsonBody { value, reservation } = read_json(&shared, request).await?;
     let asked: TaskRequest = json::typed(value)?;
     let submission = submission(asked, idempotency_key)?;
+    finish(&shared, &caller, submission, wait, &reservation).await
+}
+
+/// Submits a task that makes one proof of several inputs.
+pub(super) async fn submit_together(
+    State(shared): State<Shared>,
+    caller: Caller,
+    StrictQuery(wait): StrictQuery<Wait>,
+    request: Request,
+) -> Answer {
+    let wait = wait.or(Duration::ZERO)?;
+    let idempotency_key = idempotency_key(request.headers())?;
+    let JsonBody { value, reservation } = read_json(&shared, request).await?;
+    let asked: TogetherRequest = json::typed(value)?;
+    together_count(asked.inputs.len())?;
+    let asked = TaskRequest {
+        circuit: asked.circuit,
+        plugin: asked.plugin,
+        params: asked.params,
+        input: asked.inputs.into(),
+        priority: asked.priority,
+        deadline: asked.deadline,
+    };
+    let submission = SubmitTogether(submission(asked, idempotency_key)?);
     finish(&shared, &caller, submission, wait, &reservation).await
 }
 
@@ -71,13 +97,16 @@ pub(super) async fn submit_to(
 /// Submits and waits. Returns 202 while the task runs, 200 if it ended, or its problem if it failed
 /// during the wait. Without a wait, even a failed task gives 202, so that the status does not
 /// depend on the node's load. The plugin's error is then in the task.
-async fn finish(
+async fn finish<V: Verb<Answer = Task>>(
     shared: &Shared,
     caller: &Caller,
-    submission: SubmitTask,
+    submission: V,
     wait: Duration,
     reservation: &Reservation,
-) -> Answer {
+) -> Answer
+where
+    dyn Platform: Perform<V>,
+{
     let task = submit_and_wait(shared, caller, submission, wait, reservation).await?;
     let status = match task.state {
         TaskState::Queued | TaskState::Running => StatusCode::ACCEPTED,

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The documents of REST whose messages have another name.
-const MESSAGES: [(&str, &str); 43] = [
+const MESSAGES: [(&str, &str); 45] = [
     ("Attempt", "Task.Attempt"),
     ("AuditEntry", "Act"),
     ("AuditTrail", "ListActsReply"),
@@ -44,6 +44,8 @@ const MESSAGES: [(&str, &str); 43] = [
     ("TenantList", "ListTenantsReply"),
     ("TenantLoad", "Overview.Load"),
     ("TenantRequest", "PutTenantRequest"),
+    ("TogetherCircuitRequest", "PutTogetherCircuitRequest"),
+    ("TogetherRequest", "SubmitTogetherRequest"),
     ("VerifyBatchReport", "VerifyProofsReply"),
     ("VerifyBatchRequest", "VerifyProofsRequest"),
     ("VerifyRequest", "VerifyProofRequest"),

@@ -205,6 +205,7 @@ fn circuit() -> Circuit {
         lints: Vec::new(),
         estimate: None,
         contract: None,
+        inputs: None,
         problem: None,
     }
 }
@@ -259,6 +260,7 @@ pub(crate) fn task(id: &str) -> Task {
         attempts: Vec::new(),
         timings_ms: None,
         public_inputs: None,
+        together: Vec::new(),
         proof: None,
         receipt: None,
         error: None,
@@ -603,6 +605,27 @@ impl Perform<SubmitTask> for FakePlatform {
             facts.tasks.insert(accepted.id.clone(), accepted.clone());
         });
         Ok(accepted)
+    }
+}
+
+#[async_trait]
+impl Perform<SubmitTogether> for FakePlatform {
+    async fn perform(&self, caller: &Caller, together: SubmitTogether) -> Result<Task, Problem> {
+        self.perform(caller, together.0).await
+    }
+}
+
+#[async_trait]
+impl Perform<PutTogetherCircuit> for FakePlatform {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        put: PutTogetherCircuit,
+    ) -> Result<(Circuit, bool), Problem> {
+        let (circuit, wait) = (put.circuit, Duration::ZERO);
+        let single = self.perform(caller, GetCircuit { circuit, wait }).await?;
+        let inputs = Some(put.inputs);
+        Ok((Circuit { inputs, ..single }, true))
     }
 }
 

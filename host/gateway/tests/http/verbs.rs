@@ -32,6 +32,10 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("retirePluginVersion", "aureole.v1.Plugins/RetirePlugin"),
     ("sharePlugin", "aureole.v1.Plugins/SharePlugin"),
     ("putCircuit", "aureole.v1.Circuits/PutCircuit"),
+    (
+        "createTogetherCircuit",
+        "aureole.v1.Circuits/PutTogetherCircuit",
+    ),
     ("showCircuit", "aureole.v1.Circuits/GetCircuit"),
     ("downloadCircuit", "aureole.v1.Circuits/DownloadCircuit"),
     ("getContract", "aureole.v1.Circuits/GetContract"),
@@ -39,6 +43,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("submitTask", "aureole.v1.Tasks/SubmitTask"),
     ("prove", "aureole.v1.Tasks/SubmitTask"),
     ("submitTasks", "aureole.v1.Tasks/SubmitTasks"),
+    ("submitTogether", "aureole.v1.Tasks/SubmitTogether"),
     ("showTask", "aureole.v1.Tasks/GetTask"),
     ("listTasks", "aureole.v1.Tasks/ListTasks"),
     ("cancelTask", "aureole.v1.Tasks/CancelTask"),

@@ -54,6 +54,12 @@ fn verbs_of_plugins_and_circuits_keep_the_form_that_other_builds_of_a_cluster_kn
     let sharing = serde_json::to_value(Sharing::Public).unwrap();
     let expected = json!({"share_plugin": {"plugin": "merkle@0.1.0", "sharing": sharing}});
     is_written_as(&share, &expected);
+    let together = PutTogetherCircuit {
+        circuit: CIRCUIT,
+        inputs: 4,
+    };
+    let expected = json!({"put_together_circuit": {"circuit": circuit, "inputs": 4}});
+    is_written_as(&together, &expected);
     let put = PutCircuit {
         plugin: merkle(),
         params: None,

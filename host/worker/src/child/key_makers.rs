@@ -5,9 +5,10 @@
 
 use std::sync::{Arc, OnceLock};
 
-use aureole_ir::{CheckedCircuit, CircuitDigest};
+use aureole_ir::CircuitDigest;
 use aureole_prover::{Backends, Error};
 
+use super::loaded::Loaded;
 use super::prover::{During, Settings, refusal, thread_pool};
 use crate::limits::{KEYS_AT_ONCE_MAX, LOADED_CIRCUITS_MAX};
 use crate::message::Reply;
@@ -31,7 +32,7 @@ impl KeyMakers {
     pub(super) fn require(
         &mut self,
         backends: &Arc<Backends>,
-        circuit: &Arc<CheckedCircuit>,
+        circuit: &Arc<Loaded>,
         settings: &Settings,
     ) -> Result<(), Reply> {
         let refused = |error: &Error| refusal(error, During::Keygen);
@@ -69,7 +70,7 @@ impl KeyMakers {
     fn start(
         &mut self,
         backends: &Arc<Backends>,
-        circuit: &Arc<CheckedCircuit>,
+        circuit: &Arc<Loaded>,
         bytes: u64,
         threads: usize,
     ) -> Result<(), Reply> {

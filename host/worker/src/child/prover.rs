@@ -14,30 +14,33 @@ use aureole_prover::{
     Backend, Backends, CircuitReport, Cost, Error, JobWitness, Proof, ProofJob, check, check_drawn,
     explain,
 };
+use aureole_store::Digest;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
 use super::key_makers::KeyMakers;
+use super::loaded::Loaded;
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::recent::Recent;
-use super::witness::{both_phases, judge, receive, unsatisfied_reply};
+use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
 use super::{Service, foreign, micros, plain};
 use crate::frame::Blobs;
 use crate::lent::Received;
 use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, PROVER_STACK_BYTES};
 use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Stage, Usage};
 use crate::problem::{Problem, clean_problem};
+use crate::together;
 
 pub(super) struct Prover {
     backends: Arc<Backends>,
     settings: Settings,
-    circuits: Recent<Arc<CheckedCircuit>>,
+    circuits: Recent<Arc<Loaded>>,
     /// The threads of the last request. There is no global pool: with a process for each core, idle
     /// threads would grow with the square of the cores.
     pool: Option<Arc<ThreadPool>>,
     key_makers: KeyMakers,
     /// The circuit of the last proof, until its next proof has been prepared.
-    proved: Option<Arc<CheckedCircuit>>,
+    proved: Option<Arc<Loaded>>,
 }
 
 /// What the parent has set; see [`ProversConfig`](crate::ProversConfig).
@@ -86,7 +89,7 @@ impl Prover {
     }
 
     /// In a verifier, answers that the circuit's key is pending until other threads have made it.
-    fn require_key(&mut self, circuit: &Arc<CheckedCircuit>) -> Result<(), Reply> {
+    fn require_key(&mut self, circuit: &Arc<Loaded>) -> Result<(), Reply> {
         if !self.settings.verifies_only {
             return Ok(());
         }
@@ -135,9 +138,9 @@ impl Prover {
                 let circuit = self.circuit(circuit)?;
                 self.check_memory(&circuit, true)?;
                 forget_peak();
-                let mut witness = receive(&circuit, lent.as_ref(), blobs)?;
-                let reply = self.prove(&circuit, &mut witness, stock, parent);
-                wipe_witness(&mut witness);
+                let mut witnesses = receive_all(&circuit, lent, blobs)?;
+                let reply = self.prove(&circuit, &mut witnesses, stock, parent);
+                witnesses.iter_mut().for_each(wipe_witness);
                 self.proved = (reply.is_ok() && !stock).then_some(circuit);
                 self.tell_usage(parent);
                 reply
@@ -184,7 +187,7 @@ impl Prover {
     }
 
     /// A circuit that was loaded before.
-    fn circuit(&mut self, key: Key) -> Result<Arc<CheckedCircuit>, Reply> {
+    fn circuit(&mut self, key: Key) -> Result<Arc<Loaded>, Reply> {
         self.circuits.get(key).cloned().ok_or(Reply::NeedCircuit)
     }
 
@@ -195,12 +198,14 @@ impl Prover {
     }
 
     /// What the circuit's proof system predicts for it.
-    fn cost(&self, circuit: &CheckedCircuit) -> Result<Cost, Reply> {
-        Ok(self.backend(circuit)?.cost(circuit.shape(), 1))
+    fn cost(&self, circuit: &Loaded) -> Result<Cost, Reply> {
+        Ok(self
+            .backend(circuit)?
+            .cost(circuit.shape(), circuit.witnesses()))
     }
 
     /// Decodes and checks a circuit, and keeps it.
-    fn load(&mut self, key: Key, bytes: &[u8]) -> Result<Arc<CheckedCircuit>, Reply> {
+    fn load(&mut self, key: Key, bytes: &[u8]) -> Result<Arc<Loaded>, Reply> {
         if let Ok(circuit) = self.circuit(key) {
             return Ok(circuit);
         }
@@ -208,15 +213,23 @@ impl Prover {
             k_max: self.settings.limits.k_max,
             ..aureole_ir::Limits::default()
         };
-        let circuit = Circuit::decode(bytes).map_err(|error| malformed(&error))?;
+        let (inputs, single) = together::split(bytes);
+        let circuit = Circuit::decode(single).map_err(|error| malformed(&error))?;
         let circuit = circuit
             .check(&limits)
             .map_err(|refusal| Reply::Refused(clean_problem(refusal.code, &refusal)))?;
-        if circuit.digest().0 != key.0 {
+        let digest = Digest::of(bytes);
+        if *digest.as_bytes() != key.0 {
             return Err(Reply::Failed {
-                detail: format!("the circuit's bytes have digest {}", circuit.digest()),
+                detail: format!("the circuit's bytes have digest {digest}"),
             });
         }
+        let circuit = Loaded {
+            circuit,
+            key,
+            inputs,
+        };
+        circuit.check_inputs(&limits)?;
         self.check_cost(&circuit)?;
         let circuit = Arc::new(circuit);
         let kept = Arc::clone(&circuit);
@@ -225,7 +238,7 @@ impl Prover {
     }
 
     /// Refuses a circuit whose keys or proofs cost more than any worker allows, before they are made.
-    fn check_cost(&self, circuit: &CheckedCircuit) -> Result<(), Reply> {
+    fn check_cost(&self, circuit: &Loaded) -> Result<(), Reply> {
         let estimate = self.cost(circuit)?.memory;
         for (item, bytes, limit) in [
             (
@@ -240,9 +253,10 @@ impl Prover {
             ),
         ] {
             if bytes > limit {
+                let fewer = circuit.inputs.map_or("", |_| "fewer inputs, ");
                 let detail = format!(
                     "{item} of this circuit would need about {bytes} bytes of memory, {limit} are \
-                     allowed: use fewer columns, a lower degree or a smaller k"
+                     allowed: use {fewer}fewer columns, a lower degree or a smaller k"
                 );
                 return Err(Reply::Refused(Problem::new("limits.cost", detail)));
             }
@@ -252,7 +266,7 @@ impl Prover {
 
     /// Refuses a circuit that needs more memory than this worker has, before any work. If needed,
     /// keys of other circuits are removed from memory. Verifying needs no proving key.
-    fn check_memory(&self, circuit: &CheckedCircuit, proving: bool) -> Result<(), Reply> {
+    fn check_memory(&self, circuit: &Loaded, proving: bool) -> Result<(), Reply> {
         let cost = self.cost(circuit)?;
         let (item, needed) = match proving {
             true => ("parameters, keys and a proof", cost.memory.whole_bytes()),
@@ -273,7 +287,7 @@ impl Prover {
         Err(Reply::TooSmall { detail, needed })
     }
 
-    fn prepare(&self, circuit: &CheckedCircuit, proving: bool) -> Result<(Reply, Blobs), Reply> {
+    fn prepare(&self, circuit: &Loaded, proving: bool) -> Result<(Reply, Blobs), Reply> {
         let refused = |error| refusal(&error, During::Keygen);
         let start = Instant::now();
         let backend = self.backend(circuit)?;
@@ -283,26 +297,31 @@ impl Prover {
         };
         let facts = facts.map_err(refused)?;
         let cost = self.cost(circuit)?;
+        let proof_bytes = facts.proof_bytes_of(circuit.witnesses());
+        circuit.check_length(proof_bytes)?;
         let mut report = CircuitReport::new(circuit, &facts, cost.memory);
+        (report.circuit_digest, report.proof_bytes) = (hex::encode(circuit.key.0), proof_bytes);
         if proving {
             let others_max = self
                 .settings
                 .shared_key_bytes
                 .saturating_sub(facts.memory_bytes);
             self.backends.make_room(circuit, others_max);
-            let contract = backend.contract(circuit).map_err(refused)?;
+            let contract = backend
+                .contract_for(circuit, circuit.witnesses())
+                .map_err(refused)?;
             report.contract = contract.map(|contract| contract.cost);
         }
         let too_long = |_| Reply::Failed {
-            detail: format!("proofs of {} bytes are too long", facts.proof_bytes),
+            detail: format!("proofs of {proof_bytes} bytes are too long"),
         };
         Ok(plain(Reply::Prepared(Box::new(Prepared {
-            circuit_digest: circuit.digest().to_string(),
+            circuit_digest: hex::encode(circuit.key.0),
             key_digest: facts.key_digest.to_string(),
             pinned_sha256: hex::encode(facts.pinned_sha256),
             k: circuit.circuit().k,
             two_phases: circuit.circuit().phases().has_second(),
-            proof_bytes: facts.proof_bytes.try_into().map_err(too_long)?,
+            proof_bytes: proof_bytes.try_into().map_err(too_long)?,
             report,
             keygen_micros: micros(start.elapsed()),
             peak_bytes: peak_bytes(),
@@ -313,28 +332,41 @@ impl Prover {
 
     fn prove(
         &self,
-        circuit: &CheckedCircuit,
-        witness: &mut Witness<Received>,
+        circuit: &Loaded,
+        witnesses: &mut [Witness<Received>],
         stock: bool,
         parent: &mut Connection,
     ) -> Result<(Reply, Blobs), Reply> {
         parent.notify(&Reply::Stage(Stage::Check));
-        let public_inputs = witness.public_inputs.clone();
-        let (proof, checked) = if circuit.circuit().phases() == Phases::ONE {
+        let public_inputs = witnesses
+            .iter()
+            .flat_map(|witness| &witness.public_inputs)
+            .copied()
+            .collect();
+        let (proof, checked) = if let [first] = &*witnesses
+            && circuit.circuit().phases() != Phases::ONE
+        {
+            self.prove_in_phases(circuit, first, stock, parent)?
+        } else {
             let start = Instant::now();
-            check(circuit, witness).map_err(unsatisfied_reply)?;
+            for witness in &*witnesses {
+                check(circuit, witness).map_err(unsatisfied_reply)?;
+            }
             let checked = start.elapsed();
             parent.notify(&Reply::Stage(Stage::Prove));
-            // The backend drops the witness, which wipes its bytes, as soon as it has read the values.
-            let mut job = ProofJob::new([JobWitness::owned(std::mem::take(witness))]);
+            // The backend drops each witness, which wipes its bytes, as soon as it has read the values.
+            let mut job = ProofJob::new(
+                witnesses
+                    .iter_mut()
+                    .map(std::mem::take)
+                    .map(JobWitness::owned),
+            );
             job.stock = stock;
             let proof = self.backend(circuit)?.create_proof(circuit, job);
             (
                 proof.map_err(|error| refusal(&error, During::Proof))?,
                 checked,
             )
-        } else {
-            self.prove_in_phases(circuit, witness, stock, parent)?
         };
         let reply = Reply::Proved {
             check_micros: micros(checked),
@@ -381,9 +413,11 @@ impl Prover {
         Ok((proof, checked))
     }
 
-    fn contract(&self, circuit: &CheckedCircuit) -> Result<(Reply, Blobs), Reply> {
+    fn contract(&self, circuit: &Loaded) -> Result<(Reply, Blobs), Reply> {
         let start = Instant::now();
-        let contract = self.backend(circuit)?.contract(circuit);
+        let contract = self
+            .backend(circuit)?
+            .contract_for(circuit, circuit.witnesses());
         let contract = contract.map_err(|error| refusal(&error, During::Keygen))?;
         let contract = contract.ok_or_else(|| {
             let detail =
@@ -397,7 +431,7 @@ impl Prover {
         Ok((reply, vec![json!(contract).to_string().into_bytes()]))
     }
 
-    fn verify(&self, circuit: &CheckedCircuit, blobs: &Blobs) -> Result<(Reply, Blobs), Reply> {
+    fn verify(&self, circuit: &Loaded, blobs: &Blobs) -> Result<(Reply, Blobs), Reply> {
         let (pairs, rest) = blobs.as_chunks::<2>();
         if !rest.is_empty() {
             let detail = "the public inputs of a proof are missing".to_owned();
@@ -408,7 +442,9 @@ impl Prover {
             .iter()
             .map(|[public_inputs, proof]| (public_inputs.as_slice(), proof.as_slice()))
             .collect();
-        let verdicts = self.backend(circuit)?.verify_batch(circuit, &pairs);
+        let verdicts = self
+            .backend(circuit)?
+            .verify_proofs(circuit, circuit.witnesses(), &pairs);
         let verdicts = verdicts.map_err(|error| refusal(&error, During::Verification))?;
         let micros = micros(start.elapsed().max(Duration::from_micros(1)));
         Ok(plain(Reply::Verdicts { verdicts, micros }))

@@ -5,6 +5,7 @@ use std::time::Instant;
 use aureole_ir::{CheckedCircuit, FieldElement, Witness};
 use aureole_prover::Unsatisfied;
 
+use super::loaded::Loaded;
 use super::process::{Connection, wipe, wipe_witness};
 use super::{micros, plain, take};
 use crate::frame::Blobs;
@@ -44,6 +45,32 @@ pub(super) fn receive(
         return Err(Reply::Refused(clean_problem(refusal.code, &refusal)));
     }
     Ok(witness)
+}
+
+/// Receives the witnesses of one proof: each from its loan, or else from the next blob.
+pub(super) fn receive_all(
+    circuit: &Loaded,
+    lent: &[Option<Loan>],
+    blobs: Blobs,
+) -> Result<Vec<Witness<Received>>, Reply> {
+    let mut blobs = blobs.into_iter();
+    let mut witnesses = Vec::new();
+    let received = lent.iter().try_for_each(|loan| {
+        let own = blobs.by_ref().take(usize::from(loan.is_none())).collect();
+        witnesses.push(receive(circuit, loan.as_ref(), own)?);
+        Ok(())
+    });
+    wipe(blobs.collect());
+    let (found, expected) = (witnesses.len(), circuit.witnesses() as usize);
+    let refusal = match received {
+        Ok(()) if found == expected => return Ok(witnesses),
+        Ok(()) => Reply::Failed {
+            detail: format!("the task has {found} inputs, its circuit takes {expected}"),
+        },
+        Err(refusal) => refusal,
+    };
+    witnesses.iter_mut().for_each(wipe_witness);
+    Err(refusal)
 }
 
 /// Asks the parent for the second phase that belongs to these challenges, and joins it with the first.

@@ -17,7 +17,9 @@ impl Provers {
     /// [`Error::Depot`] if the circuit's bytes are not there, [`Error::Refused`] if they are no circuit.
     pub async fn crates(&self, circuit: &Digest) -> Result<String, Error> {
         let bytes = self.inner.depot.get(circuit, BLOB_BYTES_MAX).await?;
-        let decode = move || Circuit::decode(&bytes).map(|circuit| circuit.backend);
+        let decode = move || {
+            Circuit::decode(crate::together::split(&bytes).1).map(|circuit| circuit.backend)
+        };
         let malformed =
             |error: &dyn std::fmt::Display| Error::Refused(clean_problem("ir.malformed", error));
         let decoded = tokio::task::spawn_blocking(decode).await;

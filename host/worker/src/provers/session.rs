@@ -88,9 +88,17 @@ impl Session {
     pub async fn prove<'w>(
         &mut self,
         witness: impl Into<Witnessed<'w>>,
+        on_stage: impl FnMut(Stage) + Send,
+    ) -> Result<Result<Proved, Unsatisfied>, Error> {
+        self.prove_all(&[witness.into()], on_stage).await
+    }
+
+    /// As [`Session::prove`], with as many witnesses as the circuit has inputs.
+    pub(crate) async fn prove_all(
+        &mut self,
+        witnesses: &[Witnessed<'_>],
         mut on_stage: impl FnMut(Stage) + Send,
     ) -> Result<Result<Proved, Unsatisfied>, Error> {
-        let witness = witness.into();
         let mut on_reply = |progress| {
             if let Progress::Stage(stage) = progress {
                 on_stage(stage);
@@ -98,12 +106,12 @@ impl Session {
         };
         let request = Request::Prove {
             circuit: self.key(),
-            lent: witness.loan(),
+            lent: witnesses.iter().map(|witness| witness.loan()).collect(),
             threads: self.threads,
             stock: self.stock,
         };
         let limit = self.inner.config.prove_timeout;
-        let blobs = Vec::from_iter(witness.blob());
+        let blobs = Vec::from_iter(witnesses.iter().filter_map(|witness| witness.blob()));
         let (reply, blobs) = self
             .call(&request, &blobs, PROOF, limit, &mut on_reply)
             .await?;

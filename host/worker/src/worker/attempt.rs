@@ -22,6 +22,7 @@ use crate::pipeline::{Pipeline, ProvedInput};
 use crate::problem::Problem;
 use crate::remote::may_pass;
 use crate::spans;
+use crate::together::{self, BadInput};
 use crate::unsatisfied::Unsatisfied;
 
 type Timings = Vec<(Stage, Duration)>;
@@ -129,11 +130,13 @@ async fn prepare(
         .await?;
     context.reporter.stage(key, Stage::Inspect);
     let attempt = Span::current();
-    let circuit = context.sandboxes.recorded(&component, &params);
+    let (inputs, params) = together::split(&params);
+    let circuit = context.sandboxes.recorded(&component, params);
     let circuit = circuit.instrument(spans::stage(&attempt, Stage::Inspect));
     let circuit = circuit.await?;
     context.reporter.stage(key, Stage::Keygen);
-    let making = make_keys(context, &component, &params, circuit.value, threads);
+    let marked = together::mark(inputs, circuit.value);
+    let making = make_keys(context, &component, params, marked, threads);
     let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
     let (prepared, keygen, peak_bytes) = making.await?;
     Ok(Done {
@@ -172,6 +175,9 @@ async fn make_keys(
     let mut report = serde_json::json!(report);
     if let Some(report) = report.as_object_mut() {
         report.insert("regions".to_owned(), regions);
+        if let (Some(inputs), _) = together::split(&circuit) {
+            report.insert("inputs".to_owned(), inputs.into());
+        }
     }
     let (circuit, report) = tokio::try_join!(
         keep(context, circuit.into()),
@@ -220,23 +226,35 @@ async fn prove(
         open(context, key, work),
     );
     let (params, input) = (params?, input?);
+    let (inputs, params) = together::split(&params);
     let pipeline = Pipeline {
         sandboxes: &context.sandboxes,
         provers: &context.provers,
         component,
-        params: &params,
+        params,
         circuit,
         threads,
         stock,
     };
-    let proving = pipeline.prove(input, |stage| context.reporter.stage(key, stage));
+    let on_stage = |stage| context.reporter.stage(key, stage);
     let ProvedInput {
         proved,
         witness,
         warm,
-    } = match proving.await? {
-        Ok(proved) => proved,
-        Err(unsatisfied) => return Err(refused(context, &unsatisfied).await),
+    } = match inputs {
+        None => match pipeline.prove(input, on_stage).await? {
+            Ok(proved) => proved,
+            Err(unsatisfied) => return Err(refused(context, &unsatisfied).await),
+        },
+        Some(_) => match pipeline.prove_together(input, on_stage).await? {
+            Ok(proved) => proved,
+            Err(BadInput { index, unsatisfied }) => {
+                return Err(together::placed(
+                    index,
+                    refused(context, &unsatisfied).await,
+                ));
+            }
+        },
     };
     context.config.meters.looked("keys", warm);
     let (proof, public_inputs) = tokio::try_join!(

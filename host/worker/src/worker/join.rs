@@ -199,7 +199,11 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         slots: config.slots,
         running: running.into_iter().map(AttemptKey::to_proto).collect(),
         instance: context.instance.to_vec(),
-        backends: BACKENDS.iter().map(ToString::to_string).collect(),
+        backends: BACKENDS
+            .iter()
+            .chain([&aureole_api::internal::TOGETHER])
+            .map(ToString::to_string)
+            .collect(),
         warm: Some(warm(&context.provers)),
         draining: context.running.is_refusing(),
         lost_leader: context.route.lost_leader().unwrap_or_default(),

@@ -8,7 +8,7 @@ use aureole_client::rest;
 use clap::Args;
 use serde_json::json;
 
-use super::ready;
+use super::{ready, together};
 use crate::bundle::Chain;
 use crate::commands::plugin::source::Source;
 use crate::commands::recorded::Recorded;
@@ -29,6 +29,9 @@ pub(crate) struct Contract {
     /// JSON file with the circuit's parameters, in place of the plugin's defaults
     #[arg(long, value_name = "FILE")]
     params: Option<PathBuf>,
+    /// For proofs of this many inputs, as `aureole prove --together` makes them
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(rest::TOGETHER_INPUTS_MAX)))]
+    together: Option<u32>,
     /// File for the contract
     #[arg(short = 'o', long = "out", value_name = "FILE.sol")]
     out: PathBuf,
@@ -38,16 +41,20 @@ pub(crate) struct Contract {
 pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result<()> {
     let (source, params) = (&options.source, options.params.as_deref());
     let contract = match source.path.exists() {
-        true => local(context, source, params).await?,
+        true => local(context, source, params, options.together).await?,
         false => {
             let name = source.path.to_string_lossy();
             let circuit = ready(context, &name, params).await?;
+            let circuit = together(context, circuit, options.together).await?;
             context.client()?.contract(&circuit.id).await?
         }
     };
     let cost = &contract.cost;
+    let fewer = options
+        .together
+        .map_or("", |_| ", or prove fewer inputs together");
     check_contract(cost.code_bytes, cost.code_bytes_max)
-        .map_err(|problem| anyhow!(problem.detail))?;
+        .map_err(|problem| anyhow!("{}{fewer}", problem.detail))?;
     let file = options.out.display();
     fs::write(&options.out, &contract.solidity)
         .with_context(|| format!("could not write {file}"))?;
@@ -87,10 +94,12 @@ async fn local(
     context: &Context,
     source: &Source,
     params: Option<&Path>,
+    inputs: Option<u32>,
 ) -> anyhow::Result<rest::Contract> {
     let component = source.component_for(Some(Chain::Evm))?;
     let params = params.map(read_json).transpose()?;
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
+    let recorded = recorded.together(inputs).await?;
     let (verifier, circuit) = (&recorded.host.bench.verifier, &recorded.recording.digest);
     let spinner = progress::spinner(context.output, "making the key");
     let key = verifier

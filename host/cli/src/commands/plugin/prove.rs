@@ -8,6 +8,7 @@ use clap::Args;
 use super::examples;
 use super::source::Source;
 use crate::commands::{Context, local, read_json};
+use crate::inputs::Inputs;
 
 /// Prove one input on this machine, without a node.
 ///
@@ -68,7 +69,7 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         component,
         source.chain,
         params,
-        &input,
+        Inputs::One(input),
         out.as_deref(),
     )
     .await

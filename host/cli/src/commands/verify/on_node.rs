@@ -16,7 +16,7 @@ use base64::{Engine as _, prelude::BASE64_STANDARD};
 
 use super::{BundleVerdict, check_key};
 use crate::arguments::Verify;
-use crate::bundle::{Bundle, Manifest};
+use crate::bundle::{Bundle, Manifest, of_each_input};
 use crate::commands::{Context, circuit};
 use crate::progress;
 
@@ -30,19 +30,22 @@ pub(super) async fn judge(
     bundles: Vec<Bundle>,
 ) -> anyhow::Result<Vec<BundleVerdict>> {
     let client = context.client()?;
-    let mut circuits: BTreeMap<(String, Option<String>), Circuit> = BTreeMap::new();
+    let mut circuits: BTreeMap<(String, Option<String>, Option<u32>), Circuit> = BTreeMap::new();
     let (mut claims, mut known) = (Claims::new(), Vec::new());
     for (place, bundle) in bundles.into_iter().enumerate() {
         let manifest = &bundle.manifest;
         let name = options.circuit.as_deref().unwrap_or(&manifest.plugin);
         // A circuit's id includes its parameters.
         let params = bundle.params.as_ref().filter(|_| !name.starts_with("cir_"));
-        let circuit = match circuits.entry((name.to_owned(), params.map(ToString::to_string))) {
-            Entry::Occupied(known) => known.into_mut(),
-            Entry::Vacant(new) => {
-                new.insert(circuit::ready_for(context, name, params.cloned()).await?)
-            }
-        };
+        let inputs = bundle.inputs();
+        let circuit =
+            match circuits.entry((name.to_owned(), params.map(ToString::to_string), inputs)) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => {
+                    let found = circuit::ready_for(context, name, params.cloned()).await?;
+                    new.insert(circuit::together(context, found, inputs).await?)
+                }
+            };
         check_circuit(circuit, name, manifest, &bundle.circuit)?;
         check_key(&manifest.key_digest, options.key.as_deref())?;
         let calldata_fault = bundle.calldata_fault()?;
@@ -58,26 +61,31 @@ pub(super) async fn judge(
             forgeable,
             bundle.manifest,
             calldata_fault,
+            inputs,
         ));
     }
     let spinner = progress::spinner(context.output, "verifying on the node");
     let verdicts = ask(&client, claims).await?;
     spinner.finish_and_clear();
     let judged = known.into_iter().enumerate();
-    let judged = judged.map(|(place, (plugin, forgeable, manifest, calldata_fault))| {
-        let verdict = verdicts.get(&place);
-        let verdict = verdict.context("the node returned fewer verdicts than proofs were sent")?;
-        Ok(BundleVerdict {
-            valid: verdict.valid && calldata_fault.is_none(),
-            revoked: verdict.revoked.clone(),
-            reason: verdict.reason.clone().or(calldata_fault),
-            forgeable,
-            plugin,
-            claimed_plugin: manifest.plugin,
-            key_digest: manifest.key_digest,
-            public_inputs: manifest.public_inputs,
-        })
-    });
+    let judged = judged.map(
+        |(place, (plugin, forgeable, manifest, calldata_fault, inputs))| {
+            let verdict = verdicts.get(&place);
+            let verdict =
+                verdict.context("the node returned fewer verdicts than proofs were sent")?;
+            Ok(BundleVerdict {
+                valid: verdict.valid && calldata_fault.is_none(),
+                revoked: verdict.revoked.clone(),
+                reason: verdict.reason.clone().or(calldata_fault),
+                forgeable,
+                plugin,
+                claimed_plugin: manifest.plugin,
+                key_digest: manifest.key_digest,
+                together: of_each_input(&manifest.public_inputs, inputs),
+                public_inputs: manifest.public_inputs,
+            })
+        },
+    );
     judged.collect()
 }
 

@@ -1,0 +1,125 @@
+//! One proof for many inputs. The number of inputs is a parameter of the circuit (see
+//! [`aureole_worker::together`]), so the ledger has an ordinary circuit and an ordinary task.
+
+use aureole_api::{Problem, codes, internal::TOGETHER, rest};
+use aureole_ledger::{CircuitId, State};
+use aureole_verbs::{Caller, PutTogetherCircuit, SubmitTogether, Target};
+use serde_json::Value;
+
+use super::{Desk, Handle, Mismatch, Schema};
+
+/// The first level whose builds can read and verify a circuit for several inputs.
+const LEVEL: u32 = 5;
+
+// === impl Desk ===
+
+impl Handle<SubmitTogether> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        SubmitTogether(mut submission): SubmitTogether,
+    ) -> Result<rest::Task, Problem> {
+        let inputs = rest::together_count(submission.input.as_array().map_or(0, Vec::len))?;
+        submission.target = self.with_params(caller, submission.target).await?;
+        self.submit(caller, submission, Some(inputs)).await
+    }
+}
+
+impl Handle<PutTogetherCircuit> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        PutTogetherCircuit { circuit, inputs }: PutTogetherCircuit,
+    ) -> Result<(rest::Circuit, bool), Problem> {
+        let inputs = rest::together_count(inputs as usize)?;
+        let (plugin, params) = self.origin(caller, &circuit).await?;
+        let record = self.plugin_record(caller, &plugin)?;
+        let registered = self.register(caller, &record, &plugin, Some(&params), Some(inputs));
+        let (id, created) = registered.await?;
+        let view = self
+            .circuit_view(&self.circuit_record(caller, &id)?)
+            .await?;
+        Ok((view, created))
+    }
+}
+
+impl Desk {
+    /// Spells out a target's parameters, to which the number of inputs is added.
+    async fn with_params(&self, caller: &Caller, target: Target) -> Result<Target, Problem> {
+        let circuit = match &target {
+            Target::Circuit(id) => Some(*id),
+            Target::Plugin {
+                plugin,
+                params: None,
+            } => {
+                let facts = self.plugin_record(caller, plugin)?.facts;
+                facts.and_then(|facts| facts.default_circuit)
+            }
+            Target::Plugin { .. } => None,
+        };
+        let Some(circuit) = circuit else {
+            return Ok(target);
+        };
+        let (plugin, params) = self.origin(caller, &circuit).await?;
+        let params = Some(params);
+        Ok(Target::Plugin { plugin, params })
+    }
+
+    /// The plugin and the parameters of a circuit.
+    async fn origin(
+        &self,
+        caller: &Caller,
+        circuit: &CircuitId,
+    ) -> Result<(rest::PluginRef, Value), Problem> {
+        let record = self.circuit_record(caller, circuit)?;
+        let params = self.documents.get(&record.params).await?;
+        Ok((
+            rest::PluginRef::Digest(*record.plugin.as_bytes()),
+            Value::clone(&params),
+        ))
+    }
+
+    /// Refuses work for several inputs while a process of an earlier build could get it.
+    pub(super) fn admit_together(&self) -> Result<(), Problem> {
+        let upgrading = |process: &str| {
+            let detail =
+                format!("{process} runs an earlier version, which cannot prove inputs together");
+            Err(Problem::new(codes::node::UPGRADING, detail))
+        };
+        if self.coordinator.read(State::level) < LEVEL {
+            return upgrading("a coordinator");
+        }
+        let mut workers = self.coordinator.workers().into_iter();
+        match workers.find(|worker| !worker.draining && !worker.backends.contains(TOGETHER)) {
+            Some(worker) => upgrading(&format!("worker {}", worker.id)),
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses a single input for a circuit whose proofs cover several.
+    pub(super) async fn admit_single(
+        &self,
+        caller: &Caller,
+        circuit: &CircuitId,
+    ) -> Result<(), Problem> {
+        let params = self.circuit_record(caller, circuit)?.params;
+        let Some(inputs) = self.documents.inputs(&params).await? else {
+            return Ok(());
+        };
+        let detail = format!(
+            "circuit {circuit} proves {inputs} inputs together: send them to POST /api/v1/tasks:together"
+        );
+        Err(Problem::new(codes::task::INPUTS, detail).at("/circuit"))
+    }
+}
+
+/// Checks each input of a list, and names the first that breaks the schema.
+pub(super) fn check_each(schema: &Schema, inputs: &Value) -> Result<(), Mismatch> {
+    let mut inputs = inputs.as_array().into_iter().flatten().enumerate();
+    inputs.try_for_each(|(index, input)| {
+        schema.check(input).map_err(|mut mismatch| {
+            mismatch.path.insert_str(0, &format!("/inputs/{index}"));
+            mismatch
+        })
+    })
+}

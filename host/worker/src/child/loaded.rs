@@ -1,0 +1,69 @@
+//! A circuit in the prover process, with the number of inputs that each of its proofs covers.
+
+use std::ops::Deref;
+
+use aureole_ir::{CheckedCircuit, Limits, Phases};
+
+use crate::limits::TOGETHER_PROOF_BYTES_MAX;
+use crate::message::{Key, Reply};
+use crate::problem::Problem;
+
+pub(super) struct Loaded {
+    pub(super) circuit: CheckedCircuit,
+    /// The digest of its bytes, with the marker if they have one.
+    pub(super) key: Key,
+    /// The number of inputs, if they are proved together.
+    pub(super) inputs: Option<u32>,
+}
+
+impl Loaded {
+    /// The witnesses of each proof.
+    pub(super) fn witnesses(&self) -> u32 {
+        self.inputs.unwrap_or(1)
+    }
+
+    /// Refuses a circuit that cannot prove its inputs together, as far as its shape tells.
+    pub(super) fn check_inputs(&self, limits: &Limits) -> Result<(), Reply> {
+        let Some(inputs) = self.inputs else {
+            return Ok(());
+        };
+        if self.circuit.circuit().phases() != Phases::ONE {
+            return Err(refused(
+                "the circuit has challenges: prove each input alone".to_owned(),
+            ));
+        }
+        let (each, most): (u32, _) = (
+            self.shape().instance_lengths.iter().sum(),
+            limits.instance_cells_max,
+        );
+        if each.saturating_mul(inputs) > most {
+            return Err(refused(format!(
+                "each input has {each} public field elements, and a proof may have {most}: prove at most {} inputs together",
+                most / each
+            )));
+        }
+        Ok(())
+    }
+
+    /// Refuses a proof of several inputs that is too long to be served.
+    pub(super) fn check_length(&self, proof_bytes: u64) -> Result<(), Reply> {
+        match self.inputs {
+            Some(inputs) if proof_bytes > TOGETHER_PROOF_BYTES_MAX => Err(refused(format!(
+                "a proof of {inputs} inputs would have {proof_bytes} bytes, {TOGETHER_PROOF_BYTES_MAX} are allowed: prove fewer inputs together"
+            ))),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Deref for Loaded {
+    type Target = CheckedCircuit;
+
+    fn deref(&self) -> &CheckedCircuit {
+        &self.circuit
+    }
+}
+
+fn refused(detail: String) -> Reply {
+    Reply::Refused(Problem::new("circuit.together", detail))
+}
