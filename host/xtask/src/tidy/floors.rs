@@ -14,7 +14,7 @@ const FLOORS: [(&str, [u64; 3], &str); 6] = [
     ),
     (
         "wasmtime",
-        [48, 0, 8],
+        [48, 0, 12],
         "earlier releases of this line have published sandbox escapes and crashes",
     ),
     (
