@@ -98,6 +98,12 @@ def query(operation: Schema, schemas: dict[str, Schema]) -> Schema:
     return {"description": "Selects the items of a list.", "properties": properties}
 
 
+def items(array: Schema) -> Schema:
+    """The schema of a list's items. `true` allows any item, as the empty schema does."""
+    schema = array.get("items")
+    return schema if isinstance(schema, dict) else {}
+
+
 def alternatives(schema: Schema) -> list[Schema]:
     """The forms that a value may have. The API leaves an empty field out, so null is not among them."""
     if forms := schema.get("anyOf") or schema.get("oneOf"):
@@ -193,7 +199,7 @@ def typescript_type(schema: Schema, request: bool) -> str:
         elif literals(form):
             parts += literals(form)
         elif kind == "array":
-            item = typescript_type(form.get("items", {}), request)
+            item = typescript_type(items(form), request)
             parts.append(f"({item})[]" if " | " in item else f"{item}[]")
         elif kind == "object":
             values = form.get("additionalProperties")
@@ -316,7 +322,7 @@ def python_parts(api: Api, schema: Schema, request: bool) -> list[str]:
         if "$ref" in form:
             parts += [request_name(api, name) if request else name for name in references(form["$ref"])]
         elif kind == "array":
-            item = union(python_parts(api, form.get("items", {}), request))
+            item = union(python_parts(api, items(form), request))
             parts.append(f"{'Sequence' if request else 'list'}[{item}]")
         elif kind == "object":
             values = form.get("additionalProperties")

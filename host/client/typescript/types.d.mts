@@ -142,6 +142,11 @@ export interface Circuit {
   gates?: string[];
   /** Its id, computed from the component and the parameters. */
   id: string;
+  /**
+   * The number of inputs that each proof covers, if they are proved together. Shape, public inputs and
+   * key are those of one input.
+   */
+  inputs?: number;
   /** Digest of its verifying key. */
   key_digest?: string;
   /** Warnings about the circuit. */
@@ -663,6 +668,12 @@ export interface ProofRecord {
   url: string;
 }
 
+/** One input's part of a proof of several. */
+export interface ProvedInput {
+  /** Its public inputs by name. */
+  public_inputs: PublicInputs;
+}
+
 /** A public input: consecutive cells of an instance column. */
 export interface PublicInput {
   /** The instance column. */
@@ -788,7 +799,10 @@ export interface Task {
   priority: number;
   /** The proof. */
   proof?: ProofRecord;
-  /** The public inputs by name. */
+  /**
+   * The public inputs by name. In a proof of several inputs, each name has the elements of all inputs,
+   * in order.
+   */
   public_inputs?: PublicInputs;
   /** The proof's position in the log of proofs. */
   receipt?: TaskReceipt;
@@ -802,6 +816,8 @@ export interface Task {
   tenant: string;
   /** The time of each stage. */
   timings_ms?: Timings & Record<string, number>;
+  /** For a proof of several inputs: one entry for each input, in order. */
+  together?: ProvedInput[];
   [key: string]: unknown;
 }
 
@@ -986,6 +1002,28 @@ export interface Timings {
   verify?: number;
   /** Computing the witness. */
   witness?: number;
+}
+
+/** A request for the circuit whose proofs cover several inputs of another. */
+export interface TogetherCircuitRequest {
+  /** The number of inputs of each proof, 1 to 64. */
+  inputs: number;
+}
+
+/** A request for one proof of several inputs: of a circuit by its id, or of a plugin's circuit. */
+export interface TogetherRequest {
+  /** Id of the circuit, for any number of inputs. Exactly one of `circuit` and `plugin` is required. */
+  circuit?: string;
+  /** The deadline: an unfinished task fails then. Default: none. */
+  deadline?: string | Date;
+  /** The inputs, 1 to 64. */
+  inputs: Sent[];
+  /** Parameters for the plugin. Default: the plugin's own. */
+  params?: Sent;
+  /** The plugin: a name, name@version, or the component's digest. */
+  plugin?: PluginRef;
+  /** 0 to 9. Tasks with 9 run first. */
+  priority?: number;
 }
 
 /** A tenant's usage and quotas. */

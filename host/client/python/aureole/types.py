@@ -173,6 +173,9 @@ class Circuit(Document):
     """The names of its gates."""
     id: str
     """Its id, computed from the component and the parameters."""
+    inputs: int | None
+    """The number of inputs that each proof covers, if they are proved together. Shape, public inputs and
+    key are those of one input."""
     key_digest: str | None
     """Digest of its verifying key."""
     lints: list[Lint]
@@ -667,6 +670,13 @@ class ProofRecord(Document):
     """The path of the bytes on this node."""
 
 
+class ProvedInput(Document):
+    """One input's part of a proof of several."""
+
+    public_inputs: dict[str, Elements]
+    """Its public inputs by name."""
+
+
 class PublicInput(Document):
     """A public input: consecutive cells of an instance column."""
 
@@ -799,7 +809,8 @@ class Task(Document):
     proof: ProofRecord | None
     """The proof."""
     public_inputs: dict[str, Elements] | None
-    """The public inputs by name."""
+    """The public inputs by name. In a proof of several inputs, each name has the elements of all inputs,
+    in order."""
     receipt: TaskReceipt | None
     """The proof's position in the log of proofs."""
     stage: Stage | None
@@ -812,6 +823,8 @@ class Task(Document):
     """The tenant that owns it."""
     timings_ms: Timings | None
     """The time of each stage."""
+    together: list[ProvedInput]
+    """For a proof of several inputs: one entry for each input, in order."""
 
 
 class TaskCounts(Document):
@@ -984,6 +997,31 @@ class Timings(Document):
     """Verifying."""
     witness: float | None
     """Computing the witness."""
+
+
+_TogetherCircuitRequestRequired = TypedDict("_TogetherCircuitRequestRequired", {"inputs": "int"}, total=True)
+
+
+class TogetherCircuitRequest(_TogetherCircuitRequestRequired, total=False):
+    """A request for the circuit whose proofs cover several inputs of another."""
+
+
+_TogetherRequestRequired = TypedDict("_TogetherRequestRequired", {"inputs": "Sequence[Any]"}, total=True)
+
+
+class TogetherRequest(_TogetherRequestRequired, total=False):
+    """A request for one proof of several inputs: of a circuit by its id, or of a plugin's circuit."""
+
+    circuit: str | None
+    """Id of the circuit, for any number of inputs. Exactly one of `circuit` and `plugin` is required."""
+    deadline: str | datetime.datetime | None
+    """The deadline: an unfinished task fails then. Default: none."""
+    params: Any | None
+    """Parameters for the plugin. Default: the plugin's own."""
+    plugin: PluginRef | None
+    """The plugin: a name, name@version, or the component's digest."""
+    priority: int | None
+    """0 to 9. Tasks with 9 run first."""
 
 
 class Usage(Document):
