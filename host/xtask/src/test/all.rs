@@ -35,6 +35,9 @@ pub(super) fn run(workspace: &Path, cargo_test: impl Fn() -> Command) -> anyhow:
     shell::step("running the tests that wait, and compiling the others meanwhile");
     let mut waiting = cargo_test();
     waiting.args(WAITING.map(|name| format!("--test={name}")));
+    // With this program, syn is built as for the whole workspace. Without it, cargo builds syn with other
+    // settings, and then nearly every dependency a second time.
+    waiting.arg("--bin=aureole-codegen");
     let mut compile = cargo_test();
     compile.arg("--no-run").args(&others);
     let waiting = run_beside(&mut waiting, &mut with_low_priority(&compile));
