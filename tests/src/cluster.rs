@@ -83,6 +83,8 @@ pub struct Layout {
     pub lasting: bool,
     /// Whether each process has a folder of its own for a ceremony's parameters.
     pub own_ceremony: bool,
+    /// Whether workers prove with stock halo2, for stories that need a proof to take seconds.
+    pub slow_prover: bool,
     /// Entries of the Raft log between snapshots; the program's default unless given.
     pub snapshot_entries: Option<u32>,
 }
@@ -121,6 +123,7 @@ impl Default for Layout {
             program: None,
             lasting: false,
             own_ceremony: false,
+            slow_prover: false,
             snapshot_entries: None,
         }
     }

@@ -55,5 +55,5 @@ pub use processes::{Process, descendants, processor_time};
 pub use random::Random;
 pub use receiver::{Received, Receiver};
 pub use secret::Secret;
-pub use slow::Busy;
+pub use slow::{Busy, SLOW_PROVER};
 pub use wait::{PATIENCE, eventually};

@@ -12,7 +12,10 @@ use crate::{
     wait::eventually,
 };
 
-/// With one thread a proof of this size takes three seconds or more, however many cores there are.
+/// The key of the section `worker` that chooses stock halo2. Our own prover is too fast to be caught at work.
+pub const SLOW_PROVER: &str = "prover = \"stock\"\n";
+
+/// With one thread and [`SLOW_PROVER`] a proof of this size takes three seconds or more, however many cores there are.
 const K: u32 = 13;
 
 /// A node that is busy with a slow proof; its only slot is taken.
@@ -35,7 +38,7 @@ impl Busy {
     /// # Errors
     /// As [`Node::start`], and when the proof ends before it was seen.
     pub async fn proving(worker: &str) -> anyhow::Result<Self> {
-        let config = format!("[worker]\nthreads = 1\n{worker}\n");
+        let config = format!("[worker]\nthreads = 1\n{SLOW_PROVER}{worker}\n");
         let node = Node::start_with(Options {
             config,
             ..Options::default()
@@ -43,7 +46,7 @@ impl Busy {
         Self::on(node).await
     }
 
-    /// Makes a node busy.
+    /// Makes a node busy. It should have one thread and [`SLOW_PROVER`].
     ///
     /// # Errors
     /// As [`Busy::proving`].

@@ -193,6 +193,7 @@ async fn every_query_of_every_dashboard_returns_data_of_a_real_cluster() -> anyh
     let postgres = Postgres::start()?;
     let layout = Layout {
         metrics: true,
+        slow_prover: true,
         services: format!("[archive]\nurl = \"{}\"\n", postgres.database()?),
         ..Layout::default()
     };

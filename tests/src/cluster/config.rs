@@ -47,8 +47,13 @@ pub(super) fn servers(
             quoted(&params_dir()?)
         ))
     };
+    let prover = if layout.slow_prover {
+        crate::SLOW_PROVER
+    } else {
+        ""
+    };
     let worker = format!(
-        "[worker]\nslots = {}\nthreads = {}\nlease_ms = {}\ndrain_ms = {}\n",
+        "[worker]\nslots = {}\nthreads = {}\nlease_ms = {}\ndrain_ms = {}\n{prover}",
         layout.slots, layout.threads, layout.lease_ms, layout.drain_ms
     );
     let made = folder.join("cluster");

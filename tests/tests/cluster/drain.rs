@@ -69,6 +69,7 @@ async fn a_proof_that_outlasts_a_drain_is_handed_back_and_made_by_another() -> a
     let layout = Layout {
         lease_ms: LEASE_MS,
         drain_ms: SHORT_DRAIN_MS,
+        slow_prover: true,
         ..Layout::default()
     };
     rounds(layout, async |cluster, random| {

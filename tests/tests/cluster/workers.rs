@@ -29,6 +29,7 @@ const LEASE: Duration = Duration::from_secs(3);
 fn layout() -> Layout {
     Layout {
         lease_ms: 3_000,
+        slow_prover: true,
         ..Layout::default()
     }
 }
@@ -301,6 +302,7 @@ async fn a_straggler_near_its_deadline_gets_a_second_attempt_and_one_result_coun
         lease_ms: 600_000,
         // What another cluster takes from the second attempt could be the time that it has.
         alone: true,
+        slow_prover: true,
         ..Layout::default()
     };
     rounds(layout, async |cluster, random| {

@@ -186,7 +186,7 @@ fn included(desk: &Desk, task: &str) -> anyhow::Result<()> {
 #[tokio::test]
 async fn a_queued_task_says_its_place_what_it_waits_for_and_when_it_starts() -> anyhow::Result<()> {
     let one_thread = Options {
-        config: "[worker]\nthreads = 1\n".to_owned(),
+        config: format!("[worker]\nthreads = 1\n{}", aureole_tests::SLOW_PROVER),
         ..Options::default()
     };
     let node = Node::start_with(one_thread)?.having(&["preimage"]).await?;

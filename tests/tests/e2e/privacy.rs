@@ -26,7 +26,7 @@ fn talkative_node() -> anyhow::Result<Node> {
     talkative_node_beside("")
 }
 
-/// The same with services beside it.
+/// The same with further lines of configuration.
 fn talkative_node_beside(services: &str) -> anyhow::Result<Node> {
     let log = "debug,aureole_node=trace,aureole_worker=trace,aureole_gateway=trace,\
                aureole_authority=trace,aureole_desk=trace,aureole_coordinator=trace,aureole_store=trace";
@@ -171,7 +171,7 @@ async fn a_secret_that_waits_in_the_queue_is_sealed_and_goes_with_its_task() -> 
     let mut random = Random::seeded()?;
     let Busy {
         node, task: slow, ..
-    } = Busy::on(talkative_node()?).await?;
+    } = Busy::on(talkative_node_beside(aureole_tests::SLOW_PROVER)?).await?;
     let secret = Secret::new(&mut random);
     let client = node.client()?;
     let waiting = client.submit_to("preimage", &secret.input()).await?;
