@@ -5,7 +5,7 @@
 
 /// Routes below `/api/v1/`, each with its command. `*` is one segment, and goes into the command in
 /// the same order. The first match counts.
-const COMMANDS: [(&str, &str, &str); 18] = [
+const COMMANDS: [(&str, &str, &str); 19] = [
     ("GET", "circuits/*", "circuit show *"),
     ("GET", "circuits/*/ir", "task bundle TASK -o DIR"),
     ("POST", "circuits", "circuit show PLUGIN"),
@@ -15,6 +15,11 @@ const COMMANDS: [(&str, &str, &str); 18] = [
     ("POST", "plugins", "plugin upload FILE.wasm"),
     ("DELETE", "plugins/*/*", "plugin retire *@*"),
     ("GET", "tasks", "task list"),
+    (
+        "POST",
+        "tasks:together",
+        "prove PLUGIN --inputs FILE.jsonl --together",
+    ),
     ("GET", "tasks/*?wait=30s", "task watch *"),
     ("GET", "tasks/*", "task show *"),
     ("GET", "tasks/*/explain", "task explain *"),
