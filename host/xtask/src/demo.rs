@@ -78,13 +78,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let mut node = Node::start(&program, &options.listen, &data_dir, &params_dir)?;
     let key_file = data_dir.join("admin.key");
     let api = Api::new(&node.url, &key_file)?;
-    shell::step("waiting for the new node to prepare the plugin");
-    let asked = Instant::now();
-    while let Err(error) = api.get("/api/v1/plugins/merkle") {
-        if !error.to_string().contains("node.starting") || asked.elapsed() > PROOF {
-            return Err(error);
-        }
-    }
+    await_plugin(&api)?;
     shell::step("submitting a Merkle membership proof");
     eprintln!("    POST {}/api/v1/tasks/merkle\n    {REQUEST}", node.url);
     let mut last = None;
@@ -112,7 +106,19 @@ pub(crate) fn prove_once(workspace: &Path) -> anyhow::Result<()> {
     let data_dir = folder.path().join("node");
     let node = Node::start(&program, "127.0.0.1:0", &data_dir, &params_dir)?;
     let api = Api::new(&node.url, &data_dir.join("admin.key"))?;
+    await_plugin(&api)?;
     verify(&api, &prove(&api)?.task)
+}
+
+fn await_plugin(api: &Api) -> anyhow::Result<()> {
+    shell::step("waiting for the new node to prepare the plugin");
+    let asked = Instant::now();
+    while let Err(error) = api.get("/api/v1/plugins/merkle") {
+        if !error.to_string().contains("node.starting") || asked.elapsed() > PROOF {
+            return Err(error);
+        }
+    }
+    Ok(())
 }
 
 /// A command of cargo with the demo's package, features and profile, so that it shares the demo's build.
