@@ -164,21 +164,18 @@ async fn a_contract_verifies_one_proof_of_two_inputs() -> anyhow::Result<()> {
         ),
         ..Options::default()
     })?;
-    node.upload(plugin("lean-imt")?).await?;
-    let lines = [[1, 2, 3], [4, 5, 6]]
-        .map(|leaves| json!({"leaves": leaves.map(element), "leaf_index": 1}).to_string());
+    node.upload(plugin("preimage-evm")?).await?;
+    let lines =
+        [[1, 2], [3, 4]].map(|message| json!({"message": message.map(element)}).to_string());
     fs::write(folder.join("lines.jsonl"), lines.join("\n"))?;
-    fs::write(folder.join("params.json"), r#"{"depth": 2}"#)?;
     let at_node = |line: &str| {
-        let words = line
-            .split(' ')
-            .chain(["--params", "params.json", "--output", "json"]);
+        let words = line.split(' ').chain(["--output", "json"]);
         cli::aureole(Some(node.url()), folder, words)?.json()
     };
-    let proved = at_node("prove lean-imt --inputs lines.jsonl --together --for evm -o proof")?;
+    let proved = at_node("prove preimage-evm --inputs lines.jsonl --together --for evm -o proof")?;
     assert_ne!(proved["together"][0], proved["together"][1]);
     assert_eq!(run(folder, "verify proof")?["valid"], true);
-    let contract = at_node("circuit contract lean-imt --together 2 -o Verifier.sol")?;
+    let contract = at_node("circuit contract preimage-evm --together 2 -o Verifier.sol")?;
     verify_on_chain(folder, &contract, "proof")?;
     Ok(())
 }
