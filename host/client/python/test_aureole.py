@@ -162,6 +162,18 @@ class Proving(unittest.TestCase):
         report = self.node.verify_all(done[0]["circuit"], proofs)
         self.assertEqual([verdict["valid"] for verdict in report["verdicts"]], [True, False, True])
 
+    def test_one_proof_covers_many_inputs(self):
+        inputs = [dict(INPUT, leaves=INPUT["leaves"][:count]) for count in (2, 3)]
+        task = self.node.prove_together("merkle", iter(inputs), priority=9)
+        alone = self.node.prove("merkle", inputs[1])
+        self.assertEqual((task.priority, len(task.together)), (9, 2))
+        self.assertEqual(task.together[1].public_inputs, alone.public_inputs)
+        self.assertNotEqual(task.together[0].public_inputs, alone.public_inputs)
+        self.assertTrue(self.node.verify(task.circuit, task.public_inputs, self.node.proof(task)))
+        self.assertEqual(self.node.together_circuit(alone.circuit, 2).id, task.circuit)
+        with self.assertRaisesRegex(AureoleError, "/inputs/1/leaf_index"):
+            self.node.submit_together(None, [INPUT, dict(INPUT, leaf_index="x")], circuit=alone.circuit)
+
     def test_events_end_with_the_task(self):
         task = self.node.submit("merkle", INPUT)
         events = list(self.node.events(task["id"]))

@@ -28,6 +28,7 @@ import type {
   TaskPage,
   TaskRequest,
   Tenant,
+  TogetherRequest,
   Usage,
   Verdict,
   VerifyBatchReport,
@@ -157,6 +158,8 @@ export class Aureole {
   retire(plugin: string): Promise<Plugin>;
   /** Registers a plugin's circuit and waits for its keys. */
   register(plugin: string, options?: Waiting & { params?: Sent }): Promise<Circuit>;
+  /** Registers the circuit whose proofs cover this number of inputs. `submitTogether` does this too. */
+  togetherCircuit(circuit: string | Circuit, inputs: number, options?: Waiting): Promise<Circuit>;
   circuit(circuit: string | Circuit, options?: Waiting): Promise<Circuit>;
   circuitIr(circuit: string | Circuit): Promise<Uint8Array>;
   /** A task's `proof.calldata` is what to call this contract with. */
@@ -174,6 +177,8 @@ export class Aureole {
   submit(request: TaskRequest, options?: { idempotencyKey?: string } & Abortable): Promise<Task>;
   /** Submits 1 to 100 tasks at once. Returns one item for each, in the same order. */
   submitAll(tasks: TaskRequest[], options?: { idempotencyKey?: string } & Abortable): Promise<BatchItem[]>;
+  /** Submits one task whose single proof covers 1 to 64 inputs. An error's `path` names a wrong input by its index. */
+  submitTogether(request: TogetherRequest, options?: { idempotencyKey?: string } & Abortable): Promise<Task>;
   task(task: string | Task, options?: Waiting & { signal?: AbortSignal }): Promise<Task>;
   tasks(filter?: TaskFilter): Promise<TaskPage>;
   allTasks(filter?: TaskFilter): AsyncGenerator<Task, void, void>;
@@ -188,6 +193,15 @@ export class Aureole {
     plugin: string,
     input: Sent,
     options?: Following & Omit<TaskRequest, "plugin" | "circuit" | "input"> & { idempotencyKey?: string },
+  ): Promise<Task>;
+  /**
+   * Like `prove`, for one proof of 1 to 64 inputs. The task's `together` has the public inputs of each input.
+   * Its `public_inputs` has all of them, as `verify` takes them.
+   */
+  proveTogether(
+    plugin: string,
+    inputs: readonly Sent[],
+    options?: Following & Omit<TogetherRequest, "plugin" | "circuit" | "inputs"> & { idempotencyKey?: string },
   ): Promise<Task>;
   cancel(task: string | Task): Promise<Task>;
   explain(task: string | Task): Promise<Explanation>;

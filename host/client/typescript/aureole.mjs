@@ -79,6 +79,11 @@ export class Aureole {
     return this.#http.registered("/circuits", { body: { plugin, params }, wait, signal });
   }
 
+  async togetherCircuit(circuit, inputs, options) {
+    const { wait = 60_000, signal } = known(options, "wait");
+    return this.#http.registered(`/circuits/${quoted(circuit)}/together`, { body: { inputs }, wait, signal });
+  }
+
   async circuit(circuit, options) {
     const { wait = 0, signal } = known(options, "wait");
     return this.#http.json("GET", `/circuits/${quoted(circuit)}`, { wait, signal });
@@ -136,6 +141,13 @@ export class Aureole {
     return (await this.#http.json("POST", "/tasks:batch", call)).items;
   }
 
+  async submitTogether(request, options) {
+    const { idempotencyKey, signal } = known(options, "idempotencyKey");
+    const body = { ...request, circuit: request.circuit && idOf(request.circuit) };
+    const call = { body, key: idempotencyKey ?? freshKey(), patience: WORK_MAX, signal };
+    return this.#http.json("POST", "/tasks:together", call);
+  }
+
   async task(task, options) {
     const { wait = 0, signal } = known(options, "wait");
     return this.#http.json("GET", `/tasks/${quoted(task)}`, { wait, signal });
@@ -171,6 +183,12 @@ export class Aureole {
   async prove(plugin, input, options) {
     const { within, signal, idempotencyKey, ...request } = known(options, ...PROVE_OPTIONS);
     const submitted = await this.submit({ plugin, input, ...request }, { idempotencyKey, signal });
+    return this.#proved(submitted, { within, signal });
+  }
+
+  async proveTogether(plugin, inputs, options) {
+    const { within, signal, idempotencyKey, ...request } = known(options, ...PROVE_OPTIONS);
+    const submitted = await this.submitTogether({ plugin, inputs, ...request }, { idempotencyKey, signal });
     return this.#proved(submitted, { within, signal });
   }
 

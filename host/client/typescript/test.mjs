@@ -151,6 +151,19 @@ test("a batch is submitted and verified at once", async () => {
   assert.deepEqual(verdicts.map((verdict) => verdict.valid), [true, false, true]);
 });
 
+test("one proof covers many inputs", async () => {
+  const inputs = [2, 3].map((count) => ({ ...INPUT, leaves: INPUT.leaves.slice(0, count) }));
+  const task = await node.proveTogether("merkle", inputs, { priority: 9 });
+  const alone = await node.prove("merkle", inputs[1]);
+  assert.deepEqual([task.priority, task.together.length], [9, 2]);
+  assert.deepEqual(task.together[1].public_inputs, alone.public_inputs);
+  assert.notDeepEqual(task.together[0].public_inputs, alone.public_inputs);
+  assert.equal(await node.isValid(task.circuit, task.public_inputs, await node.proof(task)), true);
+  assert.equal((await node.togetherCircuit(alone.circuit, 2)).id, task.circuit);
+  const wrong = { circuit: alone.circuit, inputs: [INPUT, { ...INPUT, leaf_index: "x" }] };
+  await assert.rejects(node.submitTogether(wrong), /\/inputs\/1\/leaf_index/);
+});
+
 test("events end with the task", async () => {
   const { id } = await node.submit({ plugin: "merkle", input: INPUT });
   const states = [];

@@ -59,6 +59,9 @@ test("no option is dropped", async () => {
   const depth = { depth: 4 };
   for (const call of [
     (node) => node.prove("merkle", {}, depth),
+    (node) => node.proveTogether("merkle", [], depth),
+    (node) => node.submitTogether({ plugin: "merkle", inputs: [] }, depth),
+    (node) => node.togetherCircuit("c", 2, depth),
     (node) => node.register("merkle", depth),
     (node) => node.submit({ plugin: "merkle", input: {} }, depth),
     (node) => node.submitAll([], depth),

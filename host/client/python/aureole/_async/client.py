@@ -99,6 +99,12 @@ class AsyncAureole(AsyncRequests):
         body = given(plugin=plugin, params=params)
         return await self._registered(types.Circuit, "/circuits", wait=wait, body=body)
 
+    async def together_circuit(self, circuit: Reference, inputs: int, wait: float = 60) -> types.Circuit:
+        """Registers the circuit whose proofs cover this number of inputs, and waits for its keys.
+        `submit_together` does this too; call it to get the circuit or its contract before the first proof."""
+        path = f"/circuits/{segment(circuit)}/together"
+        return await self._registered(types.Circuit, path, wait=wait, body={"inputs": inputs})
+
     async def circuit(self, circuit: Reference, wait: float = 0) -> types.Circuit:
         """One circuit."""
         return await self._json(types.Circuit, "GET", f"/circuits/{segment(circuit)}", wait=wait)
@@ -175,6 +181,16 @@ class AsyncAureole(AsyncRequests):
         call = self._json(types.BatchReport, "POST", "/tasks:batch", body=body, key=key, patience=WORK_MAX)
         return (await call).items_
 
+    async def submit_together(
+        self, plugin: str | None, inputs: Iterable[Any], **options: Unpack[ProveOptions]
+    ) -> types.Task:
+        """Submits one task whose single proof covers 1 to 64 inputs, with the options of `submit`.
+        An error's `path` names a wrong input by its index, such as `/inputs/3/leaf_index`."""
+        key = options.pop("idempotency_key", None) or _fresh_key()
+        circuit = options.pop("circuit", None)
+        body = given(plugin=plugin, circuit=circuit and identifier(circuit), inputs=inputs, **options)
+        return await self._json(types.Task, "POST", "/tasks:together", body=body, key=key, patience=WORK_MAX)
+
     async def task(self, task: Reference, wait: float = 0) -> types.Task:
         """One task. If it is unfinished, the node answers after up to `wait` seconds, at most 50."""
         return await self._json(types.Task, "GET", f"/tasks/{segment(task)}", wait=wait)
@@ -245,6 +261,17 @@ class AsyncAureole(AsyncRequests):
         """Submits a task, waits, and returns the finished task. Raises `TaskFailed` if it has no proof, and
         `TaskUnfinished` after `within` seconds."""
         return _proved(await self.wait(await self.submit(plugin, input, **options), within))
+
+    async def prove_together(
+        self,
+        plugin: str | None,
+        inputs: Iterable[Any],
+        within: float = 300.0,
+        **options: Unpack[ProveOptions],
+    ) -> types.Task:
+        """Like `prove`, for one proof of 1 to 64 inputs. The task's `together` has the public inputs of each
+        input. Its `public_inputs` has all of them, as `verify` takes them."""
+        return _proved(await self.wait(await self.submit_together(plugin, inputs, **options), within))
 
     async def cancel(self, task: Reference) -> types.Task:
         """Cancels a task."""
