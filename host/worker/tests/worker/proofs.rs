@@ -205,13 +205,16 @@ async fn a_circuit_over_the_limits_is_refused_before_any_key_is_made() {
 #[tokio::test]
 async fn what_is_too_large_for_this_worker_is_for_another_and_is_verified_here_all_the_same() {
     let fixture = Fixture::new("small");
-    let large = fixture.provers();
+    // Our own prover needs less memory for so small a circuit than stock halo2 for its verifying key.
+    let mut config = fixture.provers_config();
+    config.prover = aureole_worker::ProverKind::Stock;
+    let large = aureole_worker::Provers::new(config.clone(), fixture.depot.clone().into());
     let needed = large.prepare(&circuit()).await.unwrap().memory_bytes;
     let digest = fixture.depot.put(circuit()).await.unwrap();
     let proved = large.prove(&digest, &secret_witness(), |_| {}).await;
     let proved = proved.unwrap().unwrap();
 
-    let small = fixture.provers_config().within(needed - 1);
+    let small = config.within(needed - 1);
     let small = aureole_worker::Provers::new(small, fixture.depot.clone().into());
     let (verdict, _) = small
         .verify(&digest, &proved.public_inputs, &proved.proof)
