@@ -24,11 +24,7 @@ use crate::provers::Provers;
 use crate::spans;
 
 /// The names of this build's proving backends.
-pub(super) const BACKENDS: &[&str] = &[
-    "halo2-ipa",
-    #[cfg(feature = "evm")]
-    "halo2-kzg",
-];
+pub(super) const BACKENDS: &[&str] = aureole_prover::BACKENDS;
 
 /// Joins, handles assignments until the stream ends, and joins again.
 pub(super) async fn join_loop(
