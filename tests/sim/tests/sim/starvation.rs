@@ -1,5 +1,6 @@
 //! Nothing waits for ever: among tasks of one tenant and circuit, one is overtaken only by those
-//! that were submitted within a bounded time after it.
+//! that were submitted within a bounded time after it. A retry waits for another worker, so any task
+//! may pass it on a worker that has had it before.
 
 use aureole_ledger::commands::LeaseTask;
 use aureole_ledger::limits::PRIORITY_STEP_MS;
@@ -19,6 +20,7 @@ impl Invariant for Starvation {
         let (
             Command::LeaseTask(LeaseTask {
                 task,
+                worker,
                 now,
                 speculative: false,
                 ..
@@ -48,7 +50,8 @@ impl Invariant for Starvation {
                 .saturating_sub(waiting.priority.level());
             let bound = u64::from(steps) * PRIORITY_STEP_MS;
             let after = leased.submitted_at.saturating_sub(waiting.submitted_at);
-            if same && !late && not_before <= *now && after > bound {
+            let tried_here = waiting.attempts.iter().any(|it| it.worker == *worker);
+            if same && !late && !tried_here && not_before <= *now && after > bound {
                 return Err(format!(
                     "{task} was submitted {after} ms after {} and overtook it; the bound is {bound}",
                     waiting.id
