@@ -175,7 +175,7 @@ fn a_number_that_does_not_fit_stops_the_sandbox_where_it_stops_a_native_test() {
 #[test]
 fn a_refused_input_names_its_place() {
     let failure = load("preimage")
-        .witness("{}", r#"{"message":["0x1","0x2"]}"#)
+        .witness("{}", r#"{"message":["0xg","0x2"]}"#)
         .unwrap_err();
     assert_eq!(failure.code(), "input.invalid");
     assert_eq!(failure.path(), Some("/message/0"));
