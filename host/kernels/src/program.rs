@@ -54,7 +54,7 @@ enum Operation {
     MulPair([Operand; 4]),
 }
 
-/// An operation, and the register for its result. That register is none of its operands.
+/// An operation, and the register for its result. The operands are in other registers.
 struct Instruction {
     operation: Operation,
     register: usize,
