@@ -4,6 +4,10 @@
 #   deployments/scripts/restore.sh BACKUP PARENT          creates PARENT/coordinator-1 and the others
 #   deployments/scripts/restore.sh --part BACKUP PARENT   one machine's part; run it on each
 #
+# The log of proofs goes on under a new key, because the old one may have signed proofs that BACKUP lacks.
+# --same-log (before BACKUP) keeps the key. Use it only to move a cluster that was stopped before the backup and
+# has not run since, and only once for that backup.
+#
 # AUREOLE_ARCHIVE_URL, AUREOLE_ARCHIVE_PASSWORD_FILE   as for backup.sh; required if BACKUP includes the archive
 # AUREOLE_CACHE_URL, AUREOLE_CACHE_PASSWORD_FILE       Redis, if there is one. Its cached finished tasks are
 #                                                      deleted, because BACKUP may not have them
@@ -15,12 +19,16 @@ set -euo pipefail
 
 refuse() { echo "$1" >&2; exit 2; }
 
-part=no
-if [ "${1:-}" = --part ]; then
-    part=yes
+part=no same_log=no
+while [ $# -gt 0 ]; do
+    case $1 in
+        --part) part=yes ;;
+        --same-log) same_log=yes ;;
+        *) break ;;
+    esac
     shift
-fi
-[ $# -eq 2 ] || refuse "usage: $0 [--part] BACKUP PARENT"
+done
+[ $# -eq 2 ] || refuse "usage: $0 [--part] [--same-log] BACKUP PARENT"
 backup=$(realpath "$1") parent=$2
 for tool in tar sha256sum; do
     command -v "$tool" > /dev/null || refuse "$tool is missing: install it with the system's package manager"
@@ -61,6 +69,9 @@ for file in "${files[@]}"; do
     name=$(basename "$file" .tar)
     mkdir "$work/$name"
     tar --extract --file "$file" --directory "$work/$name" --numeric-owner --preserve-permissions
+    # A coordinator takes its folder for a copy if this file is not the one that it wrote itself.
+    rm -f "$work/$name/log.birth"
+    [ "$same_log" = yes ] || echo restored > "$work/$name/log.birth"
     if [ "$part" = no ] && [ -r "$work/$name/node.toml" ]; then
         members=$(awk '/^\[/ { here = $0 == "[cluster.members]" } here && / = / { n++ } END { print n + 0 }' "$work/$name/node.toml")
         [ "$members" -le ${#files[@]} ] || refuse "the backup has ${#files[@]} of $members coordinators: restore all of them, or use --part on each machine"
@@ -91,3 +102,4 @@ for file in "${files[@]}"; do
     echo "$name: restored to $parent/$name"
 done
 sync
+[ "$same_log" = yes ] || echo "the log of proofs gets a new key at the start: give auditors the output of 'aureole receipts key'"

@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
+use aureole_receipts::VerifierKey;
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -97,6 +98,8 @@ pub struct Cluster {
     layout: Layout,
     /// Coordinators that the next healing gives back to the group, each with an empty disk.
     outside: BTreeSet<String>,
+    /// The keys that its log of proofs got by restores.
+    restored_keys: Vec<VerifierKey>,
     folder: TempDir,
     /// Says that the folder is of a test that runs.
     _held: File,
@@ -165,6 +168,7 @@ impl Cluster {
             net,
             layout,
             outside: BTreeSet::new(),
+            restored_keys: Vec::new(),
             folder,
             _held: held,
             _turn: turn,
@@ -205,6 +209,11 @@ impl Cluster {
             plugin.label()
         );
         Ok(())
+    }
+
+    /// Makes the audit trust the key that the log of proofs got by a restore.
+    pub fn trust(&mut self, key: VerifierKey) {
+        self.restored_keys.push(key);
     }
 
     /// What it is made of.

@@ -86,6 +86,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::RaiseLevel { .. }
         | Command::TrustWorker { .. }
         | Command::KeepParams { .. }
+        | Command::BranchLog { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)
         | Command::Unused20(_)

@@ -11,9 +11,11 @@
 
 mod damage;
 mod keeper;
+mod restore;
 mod service;
 mod signer;
 
 pub use keeper::{LogKeeper, LogKeeperConfig};
+pub use restore::CopyCheck;
 pub use service::LogService;
 pub use signer::{CheckpointSigner, SignerError};

@@ -3,15 +3,18 @@
 use std::error::Error;
 
 use aureole_api::{Problem, codes, rest};
+use aureole_coordinator::ProposeError;
 use aureole_coordinator::receipts::SignerError;
 use aureole_ledger::Digest;
-use aureole_receipts::{Checkpoint, Head, Log, LogError, Opening, Receipt, Tile, TileReader as _};
+use aureole_receipts::{
+    Checkpoint, Head, Log, LogError, Opening, Receipt, Tile, TileReader as _, TrustedKeys,
+};
 use aureole_store::TileLogError;
 use aureole_verbs::{Blob, Caller, GetProof, GetReceipt, Perform, ReadLog};
 use serde::Serialize;
 use serde_json::Value;
 
-use super::{Desk, Handle, blocking, storage};
+use super::{Desk, Handle, blocking, not_committed, storage};
 
 /// Any error from reading the log on a blocking thread.
 type Failure = Box<dyn Error + Send + Sync>;
@@ -34,19 +37,10 @@ impl Handle<GetReceipt> for Desk {
         };
         let index = accepted.leaf;
         let note = self.covering(index.saturating_add(1)).await?;
-        let (log, checkpoint_signer) = (
-            self.coordinator.log().clone(),
-            self.checkpoint_signer.clone(),
-        );
+        let (log, trusted) = (self.coordinator.log().clone(), self.trusted()?);
         let made = blocking(move || -> Result<Receipt, Failure> {
             let leaf = log.leaf(index)?;
-            Ok(Receipt::make(
-                &*log,
-                leaf,
-                index,
-                &note,
-                checkpoint_signer.trusted(),
-            )?)
+            Ok(Receipt::make(&*log, leaf, index, &note, &trusted)?)
         });
         let receipt = made.await?.map_err(|error| self.unreadable(&*error))?;
         let build = Digest::from_bytes(*receipt.leaf.verifier.as_bytes());
@@ -72,9 +66,11 @@ impl Handle<GetReceipt> for Desk {
 impl Handle<ReadLog> for Desk {
     async fn handle(&self, _: &Caller, read: ReadLog) -> Result<Blob, Problem> {
         match read {
-            ReadLog::Key => Ok(blob(
-                format!("{}\n", self.checkpoint_signer.verifier()).into_bytes(),
-            )),
+            ReadLog::Key => {
+                let key = self.checkpoint_signer.verifier().await;
+                let key = key.map_err(|error| self.unsigned(&error))?;
+                Ok(blob(format!("{key}\n").into_bytes()))
+            }
             ReadLog::Checkpoint => Ok(blob(self.newest().await?.1.into_bytes())),
             ReadLog::Tile(path) => self.tile(path).await,
             ReadLog::Inclusion { index, size } => {
@@ -156,23 +152,32 @@ impl Desk {
             return Err(Problem::new(codes::log::EMPTY, "the log has no leaf yet"));
         }
         let note = self.covering(leaves).await?;
-        let opened = Checkpoint::open(&note, self.checkpoint_signer.trusted());
+        let opened = Checkpoint::open(&note, &self.trusted()?);
         let opened = opened.map_err(|error| self.unreadable(&error))?;
         Ok((opened.checkpoint.head().size, note))
     }
 
     /// Returns a checkpoint that covers at least `leaves` leaves.
     async fn covering(&self, leaves: u64) -> Result<String, Problem> {
-        self.checkpoint_signer
-            .covering(leaves)
-            .await
-            .map_err(|error| match error {
-                SignerError::NotLeader(_) => Problem::new(
-                    codes::node::NO_LEADER,
-                    "only the leader can sign checkpoints",
-                ),
-                error => self.unreadable(&error),
-            })
+        let note = self.checkpoint_signer.covering(leaves).await;
+        note.map_err(|error| self.unsigned(&error))
+    }
+
+    fn trusted(&self) -> Result<TrustedKeys, Problem> {
+        let trusted = self.checkpoint_signer.trusted();
+        trusted.map_err(|error| self.unsigned(&error))
+    }
+
+    fn unsigned(&self, error: &SignerError) -> Problem {
+        match error {
+            // The new key of a restored log waits for the cluster's level.
+            SignerError::NotLeader(level @ ProposeError::Level { .. }) => not_committed(level),
+            SignerError::NotLeader(_) => Problem::new(
+                codes::node::NO_LEADER,
+                "only the leader can sign checkpoints",
+            ),
+            error => self.unreadable(error),
+        }
     }
 
     /// Reports a read error and requests an early audit of the log on this disk. The audit's result

@@ -39,10 +39,10 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0, 0, 0, 0, 0]),
-        8 | 9 => Some(&[0, 0, 0]),
-        10 => Some(&[0, 0]),
-        11 => Some(&[0]),
+        LEVEL_0_VERSION => Some(&[0, 0, 0, 0, 0, 0]),
+        8 | 9 => Some(&[0, 0, 0, 0]),
+        10 => Some(&[0, 0, 0]),
+        11 => Some(&[0, 0]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }

@@ -19,6 +19,7 @@ mod endings;
 mod log;
 mod plugins;
 mod quotas;
+mod restores;
 mod shares;
 mod sharing;
 mod tasks;
@@ -39,6 +40,7 @@ pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
 pub use self::plugins::{RegisterPlugin, SignPlugin};
+pub use self::restores::{BranchLog, LogBranch};
 pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
 pub use self::tasks::{CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitTask};
@@ -161,6 +163,7 @@ commands! {
     ]
     level 5: [
         LoseLease at expired.now,
+        BranchLog at now,
     ]
 }
 

@@ -137,6 +137,8 @@ pub enum Outcome {
     WebhookChanged,
     /// The cluster has these parameters, or a set for at least as many rows.
     ParamsKept,
+    /// The log of proofs has a new key and origin.
+    LogBranched,
 }
 
 /// A leaf that a command appended to the log of proofs.

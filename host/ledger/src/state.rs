@@ -30,6 +30,7 @@ pub(crate) use self::shared::Shared;
 use self::spent::SpentKeys;
 use self::tenants::Names;
 use crate::audit::Trail;
+use crate::commands::LogBranch;
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest,
     Distrust, KeyId, KeyRecord, Millis, Pace, PluginRecord, Priority, Reservation, Revocation,
@@ -98,6 +99,8 @@ pub(crate) struct Facts {
     pub(crate) ceremony: Option<CeremonyParams>,
     /// How many workers were lost while they ran each unfinished task.
     pub(crate) losses: BTreeMap<TaskId, u32>,
+    /// Where the log of proofs was last restored.
+    pub(crate) log_branch: Option<LogBranch>,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

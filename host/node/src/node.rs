@@ -82,9 +82,6 @@ pub enum StartError {
     /// The key that signs the log's checkpoints cannot be used.
     #[error("the key of the log of proofs cannot be used")]
     LogKey(#[from] crate::log_key::LogKeyError),
-    /// The log's key cannot be trusted.
-    #[error("the key of the log of proofs cannot be trusted")]
-    Trust(#[from] aureole_receipts::TrustError),
     /// The metrics cannot be registered.
     #[error("cannot register the metrics")]
     Meters(#[from] aureole_telemetry::MeterError),

@@ -183,6 +183,19 @@ impl SignerKey {
         Zeroizing::new(format!("{SIGNER_PREFIX}{name}+{id:08x}+{}", *key))
     }
 
+    /// Derives a key with another name. Every holder of this key gets the same one, and its secret
+    /// reveals nothing about this key's.
+    ///
+    /// # Errors
+    /// [`KeyError::Name`].
+    pub fn derive(&self, name: &str) -> Result<Self, KeyError> {
+        let hash = Sha256::new()
+            .chain_update(b"aureole derived log key\n")
+            .chain_update(self.key.as_bytes())
+            .chain_update(name);
+        Self::from_seed(name, &Zeroizing::new(hash.finalize().into()))
+    }
+
     /// Returns the key that verifies what this one signs.
     pub fn verifier(&self) -> &VerifierKey {
         &self.verifier

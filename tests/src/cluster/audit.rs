@@ -208,7 +208,8 @@ impl Cluster {
     fn log_key(&self) -> anyhow::Result<TrustedKeys> {
         let file = self.folder().join("cluster/coordinator-1/log.key");
         let key = SignerKey::from_text(std::fs::read_to_string(file)?.trim())?;
-        Ok(TrustedKeys::new(vec![key.verifier().clone()])?)
+        let keys = [key.verifier()].into_iter().chain(&self.restored_keys);
+        Ok(TrustedKeys::new(keys.cloned().collect())?)
     }
 
     /// Waits until each coordinator's disk has a whole log under the newest checkpoint, and compares

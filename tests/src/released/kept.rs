@@ -177,12 +177,14 @@ impl ReleasedData {
         run(script.args(folders.map(|(name, folder)| format!("{name}={}", folder.display()))))
     }
 
-    /// Puts back what [`ReleasedData::back_up`] copied: a folder each below this one.
+    /// Puts back what [`ReleasedData::back_up`] copied: a folder each below this one. The release
+    /// never ran again, so its log of proofs keeps its key, as in an upgrade.
     ///
     /// # Errors
     /// As [`ReleasedData::back_up`].
     pub fn put_back(&self, below: &Path, archive: Option<&str>) -> anyhow::Result<()> {
         run(script("restore.sh", archive)
+            .arg("--same-log")
             .arg(self.path().join("backup"))
             .arg(below))
     }

@@ -1,14 +1,17 @@
 //! A backup of all coordinators, taken while they run, restores a cluster that has lost all its
-//! data.
+//! data. Its log of proofs goes on under a new key, so that no key signs two histories.
 #![cfg(target_os = "linux")]
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use anyhow::ensure;
+use aureole_receipts::VerifierKey;
 use aureole_servers::Redis;
-use aureole_tests::cluster::{Layout, TrafficProfile};
+use aureole_tests::cluster::{Cluster, Layout, TrafficProfile};
+use aureole_tests::{PATIENCE, cli, eventually, preimage_input};
 
 use crate::story::{calm, clients, ends_well, rounds};
 
@@ -65,7 +68,110 @@ async fn a_copy_of_a_running_cluster_brings_back_all_that_it_had() -> anyhow::Re
             cluster.start_server(&name)?;
         }
         cluster.ready().await?;
+        cluster.trust(log_key(cluster).await?);
         ends_well(cluster, &recorded).await
+    })
+    .await
+}
+
+async fn log_key(cluster: &Cluster) -> anyhow::Result<VerifierKey> {
+    let leader = cluster.leader().await?;
+    Ok(cluster.run(&leader, &["receipts", "key"])?.trim().parse()?)
+}
+
+/// Runs `aureole receipts` in the cluster's folder, and returns whether it succeeded.
+async fn receipts(cluster: &Cluster, line: &str) -> anyhow::Result<bool> {
+    let url = cluster.url(&cluster.leader().await?)?;
+    let words = ["receipts"].into_iter().chain(line.split(' '));
+    Ok(cli::aureole(Some(url), cluster.folder(), words)?.code == Some(0))
+}
+
+/// Makes a proof, and keeps its receipt in a file.
+async fn prove(cluster: &Cluster, input: u64, file: &str) -> anyhow::Result<()> {
+    let client = cluster.client(&cluster.leader().await?)?;
+    let task = client.submit_to("preimage", &preimage_input(input)).await?;
+    client.wait_task(&task.id, PATIENCE, |_| {}).await?;
+    ensure!(receipts(cluster, &format!("show {} -o {file}", task.id)).await?);
+    Ok(())
+}
+
+/// Stops some coordinators, runs a command in the folder of each, and starts them again.
+async fn while_stopped(cluster: &mut Cluster, names: &[String], line: &str) -> anyhow::Result<()> {
+    for name in names {
+        cluster.server_mut(name)?.stop(Duration::from_secs(30))?;
+    }
+    for name in names {
+        let mut shell = Command::new("sh");
+        shell
+            .args(["-ec", line])
+            .current_dir(cluster.folder().join(name));
+        ensure!(shell.status()?.success(), "{line}");
+        cluster.start_server(name)?;
+    }
+    cluster.ready().await
+}
+
+#[tokio::test]
+async fn each_restore_gives_the_log_a_key_of_its_own_and_a_moved_member_does_not()
+-> anyhow::Result<()> {
+    const RESTORE: &str = "rm -r data; cp -a copy data";
+    let layout = Layout {
+        workers: 1,
+        ..Layout::default()
+    };
+    rounds(layout, async |cluster, _| {
+        let all = cluster.coordinators();
+        prove(cluster, 1, "early").await?;
+        let first = log_key(cluster).await?;
+        for name in &all {
+            let checkpoint = cluster.server(name)?.data_dir().join("receipts/checkpoint");
+            eventually("a checkpoint", || async {
+                Ok(checkpoint.exists().then_some(()))
+            })
+            .await?;
+        }
+        while_stopped(cluster, &all, "cp -a data copy").await?;
+        prove(cluster, 2, "late").await?;
+        ensure!(log_key(cluster).await? == first, "a backup changed the key");
+
+        let mut keys = vec![first.clone()];
+        for input in [3, 4] {
+            while_stopped(cluster, &all, RESTORE).await?;
+            prove(cluster, input, "new").await?;
+            let key = log_key(cluster).await?;
+            ensure!(!keys.contains(&key), "{key} signs a second history");
+            let (name, end) = (key.name(), format!("-from-{:08x}-at-1", first.id()));
+            ensure!(
+                name.starts_with(first.name()) && name.ends_with(&end),
+                "{name}"
+            );
+            for (line, holds) in [
+                (format!("verify early --key {first}"), true),
+                (format!("verify late --key {first}"), true),
+                (format!("verify new --key {key}"), true),
+                (format!("verify new --key {first}"), false),
+                (format!("inclusion early --key {key}"), true),
+                (format!("inclusion late --key {key}"), false),
+            ] {
+                assert_eq!(receipts(cluster, &line).await?, holds, "{line}");
+            }
+            keys.push(key);
+        }
+
+        // One member moves to another disk while the others go on.
+        let moved = cluster.follower().await?;
+        let line = "mv data old; cp -a old data";
+        while_stopped(cluster, std::slice::from_ref(&moved), line).await?;
+        let birth =
+            |folder: &str| fs::read(cluster.folder().join(&moved).join(folder).join("log.birth"));
+        eventually("the leader's word", || async {
+            Ok((birth("data")? != birth("old")?).then_some(()))
+        })
+        .await?;
+        cluster.hand_over(&moved).await?;
+        prove(cluster, 5, "new").await?;
+        assert_eq!(keys.last(), Some(&log_key(cluster).await?));
+        Ok(())
     })
     .await
 }

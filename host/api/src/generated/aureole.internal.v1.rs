@@ -2145,6 +2145,10 @@ pub struct GetCheckpointReply {
     /// A signed note. Absent when this member has none.
     #[prost(string, optional, tag = "1")]
     pub note: ::core::option::Option<::prost::alloc::string::String>,
+    /// Whether this member leads, and its folder is not a copy from a backup. A member whose folder is a
+    /// copy then knows that the log needs no new key for it.
+    #[prost(bool, tag = "2")]
+    pub leads_from_original: bool,
 }
 /// Generated client implementations.
 pub mod log_client {

@@ -150,6 +150,14 @@ async fn run_audits(shared: Arc<Shared>, stop: CancellationToken) {
 
 impl Shared {
     async fn round(&self) {
+        if self.signer.is_copy()
+            && let Err(error) = self.settle_copy().await
+        {
+            tracing::warn!(
+                error = &error as &dyn std::error::Error,
+                "the restored log of proofs has no new key yet, and signs nothing"
+            );
+        }
         let tree = self.coordinator.read(|state| state.log().clone());
         if tree.size() == 0 {
             return;
@@ -318,6 +326,24 @@ impl Shared {
         Ok(client.max_decoding_message_size(NOTE_BYTES_MAX))
     }
 
+    /// Deals with a folder that is a copy. A follower needs no new key if its leader needs none.
+    async fn settle_copy(&self) -> Result<(), SignerError> {
+        if self.coordinator.is_leading() {
+            return self.signer.branch_if_copy().await;
+        }
+        let leader = self.coordinator.leader().now().map(|leader| leader.id);
+        let group = self.peers.group();
+        if let Some(address) = leader.and_then(|leader| group.addresses.get(&leader))
+            && self
+                .fetch(address)
+                .await
+                .is_ok_and(|reply| reply.leads_from_original)
+        {
+            self.signer.settle().await?;
+        }
+        Ok(())
+    }
+
     /// Signs a checkpoint on the leader. Other members fetch and store the signed ones.
     async fn checkpoint(&self, size: u64) {
         if self.coordinator.is_leading() {
@@ -336,7 +362,7 @@ impl Shared {
             return;
         }
         for (member, address) in self.peers.group().others() {
-            let Ok(Some(note)) = self.fetch(address).await else {
+            let Ok(Some(note)) = self.fetch(address).await.map(|reply| reply.note) else {
                 continue;
             };
             if let Err(error) = self.signer.adopt(note).await {
@@ -349,10 +375,10 @@ impl Shared {
         }
     }
 
-    async fn fetch(&self, address: &str) -> Result<Option<String>, PullError> {
+    async fn fetch(&self, address: &str) -> Result<v1::GetCheckpointReply, PullError> {
         let mut client = self.client(address)?;
         let call = client.get_checkpoint(v1::GetCheckpointRequest {});
-        Ok(within(call).await?.note)
+        within(call).await
     }
 }
 

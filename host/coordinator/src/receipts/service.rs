@@ -8,20 +8,22 @@ use aureole_receipts::{Tile, TileReader as _};
 use aureole_store::{TileLog, TileLogError};
 use tonic::{Request, Response, Status};
 
+use super::CheckpointSigner;
 use crate::runtime::apart;
 
 /// Answers from this member's disk. Only members may reach it.
 #[derive(Clone, Debug)]
 pub struct LogService {
     log: Arc<TileLog>,
+    signer: CheckpointSigner,
 }
 
 // === impl LogService ===
 
 impl LogService {
     /// Makes the service.
-    pub fn server(log: Arc<TileLog>) -> LogServer<Self> {
-        LogServer::new(Self { log })
+    pub fn server(log: Arc<TileLog>, signer: CheckpointSigner) -> LogServer<Self> {
+        LogServer::new(Self { log, signer })
     }
 
     async fn read<T: Send + 'static>(
@@ -67,6 +69,9 @@ impl log_server::Log for LogService {
         _: Request<v1::GetCheckpointRequest>,
     ) -> Result<Response<v1::GetCheckpointReply>, Status> {
         let note = self.read(TileLog::checkpoint).await?;
-        Ok(Response::new(v1::GetCheckpointReply { note }))
+        Ok(Response::new(v1::GetCheckpointReply {
+            note,
+            leads_from_original: self.signer.vouches(),
+        }))
     }
 }

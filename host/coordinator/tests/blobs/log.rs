@@ -11,7 +11,7 @@ use aureole_receipts::{Checkpoint, Head, Log, SignerKey, Tree, audit, verify_con
 
 use crate::town::{BlobCluster, Member, task_id, until};
 
-const ORIGIN: &str = "log.example";
+pub(crate) const ORIGIN: &str = "log.example";
 
 /// Has every member accept a proof of each of these tasks.
 async fn accept(town: &mut BlobCluster, tasks: std::ops::RangeInclusive<u8>) {
@@ -59,8 +59,7 @@ async fn town(members: u64, proofs: u8) -> BlobCluster {
 }
 
 fn checkpoint_signer(member: &Member) -> CheckpointSigner {
-    let key = SignerKey::from_seed(ORIGIN, &[5; 32]).unwrap();
-    CheckpointSigner::new(member.coordinator.clone(), key).unwrap()
+    member.signer.clone()
 }
 
 fn keep(member: &Member) -> LogKeeper {
@@ -270,7 +269,7 @@ async fn checkpoints_follow_the_log_and_continue_each_other() {
     }
     let log = town.member(1).coordinator.log();
     let kept = log.folder().checkpoints().unwrap();
-    let trusted = checkpoint_signer(town.member(1)).trusted().clone();
+    let trusted = checkpoint_signer(town.member(1)).trusted().unwrap();
     let open = |note: &String| Checkpoint::open(note, &trusted).unwrap().checkpoint;
     let heads: Vec<Head> = kept.iter().map(|note| *open(note).head()).collect();
     for pair in heads.windows(2) {

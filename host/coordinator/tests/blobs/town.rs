@@ -13,7 +13,7 @@ use aureole_coordinator::blobs::{
     BlobsService, Collector, Keeper, KeeperConfig, KeyRing, Links, Membership, Peers,
     ReplicasService, Replicated,
 };
-use aureole_coordinator::receipts::LogService;
+use aureole_coordinator::receipts::{CheckpointSigner, CopyCheck, LogService};
 use aureole_coordinator::{
     CircuitKey, Claim, Config, Coordinator, Dial, DialError, DialNothing, SystemClock, Verdict,
     Verifier, VerifyError,
@@ -23,6 +23,7 @@ use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Outcome, Priority, TaskId,
     TenantId, Timings, WorkerId,
 };
+use aureole_receipts::SignerKey;
 use aureole_store::{Depot, DepotConfig, DepotError, InputVault, Probe};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
@@ -55,6 +56,7 @@ pub(crate) struct Member {
     pub(crate) keys: KeyRing,
     pub(crate) coordinator: Coordinator,
     pub(crate) collector: Collector,
+    pub(crate) signer: CheckpointSigner,
     pub(crate) gauge: Arc<Gauge>,
     pub(crate) peers: Arc<dyn Peers>,
     address: SocketAddr,
@@ -186,11 +188,17 @@ impl BlobCluster {
         let local = replicated.local().clone();
         let collector = Collector::with_grace(local, roots, Duration::ZERO);
         let replicas = ReplicasService::server(replicated.clone(), keys.clone(), collector.clone());
+        let key = SignerKey::from_seed(crate::log::ORIGIN, &[5; 32]).unwrap();
+        let folder = CopyCheck::open(dir.join("log.birth"));
+        let signer = CheckpointSigner::new(coordinator.clone(), key, folder);
         let stop = CancellationToken::new();
         let server = Server::builder()
             .add_service(replicas)
             .add_service(BlobsService::server(replicated.clone()))
-            .add_service(LogService::server(Arc::clone(coordinator.log())))
+            .add_service(LogService::server(
+                Arc::clone(coordinator.log()),
+                signer.clone(),
+            ))
             .serve_with_incoming_shutdown(
                 TcpListenerStream::new(listener),
                 stop.clone().cancelled_owned(),
@@ -206,6 +214,7 @@ impl BlobCluster {
             keys,
             coordinator,
             collector,
+            signer,
             gauge,
             peers: links,
             address,

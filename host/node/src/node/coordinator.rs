@@ -9,7 +9,9 @@ use aureole_coordinator::blobs::{
     BlobsService, Collector, Keeper, KeeperConfig, KeyRing, Links, ReplicasService, Replicated,
     Roots,
 };
-use aureole_coordinator::receipts::{CheckpointSigner, LogKeeper, LogKeeperConfig, LogService};
+use aureole_coordinator::receipts::{
+    CheckpointSigner, CopyCheck, LogKeeper, LogKeeperConfig, LogService,
+};
 use aureole_coordinator::{Coordinator, SystemClock};
 use aureole_receipts::SignerKey;
 use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
@@ -140,7 +142,11 @@ impl Member {
             collector.clone(),
             Some(archived),
         );
-        let checkpoint_signer = CheckpointSigner::new(coordinator.clone(), log_key)?;
+        let checkpoint_signer = CheckpointSigner::new(
+            coordinator.clone(),
+            log_key,
+            CopyCheck::open(data("log.birth")),
+        );
         let log_keeper = LogKeeper::start(
             LogKeeperConfig::default(),
             coordinator.clone(),
@@ -281,7 +287,7 @@ impl Member {
             ))
             .add_service(guarded(replicas, members.clone()))
             .add_service(guarded(
-                LogService::server(coordinator.log().clone()),
+                LogService::server(coordinator.log().clone(), self.checkpoint_signer.clone()),
                 members,
             ))
             .add_service(guarded(coordinator.members_service(), operators.clone()))

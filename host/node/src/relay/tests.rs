@@ -19,7 +19,7 @@ use aureole_api::internal::v1::{self, verb_reply};
 use aureole_api::rest::{Health, TaskState, TenantRequest};
 use aureole_api::{Problem, codes};
 use aureole_coordinator::blobs::{KeyRing, Links, Upkeep};
-use aureole_coordinator::receipts::CheckpointSigner;
+use aureole_coordinator::receipts::{CheckpointSigner, CopyCheck};
 use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
 use aureole_gateway::Platform as _;
 use aureole_ledger::commands;
@@ -388,7 +388,11 @@ async fn behind(leader: SocketAddr) -> (Local, TempDir) {
         stores,
         coordinator.clone(),
         Verifications::new(verifier),
-        CheckpointSigner::new(coordinator.clone(), signer).unwrap(),
+        CheckpointSigner::new(
+            coordinator.clone(),
+            signer,
+            CopyCheck::open(place("log.birth")),
+        ),
         Secret::open(&place("secret")).unwrap(),
         config.plugins.signers().unwrap(),
         Checker::new(sandboxes, provers),
