@@ -7,7 +7,7 @@ use aureole_ir::{
 };
 use aureole_kernels::{Node, Program, ProgramBuilder, ScalarField};
 
-use crate::{Selectors, slots::Slots};
+use crate::{Selectors, parts::Parts, slots::Slots};
 
 /// The places of the protocol's challenges among a program's parameters. The circuit's own challenges follow.
 pub(crate) const THETA: usize = 0;
@@ -23,8 +23,8 @@ pub(crate) struct Programs<F> {
     pub(crate) lookups: Vec<Program<F>>,
     /// For each product, in the order of slots, the numerator and the denominator of its factors.
     pub(crate) products: Vec<Program<F>>,
-    /// All constraints, combined by powers of y.
-    pub(crate) constraints: Program<F>,
+    /// All constraints, combined by powers of y: the sum of these [parts](Parts).
+    pub(crate) constraints: Vec<Program<F>>,
     /// How many they are.
     pub(crate) constraint_count: usize,
 }
@@ -45,6 +45,9 @@ enum Constraint {
     Gate(NodeIndex),
     Body(Node),
 }
+
+/// A constraint with its part and its switch.
+type Placed = (usize, (Node, Constraint));
 
 impl<F: ScalarField> Programs<F> {
     pub(crate) fn new(circuit: &CheckedCircuit, selectors: &Selectors, slots: &Slots) -> Self {
@@ -80,44 +83,50 @@ impl<F: ScalarField> Programs<F> {
 }
 
 impl<F: ScalarField> Compiler<'_, F> {
-    fn all_constraints(mut self) -> (Program<F>, usize) {
-        let system = self.system;
+    fn all_constraints(mut self) -> (Vec<Program<F>>, usize) {
+        let (system, parts) = (self.system, Parts::new(self.circuit));
         let mut constraints = Vec::new();
         for constraint in system.gates.iter().flat_map(|gate| &gate.constraints) {
             let switch = match self.switch(constraint.expression) {
                 Some(switch) => self.expression(switch),
                 None => self.builder.constant(F::ONE),
             };
-            constraints.push((switch, Constraint::Gate(constraint.expression)));
+            let part = parts.of_expression(constraint.expression);
+            constraints.push((part, (switch, Constraint::Gate(constraint.expression))));
         }
-        self.permutation_constraints(&mut constraints);
-        (0..system.lookups.len())
-            .for_each(|lookup| self.lookup_constraints(lookup, &mut constraints));
+        self.permutation_constraints(&parts, &mut constraints);
+        for (index, lookup) in system.lookups.iter().enumerate() {
+            let part = parts.of_lookup(lookup);
+            constraints.extend(self.lookup_constraints(index).map(|each| (part, each)));
+        }
 
         // The verifier folds the constraints by Horner's rule, so the last one has the weight one.
         let (count, y) = (constraints.len(), self.builder.parameter(Y));
-        let mut by_switch: BTreeMap<Node, Vec<(Node, Constraint)>> = BTreeMap::new();
+        let mut by_part: BTreeMap<usize, BTreeMap<Node, Vec<_>>> = BTreeMap::new();
         let mut weight = self.builder.constant(F::ONE);
-        for (switch, constraint) in constraints.into_iter().rev() {
+        for (part, (switch, constraint)) in constraints.into_iter().rev() {
+            let by_switch = by_part.entry(part).or_default();
             by_switch
                 .entry(switch)
                 .or_default()
                 .push((weight, constraint));
             weight = self.builder.mul(weight, y);
         }
+        let programs = by_part.into_values().map(|by_switch| self.part(by_switch));
+        (programs.collect(), count)
+    }
+
+    /// Compiles the sum of some constraints, each times its weight.
+    fn part(&mut self, by_switch: BTreeMap<Node, Vec<(Node, Constraint)>>) -> Program<F> {
+        let term = |this: &mut Self, (weight, constraint): &(Node, Constraint)| match *constraint {
+            Constraint::Gate(root) => (*weight, this.without_switch(root)),
+            Constraint::Body(body) => (*weight, body),
+        };
         let groups: Vec<_> = by_switch.into_iter().collect();
         let sum = self.sum_of_products(&groups, |this, (switch, constraints)| {
-            let sum =
-                this.sum_of_products(
-                    constraints,
-                    |this, (weight, constraint)| match *constraint {
-                        Constraint::Gate(root) => (*weight, this.without_switch(root)),
-                        Constraint::Body(body) => (*weight, body),
-                    },
-                );
-            (*switch, sum)
+            (*switch, this.sum_of_products(constraints, term))
         });
-        (self.builder.compile(&[sum]), count)
+        self.builder.compile(&[sum])
     }
 
     /// Adds the products in pairs, because a pair shares a reduction.
@@ -336,31 +345,36 @@ impl<F: ScalarField> Compiler<'_, F> {
         self.on(self.slots.usable_rows, body)
     }
 
-    fn permutation_constraints(&mut self, constraints: &mut Vec<(Node, Constraint)>) {
+    fn permutation_constraints(&mut self, parts: &Parts, constraints: &mut Vec<Placed>) {
         let products = self.slots.permutation_products.clone();
         if products.is_empty() {
             return;
         }
+        let sets = self.system.permutation.chunks(self.slots.set_size);
+        let parts: Vec<_> = sets.map(|set| parts.of_columns(set)).collect();
         constraints.extend([
-            self.starts_at_one(products.start),
-            self.ends_at_zero_or_one(products.end - 1),
+            (parts[0], self.starts_at_one(products.start)),
+            (
+                parts[parts.len() - 1],
+                self.ends_at_zero_or_one(products.end - 1),
+            ),
         ]);
         let to_last_row = -self.circuit.shape().blinding_factors.cast_signed() - 1;
-        for product in products.clone().skip(1) {
+        for (set, product) in products.clone().enumerate().skip(1) {
             let (start, previous_end) = (
                 self.builder.cell(product, 0),
                 self.builder.cell(product - 1, to_last_row),
             );
             let body = self.builder.sub(start, previous_end);
-            constraints.push(self.on(self.slots.first_row, body));
+            constraints.push((parts[set], self.on(self.slots.first_row, body)));
         }
         for (set, product) in products.enumerate() {
             let factors = self.permutation_factors(set);
-            constraints.push(self.steps_by(product, factors));
+            constraints.push((parts[set], self.steps_by(product, factors)));
         }
     }
 
-    fn lookup_constraints(&mut self, lookup: usize, constraints: &mut Vec<(Node, Constraint)>) {
+    fn lookup_constraints(&mut self, lookup: usize) -> [(Node, Constraint); 5] {
         let ([input, table, product], factors) =
             (self.slots.lookup(lookup), self.lookup_factors(lookup));
         let builder = &mut self.builder;
@@ -371,12 +385,12 @@ impl<F: ScalarField> Compiler<'_, F> {
         );
         let (from_table, from_previous) = (builder.sub(input, table), builder.sub(input, previous));
         let is_either = builder.mul(from_table, from_previous);
-        constraints.extend([
+        [
             self.starts_at_one(product),
             self.ends_at_zero_or_one(product),
             self.steps_by(product, factors),
             self.on(self.slots.first_row, from_table),
             self.on(self.slots.usable_rows, is_either),
-        ]);
+        ]
     }
 }

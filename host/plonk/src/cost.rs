@@ -2,6 +2,8 @@
 
 use aureole_ir::Shape;
 
+use crate::parts::Parts;
+
 /// Bytes of a field element in a column.
 const ELEMENT: u64 = 36;
 
@@ -35,6 +37,29 @@ pub struct Footprint {
     pub proof_work: u64,
 }
 
+/// How many polynomials a circuit has.
+pub(crate) struct Columns {
+    pub(crate) of_key: u64,
+    pub(crate) of_witness: u64,
+    /// The running products among a witness's.
+    products: u64,
+}
+
+impl Columns {
+    pub(crate) fn of(shape: &Shape) -> Self {
+        let products = shape.permutation_columns.div_ceil(shape.degree - 2) + shape.lookups;
+        Self {
+            of_key: (shape.fixed_columns + shape.selectors + shape.permutation_columns + 4).into(),
+            of_witness: (shape.advice_columns
+                + shape.instance_columns
+                + 2 * shape.lookups
+                + products)
+                .into(),
+            products: products.into(),
+        }
+    }
+}
+
 impl Footprint {
     /// Of a proof of so many witnesses. The circuit's check keeps all these products far below 2^64.
     #[must_use]
@@ -49,10 +74,15 @@ impl Footprint {
             u64::from(shape.lookups),
         );
         let cosets = u64::from(shape.degree) - 1;
-        let of_key = u64::from(shape.fixed_columns) + u64::from(shape.selectors) + permutation + 4;
-        let products = permutation.div_ceil(cosets - 1) + lookups;
+        let Columns {
+            of_key,
+            of_witness,
+            products,
+        } = Columns::of(shape);
         let advice = u64::from(shape.advice_columns);
-        let of_witness = advice + u64::from(shape.instance_columns) + 2 * lookups + products;
+        // About half of the columns are read by one part only.
+        let on_a_coset =
+            (of_key + of_witness) * (Parts::count(shape) + 1) / (2 * Parts::count(shape));
         let column = rows * ELEMENT;
 
         // Advice and permuted columns usually hold small or repeated values, which halves their commitments.
@@ -69,9 +99,8 @@ impl Footprint {
             // Coefficients of all, the values that products and lookups read, and the transforms' weights.
             key_bytes: (of_key + permutation + lookups + 3) * column
                 + NODE * u64::from(shape.expressions),
-            // The coefficients of all witnesses, one coset of one witness and of the key, and the quotient twice.
-            proof_bytes: ((witnesses + 1) * of_witness + of_key + 2 * cosets + TEMPORARIES)
-                * column
+            // The coefficients of all witnesses, a coset, and the quotient twice.
+            proof_bytes: (witnesses * of_witness + on_a_coset + 2 * cosets + TEMPORARIES) * column
                 + SCRATCH,
             key_work: rows * (of_key / 3 + of_key * transform / COMMITMENT + 1),
             proof_work: rows * (commitments + multiplications / COMMITMENT),

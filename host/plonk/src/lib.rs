@@ -15,6 +15,7 @@ mod generators;
 mod key;
 mod lookup;
 mod openings;
+mod parts;
 mod permutation;
 mod prove;
 mod quotient;

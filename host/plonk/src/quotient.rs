@@ -3,6 +3,8 @@
 //! For a circuit of degree d it has d - 1 pieces of n coefficients, so its values on d - 1 cosets determine it.
 //! halo2 takes the next power of two, and all cosets at once. Here only one coset is in memory at a time.
 
+use std::collections::BTreeMap;
+
 use aureole_ir::Shape;
 use aureole_kernels::{Column, Field, ScalarField, powers};
 use rayon::prelude::*;
@@ -73,41 +75,50 @@ fn remainder<S: Scheme>(
     index: usize,
     shift: Scalar<S>,
 ) -> Column<Scalar<S>> {
-    let (coset, program, kept) = (
-        key.domain.coset(shift),
-        &key.programs.constraints,
-        key.kept_on_coset(index),
-    );
-    let evaluate =
-        |slot: usize, coefficients: &Column<_>| match program.columns().binary_search(&slot) {
-            Ok(_) if slot >= kept.len() => coset.evaluate(coefficients),
-            _ => Column::zeros(key.arithmetic(), 0),
-        };
-    let mut of_key: Vec<_> = key
-        .coefficients
-        .par_iter()
-        .enumerate()
-        .map(|(slot, column)| evaluate(slot, column))
-        .collect();
-    of_key.push(coset.points());
-
-    let next_witness = challenges[Y].power(key.programs.constraint_count);
-    let of_witness = |witness: &Vec<Polynomial<_>>| {
-        let own = witness.par_iter().enumerate();
-        let own: Vec<_> = own
-            .map(|(index, own)| evaluate(of_key.len() + index, &own.coefficients))
-            .collect();
-        let column = |slot: usize| {
-            kept.get(slot)
-                .or(of_key.get(slot))
-                .unwrap_or_else(|| &own[slot - of_key.len()])
-        };
+    let (coset, parts) = (key.domain.coset(shift), &key.programs.constraints);
+    let (kept, first_own) = (key.kept_on_coset(index), key.slots.witness());
+    let mut last_part = vec![0; key.slots.lookup_products.end];
+    for (part, program) in parts.iter().enumerate() {
         program
-            .run(&of_key[key.slots.x], challenges, column)
-            .swap_remove(0)
-    };
-    let values = witnesses.iter().map(of_witness);
-    let sum = values
-        .reduce(|sum, values| Column::combination(&[(next_witness, &sum), (Field::ONE, &values)]));
-    coset.interpolate(&sum.unwrap_or_else(|| Column::zeros(key.arithmetic(), key.domain.rows())))
+            .columns()
+            .iter()
+            .for_each(|slot| last_part[*slot] = part);
+    }
+    let (points, mut values) = (coset.points(), BTreeMap::new());
+    let mut sum = Column::zeros(key.arithmetic(), key.domain.rows());
+    let next_witness = challenges[Y].power(key.programs.constraint_count);
+
+    for (number, witness) in (1..).zip(witnesses) {
+        let coefficients = |slot: usize| match slot.checked_sub(first_own) {
+            Some(own) => &witness[own].coefficients,
+            None => &key.coefficients[slot],
+        };
+        if number > 1 {
+            sum.scale(next_witness, Field::ONE);
+        }
+        for (part, program) in parts.iter().enumerate() {
+            let known = |slot: &usize| {
+                kept.get(*slot)
+                    .or((*slot == key.slots.x).then_some(&points))
+            };
+            let missing = program
+                .columns()
+                .iter()
+                .filter(|slot| known(slot).is_none() && !values.contains_key(*slot));
+            let missing: Vec<_> = missing.copied().collect();
+            let missing = missing
+                .into_par_iter()
+                .map(|slot| (slot, coset.evaluate(coefficients(slot))));
+            values.extend(missing.collect::<Vec<_>>());
+
+            let column = |slot: usize| known(&slot).unwrap_or_else(|| &values[&slot]);
+            let of_part = program.run(&points, challenges, column);
+            sum = Column::combination(&[(Field::ONE, &sum), (Field::ONE, &of_part[0])]);
+            // The key's columns stay for the next witness.
+            values.retain(|slot, _| {
+                last_part[*slot] > part || (*slot < first_own && number < witnesses.len())
+            });
+        }
+    }
+    coset.interpolate(&sum)
 }

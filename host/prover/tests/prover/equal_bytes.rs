@@ -105,35 +105,38 @@ pub fn proves_as_the_authors_own_code<C: Case>() {
     );
 }
 
-#[test]
-fn random_circuits_with_one_to_three_witnesses_have_the_proofs_of_stock_halo2() {
-    let stock = Halo2Ipa::with_options(
-        params_dir(),
-        Options {
+fn proves_as_stock_halo2(plan: Plan, copies: usize, name: &str) {
+    static STOCK: LazyLock<Halo2Ipa> = LazyLock::new(|| {
+        let options = Options {
             prover: ProverKind::Stock,
             ..Options::new(0)
-        },
+        };
+        Halo2Ipa::with_options(params_dir(), options)
+    });
+    let (circuit, witness) = plan.record();
+    let circuit = circuit.check(&Limits::default()).unwrap();
+    let job = (0..copies).map(|_| JobWitness::borrowed(&witness));
+    let keys = STOCK.proving(&circuit).unwrap();
+    let expected = keys.prove(&circuit, job.collect(), Some(&mut seeded()));
+    assert_our_proofs_are(
+        &expected.unwrap().bytes,
+        &circuit,
+        &vec![&witness; copies],
+        name,
     );
+}
+
+#[test]
+fn random_circuits_with_one_to_three_witnesses_have_the_proofs_of_stock_halo2() {
     for seed in 0..CIRCUITS {
-        let (circuit, witness) = Plan::random(seed).record();
-        let circuit = circuit.check(&Limits::default()).unwrap();
-        let witnesses = vec![&witness; [1, 1, 1, 1, 1, 2, 3][seed as usize % 7]];
-        let job = witnesses
-            .iter()
-            .map(|witness| JobWitness::borrowed(*witness))
-            .collect();
-        let expected = stock
-            .proving(&circuit)
-            .unwrap()
-            .prove(&circuit, job, Some(&mut seeded()))
-            .unwrap();
-        assert_our_proofs_are(
-            &expected.bytes,
-            &circuit,
-            &witnesses,
-            &format!("circuit {seed}"),
-        );
+        let copies = [1, 1, 1, 1, 1, 2, 3][seed as usize % 7];
+        proves_as_stock_halo2(Plan::random(seed), copies, &format!("circuit {seed}"));
     }
+}
+
+#[test]
+fn a_circuit_whose_constraints_are_evaluated_in_parts_has_the_proof_of_stock_halo2() {
+    proves_as_stock_halo2(Plan::wide(12), 2, "wide");
 }
 
 #[test]
