@@ -306,10 +306,6 @@ impl From<crate::Error> for Error {
                 during: "create_proof",
                 source: Box::new(source),
             },
-            Kzg::OneWitness { count } => Self::Witnesses {
-                count,
-                reason: "stock halo2-axiom proves one witness at a time".to_owned(),
-            },
             Kzg::Params { .. } | Kzg::NoParams { .. } | Kzg::ParamsSize { .. } => Self::Params {
                 code: error.code(),
                 detail: error.to_string(),

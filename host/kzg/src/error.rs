@@ -81,12 +81,6 @@ pub enum Error {
     /// The circuit has challenges, and the caller gave no values for them.
     #[error("the circuit has challenges, and the second phase of its witness is missing")]
     NoSecondPhase,
-    /// Stock halo2-axiom was given several witnesses.
-    #[error("stock halo2-axiom proves one witness at a time, not {count}")]
-    OneWitness {
-        /// How many it was given.
-        count: u64,
-    },
     /// Our prover could not make the proof.
     #[error(transparent)]
     Prover(aureole_plonk::Error),
@@ -215,10 +209,7 @@ impl Error {
             Self::MaxDegree { .. } => "prover.max_degree",
             Self::Refused(refusal) => refusal.code,
             Self::NonCanonical { .. } => "ir.field_non_canonical",
-            Self::Halo2 { .. }
-            | Self::NoSecondPhase
-            | Self::OneWitness { .. }
-            | Self::Prover(_) => "prover.refused",
+            Self::Halo2 { .. } | Self::NoSecondPhase | Self::Prover(_) => "prover.refused",
             Self::Panicked { .. } => "prover.panicked",
             Self::Contract => "prover.contract",
             Self::Invalid => "proof.invalid",

@@ -31,6 +31,7 @@ use snark_verifier::{loader::native::NativeLoader, system::halo2::transcript::ev
 
 use crate::{
     Error, ProofFormat, SecondPhase,
+    inputs_first::InputsFirst,
     keys::{Columns, compresses_selectors},
     phases::InPhases,
     rebuild::{Description, Rebuilt, guard, run},
@@ -109,35 +110,56 @@ pub(crate) fn checked(
     Ok(description)
 }
 
+/// The instance columns of each witness, as halo2-axiom takes them.
+fn slices(instances: &[Vec<Vec<Fr>>]) -> Vec<Vec<&[Fr]>> {
+    let each = instances.iter();
+    each.map(|columns| columns.iter().map(Vec::as_slice).collect())
+        .collect()
+}
+
 // === impl Prover ===
 
 impl Prover<'_> {
     pub(crate) fn prove(
         self,
-        columns: Columns,
+        witnesses: Vec<Columns>,
         second: SecondPhase<'_>,
         format: ProofFormat,
     ) -> Result<Vec<u8>, Error> {
         match format {
             ProofFormat::Halo2 => {
-                self.prove_in::<Blake2bWrite<_, _, Challenge255<_>>, _>(columns, second)
+                self.prove_in::<Blake2bWrite<_, _, Challenge255<_>>, _>(witnesses, second)
             }
             ProofFormat::Evm => {
-                self.prove_in::<EvmTranscript<_, NativeLoader, _, _>, _>(columns, second)
+                self.prove_in::<EvmTranscript<_, NativeLoader, _, _>, _>(witnesses, second)
             }
         }
     }
 
-    fn prove_in<T, E>(self, columns: Columns, second: SecondPhase<'_>) -> Result<Vec<u8>, Error>
+    fn prove_in<T, E>(
+        self,
+        witnesses: Vec<Columns>,
+        second: SecondPhase<'_>,
+    ) -> Result<Vec<u8>, Error>
     where
         T: TranscriptWriterBuffer<Vec<u8>, G1Affine, E>,
         E: EncodedChallenge<G1Affine>,
     {
-        let Columns { advice, instance } = columns;
-        let instance: Vec<&[Fr]> = instance.iter().map(Vec::as_slice).collect();
+        let (mut advice, instances): (Vec<_>, Vec<_>) = witnesses
+            .into_iter()
+            .map(|it| (it.advice, it.instance))
+            .unzip();
+        let columns = slices(&instances);
+        let columns: Vec<&[&[Fr]]> = columns.iter().map(Vec::as_slice).collect();
         let (params, key) = (self.params, self.key);
         let mut transcript = T::init(Vec::new());
-        if self.circuit.circuit().phases() == Phases::ONE {
+        let mut ordered = InputsFirst {
+            transcript: &mut transcript,
+            inputs: Some(instances.concat().concat()),
+        };
+        if let ([advice], Phases::ONE) = (advice.as_mut_slice(), self.circuit.circuit().phases()) {
+            // This call needs less memory, but takes one witness of one phase.
+            let advice = std::mem::take(advice);
             run("create_proof", || {
                 create_proof_from_advice::<
                     KZGCommitmentScheme<Bn256>,
@@ -145,21 +167,23 @@ impl Prover<'_> {
                     _,
                     _,
                     _,
-                >(params, key, &instance, advice, OsRng, &mut transcript)
+                >(params, key, columns[0], advice, OsRng, &mut ordered)
             })?;
         } else {
-            let circuit = InPhases::new(self.circuit, advice, second)?;
+            let mut second = Some(second);
+            let circuit = |advice| InPhases::new(self.circuit, advice, second.take());
+            let circuits: Vec<_> = advice.into_iter().map(circuit).collect::<Result<_, _>>()?;
             let proved = run("create_proof", || {
                 create_proof::<KZGCommitmentScheme<Bn256>, ProverSHPLONK<'_, Bn256>, _, _, _, _>(
                     params,
                     key,
-                    &[&circuit],
-                    &[&instance],
+                    &Vec::from_iter(&circuits),
+                    &columns,
                     OsRng,
-                    &mut transcript,
+                    &mut ordered,
                 )
             });
-            proved.map_err(|error| circuit.stopped().unwrap_or(error))?;
+            proved.map_err(|error| circuits.iter().find_map(InPhases::stopped).unwrap_or(error))?;
         }
         Ok(transcript.finalize())
     }
@@ -212,10 +236,7 @@ impl<'p> Verifier<'p> {
         T: TranscriptReadBuffer<&'a [u8], G1Affine, E>,
         E: EncodedChallenge<G1Affine>,
     {
-        let columns: Vec<Vec<&[Fr]>> = instances
-            .iter()
-            .map(|columns| columns.iter().map(Vec::as_slice).collect())
-            .collect();
+        let columns = slices(instances);
         let instances: Vec<&[&[Fr]]> = columns.iter().map(Vec::as_slice).collect();
         let read = guard("verify_proof", || {
             verify_proof::<KZGCommitmentScheme<Bn256>, VerifierSHPLONK<_>, _, _, _>(

@@ -5,6 +5,7 @@ mod contract;
 mod cost;
 mod error;
 mod halo2;
+mod inputs_first;
 mod keys;
 mod limits;
 mod own;

@@ -1,4 +1,4 @@
-//! Proves circuits with challenges.
+//! Proves circuits with challenges, and several witnesses, with stock halo2-axiom.
 //!
 //! halo2-axiom draws challenges while it synthesises a circuit. So it gets one that writes the first phase's
 //! columns, has them committed to, asks its caller for the second phase, and writes those columns.
@@ -6,7 +6,7 @@
 use std::{cell::Cell, panic::resume_unwind, sync::Arc};
 
 use aureole_backend::SecondPhase;
-use aureole_ir::{CheckedCircuit, FieldElement};
+use aureole_ir::{CheckedCircuit, FieldElement, Phases};
 use halo2_axiom::{
     circuit::{Layouter, Region, SimpleFloorPlanner, Value},
     halo2curves::{bn256::Fr, ff::PrimeField as _},
@@ -24,7 +24,8 @@ use crate::{
 pub(crate) struct InPhases<'a> {
     circuit: &'a CheckedCircuit,
     description: Arc<Description<Fr>>,
-    work: Cell<Option<(Vec<Vec<Fr>>, SecondPhase<'a>)>>,
+    first: Cell<Vec<Vec<Fr>>>,
+    second: Cell<Option<SecondPhase<'a>>>,
     /// Why the proof was stopped.
     stopped: Cell<Option<Error>>,
 }
@@ -35,12 +36,13 @@ impl<'a> InPhases<'a> {
     pub(crate) fn new(
         circuit: &'a CheckedCircuit,
         first: Vec<Vec<Fr>>,
-        second: SecondPhase<'a>,
+        second: Option<SecondPhase<'a>>,
     ) -> Result<Self, Error> {
         Ok(Self {
             circuit,
             description: Arc::new(Description::without_layout(circuit)?),
-            work: Cell::new(Some((first, second))),
+            first: Cell::new(first),
+            second: Cell::new(second),
             stopped: Cell::new(None),
         })
     }
@@ -51,8 +53,11 @@ impl<'a> InPhases<'a> {
     }
 
     fn assign(&self, handles: &Handles, region: &mut Region<'_, Fr>) -> Result<(), Error> {
-        let (first, second) = self.work.take().ok_or(Error::NoSecondPhase)?;
-        self.write(0, first, handles, region);
+        self.write(0, self.first.take(), handles, region);
+        if self.circuit.circuit().phases() == Phases::ONE {
+            return Ok(());
+        }
+        let second = self.second.take().ok_or(Error::NoSecondPhase)?;
         region.next_phase();
         // Those of the second phase are still unknown.
         let mut drawn = Vec::new();

@@ -101,13 +101,13 @@ impl<O: Origin> ProvingKeys<O> {
             .bytes)
     }
 
-    /// Makes one proof of the witnesses. Stock halo2-axiom takes only one.
+    /// Makes one proof of the witnesses.
     ///
     /// `randomness` replaces the operating system's in our prover, for tests. A proof hides nothing from a reader
     /// who can predict it.
     ///
     /// # Errors
-    /// As [`ProvingKeys::prove_in_phases`], or [`Error::OneWitness`].
+    /// As [`ProvingKeys::prove_in_phases`].
     pub fn prove_all(
         &self,
         witnesses: Vec<JobWitness<'_>>,
@@ -127,11 +127,10 @@ impl<O: Origin> ProvingKeys<O> {
                 )
             }
             Key::Stock(key) => {
-                let [witness] = <[_; 1]>::try_from(witnesses).map_err(|_| Error::OneWitness {
-                    count: count as u64,
-                })?;
-                let columns = columns(circuit, witness.get())?;
-                drop(witness);
+                let columns = witnesses
+                    .into_iter()
+                    .map(|witness| columns(circuit, witness.get()));
+                let columns = columns.collect::<Result<_, _>>()?;
                 let prover = halo2::Prover {
                     circuit,
                     params: self.verifying.params().halo2(),

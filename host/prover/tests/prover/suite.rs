@@ -269,3 +269,17 @@ fn one_proof_of_several_witnesses_holds_for_their_public_inputs_in_their_order()
         }
     });
 }
+
+#[test]
+fn stock_halo2_proves_several_witnesses_too() {
+    each(defaults(), |backend, circuit| {
+        let mut job = ProofJob::new([witness(2, 3), witness(1, 5), witness(3, 7)]);
+        job.stock = true;
+        let proof = backend.create_proof(circuit, job).unwrap().bytes;
+        assert_eq!(
+            verdict(backend, circuit, &[6, 5, 21], &proof),
+            Verdict::Valid
+        );
+        assert_eq!(verdict(backend, circuit, &[5, 6, 21], &proof), INVALID);
+    });
+}
