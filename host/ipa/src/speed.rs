@@ -95,7 +95,9 @@ impl Speed {
         self.time(proof_work(shape) * 3 / 4)
     }
 
-    fn time(&self, work: u64) -> Duration {
+    /// Work of that size, as a backend counts it.
+    #[must_use]
+    pub fn time(&self, work: u64) -> Duration {
         let seconds = self.multiexponentiation.as_secs_f64() * work as f64 / self.rows as f64;
         Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
     }

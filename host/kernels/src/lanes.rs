@@ -77,6 +77,8 @@ macro_rules! dispatch {
         #[inline]
         #[allow(unsafe_code, reason = "AVX2 is detected at run time")]
         pub(crate) fn $name(self, $($argument: $type),*) $(-> $result)? {
+            #[cfg(feature = "count")]
+            crate::count::note(stringify!($name));
             #[cfg(target_arch = "x86_64")]
             if self.arithmetic.avx2 {
                 // SAFETY: only `Arithmetic::fastest` sets the flag, after it has asked the processor.

@@ -7,6 +7,8 @@
 //! The kernels run on the rayon pool that they are called in. Their time depends on the values.
 
 mod column;
+#[cfg(feature = "count")]
+mod count;
 mod curve;
 mod fft;
 mod field;
@@ -22,5 +24,7 @@ pub use lanes::Arithmetic;
 pub use program::{Node, Program, ProgramBuilder};
 pub use wiped::Wiped;
 
+#[cfg(feature = "count")]
+pub use count::Multiplications;
 #[cfg(feature = "bn254")]
 pub use curve::Bn254;

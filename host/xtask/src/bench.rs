@@ -60,7 +60,7 @@ enum Bench {
         #[arg(long, default_value_t = 50)]
         witnesses: u32,
     },
-    /// Proofs per second with a long queue, compared with a loop of stock `create_proof`
+    /// Proofs per second of a default node with a long queue, compared with a loop of Zakura
     Throughput {
         /// Proofs of a round
         #[arg(long, default_value_t = 30)]
@@ -71,18 +71,6 @@ enum Bench {
         /// Number of nodes to start, each with one upload
         #[arg(long, default_value_t = 5)]
         rounds: u32,
-    },
-    /// Speed of verifying 64 proofs of one key together, compared with one by one
-    BatchVerify {
-        /// Batches to verify on each side
-        #[arg(long, default_value_t = 5)]
-        rounds: u32,
-    },
-    /// Time of a proof for Ethereum, through a node and in the prover alone, compared with stock `create_proof`
-    Kzg {
-        /// Proofs on each side
-        #[arg(long, default_value_t = 15)]
-        proofs: u32,
     },
     /// Peak memory of a proving worker, compared with a process of stock halo2
     Memory {
@@ -96,12 +84,6 @@ enum Bench {
         /// Proofs to record; also the number of tasks that run at the same time
         #[arg(long, default_value_t = 512)]
         proofs: u32,
-    },
-    /// Empty tasks per second through three coordinators, compared with a PostgreSQL queue
-    ControlPlane {
-        /// Clients that submit, lease and complete at the same time
-        #[arg(long, default_value_t = 90)]
-        clients: u32,
     },
     /// Speed, log size and memory with 1,000 to 100,000 queued tasks
     Queue {
@@ -145,8 +127,8 @@ const QUICK: &str = "quick";
 /// Where the peers are built.
 const PEERS_TARGET: &str = "target/peers";
 
-/// The part of the bench `kzg` that needs halo2-axiom.
-const STOCK_KZG: &str = "target/release/examples/speed";
+/// Their program.
+const PEERS: &str = "target/peers/release/aureole-peers";
 
 /// A bench's program with its arguments.
 struct Program {
@@ -201,13 +183,10 @@ fn all(quick: bool) -> Vec<Bench> {
         },
         Bench::Throughput { proofs: of(30, 6) },
         Bench::ColdStart { rounds: of(5, 1) },
-        Bench::BatchVerify { rounds: of(5, 1) },
-        Bench::Kzg { proofs: of(15, 3) },
         Bench::Memory { proofs: of(3, 1) },
         Bench::Replay {
             proofs: of(512, 32),
         },
-        Bench::ControlPlane { clients: 90 },
         Bench::Queue { clients: 64 },
         Bench::Scale { proofs: of(20, 4) },
         Bench::Failover { kills: of(10, 2) },
@@ -215,8 +194,7 @@ fn all(quick: bool) -> Vec<Bench> {
     ]
 }
 
-/// Builds the peers, and compares our prover with them.
-fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
+fn build_peers(workspace: &Path) -> anyhow::Result<()> {
     shell::step("building the provers in release");
     let mut cargo = shell::cargo(workspace);
     cargo.args([
@@ -225,12 +203,14 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
         "--manifest-path",
         "tests/peers/Cargo.toml",
     ]);
-    shell::run(cargo.args(["--target-dir", PEERS_TARGET]))?;
-    let (stamp, program) = (
-        Stamp::now(workspace),
-        workspace.join(PEERS_TARGET).join("release/aureole-peers"),
-    );
-    let line = stamp.on(last_line(workspace, &program, cases)?)?;
+    shell::run(cargo.args(["--target-dir", PEERS_TARGET]))
+}
+
+/// Compares our prover with its peers.
+fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
+    build_peers(workspace)?;
+    let stamp = Stamp::now(workspace);
+    let line = stamp.on(last_line(workspace, &workspace.join(PEERS), cases)?)?;
     if cases.is_empty() {
         page::Page::keep(workspace, &line)?;
         provers::write(workspace, &line)?;
@@ -240,11 +220,12 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
 
 fn build(workspace: &Path) -> anyhow::Result<()> {
     test::build_plugins(workspace, &["first-party", "fixtures"])?;
+    build_peers(workspace)?;
     shell::step("building the node and the benches in release");
     // One set of packages for all: another set could have other features, and be built anew.
     let mut cargo = shell::cargo(workspace);
-    cargo.args(["build", "--release", "--bins", "--example", "speed"]);
-    for package in ["cli", "tests", "conformance", "kzg"] {
+    cargo.args(["build", "--release", "--bins"]);
+    for package in ["cli", "tests", "conformance"] {
         cargo.args(["-p", &format!("aureole-{package}")]);
     }
     shell::run(&mut cargo)
@@ -272,7 +253,7 @@ fn last_line(workspace: &Path, program: &Path, arguments: &[String]) -> anyhow::
     shell::step(&format!("measuring: {binary} {}", arguments.join(" ")));
     let mut child = Command::new(program)
         .args(arguments)
-        .env("AUREOLE_STOCK", workspace.join(STOCK_KZG))
+        .env("AUREOLE_PEERS", workspace.join(PEERS))
         .current_dir(workspace)
         .stdout(Stdio::piped())
         .spawn()
@@ -296,11 +277,7 @@ impl Bench {
     fn knows_quick(&self) -> bool {
         matches!(
             self,
-            Self::Memory { .. }
-                | Self::Replay { .. }
-                | Self::ControlPlane { .. }
-                | Self::Queue { .. }
-                | Self::Scale { .. }
+            Self::Memory { .. } | Self::Replay { .. } | Self::Queue { .. } | Self::Scale { .. }
         )
     }
 
@@ -317,14 +294,11 @@ impl Bench {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
-            Self::BatchVerify { rounds } => of_bench("batch-verify", rounds),
-            Self::Kzg { proofs } => of_bench("kzg", proofs),
             Self::Memory { proofs } => of_bench("memory", proofs),
             Self::Replay { proofs } => Program {
                 binary: "control_plane",
                 arguments: vec!["replay".to_owned(), proofs.to_string()],
             },
-            Self::ControlPlane { clients } => own("control_plane", clients),
             Self::Queue { clients } => Program {
                 binary: "control_plane",
                 arguments: vec!["queue".to_owned(), clients.to_string()],

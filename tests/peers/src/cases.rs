@@ -7,6 +7,7 @@ use aureole_base::Work;
 use aureole_circuits::Plan;
 use aureole_ir::{CheckedCircuit, Circuit, Limits, PublicInput, Witness};
 use aureole_merkle::Merkle;
+use aureole_peer_zakura::sha256;
 use aureole_sdk::{K, native, record};
 use halo2_base::gates::circuit::CircuitBuilderStage;
 
@@ -39,7 +40,7 @@ const fn case(
     }
 }
 
-pub const CASES: [Case; 8] = [
+pub const CASES: [Case; 9] = [
     case("merkle-8", "Merkle path of 8", [1, 9], || merkle(8)),
     case("merkle-32", "Merkle path of 32", [1, 9], || merkle(32)),
     case("merkle-32x16", "16 Merkle paths of 32", [16, 3], || {
@@ -49,6 +50,7 @@ pub const CASES: [Case; 8] = [
     case("wide", "wide, with lookups", [1, 3], || {
         Ok(Plan::wide(14).record())
     }),
+    case("sha256", "SHA-256 of 55 blocks", [1, 1], sha256::recorded),
     case("hashes-12", "halo2-base: 8 hashes", [1, 5], || {
         base(Work::Hashes, 12, 8)
     }),

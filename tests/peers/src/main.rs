@@ -1,7 +1,7 @@
 //! `peers [CASE]...`: proves the same recorded witnesses with our prover and its peers, in turns.
 //!
 //! Stock halo2 verifies a proof of each prover. The last line of the output has all figures as JSON, from which
-//! `cargo xtask bench prove` writes the page.
+//! `cargo xtask bench prove` writes the page. `peers author DEPTH K` is the other side of the bench `throughput`.
 
 mod action;
 mod cases;
@@ -11,7 +11,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use aureole_kernels::Arithmetic;
-use aureole_prover::{Backends, ProverKind};
+use aureole_prover::{Backends, ProverKind, Speed};
 use serde_json::{Value, json};
 
 use crate::{
@@ -40,6 +40,9 @@ fn main() -> anyhow::Result<()> {
     let cases: Vec<&Case> = match arguments.as_slice() {
         [side, case, prover] if side == "side" => {
             return side::serve(folder, named(case)?, serde_json::from_str(prover)?);
+        }
+        [author, depth, k] if author == "author" => {
+            return side::serve_loops(depth.parse()?, k.parse()?);
         }
         [] => CASES.iter().collect(),
         names => names.iter().map(named).collect::<Result<_, _>>()?,
@@ -89,16 +92,27 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
             is_judged(&first.proof)?,
             "stock halo2 refuses the proof of {prover:?}"
         );
-        let figures = json!({"key_s": key.seconds, "first_s": first.seconds, "first_mib": first.peak_mib, "mib": first.peak_mib});
+        let mut figures = json!({"key_s": key.seconds, "first_s": first.seconds, "first_mib": first.peak_mib, "mib": first.peak_mib});
         if *prover == Prover::Aureole {
             // This proof makes the tables.
             side.ask(Request::Prove(cores))?;
+            let counted = side.ask(Request::Count(cores))?;
+            figures["multiplications"] = counted.multiplications.into();
+            figures["least_s"] = counted.seconds.into();
         }
         // Stock halo2 has no tables, so its first proof is like any other.
         let on_all_cores = (*prover == Prover::Stock).then_some(first.seconds);
         sides.push((side, figures, [Vec::new(), Vec::from_iter(on_all_cores)]));
     }
+    let cost = backend.cost(shape, case.witnesses as u32);
+    let mut estimates = Vec::new();
     for round in 0..case.rounds {
+        let speed = Speed::measure(
+            &*judge
+                .generated_params()
+                .proving(Speed::measured_k(shape.k))?,
+        )?;
+        estimates.push(speed.time(cost.work).as_secs_f64());
         for (index, threads) in [1, cores].into_iter().enumerate() {
             for (prover, (side, figures, seconds)) in provers.iter().zip(&mut sides) {
                 // Beside Zakura, stock halo2 is not the peer to beat, and it takes most of the run.
@@ -118,10 +132,9 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
         }
     }
 
-    let cost = backend.cost(shape, case.witnesses as u32);
     let mut row = json!({
         "title": case.title, "backend": backend.name(), "k": shape.k, "advice": shape.advice_columns,
-        "lookups": shape.lookups, "degree": shape.degree, "work": cost.work,
+        "lookups": shape.lookups, "degree": shape.degree, "work": cost.work, "estimated_s": estimates,
         "estimated_mib": cost.memory.whole_bytes() as f64 / f64::from(1 << 20),
     });
     for (prover, (_, mut figures, [one, all])) in provers.iter().zip(sides) {

@@ -5,11 +5,13 @@ use std::{
     io::{BufRead as _, BufReader, Write as _},
     path::Path,
     process::{Child, ChildStdout, Command, Stdio},
+    sync::atomic::{AtomicUsize, Ordering},
     time::Instant,
 };
 
 use anyhow::Context as _;
-use aureole_peer_zakura::Zakura;
+use aureole_kernels::{Bn254, Curve, Multiplications, Vesta};
+use aureole_peer_zakura::{Zakura, author::Author};
 use aureole_prover::{Backends, JobWitness, Options, ProofJob, ProverKind, Setup};
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +31,8 @@ pub struct Step {
     /// The most memory that the process has had since it had its parameters.
     pub peak_mib: f64,
     pub proof: Vec<u8>,
+    /// Only after [`Request::Count`]. Then `seconds` is the least time that they take on one thread.
+    pub multiplications: Option<u64>,
 }
 
 /// What a side is asked for, on so many threads.
@@ -36,6 +40,8 @@ pub struct Step {
 pub enum Request {
     Key(usize),
     Prove(usize),
+    /// A proof of ours whose field multiplications are counted.
+    Count(usize),
 }
 
 pub struct Side {
@@ -124,31 +130,76 @@ pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
     let mut proofs = 0;
     for line in std::io::stdin().lines() {
         let request = serde_json::from_str(&line?)?;
-        let (Request::Key(threads) | Request::Prove(threads)) = request;
+        let (Request::Key(threads) | Request::Prove(threads) | Request::Count(threads)) = request;
         let pool = rayon::ThreadPoolBuilder::new()
             .num_threads(threads)
             .build()?;
         if let (Some(zakura), 1) = (&zakura, proofs) {
             zakura.make_tables();
         }
+        let mut work = || {
+            pool.install(|| match (request, &mut zakura) {
+                (Request::Key(_), Some(zakura)) => zakura.keygen(&circuit).map(|()| Vec::new()),
+                (Request::Key(_), None) => backend.keygen(&circuit).map(|_| Vec::new()),
+                (_, Some(zakura)) => zakura.prove(&circuit, &witness, case.witnesses),
+                (_, None) => {
+                    let job =
+                        ProofJob::new((0..case.witnesses).map(|_| JobWitness::borrowed(&witness)));
+                    backend.create_proof(&circuit, job).map(|proof| proof.bytes)
+                }
+            })
+        };
         let start = Instant::now();
-        let proof = pool.install(|| match (request, &mut zakura) {
-            (Request::Key(_), Some(zakura)) => zakura.keygen(&circuit).map(|()| Vec::new()),
-            (Request::Key(_), None) => backend.keygen(&circuit).map(|_| Vec::new()),
-            (Request::Prove(_), Some(zakura)) => zakura.prove(&circuit, &witness, case.witnesses),
-            (Request::Prove(_), None) => {
-                let job =
-                    ProofJob::new((0..case.witnesses).map(|_| JobWitness::borrowed(&witness)));
-                backend.create_proof(&circuit, job).map(|proof| proof.bytes)
-            }
-        })?;
+        let (proof, seconds, multiplications) = if let Request::Count(_) = request {
+            let (count, proof) = Multiplications::of(work);
+            let least = match circuit.circuit().field {
+                aureole_ir::Field::PallasBase => count.least_seconds::<<Vesta as Curve>::Base>(),
+                _ => count.least_seconds::<<Bn254 as Curve>::Base>(),
+            };
+            (proof?, least, Some(count.total()))
+        } else {
+            (work()?, start.elapsed().as_secs_f64(), None)
+        };
         let step = Step {
-            seconds: start.elapsed().as_secs_f64(),
+            seconds,
             peak_mib: peak_mib().unwrap_or(0.0),
             proof,
+            multiplications,
         };
         proofs += usize::from(matches!(request, Request::Prove(_)));
         println!("{}", serde_json::to_string(&step)?);
+    }
+    Ok(())
+}
+
+/// Answers each line `LOOPS PROOFS` with the seconds in which so many loops, side by side, make so many proofs in
+/// all. The loops share the cores equally.
+pub fn serve_loops(depth: u32, k: u32) -> anyhow::Result<()> {
+    let (author, cores) = (
+        Author::new(depth, k)?,
+        std::thread::available_parallelism()?.get(),
+    );
+    for line in std::io::stdin().lines() {
+        let line = line?;
+        let (loops, proofs) = line.split_once(' ').context("give loops and proofs")?;
+        let (loops, proofs): (usize, usize) = (loops.parse()?, proofs.parse()?);
+        let (start, next) = (Instant::now(), AtomicUsize::new(0));
+        let one_loop = || {
+            let pool = rayon::ThreadPoolBuilder::new()
+                .num_threads(cores / loops)
+                .build()?;
+            while next.fetch_add(1, Ordering::Relaxed) < proofs {
+                pool.install(|| author.prove())?;
+            }
+            anyhow::Ok(())
+        };
+        std::thread::scope(|scope| {
+            let running: Vec<_> = (0..loops).map(|_| scope.spawn(one_loop)).collect();
+            running
+                .into_iter()
+                .try_for_each(|one| one.join().expect("a loop panicked"))
+        })?;
+        println!("{}", start.elapsed().as_secs_f64());
     }
     Ok(())
 }

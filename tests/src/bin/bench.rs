@@ -1,24 +1,20 @@
-//! `bench NAME N [quick]`: the platform beside stock halo2, in one run.
+//! `bench NAME N [quick]`: the platform beside stock halo2 or Zakura, in one run.
 //!
-//! Each measurement makes the same proofs with the author's own circuit and stock `halo2_proofs` in
-//! this process, turn by turn with the platform's, so that a noisy machine is noisy to both. The
-//! last line is one JSON object whose `ratio` is the main figure; what comes before is for people.
+//! Each measurement makes the same proofs with the author's own circuit, turn by turn with the
+//! platform's, so that a noisy machine is noisy to both. The last line is one JSON object whose
+//! `ratio` is the main figure; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
-#[path = "bench/batch_verify.rs"]
-mod batch_verify;
-#[path = "bench/beside.rs"]
-mod beside;
 #[path = "bench/cold_start.rs"]
 mod cold_start;
 #[path = "bench/figures.rs"]
 mod figures;
-#[path = "bench/kzg.rs"]
-mod kzg;
 #[path = "bench/memory.rs"]
 mod memory;
 #[path = "bench/overhead.rs"]
 mod overhead;
+#[path = "bench/peer.rs"]
+mod peer;
 #[path = "bench/throughput.rs"]
 mod throughput;
 
@@ -43,9 +39,7 @@ async fn main() -> anyhow::Result<()> {
     ensure!(count > 0, "measure at least once");
     let quick = arguments.next().is_some_and(|argument| argument == "quick");
     let line = match name.as_str() {
-        "batch-verify" => batch_verify::run(count).await?,
         "cold-start" => cold_start::run(count).await?,
-        "kzg" => kzg::run(count).await?,
         "memory" => memory::run(count, quick).await?,
         "overhead" => overhead::run(count).await?,
         "throughput" => throughput::run(count).await?,

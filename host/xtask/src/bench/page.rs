@@ -210,7 +210,7 @@ mod tests {
     fn a_figure_is_held_to_its_promise_and_a_missing_one_is_said_to_be_missing() {
         let page = Page::of(&[
             json!({"bench": "scale", "ratio": 1.95}),
-            json!({"bench": "batch-verify", "ratio": 1.5}),
+            json!({"bench": "witness", "ratio": 1.5}),
         ]);
         let table = page.table();
         let row = |bench: &str| {
@@ -224,8 +224,8 @@ mod tests {
             "{}",
             row("scale")
         );
-        assert!(row("batch-verify").ends_with("| 1.500 | at least 8 | no |"));
-        assert!(row("throughput").ends_with("| – | at least 1.2 | not measured |"));
+        assert!(row("witness").ends_with("| 1.500 | at most 1.3 | no |"));
+        assert!(row("throughput").ends_with("| – | at least 1 | not measured |"));
     }
 
     #[test]

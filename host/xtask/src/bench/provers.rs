@@ -123,15 +123,42 @@ fn page(line: &Value, rows: &[Value]) -> String {
         "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer",
         &|row| over_peers(row, "key_s"),
     );
+    let number = |value: &Value| value.as_f64().map(rounded).unwrap_or_default();
     let first = table(
-        "Aureole, s | Aureole, MiB | Zakura, MiB | stock, MiB | Aureole / leanest peer | our estimate, MiB",
+        "Aureole, s | Aureole, MiB | Zakura, MiB | stock, MiB | Aureole / leanest peer",
         &|row| {
-            let number = |value: &Value| value.as_f64().map(rounded).unwrap_or_default();
+            format!(
+                "{} | {}",
+                number(&row["Aureole"]["first_s"]),
+                over_peers(row, "first_mib")
+            )
+        },
+    );
+    let middle = |times: &Value| median(times).map(|(median, _)| median);
+    let over = |a: Option<f64>, b: Option<f64>| {
+        a.zip(b)
+            .map_or_else(String::new, |(a, b)| format!("{:.2}", a / b))
+    };
+    let limit = table(
+        "multiplications, millions | their least time, s | one thread / that time",
+        &|row| {
+            let ours = &row["Aureole"];
             format!(
                 "{} | {} | {}",
-                number(&row["Aureole"]["first_s"]),
-                over_peers(row, "first_mib"),
-                number(&row["estimated_mib"])
+                rounded(ours["multiplications"].as_f64().unwrap_or_default() / 1e6),
+                number(&ours["least_s"]),
+                over(middle(&ours["one_thread_s"]), ours["least_s"].as_f64())
+            )
+        },
+    );
+    let estimates = table(
+        "estimated / measured time | estimated / measured memory without tables",
+        &|row| {
+            let ours = &row["Aureole"];
+            format!(
+                "{} | {}",
+                over(middle(&row["estimated_s"]), middle(&ours["all_cores_s"])),
+                over(row["estimated_mib"].as_f64(), ours["first_mib"].as_f64())
             )
         },
     );
@@ -149,7 +176,11 @@ fn page(line: &Value, rows: &[Value]) -> String {
          See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
          ## On one thread\n\n{one_thread}\n\
          ## Making the proving key\n\nOn all cores, with the verifying key and without tables.\n\n{keys}\n\
-         ## Without tables\n\nThe first proof of a key, on all cores, and the peak memory up to its end.\n\n{first}",
+         ## Without tables\n\nThe first proof of a key, on all cores, and the peak memory up to its end.\n\n{first}\n\
+         ## The limit\n\nThe field multiplications of one proof with tables, counted while it is made. \
+         Their least time is that of a thread which only multiplies, at the best rate that this processor showed. \
+         Our algorithms cannot be faster with this arithmetic.\n\n{limit}\n\
+         ## Estimates\n\nWhat `aureole plugin inspect` and the scheduler expect from a circuit's shape, before its first proof.\n\n{estimates}",
         super::page::measured(line),
         line["arithmetic"].as_str().unwrap_or("unknown"),
     )

@@ -1,11 +1,32 @@
 //! Proves a recorded circuit with Zakura's fork of halo2, at its best settings.
 //!
-//! The circuit is rebuilt by the product's own code, compiled here against the fork.
+//! The product's own code is compiled here against the fork: what rebuilds a circuit, what records one, and the
+//! circuit of the plugin `merkle`.
+#![allow(
+    dead_code,
+    unused_imports,
+    reason = "the product uses more of its code"
+)]
+
+pub mod author;
+pub mod sha256;
 
 #[path = "../../../../host/ipa/src"]
 mod product {
-    #[allow(dead_code, unused_imports, reason = "the product uses more of it")]
     pub(crate) mod rebuild;
+}
+
+#[path = "../../../../plugins/sdk/src"]
+mod sdk {
+    pub(crate) mod phases;
+    pub(crate) mod record;
+}
+
+#[path = "../../../../plugins/merkle/src"]
+mod merkle {
+    pub(crate) mod circuit;
+    pub(crate) mod limits;
+    pub(crate) mod tree;
 }
 
 use std::{cell::Cell, sync::Arc};
@@ -19,7 +40,24 @@ use halo2_proofs::{
 };
 use pasta_curves::{EqAffine, Fp};
 
-use crate::product::rebuild::{Description, FixedLayout, Job, Rebuilt, run};
+use crate::{
+    merkle::{limits, tree},
+    product::rebuild::{Description, FixedLayout, Job, Rebuilt, run},
+    sdk::phases,
+};
+
+/// What the SDK's recorder needs of the rest of the SDK.
+trait CircuitField: ff::PrimeField<Repr = [u8; 32]> + ff::FromUniformBytes<64> + Ord {
+    const FIELD: aureole_ir::Field = aureole_ir::Field::PallasBase;
+    const BACKEND: aureole_ir::Backend = aureole_ir::Backend::Halo2Ipa;
+}
+
+impl CircuitField for Fp {}
+
+enum K {
+    Auto,
+    Fixed(u32),
+}
 
 /// Public parameters, and a key once it is made.
 pub struct Zakura {

@@ -1,24 +1,23 @@
-//! A helper program with stock halo2 that runs beside a bench and answers each line with a line.
-//! `AUREOLE_STOCK` names it.
+//! Loops of Zakura in a program of their own, which `AUREOLE_PEERS` names.
 
-use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 
-pub(crate) struct StockProcess {
+pub(crate) struct Zakura {
     child: Child,
     input: ChildStdin,
     output: BufReader<ChildStdout>,
 }
 
-impl StockProcess {
-    pub(crate) fn start(arguments: &[&OsStr]) -> anyhow::Result<Self> {
-        let program = std::env::var_os("AUREOLE_STOCK")
-            .context("AUREOLE_STOCK names no program; `cargo xtask bench` builds one")?;
+impl Zakura {
+    /// Starts the program for Merkle paths of a depth.
+    pub(crate) fn start(depth: u32, k: u32) -> anyhow::Result<Self> {
+        let program = std::env::var_os("AUREOLE_PEERS")
+            .context("AUREOLE_PEERS names no program; `cargo xtask bench` builds one")?;
         let mut child = Command::new(program)
-            .args(arguments)
+            .args(["author", &depth.to_string(), &k.to_string()])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;
@@ -32,21 +31,17 @@ impl StockProcess {
         })
     }
 
-    /// Asks for a piece of work, and returns its time in milliseconds.
-    pub(crate) fn time(&mut self, request: &str) -> anyhow::Result<f64> {
-        writeln!(self.input, "{request}")?;
-        self.line()?.parse().context("it prints milliseconds")
-    }
-
-    pub(crate) fn line(&mut self) -> anyhow::Result<String> {
+    /// Proofs a second of so many loops that share the cores.
+    pub(crate) fn rate(&mut self, loops: u32, proofs: u32) -> anyhow::Result<f64> {
+        writeln!(self.input, "{loops} {proofs}")?;
         let mut line = String::new();
-        let read = self.output.read_line(&mut line)?;
-        ensure!(read > 0, "stock halo2 ended");
-        Ok(line.trim().to_owned())
+        self.output.read_line(&mut line)?;
+        let seconds: f64 = line.trim().parse().context("Zakura's loop ended")?;
+        Ok(f64::from(proofs) / seconds)
     }
 }
 
-impl Drop for StockProcess {
+impl Drop for Zakura {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -18,16 +18,13 @@ use aureole_ledger::commands::{
 };
 use aureole_ledger::limits::FORGET_MAX;
 use aureole_ledger::{
-    Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Millis, Priority, Quotas,
-    TaskId, TenantId, Timings, WorkerId,
+    Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Millis, Outcome, Priority,
+    Quotas, TaskId, TenantId, Timings, WorkerId,
 };
 use aureole_store::Depot;
 use tempfile::TempDir;
 use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Channel, Endpoint, Server};
-
-use crate::Queue;
-use crate::door::{LeaderRoute, LeaderService};
 
 /// How long the members are given to find a leader.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -45,7 +42,7 @@ pub(crate) struct Group {
 /// A client of the leader.
 #[derive(Clone)]
 pub(crate) struct Client {
-    way: LeaderRoute,
+    leader: Coordinator,
     worker: WorkerId,
     /// Tasks of all clients that have ended, and are not forgotten yet.
     ended: Arc<Mutex<Vec<TaskId>>>,
@@ -159,7 +156,7 @@ impl Group {
             members.push(served(started.await?, address.parse()?)?);
         }
         let leader = leader(&members).await?;
-        make_ready(&LeaderRoute::Here(leader.clone()), facts).await?;
+        make_ready(&leader, facts).await?;
         Ok(Self {
             members,
             leader,
@@ -193,28 +190,13 @@ impl Group {
         ))
     }
 
-    /// Serves the leader to clients that come over a socket.
-    pub(crate) async fn door(&self) -> anyhow::Result<LeaderService> {
-        LeaderService::open(self.leader.clone()).await
-    }
-
     /// A client in the leader's process.
     pub(crate) fn client(&self) -> Client {
-        self.client_by(LeaderRoute::Here(self.leader.clone()))
-    }
-
-    pub(crate) fn client_by(&self, way: LeaderRoute) -> Client {
         Client {
-            way,
+            leader: self.leader.clone(),
             worker: WorkerId::new("bench").unwrap_or_else(|_| unreachable!("the name is short")),
             ended: Arc::clone(&self.ended),
         }
-    }
-
-    /// Index of the last entry that the leader applied.
-    pub(crate) async fn applied(&self) -> anyhow::Result<u64> {
-        let status = self.leader.status().await;
-        status.applied.context("the leader has applied nothing")
     }
 
     /// Where a member keeps its log.
@@ -238,15 +220,21 @@ impl Group {
             actor: "bench".to_owned(),
             now: 1,
         };
-        LeaderRoute::Here(self.leader.clone())
-            .propose(command)
-            .await
+        commit(&self.leader, command).await
     }
 
     pub(crate) async fn stop(&self) {
         for member in &self.members {
             member.shutdown().await;
         }
+    }
+}
+
+/// Has a command committed and applied; fails when it is refused.
+async fn commit(leader: &Coordinator, command: impl Into<Command>) -> anyhow::Result<()> {
+    match leader.propose(command).await? {
+        Outcome::Refused(refusal) => bail!("{refusal:?}"),
+        _ => Ok(()),
     }
 }
 
@@ -286,7 +274,7 @@ fn circuit() -> CircuitId {
 }
 
 /// Registers a plugin with a circuit, as its inspection would.
-async fn make_ready(leader: &LeaderRoute, facts: CircuitFacts) -> anyhow::Result<()> {
+async fn make_ready(leader: &Coordinator, facts: CircuitFacts) -> anyhow::Result<()> {
     let (task, worker) = (fresh()?, WorkerId::new("inspector")?);
     let component = Digest::of(b"component");
     let register = RegisterPlugin {
@@ -296,8 +284,8 @@ async fn make_ready(leader: &LeaderRoute, facts: CircuitFacts) -> anyhow::Result
         now: 1,
         tenant: TenantId::default(),
     };
-    leader.propose(register).await?;
-    leader.propose(lease(task, worker.clone())).await?;
+    commit(leader, register).await?;
+    commit(leader, lease(task, worker.clone())).await?;
     let inspected = Completion::PluginInspected {
         name: "no-op".to_owned(),
         version: "1.0.0".to_owned(),
@@ -305,7 +293,7 @@ async fn make_ready(leader: &LeaderRoute, facts: CircuitFacts) -> anyhow::Result
         default_params: Some(Digest::of(b"params")),
         default_circuit: Some(facts),
     };
-    leader.propose(complete(task, worker, inspected)).await
+    commit(leader, complete(task, worker, inspected)).await
 }
 
 /// A new, unique task id.
@@ -362,16 +350,16 @@ impl Client {
     pub(crate) async fn step(&self, step: Step, task: TaskId) -> anyhow::Result<()> {
         let worker = self.worker.clone();
         match step {
-            Step::Submit => self.way.propose(submission(task, 1)).await,
-            Step::Lease => self.way.propose(lease(task, worker)).await,
+            Step::Submit => commit(&self.leader, submission(task, 1)).await,
+            Step::Lease => commit(&self.leader, lease(task, worker)).await,
             Step::Complete => {
                 let proved = Completion::Proved {
                     proof: Digest::of(b"proof"),
                     public_inputs: Digest::of(b"public inputs"),
                 };
-                self.way.propose(complete(task, worker, proved)).await?;
+                commit(&self.leader, complete(task, worker, proved)).await?;
                 match self.archived(task) {
-                    Some(tasks) => self.way.propose(ForgetTasks { tasks, now: 4 }).await,
+                    Some(tasks) => commit(&self.leader, ForgetTasks { tasks, now: 4 }).await,
                     None => Ok(()),
                 }
             }
@@ -384,10 +372,9 @@ impl Client {
         ended.push(task);
         (ended.len() >= FORGET_MAX).then(|| std::mem::take(&mut *ended))
     }
-}
 
-impl Queue for Client {
-    async fn one(&mut self) -> anyhow::Result<()> {
+    /// Puts one task through: submitted, leased, completed.
+    pub(crate) async fn one(&self) -> anyhow::Result<()> {
         let task = fresh()?;
         for step in [Step::Submit, Step::Lease, Step::Complete] {
             self.step(step, task).await?;
