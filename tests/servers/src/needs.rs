@@ -30,6 +30,8 @@ pub enum Need {
     Node,
     /// Python with its module `venv`.
     Python,
+    /// The program `openssl`, which makes a certificate for the Python client's tests.
+    OpenSsl,
     /// Chromium, and the npm packages that control it.
     Browser,
     /// Schemathesis, which generates requests from the OpenAPI document.
@@ -48,12 +50,13 @@ pub enum Need {
 
 impl Need {
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Postgres,
         Self::Redis,
         Self::Prometheus,
         Self::Node,
         Self::Python,
+        Self::OpenSsl,
         Self::Browser,
         Self::Schemathesis,
         Self::Zig,
@@ -71,6 +74,7 @@ impl Need {
             Self::Prometheus => "Prometheus",
             Self::Node => "Node.js 20 with npm",
             Self::Python => "Python with venv",
+            Self::OpenSsl => "OpenSSL",
             Self::Browser => "Chromium with Playwright",
             Self::Schemathesis => "Schemathesis",
             Self::Zig => "Zig's C compiler",
@@ -89,6 +93,7 @@ impl Need {
             Self::Prometheus => Some("prometheus"),
             Self::Node => Some("npm"),
             Self::Python | Self::Schemathesis | Self::Zig => Some("python3-venv"),
+            Self::OpenSsl => Some("openssl"),
             Self::Browser => Some("chromium"),
             Self::Namespaces => Some("iproute2"),
             Self::Mount => None,
@@ -130,6 +135,7 @@ impl Need {
             Self::Prometheus => on_path("prometheus"),
             Self::Node => on_path("node"),
             Self::Python => on_path("python3"),
+            Self::OpenSsl => on_path("openssl"),
             Self::Browser => {
                 named("AUREOLE_BROWSER").or_else(|| BROWSERS.into_iter().find_map(on_path))
             }
@@ -155,7 +161,7 @@ impl Need {
     fn works(self, program: &Path) -> bool {
         let may_unshare = |kind| succeeds(Path::new("unshare"), &[kind, "true"]);
         match self {
-            Self::Postgres | Self::Redis | Self::Schemathesis => true,
+            Self::Postgres | Self::Redis | Self::OpenSsl | Self::Schemathesis => true,
             Self::Prometheus => program.with_file_name("promtool").is_file(),
             Self::Node => {
                 let is_recent = "process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)";

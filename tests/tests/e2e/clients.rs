@@ -59,6 +59,7 @@ async fn tested(tool: Need, folder: &str, script: &str, suite: &[&str]) -> anyho
 
 #[tokio::test]
 async fn the_python_client_does_all_it_says_against_a_node() -> anyhow::Result<()> {
+    Need::OpenSsl.require()?;
     let suite = ["-m", "unittest", "discover", "--start-directory", "tests"];
     tested(Need::Python, "python", "test_aureole.py", &suite).await
 }
