@@ -197,7 +197,7 @@ impl schemars::JsonSchema for Problem {
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: ", self.0.code)?;
-        if let Some(path) = self.path() {
+        if let Some(path) = self.path().filter(|path| !path.is_empty()) {
             write!(f, "{path}: ")?;
         }
         f.write_str(&self.0.detail)
@@ -253,6 +253,8 @@ mod tests {
             problem
         );
         assert_eq!(problem.to_string(), "json.type: /plugin: expected a string");
+        // The empty pointer is the whole document.
+        assert_eq!(problem.at("").to_string(), "json.type: expected a string");
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use aureole_api::{Problem, codes, rest};
+use aureole_api::{Problem, codes, internal::TOGETHER, rest};
 use aureole_ledger::commands;
 use aureole_ledger::{Distrust, WorkerId};
 use aureole_verbs::{Caller, ListWorkers, Perform, TrustWorker};
@@ -29,7 +29,9 @@ impl Handle<ListWorkers> for Desk {
             leases.map(|held| held.count() as u64).collect()
         });
         let ceremony = self.coordinator.read(|state| state.ceremony());
-        for (worker, leases) in joined.into_iter().zip(leases) {
+        for (mut worker, leases) in joined.into_iter().zip(leases) {
+            // Workers announce this ability among their backends, but it is none.
+            worker.backends.remove(TOGETHER);
             let ceremony = ceremony.filter(|_| worker.backends.contains("halo2-kzg"));
             let joined = rest::WorkerInfo {
                 joined: true,
