@@ -21,7 +21,10 @@ const MEASURED_K_MAX: u32 = 12;
 const RUNS: usize = 3;
 
 /// Multiexponentiations that the opening argument is worth.
-const OPENING: u64 = 9;
+const OPENING: u64 = 6;
+
+/// The measured multiexponentiation has no table, and takes so many times as long as one with a table.
+const WITHOUT_TABLE: f64 = 1.38;
 
 /// A machine's speed with circuits of one size.
 #[derive(Clone, Copy, Debug)]
@@ -91,14 +94,14 @@ impl Speed {
     /// Making one proof with warm keys.
     #[must_use]
     pub fn proof(&self, shape: &Shape) -> Duration {
-        // Tables save about a quarter.
-        self.time(proof_work(shape) * 3 / 4)
+        self.time(proof_work(shape))
     }
 
     /// Work of that size, as a backend counts it.
     #[must_use]
     pub fn time(&self, work: u64) -> Duration {
-        let seconds = self.multiexponentiation.as_secs_f64() * work as f64 / self.rows as f64;
+        let measured = WITHOUT_TABLE * Footprint::commitment_work(self.rows.ilog2()) as f64;
+        let seconds = self.multiexponentiation.as_secs_f64() * work as f64 / measured;
         Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX)
     }
 }
@@ -111,5 +114,5 @@ pub fn proof_work(shape: &Shape) -> u64 {
 
 /// The same for a proof of so many witnesses.
 pub(crate) fn work(shape: &Shape, witnesses: u32) -> u64 {
-    Footprint::of(shape, witnesses).proof_work + OPENING * u64::from(shape.rows)
+    Footprint::of(shape, witnesses).proof_work + OPENING * Footprint::commitment_work(shape.k)
 }

@@ -8,7 +8,7 @@ use aureole_ir::Shape;
 use aureole_plonk::Footprint;
 
 /// What a process has resident besides what its circuit decides: code, stacks, the allocator's own.
-const PROCESS_BYTES: u64 = 18 << 20;
+const PROCESS_BYTES: u64 = 26 << 20;
 
 /// Bytes of a field element.
 const ELEMENT: u64 = 32;
@@ -32,12 +32,15 @@ const STOCK_SLOWER: u64 = 3;
 pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
     let (footprint, n) = (Footprint::of(shape, witnesses), u64::from(shape.rows));
     let (stock_params, lookups) = (mul(2 * POINT, n), u64::from(shape.lookups));
-    // halo2-axiom keeps more of each lookup, and has the quotient on the extended domain.
+    // halo2-axiom keeps more of each lookup and of each coset, and has the quotient on the extended domain.
     let (slower, more_elements) = match prover {
         ProverKind::Aureole => (1, 0),
         ProverKind::Stock => (
             STOCK_SLOWER,
-            sum(&[mul(4 * lookups, n), mul(3, extended_rows(shape))]),
+            sum(&[
+                mul(4 * lookups + key_columns(shape), n),
+                mul(3, extended_rows(shape)),
+            ]),
         ),
     };
     let keygen = mul(KEYGEN_ELEMENTS * key_columns(shape) + 12, n);
@@ -58,7 +61,10 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
             verifying_key_bytes(shape),
             PROCESS_BYTES,
         ]),
-        work: mul(slower, footprint.proof_work + OPENING * n),
+        work: mul(
+            slower,
+            footprint.proof_work + OPENING * Footprint::commitment_work(shape.k),
+        ),
     }
 }
 

@@ -16,13 +16,14 @@ const NODE: u64 = 160;
 /// Columns that are worth the temporaries of commitments and transforms on two threads, and two masks.
 const TEMPORARIES: u64 = 10;
 
-/// Bytes of the batches of additions and the programs' registers on two threads, whatever the number of rows.
-const SCRATCH: u64 = 6 << 20;
+/// Bytes of the batches of additions and the programs' registers on two threads: for each row, and at most.
+const SCRATCH_OF_ROW: u64 = 4608;
+const SCRATCH_MAX: u64 = 9 << 20;
 
-/// Field multiplications of a commitment for each row: 18 additions of six.
-const COMMITMENT: u64 = 108;
+/// Field multiplications in a unit of work: one term of a large multiexponentiation, which is 18 additions of six.
+const UNIT: u64 = 108;
 
-/// Memory and time of this crate's prover, without tables.
+/// Memory of this crate's prover without tables, and its time with them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Footprint {
     /// The generators in both bases.
@@ -31,9 +32,9 @@ pub struct Footprint {
     pub key_bytes: u64,
     /// The peak of one proof, beside the two.
     pub proof_bytes: u64,
-    /// The time of a key, in terms of a multiexponentiation.
+    /// The time of a key, in units of work.
     pub key_work: u64,
-    /// The time of a proof up to its opening argument, in the same terms.
+    /// The time of a proof up to its opening argument, in the same units.
     pub proof_work: u64,
 }
 
@@ -41,8 +42,6 @@ pub struct Footprint {
 pub(crate) struct Columns {
     pub(crate) of_key: u64,
     pub(crate) of_witness: u64,
-    /// The running products among a witness's.
-    products: u64,
 }
 
 impl Columns {
@@ -55,41 +54,42 @@ impl Columns {
                 + 2 * shape.lookups
                 + products)
                 .into(),
-            products: products.into(),
         }
     }
 }
 
 impl Footprint {
+    /// The work of a commitment to 2^k values of full size. Its table's windows have about k bits.
+    #[must_use]
+    pub fn commitment_work(k: u32) -> u64 {
+        ((6 * (254 / u64::from(k.max(1)) + 2)) << k) / UNIT
+    }
+
     /// Of a proof of so many witnesses. The circuit's check keeps all these products far below 2^64.
     #[must_use]
     pub fn of(shape: &Shape, witnesses: u32) -> Self {
-        let (rows, witnesses, k) = (
-            u64::from(shape.rows),
-            u64::from(witnesses),
-            u64::from(shape.k),
-        );
+        let (rows, witnesses) = (u64::from(shape.rows), u64::from(witnesses));
         let (permutation, lookups) = (
             u64::from(shape.permutation_columns),
             u64::from(shape.lookups),
         );
         let cosets = u64::from(shape.degree) - 1;
-        let Columns {
-            of_key,
-            of_witness,
-            products,
-        } = Columns::of(shape);
-        let advice = u64::from(shape.advice_columns);
+        let Columns { of_key, of_witness } = Columns::of(shape);
         // About half of the columns are read by one part only.
-        let on_a_coset =
-            (of_key + of_witness) * (Parts::count(shape) + 1) / (2 * Parts::count(shape));
+        let parts = Parts::count(shape);
+        let on_a_coset = (of_key + of_witness) * (parts + 1) / (2 * parts);
         let column = rows * ELEMENT;
 
-        // Advice and permuted columns usually hold small or repeated values, which halves their commitments.
-        let commitments = witnesses * (advice / 2 + lookups + products) + cosets + 1;
-        let transform = k / 2 + 2;
+        // A third of the advice is taken to be small or repeated, and a permutation's product changes only at copies.
+        let in_used_rows =
+            u64::from(shape.rows_used) * (2 * u64::from(shape.advice_columns) + 4 * lookups) / 3;
+        let in_products =
+            (permutation.div_ceil(cosets - 1) * rows).min(2 * u64::from(shape.copies));
+        let terms = witnesses * (in_used_rows + in_products) + (cosets + 1) * rows;
+        let commitment = Self::commitment_work(shape.k);
+        let transform = u64::from(shape.k) / 2 + 1;
         let transforms = witnesses * of_witness * (cosets + 1) + 3 * cosets;
-        let on_a_row = u64::from(shape.expressions) / 3
+        let on_a_row = u64::from(shape.expressions) / 2
             + u64::from(shape.constraints)
             + 4 * permutation
             + 8 * lookups;
@@ -101,9 +101,9 @@ impl Footprint {
                 + NODE * u64::from(shape.expressions),
             // The coefficients of all witnesses, a coset, and the quotient twice.
             proof_bytes: (witnesses * of_witness + on_a_coset + 2 * cosets + TEMPORARIES) * column
-                + SCRATCH,
-            key_work: rows * (of_key / 3 + of_key * transform / COMMITMENT + 1),
-            proof_work: rows * (commitments + multiplications / COMMITMENT),
+                + (rows * SCRATCH_OF_ROW).min(SCRATCH_MAX),
+            key_work: commitment * (of_key / 3 + 1) + rows * of_key * transform / UNIT,
+            proof_work: commitment * (16 * terms / rows) / 16 + rows * multiplications / UNIT,
         }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use aureole_draw::{Formula, Formulas, LookupFormula, RegionUse, column_name, regions};
 use aureole_ir::{Limits, Shape};
-use aureole_prover::{Backends, Estimate, Options, ParamsDir, Setup, Speed, proof_work};
+use aureole_prover::{Backends, Estimate, Options, ParamsDir, Setup, Speed};
 use clap::Args;
 use serde::Serialize;
 
@@ -123,8 +123,6 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
         Options::new(0),
     )?;
     let predicted = backends.of(&recorded.recording.circuit)?.cost(&shape, 1);
-    // The speed is measured with one proof system, and scaled by the work that the circuit's own predicts.
-    let scale = predicted.work as f64 / proof_work(&shape) as f64;
     let k = Speed::measured_k(shape.k);
     let speed = tokio::task::spawn_blocking(move || measure(k)).await??;
     let keygen = prepared.as_ref().map_or_else(
@@ -158,7 +156,7 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
             proof_bytes: prepared.as_ref().map(|prepared| prepared.proof_bytes),
             memory: predicted.memory,
             keygen_seconds: keygen.as_secs_f64(),
-            prove_seconds: speed.proof(&shape).as_secs_f64() * scale,
+            prove_seconds: speed.time(predicted.work).as_secs_f64(),
             basis: format!(
                 "key time {}; proof time derived: {}",
                 if prepared.is_some() {
