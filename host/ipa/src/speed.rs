@@ -1,7 +1,7 @@
 //! Estimates the time for keys and proofs on this machine from one short measurement.
 //!
 //! A circuit's work is counted from its shape, in terms of a multiexponentiation, and one multiexponentiation is
-//! timed. The test `speed` compares this with real proofs.
+//! timed. `cargo xtask bench prove` compares this with real proofs.
 
 use std::time::{Duration, Instant};
 

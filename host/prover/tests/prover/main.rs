@@ -24,5 +24,4 @@ mod mock;
 mod parameters;
 mod pools;
 mod probe;
-mod speed;
 mod suite;
