@@ -1,14 +1,15 @@
 //! Runs every test of the workspace, in an order that keeps the processors busy.
 //!
-//! Tests of whole nodes mostly wait for elections, leases and disks. They run first, and the other
-//! tests are compiled meanwhile. Examples are not compiled: clippy checks them.
+//! Tests of whole nodes mostly wait for elections, leases and disks. They run first. With the time that
+//! they leave, the other tests are compiled, and then those that only compute are run. Examples are not compiled: clippy checks them.
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead as _, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::mpsc;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use serde_json::Value;
 
 use crate::shell;
@@ -26,29 +27,58 @@ const WAITING: [&str; 9] = [
     "traces",
 ];
 
+/// The test programs that compute for long and have no time limits, so any share of a processor suits them.
+const COMPUTING: [&str; 7] = [
+    "backend",
+    "conformance",
+    "params",
+    "prover",
+    "random",
+    "sim",
+    "simnet",
+];
+
+/// The commands of a whole run.
+struct Stages {
+    waiting: Command,
+    /// Compiles the programs of the next two.
+    compile: Command,
+    computing: Command,
+    others: Command,
+}
+
 /// Runs all test programs with commands from `cargo_test`. A failure does not stop the tests after it.
 pub(super) fn run(workspace: &Path, cargo_test: impl Fn() -> Command) -> anyhow::Result<()> {
     let mut metadata = shell::cargo(workspace);
     metadata.args(["metadata", "--no-deps", "--format-version", "1"]);
     let others = other_targets(&serde_json::from_str(&shell::output(&mut metadata)?)?)?;
-
-    shell::step("running the tests that wait, and compiling the others meanwhile");
-    let mut waiting = cargo_test();
-    waiting.args(WAITING.map(|name| format!("--test={name}")));
+    let programs = |names: &[&str]| {
+        let mut test = cargo_test();
+        test.args(names.iter().map(|name| format!("--test={name}")));
+        test
+    };
+    let (mut waiting, mut computing) = (programs(&WAITING), programs(&COMPUTING));
     // With this program, syn is built as for the whole workspace. Without it, cargo builds syn with other
     // settings, and then nearly every dependency a second time.
     waiting.arg("--bin=aureole-codegen");
-    let mut compile = cargo_test();
+    computing.arg("--bin=aureole-codegen");
+    // A node's children have a low priority too, and must not be crowded out.
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    computing.env(super::THREADS, processors.to_string());
+    let (mut compile, mut rest) = (programs(&COMPUTING), cargo_test());
     compile.arg("--no-run").args(&others);
-    let waiting = run_beside(&mut waiting, &mut with_low_priority(&compile));
-
-    shell::step("running the other tests");
-    let others = shell::run(cargo_test().args(&others));
-    waiting.and(others)
+    rest.args(&others);
+    let stages = Stages {
+        waiting,
+        compile: with_low_priority(&compile),
+        computing: with_low_priority(&computing),
+        others: rest,
+    };
+    stages.run()
 }
 
 /// The arguments of `cargo test` that select all tests of `cargo metadata`'s output but the waiting
-/// ones. Cargo has no flag that leaves a test program out.
+/// and the computing ones. Cargo has no flag that leaves a test program out.
 fn other_targets(metadata: &Value) -> anyhow::Result<Vec<String>> {
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let targets = packages.flat_map(|package| package["targets"].as_array().into_iter().flatten());
@@ -56,7 +86,7 @@ fn other_targets(metadata: &Value) -> anyhow::Result<Vec<String>> {
     for target in targets.filter(|target| target["test"] == true) {
         let name = target["name"].as_str().context("a target has no name")?;
         match target["kind"][0].as_str() {
-            Some("test") if WAITING.contains(&name) => false,
+            Some("test") if WAITING.contains(&name) || COMPUTING.contains(&name) => false,
             Some(kind @ ("test" | "bin" | "example" | "bench")) => {
                 selected.insert(format!("--{kind}={name}"))
             }
@@ -66,23 +96,42 @@ fn other_targets(metadata: &Value) -> anyhow::Result<Vec<String>> {
     Ok(selected.into_iter().collect())
 }
 
-/// Runs `tests`, and `compile` from the moment that the first test begins.
-///
-/// If `compile` began earlier it could take cargo's lock of the target folder, and the tests would
-/// wait for it. Its errors are left to the command that runs what it compiles.
-fn run_beside(tests: &mut Command, compile: &mut Command) -> anyhow::Result<()> {
-    let tests = tests.stdout(Stdio::piped()).spawn();
-    let mut tests = tests.context("could not start `cargo test`")?;
-    let output = tests.stdout.take().context("its output cannot be read")?;
-    let mut output = BufReader::new(output);
-    // Cargo writes to standard error, so the first bytes here are those of a test program.
-    output.fill_buf()?;
-    let compile = compile.stderr(Stdio::null()).spawn();
-    io::copy(&mut output, &mut io::stdout())?;
-    let status = tests.wait()?;
-    compile.context("could not start `nice`")?.wait()?;
-    ensure!(status.success(), "`cargo test` ended with {status}");
-    Ok(())
+impl Stages {
+    fn run(mut self) -> anyhow::Result<()> {
+        shell::step("running the tests that wait, and compiling the others meanwhile");
+        let waiting = self.waiting.stdout(Stdio::piped()).spawn();
+        let mut waiting = waiting.context("could not start `cargo test`")?;
+        let output = waiting.stdout.take().context("its output cannot be read")?;
+        let mut output = BufReader::new(output);
+        // Cargo writes to standard error, so the first bytes here are those of a test program. A compiler that
+        // began earlier could take cargo's lock of the target folder, and the tests would wait for it.
+        output.fill_buf()?;
+
+        let (compiled, is_compiled) = mpsc::channel::<()>();
+        std::thread::scope(|scope| {
+            let computing = scope.spawn(|| {
+                // The compiler's errors are left to the commands that run what it compiles.
+                self.compile.stderr(Stdio::null()).status()?;
+                drop(compiled);
+                self.computing.output()
+            });
+            io::copy(&mut output, &mut io::stdout())?;
+            let waiting = waiting.wait()?;
+            let _ = is_compiled.recv();
+            shell::step("running the other tests");
+            let others = self.others.status()?;
+
+            shell::step("waiting for the tests that compute");
+            let computing = computing.join().map_err(|_| anyhow!("a thread panicked"))?;
+            let computing = computing.context("could not start `nice`")?;
+            io::copy(&mut &*computing.stdout, &mut io::stdout())?;
+            io::copy(&mut &*computing.stderr, &mut io::stderr())?;
+            for status in [waiting, others, computing.status] {
+                ensure!(status.success(), "`cargo test` ended with {status}");
+            }
+            Ok(())
+        })
+    }
 }
 
 /// The same command, which gets a processor only when no test needs it.
@@ -115,13 +164,14 @@ mod tests {
     }
 
     #[test]
-    fn every_target_with_tests_is_selected_unless_it_is_among_the_waiting_ones() {
+    fn every_target_with_tests_is_selected_unless_it_waits_or_computes() {
         let target = |kind, name, test| json!({"kind": [kind], "name": name, "test": test});
         let metadata = json!({"packages": [
             {"targets": [target("cdylib", "merkle", true), target("test", "tree", true)]},
             {"targets": [
                 target("bin", "aureole", true),
                 target("test", "cluster", true),
+                target("test", "sim", true),
                 target("test", "tree", true),
                 target("example", "speed", false),
             ]},
@@ -131,9 +181,21 @@ mod tests {
     }
 
     #[test]
-    fn tests_that_fail_beside_a_compiler_fail_the_run() {
-        let compile = || with_low_priority(&script("true"));
-        assert!(run_beside(&mut script("exit 101"), &mut compile()).is_err());
-        assert!(run_beside(&mut script("true"), &mut compile()).is_ok());
+    fn a_failure_in_any_stage_of_tests_fails_the_run() {
+        let run = |[waiting, computing, others]: [&str; 3]| {
+            let stages = Stages {
+                waiting: script(waiting),
+                compile: with_low_priority(&script("true")),
+                computing: with_low_priority(&script(computing)),
+                others: script(others),
+            };
+            stages.run()
+        };
+        assert!(run(["true"; 3]).is_ok());
+        for stage in 0..3 {
+            let scripts =
+                std::array::from_fn(|index| if index == stage { "exit 101" } else { "true" });
+            assert!(run(scripts).is_err());
+        }
     }
 }
