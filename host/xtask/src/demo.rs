@@ -22,10 +22,11 @@ const REQUEST: &str = r#"{"leaves":["0x1234567890abcdef1234567890abcdef123456789
 
 /// Settings for a node that is built once, to make a few proofs. They shorten the first build. A build after a
 /// change, and simulations of clusters, would be slower with them.
-const ONE_BUILD: [&str; 3] = [
+const ONE_BUILD: [&str; 4] = [
     "profile.dev.codegen-units=4",
     "profile.dev.package.aureole-ledger.opt-level=0",
     "profile.dev.package.libsqlite3-sys.opt-level=0",
+    "profile.dev.package.ring.opt-level=0",
 ];
 
 /// How long a proof may take on a slow machine.
