@@ -30,7 +30,7 @@ impl Handle<ListWorkers> for Desk {
         });
         let ceremony = self.coordinator.read(|state| state.ceremony());
         for (mut worker, leases) in joined.into_iter().zip(leases) {
-            // Workers announce this ability among their backends, but it is none.
+            // A worker lists `together` with its backends to say that it proves many inputs at once.
             worker.backends.remove(TOGETHER);
             let ceremony = ceremony.filter(|_| worker.backends.contains("halo2-kzg"));
             let joined = rest::WorkerInfo {
