@@ -53,6 +53,10 @@ const RETRIES: Retries = Retries {
     within: Duration::from_secs(8),
 };
 
+/// How long a command waits for a new node's plugins. They compile at the lowest priority, so a busy machine takes
+/// minutes.
+const START_WAIT: Duration = Duration::from_secs(600);
+
 /// The output format, the node's address and the API key.
 pub(crate) struct Context {
     pub(crate) output: Output,
@@ -105,7 +109,9 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
 impl Context {
     /// The node's client.
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
-        let builder = Client::builder(&self.url).retries(RETRIES);
+        let builder = Client::builder(&self.url)
+            .retries(RETRIES)
+            .wait_for_start(START_WAIT);
         let builder = match self.key()? {
             Some(key) => builder.key(key.trim()),
             None => builder,

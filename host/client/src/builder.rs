@@ -13,6 +13,7 @@ pub struct Builder {
     authorities: Option<Vec<u8>>,
     patience: Option<Duration>,
     retries: Retries,
+    start_wait: Duration,
 }
 
 // === impl Builder ===
@@ -25,6 +26,7 @@ impl Builder {
             authorities: None,
             patience: None,
             retries: Retries::default(),
+            start_wait: Duration::ZERO,
         }
     }
 
@@ -56,6 +58,12 @@ impl Builder {
         self
     }
 
+    /// How long a call is repeated, beside its retries, while a new node answers `node.starting`. Default: not at all.
+    pub const fn wait_for_start(mut self, time: Duration) -> Self {
+        self.start_wait = time;
+        self
+    }
+
     /// Builds the client. It connects with the first call.
     ///
     /// # Errors
@@ -73,7 +81,7 @@ impl Builder {
         if let Some(patience) = self.patience {
             http.set_patience(patience);
         }
-        http.set_retries(self.retries);
+        http.set_retries(self.retries, self.start_wait);
         Ok(Client { http })
     }
 }

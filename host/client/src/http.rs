@@ -36,6 +36,7 @@ pub(crate) struct Http {
     patience: Duration,
     key: Option<String>,
     retries: Retries,
+    start_wait: Duration,
 }
 
 /// A successful answer.
@@ -97,6 +98,7 @@ impl Http {
             patience: PATIENCE,
             key: None,
             retries: Retries::NONE,
+            start_wait: Duration::ZERO,
         })
     }
 
@@ -111,8 +113,8 @@ impl Http {
     }
 
     /// Sets how often calls are made again.
-    pub(crate) fn set_retries(&mut self, retries: Retries) {
-        self.retries = retries;
+    pub(crate) fn set_retries(&mut self, retries: Retries, start_wait: Duration) {
+        (self.retries, self.start_wait) = (retries, start_wait);
     }
 
     /// How long an answer may take beyond its wait.
@@ -151,7 +153,7 @@ impl Http {
         wait: Duration,
         twice: Twice,
     ) -> Result<Answer, Error> {
-        let mut tries = Tries::new(self.retries, twice);
+        let mut tries = Tries::new(self.retries, twice).waiting_for_start(self.start_wait);
         let mut request = request;
         loop {
             // A body that is a stream is sent once.

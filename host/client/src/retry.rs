@@ -52,6 +52,7 @@ pub(crate) struct Tries {
     twice: Twice,
     begun: Instant,
     waits: ExponentialBackoff,
+    start_wait: Duration,
 }
 
 // === impl Retries ===
@@ -92,11 +93,23 @@ impl Tries {
             twice,
             begun: Instant::now(),
             waits: waits.build(),
+            start_wait: Duration::ZERO,
         }
+    }
+
+    /// Also repeats the call for so long while the node is starting.
+    pub(crate) const fn waiting_for_start(mut self, time: Duration) -> Self {
+        self.start_wait = time;
+        self
     }
 
     /// Returns the pause before the next try after an error; `None` if the call is not retried.
     pub(crate) fn after(&mut self, error: &Error) -> Option<Duration> {
+        // Such a node has not begun to carry the call out, so any call may be repeated.
+        let is_starting = error.code() == Some(aureole_api::codes::node::STARTING.code);
+        if is_starting && self.begun.elapsed() < self.start_wait {
+            return error.retry_after();
+        }
         let may = match self.twice {
             Twice::Same => error.is_transient(),
             Twice::Differs => error.never_arrived(),

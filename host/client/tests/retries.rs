@@ -173,6 +173,18 @@ async fn without_a_key_a_submission_that_may_have_arrived_is_not_made_again() {
 }
 
 #[tokio::test]
+async fn a_new_node_is_waited_for_beyond_the_retries() {
+    let problem = json!({"code": "node.starting", "status": 503});
+    let starting = answer(503, "retry-after: 0\r\n", &problem);
+    let list = answer(200, "", &json!({"plugins": []}));
+    let (base, server) = script(vec![starting.clone(), starting, list]).await;
+    let builder = Client::builder(&base).retries(Retries::NONE);
+    let client = builder.wait_for_start(Duration::from_secs(60)).build();
+    client.unwrap().plugins().await.unwrap();
+    assert_eq!(server.await.unwrap().len(), 3);
+}
+
+#[tokio::test]
 async fn a_refusal_is_not_asked_again() {
     let unknown = answer(404, "", &json!({"code": "task.unknown", "status": 404}));
     let (base, server) = script(vec![unknown]).await;
