@@ -55,6 +55,9 @@ pub(crate) struct Tries {
     start_wait: Duration,
 }
 
+/// The pause between calls to a starting node, if a proxy has removed its `Retry-After`.
+const START_PAUSE: Duration = Duration::from_secs(1);
+
 // === impl Retries ===
 
 impl Retries {
@@ -107,8 +110,9 @@ impl Tries {
     pub(crate) fn after(&mut self, error: &Error) -> Option<Duration> {
         // Such a node has not begun to carry the call out, so any call may be repeated.
         let is_starting = error.code() == Some(aureole_api::codes::node::STARTING.code);
-        if is_starting && self.begun.elapsed() < self.start_wait {
-            return error.retry_after();
+        let wait = error.retry_after().unwrap_or(START_PAUSE);
+        if is_starting && self.begun.elapsed().saturating_add(wait) < self.start_wait {
+            return Some(wait);
         }
         let may = match self.twice {
             Twice::Same => error.is_transient(),

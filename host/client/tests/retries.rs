@@ -177,11 +177,22 @@ async fn a_new_node_is_waited_for_beyond_the_retries() {
     let problem = json!({"code": "node.starting", "status": 503});
     let starting = answer(503, "retry-after: 0\r\n", &problem);
     let list = answer(200, "", &json!({"plugins": []}));
-    let (base, server) = script(vec![starting.clone(), starting, list]).await;
+    let without_retry_after = answer(503, "", &problem);
+    let (base, server) = script(vec![starting, without_retry_after, list]).await;
     let builder = Client::builder(&base).retries(Retries::NONE);
     let client = builder.wait_for_start(Duration::from_secs(60)).build();
     client.unwrap().plugins().await.unwrap();
     assert_eq!(server.await.unwrap().len(), 3);
+}
+
+#[tokio::test]
+async fn a_new_node_is_not_waited_for_beyond_the_callers_limit() {
+    let problem = json!({"code": "node.starting", "status": 503});
+    let (base, server) = script(vec![answer(503, "retry-after: 90\r\n", &problem)]).await;
+    let builder = Client::builder(&base).wait_for_start(Duration::from_secs(60));
+    let error = builder.build().unwrap().plugins().await.unwrap_err();
+    assert_eq!(error.code(), Some("node.starting"));
+    assert_eq!(server.await.unwrap().len(), 1);
 }
 
 #[tokio::test]
