@@ -31,15 +31,15 @@ jobs:
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
       - name: Lint and test
         run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run
-      - name: Upgrade from the released program
+      - name: Upgrade from the released program, and simulate more clusters
         # The settings of .ci/run, so that this build is not compiled again.
         env:
           CARGO_INCREMENTAL: "0"
-          CARGO_PROFILE_DEV_OPT_LEVEL: "1"
           CARGO_PROFILE_DEV_CODEGEN_UNITS: "4"
-        run: >-
-          sudo --preserve-env env PATH="$PATH" HOME="$HOME"
-          cargo xtask test --no-skips --test cluster -- --ignored an_upgrade_from_the_released_program
+        run: |
+          as_root() { sudo --preserve-env env PATH="$PATH" HOME="$HOME" "$@"; }
+          as_root cargo xtask test --no-skips --test cluster -- --ignored an_upgrade_from_the_released_program
+          as_root AUREOLE_TEST_ROUNDS=10 cargo xtask test --test simnet
       # What a browser showed of the console, of a run that failed too.
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: ${{ !cancelled() }}
