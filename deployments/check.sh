@@ -162,7 +162,7 @@ helm_() {
             helm/same.py "$work/kustomized-$environment.yaml" "$work/templated-$environment.yaml"
     done
     # What the schema is for: a mistake is refused, and not deployed as something else.
-    for values in coordinator.replicas=2 config.kMax=19 worker.minReplica=3 gateway.resources.limits.memory=much \
+    for values in coordinator.replicas=2 config.kMax=25 worker.minReplica=3 gateway.resources.limits.memory=much \
         archive.url=postgres://aureole:swordfish@db/aureole cache.url=http://cache coordinator.founding=alone \
         traces.endpoint=https://collector:4317 traces.perMille=2000 webhooks.port=443 'webhooks.allow={office}' \
         tokens.issuer=http://id.example,tokens.audience=aureole tokens.issuer=https://id.example \

@@ -206,7 +206,7 @@ try {
     await button("Fill with an example").click();
     await button("Prove").click();
     await state("done").waitFor();
-    assert.match(String(await downloaded("Download the calldata")), /^0x[0-9a-f]+\n$/);
+    assert.match(String(await downloaded("Download the calldata")), /^0x[0-9a-f]+$/);
     await page.getByText("anybody can forge such proofs").waitFor();
     await button("Verify here").click();
     await page.getByText("anybody can forge this proof").waitFor();
@@ -225,6 +225,7 @@ try {
     await button("Prove").click();
     await state("running").waitFor();
     await page.locator("p.summary").waitFor();
+    await page.getByText(/^(About .* left|Taking longer than estimated)\.$/).waitFor();
     await browser.picture("running");
     await button("Cancel").click();
     await button("Cancel the task").click();

@@ -40,7 +40,7 @@ serviceAccount:
   annotations: {}
 
 config:
-  # Largest k of a circuit, 4 to 18; null uses the program's default.
+  # Largest k of a circuit, 4 to 24; null uses the program's default.
   kMax: null
   # Processor time of one call of a plugin, in milliseconds; null uses the program's default.
   pluginCpuMs: null

@@ -22,6 +22,9 @@ pub mod v1;
 /// Among the `backends` of a worker that can make one proof of several inputs.
 pub const TOGETHER: &str = "together";
 
+/// Among the `backends` of a worker that uses the ceremony which a circuit names.
+pub const CEREMONIES: &str = "ceremonies";
+
 /// Hides the key, because debug output ends up in logs.
 impl fmt::Debug for v1::Prove {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,6 +1,7 @@
 //! Wire types: generated protobuf types, the documents of the REST API, and the table of error
 //! codes.
 
+pub mod ceremony;
 pub mod codes;
 pub mod internal;
 pub mod json;

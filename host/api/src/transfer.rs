@@ -3,10 +3,14 @@
 //! A blob is sent in chunks of [`CHUNK_BYTES`], after its length. The receiver counts the bytes and
 //! checks the digest; this module does not.
 
+use std::pin::Pin;
+use std::task::{Context, Poll};
 use std::time::Duration;
+use std::{fmt, io};
 
 use bytes::{Bytes, BytesMut};
-use futures::{Stream, stream};
+use futures::stream::{self, BoxStream};
+use futures::{Stream, StreamExt as _, future};
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Status, Streaming};
 
@@ -32,25 +36,59 @@ pub struct Upload {
     pub bytes: Bytes,
 }
 
+/// The messages that send a blob.
+pub struct PutMessages(BoxStream<'static, PutBlobRequest>);
+
+impl Stream for PutMessages {
+    type Item = PutBlobRequest;
+
+    fn poll_next(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<PutBlobRequest>> {
+        self.0.poll_next_unpin(context)
+    }
+}
+
+impl fmt::Debug for PutMessages {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("PutMessages").finish_non_exhaustive()
+    }
+}
+
 /// How long this many bytes take at [`SLOWEST_UPLOAD`].
 pub const fn upload_time_max(bytes: u64) -> Duration {
     Duration::from_millis(bytes.saturating_mul(1000) / SLOWEST_UPLOAD)
 }
 
 /// The messages that send a blob.
-pub fn put_messages(
+pub fn put_messages(digest: &[u8; 32], bytes: &Bytes) -> PutMessages {
+    put_parts(
+        digest,
+        bytes.len() as u64,
+        stream::iter([Ok(bytes.clone())]).boxed(),
+    )
+}
+
+/// The messages that send a blob of `total` bytes while it is read. They end at a part that cannot
+/// be read, so the receiver refuses the blob as too short.
+pub fn put_parts(
     digest: &[u8; 32],
-    bytes: &Bytes,
-) -> impl Stream<Item = PutBlobRequest> + Send + Unpin + use<> {
+    total: u64,
+    parts: BoxStream<'static, io::Result<Bytes>>,
+) -> PutMessages {
     let head = PutBlobRequest {
         head: Some(BlobHead {
             digest: digest.to_vec(),
-            total: bytes.len() as u64,
+            total,
         }),
         bytes: Bytes::new(),
     };
-    let rest = pieces(bytes).map(|bytes| PutBlobRequest { head: None, bytes });
-    stream::iter(std::iter::once(head).chain(rest))
+    let rest = parts
+        .take_while(|part| future::ready(part.is_ok()))
+        .flat_map(|part| stream::iter(pieces(&part.unwrap_or_default())))
+        .map(|bytes| PutBlobRequest { head: None, bytes });
+    PutMessages(stream::iter([head]).chain(rest).boxed())
 }
 
 /// The messages that send a part of a blob. There is at least one, which carries the total length.
@@ -169,7 +207,6 @@ fn pieces(bytes: &Bytes) -> impl Iterator<Item = Bytes> + Send + use<> {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-    use futures::StreamExt;
     use futures::executor::block_on;
 
     use super::*;

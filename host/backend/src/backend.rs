@@ -5,7 +5,7 @@ use std::fmt;
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
 use rayon::ThreadPool;
 
-use crate::{Contract, Cost, Error, KeyFacts, Proof, ProofJob, Verdict};
+use crate::{Contract, Cost, Error, KeyFacts, KeyFiles, Proof, ProofJob, StoredKey, Verdict};
 
 /// A proof system over the circuit's IR. All calls block, and may be made from any thread.
 ///
@@ -33,6 +33,26 @@ pub trait Backend: WarmKeys + fmt::Debug + Send + Sync {
 
     /// Whether the verifying key is in memory, so that a verification begins at once.
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool;
+
+    /// Has stock halo2 make the verifying key, and returns it as a few kilobytes. `None` if this proof system's verifier
+    /// cannot read a key.
+    ///
+    /// # Errors
+    /// As [`Backend::keygen`].
+    fn export_key(&self, _circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
+        Ok(None)
+    }
+
+    /// From now on, reads the circuit's verifying key from `key` instead of making it.
+    fn import_key(&self, _circuit: &CheckedCircuit, _key: StoredKey) {}
+
+    /// Estimates the peak memory of verifying, which is lower with an imported key.
+    fn verifying_bytes(&self, circuit: &CheckedCircuit) -> u64 {
+        self.cost(circuit.shape(), 1).verifying_bytes
+    }
+
+    /// From now on, keeps the proving keys of large circuits as files too.
+    fn keep_keys_in(&mut self, files: KeyFiles);
 
     /// Makes one proof of all the job's witnesses. They are not checked for satisfaction first, and the
     /// proof is not verified afterwards.

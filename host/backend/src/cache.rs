@@ -62,20 +62,27 @@ impl<V> KeyCache<V> {
 
     /// Keeps a value and returns the one that is kept, which may be an earlier one.
     ///
-    /// A value above the whole budget is not kept: the caller has it, and the next asker builds
-    /// it again.
+    /// One value above the whole budget is kept beside the others, because such a key takes minutes to make. A
+    /// budget of 0 keeps nothing.
     pub fn put(&self, digest: CircuitDigest, value: V, bytes: u64) -> Arc<V> {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(slot) = inner.slots.get(&digest) {
             return Arc::clone(&slot.value);
         }
         let value = Arc::new(value);
-        if bytes > self.budget {
-            tracing::warn!(%digest, bytes, budget = self.budget,
-                "a key is larger than the whole key cache");
+        if self.budget == 0 {
             return value;
         }
-        inner.make_room(&digest, self.budget - bytes);
+        let oversized = inner
+            .slots
+            .iter()
+            .find(|(_, slot)| slot.bytes > self.budget)
+            .map(|(digest, _)| *digest);
+        match (self.budget.checked_sub(bytes), oversized) {
+            (Some(left), _) => inner.make_room(&oversized.unwrap_or(digest), left),
+            (None, Some(earlier)) => inner.remove(&earlier),
+            (None, None) => {}
+        }
         inner.clock = inner.clock.saturating_add(1);
         let slot = Slot {
             value: Arc::clone(&value),
@@ -92,6 +99,12 @@ impl<V> KeyCache<V> {
     pub fn make_room(&self, digest: &CircuitDigest, others_max: u64) {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         inner.make_room(digest, others_max);
+    }
+
+    /// Drops a circuit's value.
+    pub fn remove(&self, digest: &CircuitDigest) {
+        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
+        inner.remove(digest);
     }
 
     /// Bytes of all values kept.
@@ -122,9 +135,13 @@ impl<V> Inner<V> {
             let Some(oldest) = oldest.map(|(digest, _)| *digest) else {
                 return;
             };
-            if let Some(slot) = self.slots.remove(&oldest) {
-                self.bytes = self.bytes.saturating_sub(slot.bytes);
-            }
+            self.remove(&oldest);
+        }
+    }
+
+    fn remove(&mut self, digest: &CircuitDigest) {
+        if let Some(slot) = self.slots.remove(digest) {
+            self.bytes = self.bytes.saturating_sub(slot.bytes);
         }
     }
 }
@@ -163,12 +180,12 @@ mod tests {
     }
 
     #[test]
-    fn a_value_above_the_whole_budget_is_handed_back_but_not_kept() {
+    fn the_latest_value_above_the_whole_budget_is_kept_beside_the_others() {
         let cache = KeyCache::new(100);
-        cache.put(digest(1), "one", 40);
-        assert_eq!(*cache.put(digest(2), "two", 101), "two");
-        assert!(cache.get(&digest(2)).is_none());
-        assert!(cache.get(&digest(1)).is_some());
+        for (number, bytes) in [(1, 40), (2, 101), (3, 200), (4, 60)] {
+            cache.put(digest(number), "key", bytes);
+        }
+        assert_eq!(cache.digests(), [digest(1), digest(3), digest(4)]);
     }
 
     #[test]

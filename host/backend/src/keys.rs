@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use aureole_ir::Shape;
 use serde::{Deserialize, Serialize};
 
 /// A key's identity: SHA-256 over a domain, proof system, crate versions, k, the circuit's
@@ -24,6 +25,22 @@ pub struct KeyFacts {
     pub memory_bytes: u64,
     /// Bytes a verifying key takes in memory, about.
     pub verifying_bytes: u64,
+}
+
+/// A verifying key that another process made.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredKey {
+    /// The key's identity, from a trusted source. Bytes of another key are refused.
+    pub digest: KeyDigest,
+    /// The key in its backend's own form.
+    pub bytes: Vec<u8>,
+}
+
+/// The cells of a circuit's key: its rows times its fixed, selector and permuted columns, and four that every key has.
+#[must_use]
+pub fn key_cells(shape: &Shape) -> u64 {
+    u64::from(shape.rows)
+        * u64::from(shape.fixed_columns + shape.selectors + shape.permutation_columns + 4)
 }
 
 // === impl KeyFacts ===

@@ -6,6 +6,10 @@
 /// The limit also bounds what a verifier allocates for a count that it was told.
 pub const WITNESSES_MAX: u32 = 1024;
 
+/// The [`key_cells`](crate::key_cells) from which a circuit is large by default. Its keys then take seconds to make,
+/// which repays storing them.
+pub const LARGE_KEY_CELLS: u64 = 1 << 21;
+
 /// Field elements that one parallel job parses or inverts, some 100 µs of work.
 pub(crate) const ELEMENTS_PER_JOB: usize = 4096;
 

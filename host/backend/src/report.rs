@@ -27,6 +27,9 @@ pub struct CircuitReport {
     /// The cost of its contract, if a chain can verify its proofs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contract: Option<ContractCost>,
+    /// The verifying key of a large circuit in hex, if its backend can read one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verifying_key: Option<String>,
 }
 
 /// A named public input.
@@ -82,6 +85,7 @@ impl CircuitReport {
             proof_bytes: facts.proof_bytes,
             estimate,
             contract: None,
+            verifying_key: None,
         }
     }
 }

@@ -18,7 +18,7 @@ struct Version {
 }
 
 /// Every version, the oldest first.
-const VERSIONS: [Version; 2] = [
+const VERSIONS: [Version; 3] = [
     Version {
         contract: include_str!("../../../wit/circuit.wit"),
         world: "circuit-plugin",
@@ -29,6 +29,11 @@ const VERSIONS: [Version; 2] = [
         world: "circuit-component",
         exports: "aureole:circuit/plugin@0.2.",
     },
+    Version {
+        contract: include_str!("../../../wit/0.3.0/circuit.wit"),
+        world: "circuit-in-pieces",
+        exports: "aureole:circuit/pieces@0.3.",
+    },
 ];
 
 /// Appends the section that names a module's world, if it is missing.
@@ -36,7 +41,7 @@ pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
     if names_world(module) {
         return Ok(());
     }
-    // A module that exports nothing of either is refused later, with what the first version asks for.
+    // A module that exports nothing of any is refused later, with what the first version asks for.
     let version = version(module)?.unwrap_or(0);
     let mut resolve = Resolve::default();
     let mut package = None;
@@ -50,6 +55,7 @@ pub(crate) fn name_world(module: &mut Vec<u8>) -> Result<(), Cause> {
 
 /// Which version a module was written for, by the names of its exports.
 fn version(module: &[u8]) -> Result<Option<usize>, Cause> {
+    let mut newest = None;
     for payload in Parser::new(0).parse_all(module) {
         let Payload::ExportSection(exports) = payload? else {
             continue;
@@ -59,12 +65,10 @@ fn version(module: &[u8]) -> Result<Option<usize>, Cause> {
             let found = VERSIONS
                 .iter()
                 .position(|version| name.starts_with(version.exports));
-            if found.is_some() {
-                return Ok(found);
-            }
+            newest = newest.max(found);
         }
     }
-    Ok(None)
+    Ok(newest)
 }
 
 /// Whether a module has a section that says which world it implements, as `export!` leaves it.
@@ -140,9 +144,12 @@ mod tests {
 
     #[test]
     fn a_module_gets_the_world_of_the_version_that_it_exports() {
-        for (release, world) in [("0.1.0", "circuit-plugin"), ("0.2.0", "circuit-component")] {
-            let text =
-                format!(r#"(module (func (export "aureole:circuit/plugin@{release}#describe")))"#);
+        for (release, world) in [
+            ("plugin@0.1.0", "circuit-plugin"),
+            ("plugin@0.2.0", "circuit-component"),
+            ("pieces@0.3.0", "circuit-in-pieces"),
+        ] {
+            let text = format!(r#"(module (func (export "aureole:circuit/{release}#circuit")))"#);
             let mut module = wat::parse_str(text).unwrap();
             name_world(&mut module).unwrap();
             let named = module

@@ -10,8 +10,9 @@ mod idle;
 mod places;
 mod probe;
 mod program;
+mod tables;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use aureole_backend::OsRandomness;
 use aureole_ir::{
@@ -316,7 +317,7 @@ fn check_lookup<F: Field>(
     lookup: &Lookup,
 ) -> Result<Option<LocatedFailure>, Error> {
     let system = &circuit.constraint_system;
-    let table = table(cells, lookup);
+    let table = tables::rows(system, cells, lookup)?;
     let program = Program::compile(system, lookup.inputs.iter().copied())?;
     let rows = cells.usable_rows();
     let failing = rows
@@ -352,18 +353,6 @@ fn check_lookup<F: Field>(
             readings: places::readings(system, lookup.inputs.iter().copied(), cells, row),
         }
     }))
-}
-
-/// The rows of a lookup's table.
-fn table<F: Field>(cells: &Cells<F>, lookup: &Lookup) -> HashSet<Vec<[u8; 32]>> {
-    let rows = 0..cells.usable();
-    rows.map(|row| {
-        let columns = lookup.table.iter();
-        columns
-            .map(|column| cells.fixed(*column, row).to_repr())
-            .collect()
-    })
-    .collect()
 }
 
 fn check_copies<F: Field>(circuit: &Circuit, cells: &Cells<F>) -> Vec<LocatedFailure> {

@@ -27,6 +27,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::order::InputOrder;
 use crate::print;
 
 /// The file with the bytes to call a contract with.
@@ -35,9 +36,8 @@ pub(crate) const CALLDATA: &str = "calldata.hex";
 const PARAMS: &str = "circuit-params.json";
 /// Names the format; a reader refuses any other.
 const FORMAT: &str = "aureole-bundle/1";
-/// A circuit of the largest k a node accepts by default stays below this; a larger file is no
-/// bundle of ours.
-const CIRCUIT_BYTES_MAX: u64 = 256 << 20;
+/// The most that a plugin may return; a larger file is no bundle of ours.
+const CIRCUIT_BYTES_MAX: u64 = 2 << 30;
 /// halo2 proofs of such circuits are a few kilobytes.
 const PROOF_BYTES_MAX: u64 = 1 << 20;
 /// Public inputs in hex, with room to spare.
@@ -62,6 +62,9 @@ pub(crate) struct Manifest {
     /// Only for proofs with KZG.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) kzg: Option<Kzg>,
+    /// The order in which the file lists the public inputs.
+    #[serde(skip)]
+    pub(crate) order: InputOrder,
 }
 
 /// What a proof with KZG depends on besides its circuit.
@@ -124,6 +127,7 @@ impl Manifest {
             public_inputs,
             revoked: None,
             kzg: None,
+            order: InputOrder::default(),
         }
     }
 
@@ -223,11 +227,11 @@ impl Bundle {
     pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
         fs::create_dir_all(folder)
             .with_context(|| format!("could not create the folder {}", folder.display()))?;
-        let manifest = serde_json::to_vec_pretty(&self.manifest)?;
-        let calldata = self.calldata.as_ref().map(|hex| format!("{hex}\n"));
+        let manifest = self.manifest.order.pretty(&self.manifest)?.into_bytes();
         let params = self.params.as_ref().map(|params| format!("{params}\n"));
         for (name, bytes) in [
-            (CALLDATA, calldata.as_deref().map(str::as_bytes)),
+            // Without a line end, which ethers and viem refuse.
+            (CALLDATA, self.calldata.as_deref().map(str::as_bytes)),
             (PARAMS, params.as_deref().map(str::as_bytes)),
             ("bundle.json", Some(manifest.as_slice())),
             ("circuit.bin", Some(self.circuit.as_slice())),

@@ -81,7 +81,7 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Plugin(verb) => return plugin::run(&context, verb).await,
         Command::Circuit(verb) => return circuit::run(&context, verb).await,
         #[cfg(feature = "evm")]
-        Command::Params(verb) => params::run(&context, &verb)?,
+        Command::Params(verb) => params::run(&context, &verb).await?,
         Command::Prove(options) => prove::run(&context, options).await?,
         Command::Verify(options) => return verify::run(&context, &options).await,
         Command::Task(verb) => return task::run(&context, verb).await,

@@ -7,14 +7,14 @@
 
 use std::time::{Duration, Instant};
 
-use aureole_ir::{Annotations, CheckedCircuit, Circuit, Limits};
+use aureole_ir::{Annotations, CheckedCircuit, Circuit};
 use aureole_node::Schema;
-use aureole_prover::{K_MAX, check_unused_rows};
+use aureole_prover::{K_MAX, LARGE_KEY_CELLS, check_unused_rows, circuit_limits, key_cells};
 use aureole_runtime::{Description, ScanReport};
 use aureole_store::{Digest, Secret};
 use aureole_worker::together::{self, BadInput};
 use aureole_worker::{
-    Pipeline, Prepared, Problem, Proved, ProvedInput, Stage, Unsatisfied, clean_problem,
+    Pipeline, Prepared, Problem, Proved, ProvedInput, Sandboxes, Stage, Unsatisfied, clean_problem,
     clean_problem_at,
 };
 use serde_json::Value;
@@ -143,20 +143,26 @@ impl Host {
         })
     }
 
+    /// The sandboxes with the limits for a circuit's size.
+    pub(crate) fn sandboxes(&self, recording: &Recording) -> Sandboxes {
+        let shape = recording.circuit.shape();
+        self.bench
+            .sandboxes
+            .for_cells(u64::from(shape.rows) * u64::from(shape.advice_columns))
+    }
+
     /// The names of a circuit's regions.
     pub(crate) async fn annotations(&self, recording: &Recording) -> Answer<Annotations> {
         let params = recording.params.to_string().into_bytes();
-        let names = self.bench.sandboxes.annotate(&self.component, &params);
+        let sandboxes = self.sandboxes(recording);
+        let names = sandboxes.annotate(&self.component, &params);
         let names = names.await.map_err(refused)?.value;
         Annotations::decode(&names).map_err(|error| clean_problem("plugin.output_malformed", error))
     }
 
     /// The rules that every circuit keeps.
     fn check_circuit(&self, bytes: &[u8]) -> Answer<CheckedCircuit> {
-        let limits = Limits {
-            k_max: self.k_max,
-            ..Limits::default()
-        };
+        let limits = circuit_limits(self.k_max);
         let circuit = Circuit::decode(bytes)
             .map_err(|error| clean_problem("plugin.output_malformed", error))?;
         let raised = (self.k_max.saturating_add(1)..=K_MAX).contains(&circuit.k);
@@ -188,10 +194,8 @@ impl Host {
     /// The encoded first phase of an input's witness.
     pub(crate) async fn witness(&self, made: &Recording, input: &Secret) -> Answer<Secret> {
         let params = made.params.to_string().into_bytes();
-        let witness = self
-            .bench
-            .sandboxes
-            .witness(&self.component, &params, input);
+        let sandboxes = self.sandboxes(made);
+        let witness = sandboxes.witness(&self.component, &params, input);
         Ok(witness.await.map_err(refused)?.value)
     }
 
@@ -230,6 +234,14 @@ impl Host {
         mut on_stage: impl FnMut(Stage) + Send,
     ) -> Answer<Result<Verified, BadInput>> {
         let params = made.params.to_string().into_bytes();
+        if key_cells(made.circuit.shape()) >= LARGE_KEY_CELLS {
+            // Making it takes as much memory as a proof, so it must not come on top of the proving key.
+            self.bench
+                .verifier
+                .verifying_key(&made.digest)
+                .await
+                .map_err(refused)?;
+        }
         for stock in [false, true] {
             let pipeline = Pipeline {
                 sandboxes: &self.bench.sandboxes,
@@ -309,7 +321,11 @@ impl Schemas {
 
     /// Checks parameters as a node does before it records a circuit.
     pub(crate) fn check_params(&self, params: &Value) -> Answer<()> {
-        check(&self.params, params, "params.schema")
+        check(
+            &self.params,
+            &aureole_client::ceremony::for_plugin(params),
+            "params.schema",
+        )
     }
 
     /// Checks an input as a node does before it takes a task.
@@ -335,7 +351,11 @@ pub(crate) fn nondeterministic(what: &str) -> Problem {
 
 #[expect(clippy::needless_pass_by_value, reason = "it is handed to map_err")]
 pub(crate) fn refused(error: aureole_worker::Error) -> Problem {
-    error.to_problem().0
+    match error.needed_memory() {
+        // There is no larger worker to wait for.
+        Some(_) => clean_problem("limits.cost", &error),
+        None => error.to_problem().0,
+    }
 }
 
 /// An input as a sandbox takes it.
@@ -359,13 +379,27 @@ pub(crate) fn failure(problem: Problem) -> anyhow::Error {
 }
 
 /// The problem of a contract that Ethereum does not take, if it is one.
-pub(crate) fn check_contract(code_bytes: u64, code_bytes_max: u64) -> Answer<()> {
+pub(crate) fn check_contract(
+    code_bytes: u64,
+    code_bytes_max: u64,
+    public_inputs: u64,
+) -> Answer<()> {
+    /// Bytes of code for each public input, in the smallest form of a contract.
+    const INPUT_BYTES: u64 = 110;
+
     if code_bytes <= code_bytes_max {
         return Ok(());
     }
+    let advice = match public_inputs * INPUT_BYTES >= code_bytes_max / 4 {
+        true => format!(
+            "its {public_inputs} public inputs take at least {INPUT_BYTES} bytes each; hash them in the \
+             circuit, and make only the hash public"
+        ),
+        false => "give the circuit fewer columns, lookups or constraints".to_owned(),
+    };
     let detail = format!(
         "the contract for this circuit would have about {code_bytes} bytes of code, and Ethereum \
-         takes at most {code_bytes_max}: give the circuit fewer columns, lookups or constraints"
+         takes at most {code_bytes_max}: {advice}"
     );
     Err(Problem::new("contract.size", detail))
 }

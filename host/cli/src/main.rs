@@ -11,6 +11,7 @@ mod commands;
 mod files;
 mod host;
 mod inputs;
+mod order;
 mod print;
 mod progress;
 mod workbench;

@@ -18,6 +18,7 @@ pub(crate) use self::admin::{audit, key, me, tenant, usage};
 pub(crate) use self::advice::with_commands;
 use crate::arguments::Output;
 use crate::bundle::CALLDATA;
+use crate::order::InputOrder;
 
 /// The exit status of a command whose reader went: 128 and the number of SIGPIPE, as a shell shows a
 /// command that the signal ended.
@@ -149,6 +150,12 @@ pub(crate) fn failure(output: Output, error: &anyhow::Error) {
     }
 }
 
+/// The warning wherever a proof depends on a ceremony that is not a known one.
+pub(crate) fn trusted_ceremony(fingerprint: &str) -> String {
+    let fingerprint = foreign(fingerprint);
+    format!("its ceremony is not a known one: it was trusted by the fingerprint {fingerprint}")
+}
+
 /// A plugin in full.
 pub(crate) fn plugin(plugin: &rest::Plugin) {
     say!("{}  {}", plugin.label(), state(plugin.state));
@@ -158,6 +165,14 @@ pub(crate) fn plugin(plugin: &rest::Plugin) {
     fact("signer", plugin.signer.as_ref());
     fact("backend", plugin.backend.as_deref());
     fact("circuit", plugin.default_circuit.as_deref());
+    if plugin.default_circuit.is_none() && plugin.default_params.is_some() {
+        fact(
+            "circuit",
+            Some(
+                "prepared at its first use: the node lacked its ceremony's parameters at the upload",
+            ),
+        );
+    }
     fact("defaults", plugin.default_params.as_ref());
     for input in &plugin.public_inputs {
         fact("public", Some(format!("{}: {}", input.name, input.summary)));
@@ -239,12 +254,14 @@ pub(crate) fn circuit(circuit: &rest::Circuit) {
     fact("key", circuit.key_digest.as_deref());
     let forgeable = circuit.contract.as_ref().filter(|cost| cost.forgeable);
     fact("warning", forgeable.map(|_| FORGEABLE));
+    let trusted = aureole_client::ceremony::trusted(&circuit.params);
+    fact("warning", trusted.as_deref().map(trusted_ceremony));
     lints(&circuit.lints);
     fact("problem", circuit.problem.as_ref());
 }
 
 /// A task in full.
-pub(crate) fn task(task: &rest::Task) {
+pub(crate) fn task(task: &rest::Task, order: &InputOrder) {
     say!("{}  {}", task.id, task.state);
     fact("plugin", task.plugin.as_deref());
     fact("circuit", task.circuit.as_deref());
@@ -267,13 +284,9 @@ pub(crate) fn task(task: &rest::Task) {
             .collect();
         fact("times", Some(shown.join(", ")));
     }
-    together(&task.together);
-    for (name, elements) in task
-        .public_inputs
-        .iter()
-        .flatten()
-        .filter(|_| task.together.is_empty())
-    {
+    together(&task.together, order);
+    let named = task.public_inputs.iter().flatten();
+    for (name, elements) in order.sorted(named.filter(|_| task.together.is_empty())) {
         fact(
             "public",
             Some(format!("{name} = {}", elements.texts().join(", "))),
@@ -285,14 +298,18 @@ pub(crate) fn task(task: &rest::Task) {
             Some(format!("{} bytes, sha256 {}", proof.bytes, proof.digest)),
         );
         fact("warning", proof.forgeable.then_some(FORGEABLE));
+        fact(
+            "warning",
+            proof.trusted_ceremony.as_deref().map(trusted_ceremony),
+        );
     }
     fact("error", task.error.as_ref());
 }
 
 /// The public inputs of each input of one proof.
-pub(crate) fn together(inputs: &[rest::ProvedInput]) {
+pub(crate) fn together(inputs: &[rest::ProvedInput], order: &InputOrder) {
     for (index, input) in inputs.iter().enumerate() {
-        for (name, elements) in &input.public_inputs {
+        for (name, elements) in order.sorted(&input.public_inputs) {
             let elements = elements.texts().join(", ");
             fact(
                 &format!("input {index}"),

@@ -18,6 +18,15 @@ fn target(output: Output) -> ProgressDrawTarget {
     }
 }
 
+/// The node's estimate of a task's remaining time. It stays at zero once the task has outrun it.
+pub(crate) fn time_left(millis: u64) -> String {
+    match millis.div_ceil(1000) {
+        0 => "taking longer than estimated".to_owned(),
+        seconds @ ..60 => format!("about {seconds} s left"),
+        seconds => format!("about {} min {} s left", seconds / 60, seconds % 60),
+    }
+}
+
 /// A spinner with a message.
 pub(crate) fn spinner(output: Output, message: &str) -> ProgressBar {
     let spinner = ProgressBar::with_draw_target(None, target(output));
@@ -55,4 +64,20 @@ pub(crate) fn bytes(output: Output, total: u64, message: &str) -> ProgressBar {
     }
     bar.set_message(message.to_owned());
     bar
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_time_left_is_rounded_up_and_never_promises_zero_seconds() {
+        assert_eq!(
+            [1, 59_001, 754_000, 0].map(super::time_left),
+            [
+                "about 1 s left",
+                "about 1 min 0 s left",
+                "about 12 min 34 s left",
+                "taking longer than estimated"
+            ]
+        );
+    }
 }

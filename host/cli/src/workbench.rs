@@ -4,7 +4,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use aureole_prover::K_MAX;
 use aureole_store::Depot;
 use aureole_worker::{
     ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig, Setup, cores, memory_bytes,
@@ -12,6 +11,9 @@ use aureole_worker::{
 
 /// The time for a key or a proof that the user keeps. A user who wants less presses Ctrl-C.
 const PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Bytes of large circuits' proving keys in the user's cache, as on a worker.
+const KEY_FILES_BYTES: u64 = 4 << 30;
 
 /// What keys and proofs are made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,14 +45,15 @@ impl Workbench {
         let command = ChildCommand::current().context("could not find the path of this program")?;
         let provers = || {
             let mut config = ProversConfig::new(command.clone(), params_dir()?, cores());
-            // Each command checks k against the limit of its own.
-            config.limits.k_max = K_MAX;
+            config.limits.memory_bytes = memory_bytes();
+            config.address_bytes = config.address_bytes.saturating_add(memory_bytes());
+            if let Ok(cache) = cache_dir() {
+                (config.keys_dir, config.key_files_bytes) =
+                    (cache.join("proving-keys"), KEY_FILES_BYTES);
+            }
             match purpose {
                 Purpose::Trial => config.setup = Setup::Unsafe,
                 Purpose::Real => {
-                    (config.limits.key_bytes_max, config.limits.prove_bytes_max) =
-                        (u64::MAX, u64::MAX);
-                    config.address_bytes = config.address_bytes.saturating_add(memory_bytes());
                     (config.keygen_timeout, config.prove_timeout) = (PATIENCE, PATIENCE);
                     config.verify_timeout = PATIENCE;
                     // The one circuit's key is made once, whatever its size.

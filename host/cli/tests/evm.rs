@@ -7,6 +7,8 @@
 )]
 
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -120,13 +122,9 @@ impl User {
 }
 
 #[test]
-fn a_bundle_is_verified_with_imported_parameters_only() {
+fn a_bundle_is_verified_with_the_parameters_that_the_program_brings() {
     let user = User::new();
     let document = user.bundle();
-    let needed = ["params import", "powersOfTau28_hez_final_08.ptau"];
-    user.refuses(&["verify", "proof"], &needed);
-
-    user.import();
     let ended = user.run(&["verify", "proof"]);
     assert_eq!(ended.code, Some(0), "{}", ended.output);
     assert!(ended.output.starts_with("valid\n"), "{}", ended.output);
@@ -302,4 +300,59 @@ fn a_file_that_is_not_a_whole_ceremony_is_refused_with_the_reason() {
             .output
             .contains("no parameters")
     );
+}
+
+/// Runs `params fetch 8` against a mirror that sends this answer. Returns the request too.
+fn fetch(user: &User, status: &str, length: usize, body: &[u8]) -> (Ended, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mirror = format!("http://{}/ptau/", listener.local_addr().unwrap());
+    let head = format!("HTTP/1.1 {status}\r\ncontent-length: {length}\r\n\r\n");
+    let answer = [head.as_bytes(), body].concat();
+    let (seen, request) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        let (mut client, _) = listener.accept().unwrap();
+        let lines = BufReader::new(&client).lines().map_while(Result::ok);
+        seen.send(lines.take_while(|line| !line.is_empty()).collect())
+            .unwrap();
+        client.write_all(&answer)
+    });
+    let ended = user.run(&["params", "fetch", "8", "--mirror", &mirror]);
+    (ended, request.try_recv().unwrap_or_default())
+}
+
+#[test]
+fn an_interrupted_download_continues_and_is_not_repeated() {
+    let (user, file) = (User::new(), fs::read(ceremony()).unwrap());
+    let (cut, request) = fetch(&user, "200 OK", file.len(), &file[..1000]);
+    assert!(
+        request.starts_with("GET /ptau/powersOfTau28_hez_final_08.ptau "),
+        "{request}"
+    );
+    assert!(cut.output.contains("again to continue"), "{}", cut.output);
+    let status = "206 Partial Content\r\ncontent-range: bytes 1000-378007/378008";
+    let (ended, request) = fetch(&user, status, file.len() - 1000, &file[1000..]);
+    assert!(request.contains("range: bytes=1000-"), "{request}");
+    assert_eq!(ended.code, Some(0), "{}", ended.output);
+    let (again, request) = fetch(&user, "404 Not Found", 0, b"");
+    assert_eq!((again.output, request), (ended.output, String::new()));
+}
+
+#[test]
+fn a_mirror_that_sends_anything_but_the_published_file_is_refused() {
+    let (user, file) = (User::new(), fs::read(ceremony()).unwrap());
+    let mut changed = file.clone();
+    changed[300_000] ^= 1;
+    for (status, length, body, words) in [
+        ("403 Forbidden", 6, &b"denied"[..], "answered 403"),
+        ("200 OK", 6, b"<html>", "not the published"),
+        ("200 OK", 1 << 40, b"ptau", "more than"),
+        ("200 OK", file.len(), &changed, "BLAKE2b"),
+        ("200 OK", file.len(), b"ptau", "could not download"),
+    ] {
+        let (ended, _) = fetch(&user, status, length, body);
+        assert_eq!(ended.code, Some(1), "{}", ended.output);
+        assert!(ended.output.contains(words), "{}", ended.output);
+    }
+    // A mirror that ignores the range replaces the bytes of the last try.
+    assert_eq!(fetch(&user, "200 OK", file.len(), &file).0.code, Some(0));
 }

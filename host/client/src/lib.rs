@@ -18,6 +18,7 @@ mod batch;
 mod builder;
 mod bundle;
 mod client;
+pub mod download;
 mod error;
 mod events;
 mod http;
@@ -33,7 +34,7 @@ mod wait;
 mod watch;
 mod webhooks;
 
-pub use aureole_api::{Problem, codes, json, rest};
+pub use aureole_api::{Problem, ceremony, codes, json, rest};
 pub use builder::Builder;
 pub use bundle::Bundle;
 pub use client::Client;

@@ -664,6 +664,11 @@ export interface ProofRecord {
   digest: string;
   /** Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof. */
   forgeable?: boolean;
+  /**
+   * The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
+   * trust it.
+   */
+  trusted_ceremony?: string;
   /** The path of the bytes on this node. */
   url: string;
 }
@@ -1065,6 +1070,11 @@ export interface Verdict {
   reason?: string;
   /** Set if the circuit's key is revoked. Then the proof is not valid. */
   revoked?: Revocation;
+  /**
+   * The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
+   * trust it.
+   */
+  trusted_ceremony?: string;
   /**
    * Whether the proof is valid for the circuit's key and these public inputs, and the key is not
    * revoked.

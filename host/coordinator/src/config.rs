@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use aureole_ledger::{Millis, Reading};
+use aureole_ledger::{Ceiling, Millis, Reading, TenantId};
 use aureole_telemetry::LeaderMeters;
 
 /// The configuration of a coordinator.
@@ -31,6 +31,8 @@ pub struct Config {
     pub lease: Duration,
     /// The number of workers that may be lost during one task before it fails. Default 5.
     pub losses_max: u32,
+    /// The limits of each proof, for the tenants that have any. Default: none.
+    pub ceilings: BTreeMap<TenantId, Ceiling>,
     /// The planner's longest sleep. It affects only deadlines, because commands and workers wake
     /// the planner at once. Default 500 ms.
     pub tick: Duration,
@@ -78,6 +80,10 @@ pub struct SystemClock {
 // === impl Config ===
 
 impl Config {
+    pub(crate) fn ceiling(&self, tenant: &TenantId) -> Ceiling {
+        self.ceilings.get(tenant).copied().unwrap_or_default()
+    }
+
     /// Returns the defaults for a member that keeps its data in a folder.
     pub fn new(node_id: u64, dir: impl Into<PathBuf>) -> Self {
         let dir = dir.into();
@@ -91,6 +97,7 @@ impl Config {
             dir,
             lease: Duration::from_secs(10),
             losses_max: aureole_ledger::limits::LOSSES_DEFAULT,
+            ceilings: BTreeMap::new(),
             tick: Duration::from_millis(500),
             snapshot_every: crate::limits::SNAPSHOT_EVERY,
             meters: LeaderMeters::default(),

@@ -9,8 +9,8 @@ use aureole_api::internal::v1::raft_server::RaftServer;
 use aureole_api::internal::v1::workers_server::WorkersServer;
 use aureole_api::leader::Redirect;
 use aureole_ledger::{
-    Act, Command, Millis, Outcome, PluginBackends, Stage, State, StateError, TaskId, TaskRecord,
-    WorkerId, WorkerView,
+    Act, Ceiling, Command, Millis, Outcome, PluginBackends, Stage, State, StateError, TaskId,
+    TaskRecord, TenantId, WorkerId, WorkerView,
 };
 use aureole_store::{SharedBlobs, TileLog};
 use tokio::runtime::Handle;
@@ -243,6 +243,11 @@ impl Coordinator {
     /// included as draining. Must not be called within [`Self::read`].
     pub fn worker_views(&self) -> Vec<WorkerView> {
         self.inner.hub.views(self.now())
+    }
+
+    /// Returns the limits of each proof of a tenant.
+    pub fn ceiling(&self, tenant: &TenantId) -> Ceiling {
+        self.inner.config.ceiling(tenant)
     }
 
     /// Returns the backends of the plugins whose tasks this member has placed.

@@ -5,7 +5,8 @@ use std::time::{Duration, UNIX_EPOCH};
 use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
-    AttemptRef, CircuitState, Command, Digest, Problem, State, TaskId, TaskKind, WorkerId, codes,
+    AttemptRef, CeremonyParams, CircuitState, Command, Digest, Problem, State, TaskId, TaskKind,
+    WorkerId, codes,
 };
 
 use crate::inner::Inner;
@@ -80,6 +81,7 @@ impl Inner {
         &self,
         attempt: AttemptRef,
     ) -> Result<Option<v1::Assignment>, Undeliverable> {
+        let allowance = self.facts.read(|state| self.allowance(state, attempt))?;
         let backends = self.placement.backends();
         let found = self.facts.read(|state| {
             let task = state.task(&attempt.task)?;
@@ -87,11 +89,13 @@ impl Inner {
             let backend = state.plugin_of(&task.kind).and_then(|it| backends.get(&it));
             // The parameters are large, and this backend makes its own.
             let is_needed = backend.is_none_or(|backend| backend != "halo2-ipa");
-            let ceremony = state.ceremony().filter(|_| is_needed);
-            let ceremony = ceremony.map(|params| params.digest);
-            Some((work(state, attempt)?, lease.threads, ceremony))
+            let files = match is_needed {
+                true => ceremony_files(state, &task.kind),
+                false => Vec::new(),
+            };
+            Some((work(state, attempt, allowance)?, lease.threads, files))
         });
-        let Some((work, threads, ceremony)) = found else {
+        let Some((work, threads, ceremony_files)) = found else {
             return Ok(None);
         };
         let work = match work {
@@ -112,11 +116,39 @@ impl Inner {
             lease_ms: self.config.lease_ms(),
             threads,
             work: Some(work),
-            ceremony: ceremony.map_or_else(Vec::new, |digest| digest.as_bytes().to_vec()),
+            ceremony: for_earlier_workers(&ceremony_files),
+            ceremony_files,
         };
         let assignment = v1::assignment::Assignment::Lease(lease);
         Ok(Some(v1::Assignment {
             assignment: Some(assignment),
+        }))
+    }
+
+    /// Returns the limits of a lease. Refuses a proof above its tenant's limits, which may have been submitted
+    /// before its circuit had an estimate.
+    fn allowance(
+        &self,
+        state: &State,
+        attempt: AttemptRef,
+    ) -> Result<Option<v1::Allowance>, Undeliverable> {
+        let Some(task) = state.task(&attempt.task) else {
+            return Ok(None);
+        };
+        let ceiling = self.config.ceiling(&task.tenant);
+        if let TaskKind::Prove { circuit, .. } = &task.kind {
+            ceiling
+                .admit(state, circuit)
+                .map_err(|problem| Undeliverable {
+                    problem,
+                    retryable: false,
+                })?;
+        }
+        Ok(task.lease_of(attempt.attempt).map(|lease| v1::Allowance {
+            reserved_bytes: lease.memory_bytes,
+            tenant_bytes: ceiling.memory_bytes,
+            tenant_seconds: ceiling.proof_seconds,
+            unit_nanos: state.unit_nanos(),
         }))
     }
 
@@ -158,19 +190,51 @@ impl Inner {
     }
 }
 
+/// The parameters that a task may need. For a proof, k is known: each ceremony's smallest that will do.
+fn ceremony_files(state: &State, kind: &TaskKind) -> Vec<v1::CeremonyFile> {
+    let mut files: Vec<_> = state.ceremonies().collect();
+    files.sort_by_key(|(name, params)| (*name, params.k));
+    files.dedup();
+    if let TaskKind::Prove { circuit, .. } = kind
+        && let Some(CircuitState::Ready(facts)) = state.circuit(circuit).map(|record| &record.state)
+    {
+        files.retain(|(_, params)| params.k >= facts.k);
+        files.dedup_by_key(|(name, _)| *name);
+    }
+    let files = files.into_iter().map(|(name, params)| v1::CeremonyFile {
+        ceremony: name.to_owned(),
+        k: params.k,
+        digest: params.digest.as_bytes().to_vec(),
+    });
+    files.collect()
+}
+
+/// The digest of the largest parameters that a worker of an earlier build can use.
+fn for_earlier_workers(files: &[v1::CeremonyFile]) -> Vec<u8> {
+    let usable = files.iter().rfind(|file| {
+        file.ceremony == CeremonyParams::DEFAULT && file.k <= CeremonyParams::EARLIER_K_MAX
+    });
+    usable.map_or_else(Vec::new, |file| file.digest.clone())
+}
+
 /// Reads the work of a leased task. `None` if the lease or its circuit is gone.
-fn work(state: &State, attempt: AttemptRef) -> Option<Work> {
+fn work(state: &State, attempt: AttemptRef, allowance: Option<v1::Allowance>) -> Option<Work> {
     let task = state.task(&attempt.task)?;
     task.lease_of(attempt.attempt)?;
     let bytes = |digest: &Digest| digest.as_bytes().to_vec();
     Some(match task.kind {
         TaskKind::InspectPlugin { plugin } => Work::Inspect(v1::InspectPlugin {
             component: bytes(&plugin),
+            allowance,
         }),
         TaskKind::PrepareCircuit { circuit } => {
             let record = state.circuit(&circuit)?;
             let (component, params) = (bytes(&record.plugin), bytes(&record.params));
-            Work::Prepare(v1::PrepareCircuit { component, params })
+            Work::Prepare(v1::PrepareCircuit {
+                component,
+                params,
+                allowance,
+            })
         }
         TaskKind::Prove { circuit, input } => {
             let record = state.circuit(&circuit)?;

@@ -86,6 +86,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::RaiseLevel { .. }
         | Command::TrustWorker { .. }
         | Command::KeepParams { .. }
+        | Command::KeepCeremony { .. }
         | Command::BranchLog { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)

@@ -15,7 +15,7 @@ use tonic::Status;
 use crate::failures::Failures;
 use crate::limits::{
     ASSIGNMENTS_QUEUED_MAX, DUPLICATE_ID_SILENCE_MS, MISSED_MAX, MISSED_MS, STAGES_REMEMBERED_MAX,
-    WORKERS_MAX,
+    WORKERS_MAX, WORKERS_REJOIN,
 };
 
 /// An item of a worker's stream: an assignment or an error.
@@ -108,6 +108,8 @@ struct Inner {
     stages: BTreeMap<TaskId, (u32, Stage)>,
     /// Leases found in the ledger when this member began to lead.
     inherited: BTreeSet<AttemptRef>,
+    /// When this member last began to serve workers.
+    leads_since: Option<tokio::time::Instant>,
     /// Leases that are granted and not yet in their worker's stream.
     on_their_way: BTreeSet<AttemptRef>,
 }
@@ -178,6 +180,7 @@ impl Hub {
     /// Starts serving workers as the leader. `inherited` are the previous leader's leases.
     pub(crate) fn start_leading(&self, inherited: BTreeSet<AttemptRef>) {
         self.lock().inherited = inherited;
+        self.lock().leads_since = Some(tokio::time::Instant::now());
         self.presides.send_replace(true);
     }
 
@@ -192,6 +195,14 @@ impl Hub {
         for session in std::mem::take(&mut inner.sessions).into_values() {
             // If the stream is full, it ends without a status, and the worker rejoins anyway.
             let _ = session.stream.try_send(Err(refusal.clone()));
+        }
+    }
+
+    /// Waits until the previous leader's workers have had the time to join this one.
+    pub(crate) async fn workers_returned(&self) {
+        let since = self.lock().leads_since;
+        if let Some(since) = since {
+            tokio::time::sleep_until(since + WORKERS_REJOIN).await;
         }
     }
 

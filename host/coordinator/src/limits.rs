@@ -134,6 +134,10 @@ pub(crate) const APPEND_BYTES_MIN: usize = 64 * 1024;
 /// Bytes of one message between members: an append and its envelope.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
+/// How long a new leader waits before it takes a worker to be the only one. A worker leaves a silent leader after
+/// four seconds.
+pub(crate) const WORKERS_REJOIN: Duration = Duration::from_secs(5);
+
 /// Unanswered appends that a member accepts. Further ones are refused, so the memory is at most
 /// this many times `APPEND_BYTES_MAX`. One is usual, plus one for reads. More come from a leader
 /// that timed out, or from its successor.

@@ -27,7 +27,7 @@ struct Parts {
     /// When a plugin's description could not be read.
     unreadable: BTreeMap<Digest, Millis>,
     /// The ledger's parameters at the last plan.
-    params: Option<CeremonyParams>,
+    params: Vec<CeremonyParams>,
     /// Until when new parameters count as being on their way to workers.
     params_move_until: Option<Millis>,
 }
@@ -56,7 +56,8 @@ impl Placement {
     }
 
     /// Notes the ledger's parameters.
-    pub(crate) fn see_params(&self, params: Option<CeremonyParams>, now: Millis) {
+    pub(crate) fn see_params(&self, state: &State, now: Millis) {
+        let params: Vec<_> = state.ceremonies().map(|(_, params)| params).collect();
         let mut parts = self.lock();
         if parts.params != params {
             parts.params = params;

@@ -169,7 +169,7 @@ impl Inner {
         let workers = self.hub.views(now);
         let backends = self.placement.backends();
         let commands = self.facts.read(|state| {
-            self.placement.see_params(state.ceremony(), now);
+            self.placement.see_params(state, now);
             plan(state, now, &options, &workers, &backends)
         });
         if self.read_backends(&commands, now).await {

@@ -7,7 +7,7 @@ use std::error::Error;
 use std::fmt;
 
 use async_trait::async_trait;
-use aureole_ledger::{Digest, TaskId};
+use aureole_ledger::{CircuitFacts, Digest, TaskId};
 use thiserror::Error;
 
 pub(crate) use self::shared::SharedVerifier;
@@ -64,6 +64,10 @@ pub trait Verifier: Send + Sync + fmt::Debug + 'static {
     async fn build_for(&self, _circuit: Digest) -> Result<String, VerifyError> {
         Ok(self.build().to_owned())
     }
+
+    /// Names a circuit's key and report, before other calls for that circuit. If the report has the verifying key with
+    /// that digest, the verifier may read it instead of making it.
+    fn expect_key(&self, _facts: &CircuitFacts) {}
 
     /// Makes the key of the circuit whose canonical bytes have this digest, or returns it from a
     /// cache. A worker's key is accepted only if it equals this one.

@@ -4,6 +4,7 @@
 //! for an election, so that a worker that lost its leader finds the next one at once.
 
 mod complete;
+mod confirm;
 mod fail;
 
 use std::fmt;

@@ -13,6 +13,8 @@
 mod acts;
 #[path = "coordinator/completions.rs"]
 mod completions;
+#[path = "coordinator/confirmations.rs"]
+mod confirmations;
 #[path = "coordinator/damage.rs"]
 mod damage;
 #[path = "coordinator/deliveries.rs"]

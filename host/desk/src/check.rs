@@ -63,13 +63,15 @@ impl Checker {
             input,
             values,
         } = job;
-        let witness = self
-            .sandboxes
+        // The prover is given back, so that a slow plugin does not keep it from proofs.
+        let size = self.provers.open(&circuit).await?.size().await?;
+        let sandboxes = self.sandboxes.for_cells(size.advice_cells);
+        let witness = sandboxes
             .witness_for_prover(&component, &params, &input)
             .await?;
         let session = self.provers.open(&circuit).await?;
         let mut session = session.with_second_phase(SecondPhase {
-            sandboxes: self.sandboxes.clone(),
+            sandboxes: sandboxes.clone(),
             component,
             params: params.clone(),
             input: Arc::new(input),
@@ -78,7 +80,7 @@ impl Checker {
         match session.check(&witness.value).await? {
             Ok(took) => Ok(Ok(took)),
             Err(_) => {
-                let names = self.sandboxes.annotate(&component, &params).await?;
+                let names = sandboxes.annotate(&component, &params).await?;
                 session.diagnose(&names.value, &witness.value, values).await
             }
         }

@@ -1,6 +1,6 @@
 //! Circuits: a plugin with parameters, prepared once.
 
-use aureole_api::{Problem, codes, rest};
+use aureole_api::{Problem, ceremony, codes, rest};
 use aureole_ledger::commands::RegisterCircuit;
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Digest, Outcome, PluginFacts, PluginRecord, PluginState,
@@ -15,8 +15,8 @@ use crate::ids;
 /// Parameters are a few numbers and choices.
 const PARAMS_BYTES_MAX: usize = 64 << 10;
 
-/// Largest circuit: what the IR's limits allow for the largest k of a node.
-const CIRCUIT_BYTES_MAX: u64 = 64 << 20;
+/// Largest circuit: the most that a plugin may return.
+const CIRCUIT_BYTES_MAX: u64 = 2 << 30;
 
 // === impl Desk ===
 
@@ -60,6 +60,10 @@ impl Handle<PutCircuit> for Desk {
         PutCircuit { plugin, params }: PutCircuit,
     ) -> Result<(rest::Circuit, bool), Problem> {
         let record = self.plugin_record(caller, &plugin)?;
+        let params = match params {
+            None => self.deferred_params(&record).await?,
+            given => given,
+        };
         let (id, created) = self
             .register(caller, &record, &plugin, params.as_ref(), None)
             .await?;
@@ -103,10 +107,13 @@ impl Desk {
             .at("/params"));
         }
         let schema = self.schema(&facts.description, "params_schema").await?;
-        schema.check(params).map_err(|mismatch| {
-            Problem::new(codes::circuit::PARAMS_SCHEMA, mismatch.message)
-                .at(format!("/params{}", mismatch.path))
-        })?;
+        schema
+            .check(&ceremony::for_plugin(params))
+            .map_err(|mismatch| {
+                Problem::new(codes::circuit::PARAMS_SCHEMA, mismatch.message)
+                    .at(format!("/params{}", mismatch.path))
+            })?;
+        self.admit_ceremony(params)?;
         if inputs.is_some() {
             self.admit_together()?;
         }

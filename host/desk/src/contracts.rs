@@ -23,9 +23,7 @@ impl Handle<GetContract> for Desk {
             let detail = format!("contracts cannot verify the proofs of circuit {circuit}");
             return Err(Problem::new(codes::circuit::NO_CONTRACT, detail));
         }
-        let written = self
-            .verifications
-            .contract(&caller.tenant, facts.circuit_digest);
+        let written = self.verifications.contract(&caller.tenant, &facts);
         let aureole_worker::Contract {
             solidity,
             abi,

@@ -30,12 +30,17 @@ impl Handle<ExplainTask> for Desk {
 }
 
 impl Desk {
-    /// Refuses a proof that no joined worker has the memory for.
-    pub(super) fn admit_proof(&self, circuit: &CircuitId) -> Result<(), Problem> {
+    /// Refuses a proof that no joined worker has the memory for, or that is above its tenant's limits.
+    pub(super) fn admit_proof(&self, caller: &Caller, circuit: &CircuitId) -> Result<(), Problem> {
         let workers = self.coordinator.worker_views();
         let backends = self.coordinator.plugin_backends();
         self.coordinator
-            .read(|state| admit(state, circuit, &workers, &backends))
+            .read(|state| {
+                self.coordinator
+                    .ceiling(&caller.tenant)
+                    .admit(state, circuit)?;
+                admit(state, circuit, &workers, &backends)
+            })
             .map_err(|problem| api_problem(&problem))
     }
 }

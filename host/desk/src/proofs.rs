@@ -69,7 +69,7 @@ impl Handle<VerifyProof> for Desk {
             return Ok(wrong_length(&view, proof.len(), expected, revoked));
         }
         self.verifications
-            .one(&caller.tenant, facts.circuit_digest, flat, proof)
+            .one(&caller.tenant, &facts, flat, proof)
             .await
             .map(|found| verdict(&view, found, revoked))
     }
@@ -99,6 +99,7 @@ pub(super) fn wrong_length(
         reason: Some(reason),
         revoked,
         forgeable: is_forgeable(circuit),
+        trusted_ceremony: aureole_api::ceremony::trusted(&circuit.params),
     }
 }
 
@@ -123,6 +124,7 @@ pub(super) fn verdict(
         reason,
         revoked,
         forgeable: is_forgeable(circuit),
+        trusted_ceremony: aureole_api::ceremony::trusted(&circuit.params),
     }
 }
 

@@ -225,6 +225,7 @@ impl Desk {
             // An earlier attempt succeeded.
             return self.task_anywhere(caller, fresh).await;
         }
+        let target = self.with_deferred_params(caller, target).await?;
         let resolved = self.resolve_target(caller, &target, inputs)?;
         let options = SubmissionOptions {
             priority,
@@ -245,7 +246,7 @@ impl Desk {
         let members = self.coordinator.member_count();
         self.history.admit(finished, members, known)?;
         let circuit = self.ensure_circuit(caller, &resolved).await?;
-        self.admit_proof(&circuit)?;
+        self.admit_proof(caller, &circuit)?;
         self.check_input(caller, &circuit, &input, is_list).await?;
         drop(input);
         self.admit_deadline(deadline)?;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use aureole_api::{Problem, rest};
 use aureole_coordinator::{Claim, Verdict, Verifier as _, VerifyError};
-use aureole_ledger::{Digest, TenantId};
+use aureole_ledger::{CircuitFacts, TenantId};
 use aureole_verbs::{Caller, VerifyProofs};
 use aureole_worker::Contract;
 
@@ -48,7 +48,7 @@ impl Verifications {
     pub(super) async fn one(
         &self,
         tenant: &TenantId,
-        circuit: Digest,
+        facts: &CircuitFacts,
         public_inputs: Vec<u8>,
         proof: Vec<u8>,
     ) -> Result<Verdict, Problem> {
@@ -56,7 +56,7 @@ impl Verifications {
             public_inputs,
             proof,
         };
-        let mut verdicts = self.many(tenant, circuit, vec![claim]).await?;
+        let mut verdicts = self.many(tenant, facts, vec![claim]).await?;
         verdicts.pop().ok_or_else(|| {
             let reason = "it returned no verdict".to_owned();
             storage(&VerifyError { reason }, "the verifier failed")
@@ -67,10 +67,11 @@ impl Verifications {
     async fn many(
         &self,
         tenant: &TenantId,
-        circuit: Digest,
+        facts: &CircuitFacts,
         claims: Vec<Claim>,
     ) -> Result<Vec<Verdict>, Problem> {
-        let verifier = Arc::clone(&self.verifier);
+        self.verifier.expect_key(facts);
+        let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
         let work = async move { verifier.verify(circuit, &claims).await };
         self.run(tenant, work).await
     }
@@ -79,9 +80,10 @@ impl Verifications {
     pub(super) async fn contract(
         &self,
         tenant: &TenantId,
-        circuit: Digest,
+        facts: &CircuitFacts,
     ) -> Result<Contract, Problem> {
-        let verifier = Arc::clone(&self.verifier);
+        self.verifier.expect_key(facts);
+        let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
         self.run(tenant, async move { verifier.contract(circuit).await })
             .await
     }
@@ -129,9 +131,7 @@ impl Handle<VerifyProofs> for Desk {
                 });
             }
         }
-        let found = self
-            .verifications
-            .many(&caller.tenant, facts.circuit_digest, claims);
+        let found = self.verifications.many(&caller.tenant, &facts, claims);
         let found = found.await?.into_iter();
         let found = found.map(|found| verdict(&view, found, revoked.clone()));
         Ok(merged(verdicts, found))

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
-use aureole_ledger::Digest;
+use aureole_ledger::{CircuitFacts, Digest};
 use aureole_worker::{Contract, Provers};
 
 /// The program, as receipts name it.
@@ -75,6 +75,11 @@ impl Verifier for ChildVerifier {
         }
         builds.insert(circuit, build.clone());
         Ok(build)
+    }
+
+    fn expect_key(&self, facts: &CircuitFacts) {
+        self.provers
+            .expect_key(facts.circuit_digest, facts.key_digest, facts.report);
     }
 
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {

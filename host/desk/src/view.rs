@@ -210,6 +210,12 @@ impl Desk {
         {
             let report = self.documents.get(&facts.report).await?;
             let contract: Option<rest::ContractCost> = part(&report, "contract")?;
+            let trusted_ceremony = match contract {
+                Some(_) => {
+                    aureole_api::ceremony::trusted(&*self.documents.get(&circuit.params).await?)
+                }
+                None => None,
+            };
             view.proof = Some(rest::ProofRecord {
                 digest: proof.to_string(),
                 bytes: facts.proof_bytes.into(),
@@ -217,6 +223,7 @@ impl Desk {
                 base64: None,
                 calldata: None,
                 forgeable: contract.is_some_and(|cost| cost.forgeable),
+                trusted_ceremony,
             });
             let (named, inputs) = self.public_inputs(&facts.report, public_inputs).await?;
             view.together = rest::ProvedInput::split(&named, inputs.unwrap_or(0));

@@ -32,6 +32,7 @@ impl Handle<ListWorkers> for Desk {
         for (mut worker, leases) in joined.into_iter().zip(leases) {
             // A worker lists `together` with its backends to say that it proves many inputs at once.
             worker.backends.remove(TOGETHER);
+            worker.backends.remove(aureole_api::internal::CEREMONIES);
             let ceremony = ceremony.filter(|_| worker.backends.contains("halo2-kzg"));
             let joined = rest::WorkerInfo {
                 joined: true,

@@ -34,7 +34,7 @@ pub struct Formula {
 pub struct LookupFormula {
     /// Input expressions.
     pub inputs: Vec<String>,
-    /// Names of the table's columns.
+    /// Names of the table's columns, or its expressions.
     pub table: Vec<String>,
 }
 
@@ -91,13 +91,19 @@ impl<'a> Formulas<'a> {
                 index: *index,
             })
         };
+        let computed = lookup.computed_table.iter();
         LookupFormula {
             inputs: lookup
                 .inputs
                 .iter()
                 .map(|root| self.form(*root).text())
                 .collect(),
-            table: lookup.table.iter().map(name).collect(),
+            table: lookup
+                .table
+                .iter()
+                .map(name)
+                .chain(computed.map(|root| self.form(*root).text()))
+                .collect(),
         }
     }
 

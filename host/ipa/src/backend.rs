@@ -1,7 +1,8 @@
 //! [`Halo2Ipa`] as a [`Backend`].
 
 use aureole_backend::{
-    Backend, Contract, Cost, Proof, ProofJob, ThreadPool, Verdict, WarmKeys, within, witness_count,
+    Backend, Contract, Cost, KeyFiles, Proof, ProofJob, ThreadPool, Verdict, WarmKeys, within,
+    witness_count,
 };
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
 
@@ -26,6 +27,10 @@ impl Backend for Halo2Ipa {
 
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
         self.verifying.get(&circuit.digest()).is_some()
+    }
+
+    fn keep_keys_in(&mut self, files: KeyFiles) {
+        self.files = files;
     }
 
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Instant};
 
 use aureole_backend::{
-    Backend as _, JobWitness, KeyCache, Options, Proof, ProofJob, ProverKind, Verdict,
+    Backend as _, JobWitness, KeyCache, KeyFiles, Options, Proof, ProofJob, ProverKind, Verdict,
 };
 use aureole_ir::{CheckedCircuit, Witness};
 use rayon::ThreadPool;
@@ -12,12 +12,13 @@ use crate::{Error, ParamsDir, ProvingKeys, VerifyingKeys, verify};
 
 /// halo2 with the inner product argument over Vesta. Our prover makes the proofs, and stock `halo2_proofs` verifies.
 ///
-/// Keys cannot be stored: they are rebuilt from the circuit and kept by digest, within the
-/// budgets of its [`Options`].
+/// Keys are kept by digest, within the budgets of its [`Options`]. Stock halo2 cannot read a verifying key, so each
+/// process makes its own.
 #[derive(Debug)]
 pub struct Halo2Ipa {
     params: ParamsDir,
     options: Options,
+    pub(crate) files: KeyFiles,
     pub(crate) verifying: KeyCache<VerifyingKeys>,
     pub(crate) proving: KeyCache<ProvingKeys>,
 }
@@ -37,6 +38,7 @@ impl Halo2Ipa {
         Self {
             params,
             options,
+            files: KeyFiles::default(),
             verifying: KeyCache::new(options.verifying_cache_bytes),
             proving: KeyCache::new(options.key_cache_bytes),
         }
@@ -83,6 +85,7 @@ impl Halo2Ipa {
                 circuit,
                 self.params.proving(circuit.shape().k)?,
                 self.options.table_bytes,
+                self.files.of(circuit, &[]),
             )?,
             ProverKind::Stock => self.stock_keys(circuit)?,
         };

@@ -9,7 +9,7 @@
 //! - Blinding is the operating system's randomness. Only tests give their own, to [`ProvingKeys::prove`].
 //! - A panic inside halo2 is an error, never an unwinding caller.
 //!
-//! It never opens a socket and touches no file but the public parameters in [`ParamsDir`].
+//! It never opens a socket and touches no file but the public parameters in [`ParamsDir`] and its proving keys.
 
 mod backend;
 mod estimate;

@@ -2,10 +2,8 @@
 
 /// Largest k that parameters are made for.
 ///
-/// Generation doubles with k: 9 s at k = 14 on two cores, so 2.5 minutes and a 16 MiB file at
-/// 18, after which a node should rather be given the file. A node's own limit is lower
-/// ([`aureole_ir::Limits`]); this one keeps a mistake there from filling a disk.
-pub const K_MAX: u32 = 18;
+/// The file has 1 GiB at k = 24. A worker's memory usually sets a lower limit.
+pub const K_MAX: u32 = 24;
 
 /// Most proofs that share one multiexponentiation.
 ///

@@ -34,9 +34,9 @@ use crate::{Error, limits::K_MAX, rebuild};
 
 /// A directory of parameter files and the parameters read from it so far.
 ///
-/// Never generate on a request's path: call [`ParamsDir::generate_missing`] at start.
-/// No lock is held while parameters are read or made, so that a thread of a rayon pool can ask:
-/// two askers at once do the work twice, with the same result.
+/// A node makes the small sizes at its start, with [`ParamsDir::generate_missing`]. They are read and made without
+/// a lock, so any job of a rayon pool can ask. A size above k = 14 is made when it is first needed, under a file lock:
+/// other processes wait for it, and two jobs of one pool must not ask for it at once.
 #[derive(Debug)]
 pub struct ParamsDir {
     dir: PathBuf,
@@ -136,6 +136,7 @@ impl ParamsDir {
         if let Some(params) = loaded().get(&k) {
             return Ok(Arc::clone(params));
         }
+        let turn = known_digest(k).is_none().then(|| self.lock(k));
         let bytes = match self.verified_bytes(k)? {
             Some(bytes) => bytes,
             None => {
@@ -146,11 +147,19 @@ impl ParamsDir {
                 bytes
             }
         };
+        drop(turn);
         let params = rebuild::guard("reading parameters", || read(&bytes))?;
         let params = params.map_err(at("read", &self.path(k)))?;
         Ok(Arc::clone(
             loaded().entry(k).or_insert_with(|| Arc::new(params)),
         ))
+    }
+
+    /// Waits while another process makes the parameters for k. Without file locks, both make them.
+    fn lock(&self, k: u32) -> io::Result<fs::File> {
+        let file = fs::File::create(self.path(k).with_extension("lock"))?;
+        file.lock()?;
+        Ok(file)
     }
 
     /// Whether a file of the range, or what stands beside it, is missing: by length, nothing is read.

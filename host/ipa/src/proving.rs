@@ -9,10 +9,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use aureole_backend::{JobWitness, OsRandomness, Proof, Timings};
+use aureole_backend::{JobWitness, KeyFile, OsRandomness, Proof, Timings};
 use aureole_ir::CheckedCircuit;
 use aureole_kernels::{Field as _, Vesta};
-use aureole_plonk::{Assignment, Generators, Randomness, Selectors, Transcript as _};
+use aureole_plonk::{Assignment, Generators, ProvingKey, Randomness, Selectors, Transcript as _};
 use getrandom::rand_core::{Rng, TryRng, utils::next_word_via_fill};
 use halo2_proofs::{
     plonk::{self, create_proof, keygen_pk},
@@ -38,7 +38,7 @@ pub struct ProvingKeys {
 
 enum Key {
     Own {
-        key: Box<aureole_plonk::ProvingKey<Ipa>>,
+        key: Box<ProvingKey<Ipa>>,
         /// The hash of the verifying key, with which every transcript begins.
         hash: Fp,
     },
@@ -53,16 +53,16 @@ enum Key {
 struct AsRng<'a>(&'a mut dyn Randomness);
 
 impl ProvingKeys {
-    /// The key of our prover.
+    /// The key of our prover, from its file or new.
     pub(crate) fn new(
         circuit: &CheckedCircuit,
         generators: Arc<Generators<Vesta>>,
         table_bytes: u64,
+        file: KeyFile<'_>,
     ) -> Result<Self, Error> {
         supports(circuit.circuit())?;
         let (key, text) = guard("keygen_pk", || {
-            let (key, commitments) =
-                aureole_plonk::ProvingKey::new(circuit, generators, table_bytes);
+            let (key, commitments) = ProvingKey::with_file(circuit, generators, table_bytes, file);
             let pinned = Pinned {
                 circuit,
                 selectors: Selectors::new(circuit),

@@ -121,6 +121,8 @@ fn circuit(k: u32) -> CheckedCircuit {
         field: Field::Bn254Scalar,
         k,
         constraint_system: system,
+        accumulator: None,
+        ceremony: None,
         layout: Layout {
             selector_rows,
             ..Layout::default()

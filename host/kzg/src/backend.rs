@@ -1,73 +1,30 @@
 //! This proof system for nodes: keys in memory, proofs for contracts.
 
-use std::{
-    collections::BTreeMap,
-    fmt,
-    sync::{Arc, Mutex, PoisonError},
-    time::Instant,
-};
+use std::{sync::Arc, time::Instant};
 
 use aureole_backend::{
     Backend, Contract, ContractCost, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
-    Options, Proof, ProofJob, ProverKind, Reason, ThreadPool, Verdict, WarmKeys, within,
-    witness_count,
+    KeyFiles, Options, Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict,
+    WarmKeys, within, witness_count,
 };
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape, Witness};
 
 use crate::{
-    CONTRACT_ABI, CONTRACT_BYTES_MAX, Ceremony, Forgeable, Origin, Params, ParamsDir, ProofFormat,
-    ProvingKeys, SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost,
+    CONTRACT_ABI, CONTRACT_BYTES_MAX, Origin, ParamsSource, ProofFormat, ProvingKeys,
+    SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost, limits::STORED_KEYS_BYTES,
 };
 
 /// KZG over BN254, for contracts on Ethereum. Our prover makes the proofs, and stock halo2-axiom verifies.
 ///
-/// `S` says where the public parameters come from: [`ParamsDir`] has those of a ceremony.
+/// `S` says where the public parameters come from: [`crate::ParamsDir`] has those of a ceremony.
 #[derive(Debug)]
 pub struct Halo2Kzg<S: ParamsSource> {
     params: S,
     options: Options,
+    files: KeyFiles,
+    stored: KeyCache<StoredKey>,
     verifying: KeyCache<VerifyingKeys<S::Origin>>,
     proving: KeyCache<ProvingKeys<S::Origin>>,
-}
-
-/// Where public parameters come from.
-pub trait ParamsSource: fmt::Debug + Send + Sync {
-    /// Whether their secret may be known.
-    type Origin: Origin;
-
-    /// The parameters for circuits of 2^k rows.
-    ///
-    /// # Errors
-    /// If the source has no parameters for so many rows.
-    fn get(&self, k: u32) -> Result<Arc<Params<Self::Origin>>, crate::Error>;
-}
-
-/// Parameters with a publicly known secret: for testing without a ceremony's file.
-#[derive(Debug, Default)]
-pub struct UnsafeSetup(Mutex<BTreeMap<u32, Arc<Params<Forgeable>>>>);
-
-// === impl ParamsSource ===
-
-impl ParamsSource for ParamsDir {
-    type Origin = Ceremony;
-
-    fn get(&self, k: u32) -> Result<Arc<Params>, crate::Error> {
-        Self::get(self, k)
-    }
-}
-
-impl ParamsSource for UnsafeSetup {
-    type Origin = Forgeable;
-
-    fn get(&self, k: u32) -> Result<Arc<Params<Forgeable>>, crate::Error> {
-        // No lock is held while they are made, so that other sizes do not wait for a large one.
-        let made = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(params) = made().get(&k) {
-            return Ok(Arc::clone(params));
-        }
-        let params = Arc::new(Params::make_forgeable(k)?);
-        Ok(Arc::clone(made().entry(k).or_insert(params)))
-    }
 }
 
 // === impl Halo2Kzg ===
@@ -85,6 +42,8 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         Self {
             params,
             options,
+            files: KeyFiles::default(),
+            stored: KeyCache::new(STORED_KEYS_BYTES),
             verifying: KeyCache::new(options.verifying_cache_bytes),
             proving: KeyCache::new(options.key_cache_bytes),
         }
@@ -132,14 +91,16 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         prover: ProverKind,
     ) -> Result<ProvingKeys<S::Origin>, crate::Error> {
         crate::supports(circuit)?;
-        let params = self.params.get(circuit.shape().k)?;
-        ProvingKeys::with_options(
+        let params = self.params.of(circuit)?;
+        let file = self.files.of(circuit, &params.digest().0);
+        ProvingKeys::with_file(
             Arc::new(circuit.clone()),
             params,
             Options {
                 prover,
                 ..self.options
             },
+            file,
         )
     }
 
@@ -152,9 +113,11 @@ impl<S: ParamsSource> Halo2Kzg<S> {
             return Ok(keys);
         }
         crate::supports(circuit)?;
-        // Not the proving key's: stock halo2-axiom makes the key that judges our prover.
-        let params = self.params.get(circuit.shape().k)?;
-        let keys = VerifyingKeys::new(Arc::new(circuit.clone()), params)?;
+        let keys = match self.stored.get(&digest) {
+            Some(stored) => VerifyingKeys::import(circuit, &stored, &self.params)?,
+            // Not the proving key's: stock halo2-axiom makes the key that judges our prover.
+            None => VerifyingKeys::new(Arc::new(circuit.clone()), self.params.of(circuit)?)?,
+        };
         let bytes = cost::verifying_key_bytes(circuit.shape());
         Ok(self.verifying.put(digest, keys, bytes))
     }
@@ -194,6 +157,36 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         self.verifying.get(&circuit.digest()).is_some()
     }
 
+    fn export_key(&self, circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
+        let keys = self.verifying(circuit)?;
+        // A prover has no further use for it, and needs the memory.
+        self.verifying.remove(&circuit.digest());
+        Ok(Some(StoredKey {
+            digest: KeyDigest(keys.digest()),
+            bytes: keys.export(),
+        }))
+    }
+
+    fn import_key(&self, circuit: &CheckedCircuit, key: StoredKey) {
+        let (digest, bytes) = (circuit.digest(), key.bytes.len() as u64);
+        if self.stored.get(&digest).as_deref() != Some(&key) {
+            self.stored.remove(&digest);
+            self.stored.put(digest, key, bytes);
+            self.verifying.remove(&digest);
+        }
+    }
+
+    fn verifying_bytes(&self, circuit: &CheckedCircuit) -> u64 {
+        match self.stored.get(&circuit.digest()) {
+            Some(_) => cost::importing_bytes(circuit.shape()),
+            None => self.cost(circuit.shape(), 1).verifying_bytes,
+        }
+    }
+
+    fn keep_keys_in(&mut self, files: KeyFiles) {
+        self.files = files;
+    }
+
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
         crate::supports(circuit)?;
         witness_count(circuit, job.witnesses.len())?;
@@ -225,7 +218,10 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         witnesses: u32,
     ) -> Result<Option<Contract>, Error> {
         witness_count(circuit, witnesses as usize)?;
-        let keys = self.verifying(circuit)?;
+        let keys = match self.proving.get(&circuit.digest()) {
+            Some(warm) => Arc::new(warm.verifying()),
+            None => self.verifying(circuit)?,
+        };
         let contract = keys.contract_for(witnesses)?;
         Ok(Some(Contract {
             solidity: contract.source,
@@ -306,7 +302,14 @@ impl From<crate::Error> for Error {
                 during: "create_proof",
                 source: Box::new(source),
             },
-            Kzg::Params { .. } | Kzg::NoParams { .. } | Kzg::ParamsSize { .. } => Self::Params {
+            Kzg::Params { .. }
+            | Kzg::NoParams { .. }
+            | Kzg::NoCeremony { .. }
+            | Kzg::ParamsSize { .. } => Self::Params {
+                code: error.code(),
+                detail: error.to_string(),
+            },
+            Kzg::StoredKey { .. } => Self::Params {
                 code: error.code(),
                 detail: error.to_string(),
             },

@@ -3,9 +3,15 @@
 //! snark-verifier writes straight-line code for one key. That code ignores bytes after a proof, and reduces
 //! each number modulo the field. So one public input would have several encodings, and a contract that
 //! marks inputs as spent could pay twice. Our checks at the start revert both.
+//!
+//! That code only works if no optimiser touches it. So we assemble it here, and users compile a few lines of
+//! Solidity around the bytecode.
 
+mod assemble;
 mod compact;
 mod cost;
+mod solidity;
+mod yul;
 
 use std::{
     ops::{Add, Mul},
@@ -19,33 +25,33 @@ use halo2_axiom::{
 };
 use snark_verifier::{
     loader::evm::EvmLoader,
-    pcs::kzg::{Bdfg21, KzgAs, KzgDecidingKey},
     system::halo2::{Config, compile, transcript::evm::EvmTranscript},
     verifier::{SnarkVerifier as _, plonk::PlonkVerifier},
 };
 
-use self::cost::Cost;
+use self::{cost::Cost, solidity::SourceFile, yul::Program};
 use crate::{
     CONTRACT_BYTES_MAX, Error, Origin, ProofFormat, VerifyingKeys,
+    accumulator::{self, Limbs, Scheme},
     proof::{Parts, SCALAR_BYTES, length},
     rebuild::guard,
 };
 
-/// The version of `solc` that the source asks for.
+/// The oldest version of `solc` that compiles the source.
 pub const SOLC_VERSION: &str = "0.8.19";
 
-/// The `settings` of solc's JSON input: its defaults.
-///
-/// With `viaIR`, solc's optimiser uses memory that the code needs, and the contract reverts every call.
+/// The `settings` of solc's JSON input: its defaults. The source also works with the optimiser and `viaIR`.
 pub const SOLC_SETTINGS: &str = r#"{"optimizer":{"enabled":false}}"#;
 
-/// The contract's ABI. It has no function: the calldata is the public inputs and the proof.
+/// The ABI of `Halo2Verifier`. It has no function: the calldata is the public inputs and the proof.
 pub const CONTRACT_ABI: &str = r#"[{"stateMutability":"nonpayable","type":"fallback"}]"#;
 
 /// Where the generated code begins to compute, with both moduli known.
 const START: &str = "            function validate_ec_point(";
-/// How the generated contract begins.
-const HEAD: &str = "contract Halo2Verifier {";
+/// The first statement of the generated code that does not belong to its frame of Solidity.
+const FIRST: &str = "let success := true";
+/// Its last statement.
+const LAST: &str = "return(0, 0)";
 /// The generated test for a point, and the right one. It must also accept the identity, which the chain
 /// writes as two zeros: circuits with room left in their degree have it in every proof.
 const POINT: [&str; 2] = [
@@ -58,22 +64,22 @@ const FIRST_POINT: &str = "success := and(eq(staticcall(gas(), 0x7,";
 /// else.
 const LEAVE: &str = "if iszero(success) { revert(0, 0) }\n";
 
-type Verifier = PlonkVerifier<KzgAs<Bn256, Bdfg21>>;
+type Verifier = PlonkVerifier<Scheme, Limbs>;
 
 /// A contract that accepts the proofs of one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contract {
-    /// The Solidity source.
+    /// The Solidity source: `Halo2Verifier`, which takes calldata, and `Verifier`, which has functions.
     pub source: String,
     /// The one length of calldata that the contract takes.
     pub calldata_bytes: u64,
-    /// Size of its code on the chain, within 2%. Ethereum takes [`CONTRACT_BYTES_MAX`](crate::CONTRACT_BYTES_MAX).
+    /// Size of its code on the chain. Ethereum takes [`CONTRACT_BYTES_MAX`](crate::CONTRACT_BYTES_MAX).
     pub code_bytes: u64,
     /// Gas of a transaction that has a proof verified, within 2%.
     pub gas: u64,
 }
 
-/// A contract's source before its size is known.
+/// A verifier's straight-line code in Yul.
 struct Code {
     source: String,
     calldata_bytes: u64,
@@ -81,33 +87,12 @@ struct Code {
     numbers: u64,
 }
 
-// === impl Code ===
-
-impl Code {
-    fn contract(self, cost: Cost) -> Contract {
-        Contract {
-            source: self.source.trim().to_owned() + "\n",
-            calldata_bytes: self.calldata_bytes,
-            code_bytes: cost.bytes,
-            gas: cost.gas,
-        }
-    }
-
-    /// Makes the code smaller, to this many bytes if possible.
-    fn compact(self, most_bytes: u64) -> Result<Contract, Error> {
-        let rewritten =
-            compact::rewrite(&self.source, self.calldata_bytes, self.numbers, most_bytes);
-        let (source, cost) = rewritten.ok_or(Error::Contract)?;
-        Ok(Self { source, ..self }.contract(cost))
-    }
-}
-
 // === impl VerifyingKeys ===
 
 impl<O: Origin> VerifyingKeys<O> {
     /// Writes the contract that accepts this key's proofs.
     ///
-    /// It has no function: its calldata is what [`VerifyingKeys::calldata`] makes. A call returns nothing
+    /// The calldata of `Halo2Verifier` is what [`VerifyingKeys::calldata`] makes. A call returns nothing
     /// for a valid proof and reverts for any other. Where Ethereum does not take so much code, parts of it
     /// are made smaller, for more gas.
     ///
@@ -124,12 +109,7 @@ impl<O: Origin> VerifyingKeys<O> {
     /// # Errors
     /// Those of [`VerifyingKeys::contract`].
     pub fn contract_for(&self, witnesses: u32) -> Result<Contract, Error> {
-        let code = self.code(witnesses)?;
-        let cost = Cost::of(&code.source, code.calldata_bytes, code.numbers, 0);
-        match cost.bytes {
-            ..=CONTRACT_BYTES_MAX => Ok(code.contract(cost)),
-            _ => code.compact(CONTRACT_BYTES_MAX - CONTRACT_BYTES_MAX / 100),
-        }
+        self.contract_within(witnesses, CONTRACT_BYTES_MAX)
     }
 
     /// Writes the contract with as little code as possible. It accepts the same calls for more gas.
@@ -137,7 +117,48 @@ impl<O: Origin> VerifyingKeys<O> {
     /// # Errors
     /// Those of [`VerifyingKeys::contract`].
     pub fn small_contract(&self) -> Result<Contract, Error> {
-        self.code(1)?.compact(0)
+        self.contract_within(1, 0)
+    }
+
+    /// Writes the contract, with at most this many bytes of code if possible.
+    fn contract_within(&self, witnesses: u32, most_bytes: u64) -> Result<Contract, Error> {
+        let Code {
+            source,
+            calldata_bytes,
+            numbers,
+        } = self.code(witnesses)?;
+        let mut gas = Cost::of(&source, calldata_bytes, numbers, 0).gas;
+        let mut program = Program {
+            code: source,
+            table: Vec::new(),
+        };
+        let mut bytecode = assemble::bytecode(&program).ok_or(Error::Contract)?;
+        // The rewrite only estimates sizes.
+        let aim = most_bytes - most_bytes / 100;
+        if length(bytecode.len()) > most_bytes
+            && let Some(smaller) = compact::rewrite(&program.code, calldata_bytes, numbers, aim)
+        {
+            (program, gas) = smaller;
+            bytecode = assemble::bytecode(&program).ok_or(Error::Contract)?;
+        }
+        if self.circuit().circuit().accumulator.is_some() {
+            gas -= u64::from(witnesses) * cost::ACCUMULATOR_ZEROS_GAS;
+        }
+        let file = SourceFile {
+            forgeable: O::FORGEABLE,
+            key_digest: self.digest(),
+            inputs: &self.circuit().circuit().public_inputs,
+            witnesses,
+            proof_bytes: self.proof_bytes_of(witnesses, ProofFormat::Evm),
+            bytecode: &bytecode,
+            yul: &program.object(),
+        };
+        Ok(Contract {
+            source: file.text(),
+            calldata_bytes,
+            code_bytes: length(bytecode.len()),
+            gas,
+        })
     }
 
     /// The generated code with our checks.
@@ -151,6 +172,7 @@ impl<O: Origin> VerifyingKeys<O> {
                 self.halo2(),
                 &inputs,
                 witnesses as usize,
+                accumulator::cells(self.circuit().circuit()),
             )
         })?;
 
@@ -164,14 +186,19 @@ impl<O: Origin> VerifyingKeys<O> {
                 [inputs_bytes + start, inputs_bytes + end],
             ],
         );
+        let lines = source
+            .lines()
+            .filter(|line| !line.trim_start().starts_with("//"));
+        let source = lines.collect::<Vec<_>>().join("\n");
         let (before, after) = source.split_once(START).ok_or(Error::Contract)?;
-        let (pragma, body) = before.split_once(HEAD).ok_or(Error::Contract)?;
+        let (_, moduli) = before.split_once(FIRST).ok_or(Error::Contract)?;
         let (validating, after) = after.split_once(POINT[0]).ok_or(Error::Contract)?;
         let (reading, computing) = after.split_once(FIRST_POINT).ok_or(Error::Contract)?;
+        let (computing, _) = computing.split_once(LAST).ok_or(Error::Contract)?;
         let source = [
-            pragma,
-            &head::<O>(),
-            body,
+            "{\n",
+            FIRST,
+            moduli,
             &checks,
             START,
             validating,
@@ -180,6 +207,8 @@ impl<O: Origin> VerifyingKeys<O> {
             LEAVE,
             FIRST_POINT,
             computing,
+            LAST,
+            "\n}",
         ];
         Ok(Code {
             source: source.concat(),
@@ -205,9 +234,11 @@ fn generate(
     key: &VerifyingKey<G1Affine>,
     inputs: &[usize],
     witnesses: usize,
+    accumulator: Option<Vec<(usize, usize)>>,
 ) -> String {
     let config = Config::kzg()
         .with_num_instance(inputs.to_vec())
+        .with_accumulator_indices(accumulator)
         .with_num_proof(witnesses);
     let mut protocol = compile(params, key, config);
     // snark-verifier counts the pieces of the quotient by the degree that the constraints have,
@@ -220,7 +251,7 @@ fn generate(
         let constraints = protocol.quotient.numerator.clone();
         protocol.quotient.numerator = of_degree(constraints, degree, *column);
     }
-    let key: KzgDecidingKey<Bn256> = (G1Affine::generator(), params.g2(), params.s_g2()).into();
+    let key = accumulator::deciding_key(params);
     let loader = EvmLoader::new::<Fq, Fr>();
     let protocol = protocol.loaded(&loader);
     let mut transcript = EvmTranscript::<_, Rc<EvmLoader>, _, _>::new(&loader);
@@ -242,26 +273,11 @@ where
     constraints + zero
 }
 
-/// The contract's name, with a comment for its users.
-fn head<O: Origin>() -> String {
-    let (name, warning) = match O::FORGEABLE {
-        false => ("Halo2Verifier", ""),
-        true => (
-            "ForgeableHalo2Verifier",
-            "/// FOR TESTS ONLY: the secret of these parameters was known, so proofs can be forged.\n",
-        ),
-    };
-    format!(
-        "{warning}/// Call it with the public inputs, 32 bytes each, and the proof, and nothing else. It reverts \
-         unless\n/// the proof is valid. An address without code accepts every call: check that this one has \
-         some.\ncontract {name} {{"
-    )
-}
-
-/// Refuses calldata of another length, and numbers that are not below the field's modulus.
+/// Refuses ether, calldata of another length, and numbers that are not below the field's modulus.
 fn checks(calldata_bytes: u64, scalars: [[u64; 2]; 2]) -> String {
-    let mut checks =
-        format!("            if iszero(eq(calldatasize(), {calldata_bytes})) {{ revert(0, 0) }}\n");
+    let mut checks = format!(
+        "            if or(callvalue(), iszero(eq(calldatasize(), {calldata_bytes}))) {{ revert(0, 0) }}\n"
+    );
     for [start, end] in scalars {
         checks.push_str(&format!(
             "            for {{ let at := {start} }} lt(at, {end}) {{ at := add(at, 32) }} {{\n                \

@@ -68,6 +68,20 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
     }
 }
 
+/// Peak memory of a process that reads a stored verifying key and verifies with it.
+pub(crate) fn importing_bytes(shape: &Shape) -> u64 {
+    // halo2-axiom computes twiddles in a buffer, and writes out the selectors' columns to combine them.
+    let scratch = sum(&[
+        extended_rows(shape),
+        mul(shape.selectors.into(), shape.rows.into()),
+    ]);
+    sum(&[
+        verifying_key_bytes(shape),
+        mul(ELEMENT, scratch),
+        PROCESS_BYTES,
+    ])
+}
+
 /// Bytes that a proving key keeps, with its verifying key.
 pub(crate) fn key_bytes(shape: &Shape) -> u64 {
     sum(&[

@@ -20,6 +20,12 @@ pub enum Error {
         /// What the circuit names.
         found: String,
     },
+    /// A stored verifying key is not that of the circuit.
+    #[error("the stored verifying key {fault}")]
+    StoredKey {
+        /// What is wrong with it.
+        fault: &'static str,
+    },
     /// Parameters were asked for a k outside the supported range.
     #[error("k is {k}; it must be from 1 to {max}")]
     K {
@@ -39,13 +45,24 @@ pub enum Error {
     /// A folder has no parameters for so many rows.
     #[error(
         "there are no parameters for circuits of 2^{k} rows yet: import {file} or a larger file of \
-         that ceremony"
+         that ceremony{advice}"
     )]
     NoParams {
         /// The circuit's k.
         k: u32,
         /// The smallest published file that will do.
         file: String,
+        /// Other ways to get parameters, each after a semicolon.
+        advice: String,
+    },
+    /// A circuit names a ceremony that is not known.
+    #[error(
+        "there is no ceremony {name:?}: use a name of `aureole params ceremonies`, or the fingerprint \
+         of a ceremony that was imported with --trust"
+    )]
+    NoCeremony {
+        /// The beginning of the name.
+        name: String,
     },
     /// The parameters at hand are for fewer or more rows than the circuit has.
     #[error("the circuit has 2^{circuit} rows, but the parameters are for 2^{params}")]
@@ -172,15 +189,29 @@ pub enum ParamsFault {
         /// The smallest published file that will do.
         file: String,
     },
-    /// Parameters in halo2's form whose secret is not that of a known ceremony.
+    /// Parameters whose secret is not that of a known ceremony.
     #[error(
         "these parameters are not from a known ceremony. Their maker may know the secret and could \
-         forge proofs; use {file}"
+         forge proofs; use {file}. If you trust their maker, compare the fingerprint {fingerprint} with \
+         the one that the maker published, and import with --trust FINGERPRINT"
     )]
     Secret {
+        /// SHA-256 of the secret's point.
+        fingerprint: String,
         /// The smallest published file that will do.
         file: String,
     },
+    /// Parameters of another ceremony than the one asked for.
+    #[error("these parameters are of the ceremony {found}, and {expected} was expected")]
+    OtherCeremony {
+        /// The file's ceremony.
+        found: String,
+        /// The ceremony asked for.
+        expected: String,
+    },
+    /// A kept file does not have the digest in its name.
+    #[error("the file is damaged: remove it, and import the parameters again")]
+    Damaged,
     /// Coordinates that are not on the curve.
     #[error("point {index} is not on the curve")]
     Point {
@@ -205,12 +236,13 @@ impl Error {
             Self::Backend { .. } => "circuit.backend",
             Self::K { .. } | Self::ParamsSize { .. } => "circuit.k",
             Self::Params { fault, .. } => fault.code(),
-            Self::NoParams { .. } => "ceremony.missing",
+            Self::NoParams { .. } | Self::NoCeremony { .. } => "ceremony.missing",
             Self::MaxDegree { .. } => "prover.max_degree",
             Self::Refused(refusal) => refusal.code,
             Self::NonCanonical { .. } => "ir.field_non_canonical",
             Self::Halo2 { .. } | Self::NoSecondPhase | Self::Prover(_) => "prover.refused",
             Self::Panicked { .. } => "prover.panicked",
+            Self::StoredKey { .. } => "circuit.key_mismatch",
             Self::Contract => "prover.contract",
             Self::Invalid => "proof.invalid",
             Self::ProofLength { .. } => "proof.length",
@@ -251,8 +283,12 @@ impl ParamsFault {
             Self::Cut { .. } => "ceremony.cut",
             Self::Curve => "ceremony.curve",
             Self::TooSmall { .. } => "ceremony.too_small",
-            Self::Unpublished { .. } | Self::Secret { .. } => "ceremony.unknown",
-            Self::Point { .. } | Self::Powers | Self::Evaluations => "ceremony.points",
+            Self::Unpublished { .. } | Self::Secret { .. } | Self::OtherCeremony { .. } => {
+                "ceremony.unknown"
+            }
+            Self::Point { .. } | Self::Powers | Self::Evaluations | Self::Damaged => {
+                "ceremony.points"
+            }
         }
     }
 }

@@ -151,7 +151,11 @@ impl<O: Origin> VerifyingKeys<O> {
             params: self.params.halo2(),
             key: &self.key,
         };
-        verifier.verify(&checked, format)
+        verifier.verify(&checked, format)?;
+        let mut each = checked.iter().flat_map(|(public_inputs, _)| public_inputs);
+        each.try_for_each(|inputs| {
+            crate::accumulator::decide(self.circuit.circuit(), self.params.halo2(), inputs)
+        })
     }
 
     /// Checks lengths and encodings, and returns the public inputs of each witness.

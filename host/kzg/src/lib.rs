@@ -1,5 +1,6 @@
 //! Proofs that a chain can check: KZG over BN254, which stock halo2-axiom verifies.
 
+mod accumulator;
 mod backend;
 mod contract;
 mod cost;
@@ -15,17 +16,19 @@ mod proof;
 mod proving;
 mod rebuild;
 mod shplonk;
+mod stored;
 mod values;
 
 pub use aureole_backend::SecondPhase;
-pub use backend::{Halo2Kzg, ParamsSource, UnsafeSetup};
+pub use backend::Halo2Kzg;
 pub use contract::{CONTRACT_ABI, Contract, SOLC_SETTINGS, SOLC_VERSION};
 pub use error::{Error, ParamsFault};
 pub use keys::{CRATES, VerifyingKeys, supports};
-pub use limits::{CONTRACT_BYTES_MAX, K_MAX};
+pub use limits::{CONTRACT_BYTES_MAX, K_MAX, K_SLOW};
 pub use params::{
-    CEREMONY, Ceremony, Forgeable, Origin, Params, ParamsDigest, ParamsDir, PublishedFile,
-    StoredParams, published_files,
+    CEREMONIES, CEREMONY, Ceremony, CeremonyName, Forgeable, KnownCeremony, Origin, Params,
+    ParamsDigest, ParamsDir, ParamsSource, PublishedFile, StoredParams, UnsafeSetup,
+    published_files,
 };
 pub use proof::ProofFormat;
 pub use proving::ProvingKeys;

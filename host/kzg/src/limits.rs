@@ -2,9 +2,19 @@
 
 /// Largest k that parameters are read for.
 ///
-/// A file in halo2's form has 32 MiB at k = 18, and the transform that makes it takes minutes. It is
-/// also the largest for which `aureole-prover` makes parameters.
-pub const K_MAX: u32 = 18;
+/// It is the largest that a circuit can have. A file in halo2's form then has 4 GiB.
+pub const K_MAX: u32 = 25;
+
+/// The least k whose parameters take seconds to cut or make. From it on, an import keeps each size
+/// that its file has, and forgeable parameters are kept on disk.
+pub const K_SLOW: u32 = 14;
+
+/// Parameters up to this k (32 MiB) stay in memory without a key that uses them, and their powers are
+/// checked at each read. That check takes minutes for larger ones, whose digest is checked instead.
+pub(crate) const K_SMALL: u32 = 18;
+
+/// Points that are read at a time: 4 MiB.
+pub(crate) const READ_POINTS: usize = 1 << 16;
 
 /// Bytes of code that a contract may have on Ethereum (EIP-170).
 pub const CONTRACT_BYTES_MAX: u64 = 24_576;
@@ -17,3 +27,6 @@ pub(crate) const HASH_BUFFER_BYTES: usize = 1 << 16;
 
 /// Characters kept of a panic's message.
 pub(crate) const PANIC_MESSAGE_MAX: usize = 512;
+
+/// Bytes of imported verifying keys that a backend keeps: thousands of usual ones.
+pub(crate) const STORED_KEYS_BYTES: u64 = 16 << 20;

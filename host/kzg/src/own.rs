@@ -5,10 +5,10 @@
 
 use std::{marker::PhantomData, sync::Arc};
 
-use aureole_backend::{JobWitness, SecondPhase};
+use aureole_backend::{JobWitness, KeyFile, SecondPhase};
 use aureole_ir::{CheckedCircuit, FieldElement};
 use aureole_kernels::{Affine, Arithmetic, Bn254};
-use aureole_plonk::{Assignment, Generators, KeyCommitments, Randomness};
+use aureole_plonk::{Assignment, Generators, KeyCommitments, ProvingKey, Randomness};
 use halo2_axiom::{
     SerdeFormat,
     halo2curves::{
@@ -39,7 +39,7 @@ const KEY_VERSION: u8 = 2;
 /// A proving key, and the hash of its verifying key, with which every transcript begins.
 #[derive(Debug)]
 pub(crate) struct Key {
-    key: aureole_plonk::ProvingKey<Shplonk>,
+    key: ProvingKey<Shplonk>,
     hash: Fr,
 }
 
@@ -63,18 +63,18 @@ pub(crate) fn generators(params: &ParamsKZG<Bn256>) -> Arc<Generators<Bn254>> {
 }
 
 impl Key {
-    /// Makes the key, and has stock halo2-axiom read the verifying key with its commitments.
+    /// Reads or makes the key, and has stock halo2-axiom read the verifying key with its commitments.
     pub(crate) fn new(
         circuit: &CheckedCircuit,
         params: &ParamsKZG<Bn256>,
         generators: Arc<Generators<Bn254>>,
         table_bytes: u64,
+        file: KeyFile<'_>,
     ) -> Result<(Self, VerifyingKey<G1Affine>), Error> {
         let compress = compresses_selectors(circuit)?;
         let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
         guard("keygen_pk", || {
-            let (key, commitments) =
-                aureole_plonk::ProvingKey::new(circuit, generators, table_bytes);
+            let (key, commitments) = ProvingKey::with_file(circuit, generators, table_bytes, file);
             let bytes = verifying_key_bytes(circuit, &commitments, compress);
             let verifying = VerifyingKey::read::<_, Rebuilt<Fr>>(
                 &mut &*bytes,
@@ -159,7 +159,7 @@ where
 }
 
 /// A verifying key as `VerifyingKey::write` writes it.
-fn verifying_key_bytes(
+pub(crate) fn verifying_key_bytes(
     circuit: &CheckedCircuit,
     commitments: &KeyCommitments<Bn254>,
     compress: bool,

@@ -2,20 +2,24 @@
 //!
 //! They come from a ceremony, and a user brings the file: a `.ptau` file as snarkjs has them, or one in
 //! halo2's own form. The secret would allow forged proofs, so [`Params`] can only be loaded from a
-//! known ceremony's file. Parameters that this process made itself are of another type,
+//! known ceremony's file, or one that the user trusts by its fingerprint.
+//! Parameters that this process made itself are of another type,
 //! `Params<Forgeable>`, and so is every key made with them.
 
+mod ceremonies;
 mod dir;
+mod file;
+mod folder;
 mod forgeable;
 mod halo2;
 mod points;
 mod ptau;
 mod published;
+mod source;
 
 use std::{
     fmt,
-    fs::File,
-    io::{self, Read, Seek, SeekFrom, Write},
+    io::{self, Write},
     path::Path,
     sync::{Arc, OnceLock},
 };
@@ -32,9 +36,12 @@ use halo2_axiom::{
 use rand_core::{OsRng, RngCore};
 use sha2::{Digest, Sha256};
 
+use self::file::ParamsFile;
 pub use self::{
+    ceremonies::{CEREMONIES, CeremonyName, KnownCeremony},
     dir::{ParamsDir, StoredParams},
     published::{NAME as CEREMONY, PublishedFile, published_files},
+    source::{ParamsSource, UnsafeSetup},
 };
 use crate::{Error, ParamsFault, limits::K_MAX, own};
 
@@ -92,9 +99,8 @@ impl Params {
     /// Reads a ceremony's file for circuits of 2^k rows. It may be made for more. Without a k, all rows are
     /// read that the file has, up to [`K_MAX`].
     ///
-    /// A `.ptau` file must have a published hash. One in halo2's own form, as [`Params::write`] writes it
-    /// and Axiom's and PSE's converted files have it, must hold the same secret. Its points are checked
-    /// either way. A `.ptau` file, or a larger one, takes a transform of 2^k points, seconds at k = 14.
+    /// It must have the secret of one of the [`CEREMONIES`], and every point is checked. A larger file in
+    /// halo2's own form takes a transform of 2^k points, seconds at k = 14.
     ///
     /// # Errors
     /// [`Error::K`] or [`Error::Params`], which says what is wrong and what to take.
@@ -102,21 +108,11 @@ impl Params {
         let k = k.into();
         k.map_or(Ok(()), check_k)?;
         let read = || {
-            let mut file = File::open(path).map_err(at("open"))?;
-            let length = file.metadata().map_err(at("open"))?.len();
-            let mut start = [0; 4];
-            file.read_exact(&mut start)
-                .map_err(|_| ParamsFault::Unknown)?;
-            file.seek(SeekFrom::Start(0)).map_err(at("read"))?;
-            match &start {
-                b"ptau" => ptau::read(&mut file, length, k).map(from_powers),
-                _ => halo2::read(&mut file, length, k),
-            }
+            let mut file = ParamsFile::open(path)?;
+            file.admit(None)?;
+            file.read(file.rows(k)?)
         };
-        let kzg = read().map_err(|fault| Error::Params {
-            path: path.to_owned(),
-            fault,
-        })?;
+        let kzg = read().map_err(in_file(path))?;
         Ok(Self::new(kzg, Ceremony))
     }
 }
@@ -164,6 +160,18 @@ impl<O: Origin> Params<O> {
             g2: [self.halo2().g2(), self.halo2().s_g2()],
         };
         Ok(Self::new(from_powers(powers), self.origin))
+    }
+
+    /// Stands in for the parameters with the same secret, this k and this digest. A verifier reads only three of their
+    /// points, so it has no others and cannot make keys.
+    pub(crate) fn for_verifying(&self, k: u32, digest: ParamsDigest) -> Self {
+        let (small, generator) = (&self.kzg, vec![G1Affine::generator()]);
+        Self {
+            kzg: small.from_parts(k, generator, Some(Vec::new()), small.g2(), small.s_g2()),
+            generators: OnceLock::new(),
+            digest,
+            origin: self.origin,
+        }
     }
 
     /// They are for circuits of 2^k rows.
@@ -216,16 +224,9 @@ fn check_k(k: u32) -> Result<(), Error> {
     }
 }
 
-/// For how many rows a file is read: as many as asked for, or as it has.
-fn rows(found: u32, wanted: Option<u32>) -> Result<u32, ParamsFault> {
-    match wanted.unwrap_or(found.min(K_MAX)) {
-        k if k <= found => Ok(k),
-        needed => Err(ParamsFault::TooSmall {
-            found,
-            needed,
-            file: published::file(needed),
-        }),
-    }
+fn in_file(path: &Path) -> impl FnOnce(ParamsFault) -> Error {
+    let path = path.to_owned();
+    move |fault| Error::Params { path, fault }
 }
 
 fn from_powers(powers: Powers) -> ParamsKZG<Bn256> {

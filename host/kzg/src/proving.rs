@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use aureole_backend::{JobWitness, Options, Proof, ProverKind, Timings};
+use aureole_backend::{JobWitness, KeyFile, Options, Proof, ProverKind, Timings};
 use aureole_ir::{CheckedCircuit, Witness};
 use aureole_plonk::{OsRandomness, Randomness};
 use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::ProvingKey};
@@ -46,6 +46,16 @@ impl<O: Origin> ProvingKeys<O> {
         params: Arc<Params<O>>,
         options: Options,
     ) -> Result<Self, Error> {
+        Self::with_file(circuit, params, options, KeyFile::default())
+    }
+
+    /// As [`ProvingKeys::with_options`]. Our prover's key is read from the file, or made and written there.
+    pub(crate) fn with_file(
+        circuit: Arc<CheckedCircuit>,
+        params: Arc<Params<O>>,
+        options: Options,
+        file: KeyFile<'_>,
+    ) -> Result<Self, Error> {
         let (key, verifying) = match options.prover {
             ProverKind::Aureole => {
                 let (key, verifying) = own::Key::new(
@@ -53,6 +63,7 @@ impl<O: Origin> ProvingKeys<O> {
                     params.halo2(),
                     params.generators(),
                     options.table_bytes,
+                    file,
                 )?;
                 (Key::Own(Box::new(key)), verifying)
             }
@@ -116,6 +127,14 @@ impl<O: Origin> ProvingKeys<O> {
         randomness: Option<&mut dyn Randomness>,
     ) -> Result<Proof, Error> {
         let (start, circuit, count) = (Instant::now(), self.verifying.circuit(), witnesses.len());
+        // A bad accumulator is the input's fault. In a finished proof it would count against the worker.
+        for witness in &witnesses {
+            crate::accumulator::decide(
+                circuit.circuit(),
+                self.verifying.params().halo2(),
+                &witness.get().public_inputs,
+            )?;
+        }
         let (values, bytes) = match &self.key {
             Key::Own(key) => {
                 let (witnesses, mut system) = (key.assign(circuit, witnesses)?, OsRandomness);

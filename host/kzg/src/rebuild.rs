@@ -309,15 +309,12 @@ impl<F: Field> Circuit<F> for Rebuilt<F> {
         for lookup in &system.lookups {
             meta.lookup_any("", |cells| {
                 let leaves = leaves.get_or_insert_with(|| params.query_all(&handles, cells));
-                let input = |node: &NodeIndex| params.expression(*node, &handles, leaves);
-                let inputs: Vec<_> = lookup.inputs.iter().map(input).collect();
-                let table = lookup.table.iter();
-                let table = table.filter_map(|column| handles.fixed.get(*column as usize));
-                inputs
-                    .into_iter()
-                    .zip(table)
-                    .map(|(input, table)| (input, cells.query_fixed(*table, Rotation::cur())))
-                    .collect()
+                let tree = |node: &NodeIndex| params.expression(*node, &handles, leaves);
+                let table = (lookup.table.iter())
+                    .filter_map(|column| handles.fixed.get(*column as usize))
+                    .map(|column| cells.query_fixed(*column, Rotation::cur()))
+                    .chain(lookup.computed_table.iter().map(tree));
+                lookup.inputs.iter().map(tree).zip(table).collect()
             });
         }
         for column in &handles.permutation {

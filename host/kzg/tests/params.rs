@@ -11,7 +11,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use aureole_kzg::{Error, Forgeable, Params, ParamsDir};
+use aureole_kzg::{
+    CEREMONIES, CeremonyName, Error, Forgeable, K_MAX, K_SLOW, Params, ParamsDir,
+    ParamsSource as _, UnsafeSetup,
+};
 use halo2_axiom::{
     halo2curves::bn256::Bn256,
     poly::{
@@ -76,10 +79,10 @@ fn a_ceremonys_file_is_read_and_comes_back_from_halo2s_form() {
 fn a_folder_keeps_imported_parameters_for_all_smaller_circuits() {
     let folder = TempDir::new().unwrap();
     let kept = ParamsDir::open(folder.path().join("kept")).unwrap();
-    let missing = kept.get(6).unwrap_err();
+    let missing = kept.get(9).unwrap_err();
     assert_eq!(missing.code(), "ceremony.missing");
     let text = missing.to_string();
-    assert!(text.contains("powersOfTau28_hez_final_08.ptau"), "{text}");
+    assert!(text.contains("powersOfTau28_hez_final_09.ptau"), "{text}");
 
     let imported = kept.import(&ptau(), None).unwrap();
     assert_eq!((imported.k, imported.digest), (8, ceremony(8).digest()));
@@ -256,9 +259,108 @@ fn parameters_that_this_process_made_are_of_another_type() {
 
 #[test]
 fn a_k_out_of_range_is_refused() {
-    for k in [0, 19, u32::MAX] {
+    for k in [0, K_MAX + 1, u32::MAX] {
         let error = Params::read(&ptau(), k).unwrap_err();
         assert_eq!(error.code(), "circuit.k");
         assert!(Params::make_forgeable(k).is_err());
     }
+}
+
+#[test]
+fn small_circuits_need_no_import() {
+    let folder = TempDir::new().unwrap();
+    let (empty, whole) = (ParamsDir::open(folder.path()).unwrap(), ceremony(8));
+    for k in 1..=8 {
+        // Stock halo2-axiom computes the points for evaluations, which the folder reads.
+        assert_eq!(
+            empty.get(k).unwrap().digest(),
+            whole.downsized(k).unwrap().digest()
+        );
+    }
+}
+
+#[test]
+fn a_ceremony_that_is_trusted_by_its_fingerprint_serves_only_circuits_that_name_it() {
+    use sha2::{Digest as _, Sha256};
+    let folder = TempDir::new().unwrap();
+    let mut bytes = Vec::new();
+    Params::make_forgeable(5)
+        .unwrap()
+        .halo2()
+        .write(&mut bytes)
+        .unwrap();
+    let fingerprint = hex::encode(Sha256::digest(&bytes[bytes.len() - 128..]));
+    assert_refused(&bytes, 5, "ceremony.unknown", &[&fingerprint, "--trust"]);
+    let file = folder.path().join("own.srs");
+    fs::write(&file, bytes).unwrap();
+
+    let kept = ParamsDir::open(folder.path()).unwrap();
+    let import = |name: &str| kept.import_of(CeremonyName::from_fingerprint(name), &file, None);
+    assert_eq!(
+        import(&"0".repeat(64)).unwrap_err().code(),
+        "ceremony.unknown"
+    );
+    let stored = import(&fingerprint).unwrap();
+    assert_eq!(kept.list().unwrap(), std::slice::from_ref(&stored));
+    let cut = kept.get_of(Some(&fingerprint), 4).unwrap();
+    assert_eq!(cut.digest(), Params::make_forgeable(4).unwrap().digest());
+    assert_eq!(kept.get(4).unwrap().digest(), ceremony(4).digest());
+
+    fs::rename(
+        folder.path().join(&fingerprint),
+        folder.path().join("axiom-85"),
+    )
+    .unwrap();
+    assert_eq!(
+        kept.get_of(Some("axiom-85"), 5).unwrap_err().code(),
+        "ceremony.unknown"
+    );
+}
+
+#[test]
+fn each_ceremony_has_one_name() {
+    for known in &CEREMONIES {
+        assert_eq!(
+            known.name.parse::<CeremonyName>().unwrap().known(),
+            Some(known)
+        );
+    }
+    for name in [
+        "",
+        "..",
+        "unsafe",
+        "Hermez",
+        CEREMONIES[1].fingerprint,
+        &"A".repeat(64),
+    ] {
+        assert!(name.parse::<CeremonyName>().is_err(), "{name}");
+    }
+}
+
+#[test]
+fn large_forgeable_parameters_are_made_once_and_again_after_damage() {
+    let folder = TempDir::new().unwrap();
+    let get = || {
+        UnsafeSetup::beside(folder.path())
+            .get(K_SLOW)
+            .unwrap()
+            .digest()
+    };
+    let digest = get();
+    let file = folder.path().join(format!("unsafe/{digest}.params"));
+    let written = || fs::metadata(&file).unwrap().modified().unwrap();
+    let first = written();
+    assert_eq!((get(), written()), (digest, first));
+    assert!(
+        ParamsDir::open(folder.path())
+            .unwrap()
+            .list()
+            .unwrap()
+            .is_empty()
+    );
+
+    let mut bytes = fs::read(&file).unwrap();
+    bytes.copy_within(4..68, 68);
+    fs::write(&file, bytes).unwrap();
+    assert_eq!(get(), digest);
 }

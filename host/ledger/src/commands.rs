@@ -33,7 +33,7 @@ use serde::{Deserialize, Serialize};
 pub use self::attempts::{
     Acceptance, AttemptRef, CompleteTask, Completion, LeaseTask, RenewLeases,
 };
-pub use self::ceremony::KeepParams;
+pub use self::ceremony::{KeepCeremony, KeepParams};
 pub use self::circuits::RegisterCircuit;
 pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
 pub use self::endings::{
@@ -164,6 +164,9 @@ commands! {
     level 5: [
         LoseLease at expired.now,
         BranchLog at now,
+    ]
+    level 6: [
+        KeepCeremony at now,
     ]
 }
 

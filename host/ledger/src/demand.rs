@@ -65,6 +65,8 @@ pub enum Lack {
 #[derive(Debug)]
 pub(crate) struct Demand<'a> {
     pub(crate) memory: Need,
+    /// See [`State::is_long`].
+    pub(crate) is_long: bool,
     backend: &'a str,
     /// 0 until the circuit is prepared.
     k: u32,
@@ -106,6 +108,22 @@ pub fn is_workers_refusal(
         .any(|view| outdoes_refusers(view, &setbacks, workers))
 }
 
+/// Says whether a worker other than `worker` could repeat a task.
+pub fn has_second_worker(
+    state: &State,
+    task: &TaskRecord,
+    worker: &WorkerId,
+    workers: &[WorkerView],
+    backends: &PluginBackends,
+) -> bool {
+    let demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
+    let mut refusals = setbacks(task);
+    refusals.retain(|it| it.worker != worker && it.code != codes::CEREMONY_MISSING);
+    demand.able(state, workers).iter().any(|view| {
+        view.id != *worker && view.takes_tasks() && outdoes_refusers(view, &refusals, workers)
+    })
+}
+
 // === impl Demand ===
 
 impl<'a> Demand<'a> {
@@ -124,6 +142,7 @@ impl<'a> Demand<'a> {
         };
         Self {
             memory,
+            is_long: state.is_long(kind, memory.bytes),
             backend: backend.map_or(USUAL_BACKEND, String::as_str),
             k: k.unwrap_or(0),
             among: None,

@@ -7,8 +7,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{
-    DURATION_US_MAX, INSPECT_WORK_US, MEMORY_ASSUMED_BYTES, MEMORY_CORRECTION_MAX, PREPARE_WORK_US,
-    PROOF_WORK_US, SAMPLES_MAX, WORK_UNIT_NANOS,
+    DURATION_US_MAX, INSPECT_WORK_US, LONG_TASK_MS, MEMORY_ASSUMED_BYTES, MEMORY_CORRECTION_MAX,
+    PREPARE_WORK_US, PROOF_WORK_US, SAMPLES_MAX, WORK_UNIT_NANOS,
 };
 use crate::{
     CircuitId, CircuitRecord, CircuitState, Millis, Stage, State, TaskKind, TaskRecord, Timings,
@@ -208,6 +208,24 @@ impl State {
         (parts.prove.saturating_add(parts.witness) / 1000).max(1)
     }
 
+    /// Returns the nanoseconds that a unit of `CircuitFacts::work` is expected to take on one thread.
+    pub fn unit_nanos(&self) -> u64 {
+        match self.pace().proofs {
+            0 => WORK_UNIT_NANOS,
+            _ => self.pace().unit_nanos,
+        }
+    }
+
+    /// Says whether an attempt with so much memory is expected to hold its slot for long.
+    pub(crate) fn is_long(&self, kind: &TaskKind, memory_bytes: u64) -> bool {
+        match kind {
+            TaskKind::Prove { .. } => self.charge_of(kind) >= LONG_TASK_MS,
+            TaskKind::InspectPlugin { .. } | TaskKind::PrepareCircuit { .. } => {
+                memory_bytes > MEMORY_ASSUMED_BYTES
+            }
+        }
+    }
+
     /// Returns the memory that an attempt at a task needs, raised to the need that a worker
     /// reported.
     ///
@@ -278,11 +296,7 @@ impl State {
         let (prove, basis) = match (measured.proofs, work) {
             (0, 0) => (PROOF_WORK_US, Basis::Assumed),
             (0, work) => {
-                let nanos = if pace.proofs == 0 {
-                    WORK_UNIT_NANOS
-                } else {
-                    pace.unit_nanos
-                };
+                let nanos = self.unit_nanos();
                 let proofs = pace.proofs;
                 (work.saturating_mul(nanos) / 1000, Basis::Shape { proofs })
             }

@@ -229,6 +229,9 @@ pub const WORKER_RETURN_MS: u64 = 60_000;
 /// Each coordinator looks for imported parameters once a second.
 pub const CEREMONY_WAIT_MS: u64 = 3_000;
 
+/// Files of parameters in a cluster: twenty ceremonies with every large size.
+pub const CEREMONY_FILES_MAX: u64 = 256;
+
 /// How long a proof avoids a worker that refused its circuit, even if there is no other worker. With
 /// `RETURNS_MAX`, operators have a quarter of an hour to add or repair a worker.
 pub const REFUSED_PROOF_WAIT_MS: u64 = 30_000;
@@ -256,6 +259,16 @@ pub const ATTEMPT_ESTIMATES_MAX: u64 = 20;
 /// The lower bound of an attempt's maximum duration, regardless of the estimate. It allows the
 /// first proof of an unmeasured circuit on a machine that swaps.
 pub const ATTEMPT_MS_MIN: u64 = 30 * 60_000;
+
+/// An attempt may last `ATTEMPT_MS_MIN` for each so many bytes that it needs. No other figure tells how long a large
+/// circuit's parameters and keys take.
+pub const ATTEMPT_STEP_BYTES: u64 = 512 << 20;
+
+/// Bytes of a circuit's report. It has 256 KiB of names and 160 KiB of verifying key at most.
+pub const CIRCUIT_REPORT_BYTES_MAX: u64 = 4 << 20;
+
+/// A proof is long from this many thread-milliseconds on. Short tasks do not wait for the end of long ones.
+pub const LONG_TASK_MS: u64 = 30_000;
 
 /// The cap on the reported time of one stage: a day, in microseconds. No lease is renewed that long
 /// for a proof of the largest circuit; the cap bounds the arithmetic.

@@ -3,6 +3,9 @@
 //! Slots and memory are hard limits, cores are not. A single proof gets all cores, and a task that
 //! comes later still gets a free slot with one thread. So one long proof never blocks others, and
 //! no worker runs more than `cores + slots - 1` threads.
+//!
+//! A queue of long tasks must not hold up short ones for minutes. So on a worker with more slots than cores, long
+//! tasks leave one slot free. And a reserved worker takes short tasks while long ones keep it from the reserved task.
 
 use std::collections::BTreeSet;
 
@@ -56,11 +59,16 @@ struct FreeWorker<'a> {
     memory_bytes: u64,
     /// Whether it is reserved for a task that waits for free capacity.
     reserved: bool,
+    /// Whether the task that it is reserved for has to wait for the end of a long attempt.
+    waits_long: bool,
+    /// The number and the memory of the long attempts that this plan adds.
+    long_added: (u64, u64),
 }
 
 /// The free capacity of all workers.
 #[derive(Debug)]
 pub(crate) struct FreeWorkers<'a> {
+    state: &'a State,
     places: Vec<FreeWorker<'a>>,
 }
 
@@ -70,6 +78,7 @@ pub(crate) struct Placed {
     pub(crate) worker: WorkerId,
     pub(crate) threads: u32,
     pub(crate) memory_bytes: u64,
+    is_long: bool,
 }
 
 /// The workers that may be chosen.
@@ -161,7 +170,7 @@ impl Only<'_> {
 impl<'a> FreeWorkers<'a> {
     /// Subtracts each worker's leases from its capacity. Workers that are draining, set aside or in
     /// quarantine are left out.
-    pub(crate) fn new(state: &State, workers: &'a [WorkerView]) -> Self {
+    pub(crate) fn new(state: &'a State, workers: &'a [WorkerView]) -> Self {
         let takes =
             |view: &&WorkerView| view.takes_tasks() && !state.distrust(&view.id).is_quarantined();
         let places = workers.iter().filter(takes).map(|view| {
@@ -179,9 +188,12 @@ impl<'a> FreeWorkers<'a> {
                 cores: view.cores().saturating_sub(threads),
                 memory_bytes: view.memory_bytes.saturating_sub(memory_bytes),
                 reserved: false,
+                waits_long: false,
+                long_added: (0, 0),
             }
         });
         Self {
+            state,
             places: places.collect(),
         }
     }
@@ -231,7 +243,12 @@ impl<'a> FreeWorkers<'a> {
             .iter()
             .filter(able)
             .filter(|place| place.slots > 0 && place.has_room(need))
-            .filter(|place| !place.reserved || matches!(only, Only::Worker(_)));
+            .filter(|place| !demand.is_long || place.fits_beside_long(self.state, demand))
+            .filter(|place| {
+                !place.reserved
+                    || (place.waits_long && !demand.is_long)
+                    || matches!(only, Only::Worker(_))
+            });
         let best = fitting.max_by(|a, b| {
             let by_name = b.view.id.cmp(&a.view.id);
             score(a).cmp(&score(b)).then(by_name)
@@ -241,6 +258,7 @@ impl<'a> FreeWorkers<'a> {
                 worker: place.view.id.clone(),
                 threads: self.threads(place, waiting),
                 memory_bytes: need.on(place.view.memory_bytes).unwrap_or(0),
+                is_long: demand.is_long,
             }),
             None if self.places.iter().any(|place| able(&place)) => Fit::Later,
             None => Fit::Never,
@@ -270,6 +288,10 @@ impl<'a> FreeWorkers<'a> {
             place.slots = place.slots.saturating_sub(1);
             place.cores = place.cores.saturating_sub(placed.threads.into());
             place.memory_bytes = place.memory_bytes.saturating_sub(placed.memory_bytes);
+            if placed.is_long {
+                let (count, bytes) = place.long_added;
+                place.long_added = (count + 1, bytes.saturating_add(placed.memory_bytes));
+            }
         }
     }
 
@@ -280,8 +302,12 @@ impl<'a> FreeWorkers<'a> {
             .places
             .iter_mut()
             .filter(|place| demand.allows(place.view));
-        let place = able.find(|place| place.view.id == *worker);
-        place.map(|place| place.reserved = true).is_some()
+        let Some(place) = able.find(|place| place.view.id == *worker) else {
+            return false;
+        };
+        place.reserved = true;
+        place.waits_long = !place.fits_beside_long(self.state, demand);
+        true
     }
 
     /// Returns the worker with the most free memory among those that could run a task, and that
@@ -298,7 +324,9 @@ impl<'a> FreeWorkers<'a> {
     /// Says whether a worker that may run the task has a free slot.
     pub(crate) fn has_slot(&self, demand: &Demand<'_>) -> bool {
         let mut able = self.places.iter().filter(|place| demand.allows(place.view));
-        able.any(|place| place.slots > 0)
+        able.any(|place| {
+            place.slots > 0 && (!demand.is_long || place.long(self.state).0 < place.long_slots())
+        })
     }
 }
 
@@ -306,7 +334,37 @@ impl<'a> FreeWorkers<'a> {
 
 impl FreeWorker<'_> {
     const fn is_open(&self) -> bool {
-        self.slots > 0 && !self.reserved
+        self.slots > 0 && (!self.reserved || self.waits_long)
+    }
+
+    /// Returns the number and the memory of its long attempts.
+    fn long(&self, state: &State) -> (u64, u64) {
+        let attempts = state
+            .held_by(&self.view.id)
+            .into_iter()
+            .flat_map(|held| &held.attempts);
+        let long = attempts.filter_map(|attempt| {
+            let task = state.task(&attempt.task)?;
+            let bytes = task.lease_of(attempt.attempt)?.memory_bytes;
+            state.is_long(&task.kind, bytes).then_some(bytes)
+        });
+        long.fold(self.long_added, |(count, sum), bytes| {
+            (count + 1, sum.saturating_add(bytes))
+        })
+    }
+
+    /// Returns the slots that long attempts may take.
+    fn long_slots(&self) -> u64 {
+        let slots = u64::from(self.view.slots);
+        slots - u64::from(slots > self.view.cores())
+    }
+
+    /// Says whether a task would fit once all short attempts have ended.
+    fn fits_beside_long(&self, state: &State, demand: &Demand<'_>) -> bool {
+        let ((count, bytes), all) = (self.long(state), self.view.memory_bytes);
+        let needed = demand.memory.on(all).unwrap_or(u64::MAX);
+        (!demand.is_long || count < self.long_slots())
+            && (all == 0 || bytes.saturating_add(needed) <= all)
     }
 
     fn has_room(&self, need: Need) -> bool {

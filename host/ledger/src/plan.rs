@@ -8,7 +8,8 @@
 //! - A worker's attempts never exceed its slots or its memory. When a task is next and has waited
 //!   `limits::RESERVE_AFTER_MS` for room, one worker is reserved and takes nothing else until the
 //!   task fits. There is one reservation at a time, and it is replicated. So a large task is
-//!   delayed by running tasks and by earlier large tasks, never by a stream of small ones.
+//!   delayed by running tasks and by earlier large tasks, never by a stream of small ones. Short tasks still
+//!   pass while the task waits for a long one: see `place.rs`.
 //! - The memory of an inspection or a preparation is known once a worker has made the circuit. If
 //!   that worker is too small, a larger one gets the next attempt. If no worker is larger, the task
 //!   fails.

@@ -4,6 +4,7 @@
 //! that planning does not search all tasks. They are rebuilt when a snapshot is loaded. Every
 //! change of a task goes through [`State::update_task`], which updates both.
 
+mod ceremonies;
 mod depths;
 mod index;
 mod key_names;
@@ -95,12 +96,14 @@ pub(crate) struct Facts {
     pub(crate) level: u32,
     /// The status of each subscription that was changed after its creation.
     pub(crate) webhook_status: BTreeMap<WebhookId, WebhookStatus>,
-    /// The public parameters for proofs that Ethereum checks.
+    /// The default ceremony's largest parameters.
     pub(crate) ceremony: Option<CeremonyParams>,
     /// How many workers were lost while they ran each unfinished task.
     pub(crate) losses: BTreeMap<TaskId, u32>,
     /// Where the log of proofs was last restored.
     pub(crate) log_branch: Option<LogBranch>,
+    /// The blobs with each ceremony's parameters, by k.
+    pub(crate) ceremonies: BTreeMap<String, BTreeMap<u32, Digest>>,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.
@@ -165,7 +168,7 @@ impl State {
         self.facts.time = self.facts.time.max(now);
     }
 
-    /// Returns the public parameters for proofs that Ethereum checks, if any were imported.
+    /// Returns the default ceremony's largest parameters, if any were imported.
     pub const fn ceremony(&self) -> Option<CeremonyParams> {
         self.facts.ceremony
     }

@@ -33,6 +33,8 @@ mod invariants;
 mod kit;
 #[path = "ledger/log.rs"]
 mod log;
+#[path = "ledger/long.rs"]
+mod long;
 #[path = "ledger/outgrown.rs"]
 mod outgrown;
 #[path = "ledger/plan.rs"]

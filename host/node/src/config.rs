@@ -10,12 +10,13 @@ mod signers;
 mod telemetry;
 mod webhooks;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use aureole_prover::ProverKind;
+use aureole_ledger::{Ceiling, TenantId};
+use aureole_prover::{K_MAX, LARGE_KEY_CELLS, ProverKind};
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
@@ -121,6 +122,8 @@ pub struct Worker {
     pub memory_bytes: u64,
     /// Bytes of proving keys that a prover keeps warm.
     pub key_cache_bytes: u64,
+    /// Bytes of large circuits' proving keys on disk.
+    pub key_files_bytes: u64,
     /// How long a lease lasts without a heartbeat, in milliseconds.
     pub lease_ms: u64,
     /// How many workers may be lost during one task before the task fails.
@@ -137,6 +140,10 @@ pub struct Limits {
     pub k_max: u32,
     /// Processor time that a plugin may take for one call, such as computing a witness, in milliseconds.
     pub plugin_cpu_ms: u64,
+    /// A circuit whose key has so many cells is large: its keys are made once and stored.
+    pub large_key_cells: u64,
+    /// Lower limits on each proof of a tenant.
+    pub tenants: BTreeMap<TenantId, Ceiling>,
 }
 
 /// Which plugin signatures are accepted.
@@ -289,6 +296,8 @@ impl Default for Worker {
             memory_bytes: 0,
             // A key of the k = 14 planning shape takes about 60 MB: some thirty circuits stay warm.
             key_cache_bytes: 2 << 30,
+            // Holds the key of a circuit with 20 million cells.
+            key_files_bytes: 4 << 30,
             lease_ms: 10_000,
             losses_max: aureole_ledger::limits::LOSSES_DEFAULT,
             drain_ms: 20_000,
@@ -299,7 +308,9 @@ impl Default for Worker {
 impl Default for Limits {
     fn default() -> Self {
         Self {
-            k_max: 14,
+            k_max: K_MAX,
+            large_key_cells: LARGE_KEY_CELLS,
+            tenants: BTreeMap::new(),
             plugin_cpu_ms: 30_000,
         }
     }
@@ -385,7 +396,12 @@ impl Config {
         )?;
         let losses = self.worker.losses_max.into();
         within("worker.losses_max", losses, 1..=100, "1 to 100")?;
-        within("limits.k_max", self.limits.k_max.into(), 4..=18, "4 to 18")?;
+        within(
+            "limits.k_max",
+            self.limits.k_max.into(),
+            4..=K_MAX.into(),
+            "4 to 24",
+        )?;
         let plugin = self.limits.plugin_cpu_ms;
         within(
             "limits.plugin_cpu_ms",
@@ -529,7 +545,7 @@ mod tests {
     #[test]
     fn a_value_outside_its_bounds_is_refused_with_the_bounds() {
         let error = parse("[limits]\nk_max = 33\n").unwrap_err();
-        assert_eq!(error.to_string(), "limits.k_max is 33, but must be 4 to 18");
+        assert_eq!(error.to_string(), "limits.k_max is 33, but must be 4 to 24");
     }
 
     #[test]

@@ -6,6 +6,9 @@
 //! marker. A process that was stopped halfway finds the marker again. Existing nodes never get a
 //! marker, so a retired plugin stays retired.
 //!
+//! The plugins for Ethereum are registered only when a request names them or lists all plugins. That
+//! may be many starts later, so each has its own marker.
+//!
 //! The node serves requests meanwhile: see `pending`.
 
 mod pending;
@@ -45,6 +48,21 @@ const COMPONENTS: [(&str, &[u8]); 3] = [
     ),
 ];
 
+/// The plugins that are registered on demand. A build without `evm` has none.
+const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker::USES_CEREMONY {
+    true => &[
+        (
+            "lean-imt",
+            include_bytes!("../../../plugins/bundled/lean-imt.wasm"),
+        ),
+        (
+            "preimage-evm",
+            include_bytes!("../../../plugins/bundled/preimage-evm.wasm"),
+        ),
+    ],
+    false => &[],
+};
+
 /// The marker file, in the data folder.
 const MARKER: &str = "first-party-plugins";
 
@@ -57,20 +75,25 @@ const INSPECTION_WAIT: Duration = Duration::from_secs(30);
 /// # Errors
 /// [`StartError::File`] when the data folder cannot be written.
 pub fn mark_for_first_party(config: &Config, wanted: bool) -> Result<(), StartError> {
-    let path = config.data_dir.join(MARKER);
+    let marker = config.data_dir.join(MARKER);
     let is_new = config.is(NodeRole::Coordinator)
         && config.cluster.founding != Founding::Join
         && !config.raft_dir().exists();
-    let done = match wanted {
-        true if is_new => std::fs::create_dir_all(&config.data_dir)
-            .and_then(|()| std::fs::write(&path, "to be registered at the next start\n")),
-        true => Ok(()),
-        false => remove(&path),
-    };
-    done.map_err(|source| StartError::File { path, source })
+    let own = ON_DEMAND
+        .iter()
+        .map(|(name, _)| marker.with_extension(name));
+    own.chain([marker.clone()]).try_for_each(|path| {
+        let done = match wanted {
+            true if is_new => std::fs::create_dir_all(&config.data_dir)
+                .and_then(|()| std::fs::write(&path, "to be registered\n")),
+            true => Ok(()),
+            false => remove(&path),
+        };
+        done.map_err(|source| StartError::File { path, source })
+    })
 }
 
-/// Completes when the plugins of a marked node are registered, or the node stops.
+/// Completes when a marked node has registered all but its plugins on demand, or stops.
 pub(crate) type Registration = Shared<BoxFuture<'static, ()>>;
 
 /// Starts to register the plugins of a marked node, as the gateway's bootstrap administrator.
@@ -81,21 +104,19 @@ pub(crate) fn register(
     stop: &CancellationToken,
 ) -> Registration {
     let marker = config.data_dir.join(MARKER);
-    let Some((platform, administrator)) = administrator.filter(|_| marker.exists()) else {
+    let Some((platform, administrator)) = administrator else {
         return future::ready(()).boxed().shared();
     };
-    pending.fill(COMPONENTS.iter().map(|(name, _)| *name));
-    let stopped = stop.clone().cancelled_owned();
-    let registration = async move {
-        tokio::select! {
-            () = stopped => {}
-            () = register_all(platform, administrator, marker, pending) => {}
-        }
-    };
-    let registration = registration.boxed().shared();
-    // Spawned, so that it continues after the start has stopped waiting for it.
-    tokio::spawn(registration.clone());
-    registration
+    if marker.exists() {
+        tracing::info!("registering the first-party plugins, once for this node");
+        pending.fill(COMPONENTS.iter().map(|(name, _)| *name));
+    }
+    let names = ON_DEMAND.iter().map(|(name, _)| *name);
+    pending.add_on_demand(names.filter(|name| marker.with_extension(name).exists()));
+    let all = register_all(platform, administrator, marker, pending.clone());
+    tokio::spawn(stop.clone().run_until_cancelled_owned(all));
+    let settled = stop.clone().run_until_cancelled_owned(pending.settled());
+    settled.map(drop).boxed().shared()
 }
 
 async fn register_all(
@@ -104,9 +125,7 @@ async fn register_all(
     marker: PathBuf,
     pending: Pending,
 ) {
-    tracing::info!("registering the first-party plugins, once for this node");
-    let named = |name| COMPONENTS.into_iter().find(|(known, _)| *known == name);
-    while let Some((name, component)) = pending.next().and_then(named) {
+    while let Some((name, component)) = pending.next_due().await.and_then(bundled) {
         match register_one(platform.as_ref(), &administrator, component).await {
             Ok(()) => tracing::info!(plugin = name, "a first-party plugin is ready"),
             Err(problem) => tracing::warn!(
@@ -115,7 +134,11 @@ async fn register_all(
             ),
         }
         // Before requests go on: a plugin that is retired next must stay retired.
-        if pending.count() == 1
+        let done = match ON_DEMAND.iter().any(|(known, _)| *known == name) {
+            true => Some(marker.with_extension(name)),
+            false => (pending.count_at_start() == 1).then(|| marker.clone()),
+        };
+        if let Some(marker) = done
             && let Err(error) = remove(&marker)
         {
             tracing::warn!(path = %marker.display(), %error,
@@ -123,6 +146,14 @@ async fn register_all(
         }
         pending.finish(name);
     }
+}
+
+fn bundled(name: &str) -> Option<(&'static str, &'static [u8])> {
+    COMPONENTS
+        .iter()
+        .chain(ON_DEMAND)
+        .copied()
+        .find(|(known, _)| *known == name)
 }
 
 /// Uploads a component, waits for its inspection, and shares it with all tenants.

@@ -416,6 +416,9 @@ fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
     provers.table_bytes = config.worker.table_bytes;
     provers.key_cache_bytes = config.worker.key_cache_bytes;
     provers.limits.k_max = config.limits.k_max;
+    provers.limits.large_key_cells = config.limits.large_key_cells;
+    provers.keys_dir = config.data_dir.join("proving-keys");
+    provers.key_files_bytes = config.worker.key_files_bytes;
     provers.ceremony_dir = config.ceremony_dir();
     if config.unsafe_setup {
         provers.setup = Setup::Unsafe;
@@ -426,7 +429,9 @@ fn provers_config(config: &Config) -> Result<ProversConfig, StartError> {
 fn sandboxes_config(config: &Config, provers: &ProversConfig) -> SandboxesConfig {
     let code_dir = config.data_dir.join("code");
     let call_time = Duration::from_millis(config.limits.plugin_cpu_ms);
-    SandboxesConfig::new(provers.command.clone(), code_dir).with_call_time(call_time)
+    SandboxesConfig::new(provers.command.clone(), code_dir)
+        .with_call_time(call_time)
+        .within(provers.limits.memory_bytes)
 }
 
 fn make_folder(path: &Path) -> Result<(), StartError> {

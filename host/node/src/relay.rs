@@ -33,7 +33,7 @@ use aureole_api::leader::LeaderSearch;
 use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::Coordinator;
 use aureole_gateway::Platform;
-use aureole_verbs::{Asker, Caller, Gateway, KeepParams, KeyHash, Perform, Verb};
+use aureole_verbs::{Asker, Caller, Gateway, KeyHash, Perform, Verb};
 
 pub(crate) use auth_cache::AuthCache;
 pub(crate) use service::DeskService;
@@ -122,7 +122,10 @@ impl Relay {
     }
 
     /// Reports a ceremony's parameters to the leader.
-    pub(crate) async fn tell_leader(&self, verb: KeepParams) -> Result<(), Problem> {
+    pub(crate) async fn tell_leader<V: Verb<Gateway>>(&self, verb: V) -> Result<V::Answer, Problem>
+    where
+        Desk: Perform<V, Gateway>,
+    {
         self.at_leader(&Gateway, verb).await
     }
 
@@ -168,7 +171,9 @@ impl Relay {
     where
         Desk: Perform<V>,
     {
-        if V::NAME != <aureole_verbs::ListPlugins as Verb>::NAME {
+        if V::NAME == <aureole_verbs::ListPlugins as Verb>::NAME {
+            self.first_party.want_all();
+        } else {
             let unknown = [codes::plugin::UNKNOWN, codes::circuit::UNKNOWN];
             match self.at_leader(caller, verb.clone()).await {
                 Err(problem) if unknown.into_iter().any(|code| problem.is(code)) => {}

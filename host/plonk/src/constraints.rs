@@ -279,17 +279,11 @@ impl<F: ScalarField> Compiler<'_, F> {
     /// A lookup's inputs and its table's columns, each folded with theta.
     fn compressed(&mut self, lookup: usize) -> [Node; 2] {
         let lookup = &self.system.lookups[lookup];
-        let inputs: Vec<Node> = lookup
-            .inputs
-            .iter()
-            .map(|input| self.expression(*input))
-            .collect();
+        let [inputs, mut table] = [&lookup.inputs, &lookup.computed_table]
+            .map(|roots| Vec::from_iter(roots.iter().map(|root| self.expression(*root))));
         let builder = &mut self.builder;
-        let table = lookup
-            .table
-            .iter()
-            .map(|column| builder.cell(*column as usize, 0))
-            .collect();
+        let columns = lookup.table.iter();
+        table.extend(columns.map(|column| builder.cell(*column as usize, 0)));
         let (zero, theta) = (builder.constant(F::ZERO), builder.parameter(THETA));
         [inputs, table].map(|parts| {
             parts.into_iter().fold(zero, |sum, part| {

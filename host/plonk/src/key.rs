@@ -1,5 +1,7 @@
 //! The proving key: all that proofs of one circuit share.
 
+mod file;
+
 use std::{
     fmt,
     sync::{

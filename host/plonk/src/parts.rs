@@ -62,8 +62,11 @@ impl Parts {
     }
 
     pub(crate) fn of_lookup(&self, lookup: &Lookup) -> usize {
-        let parts = lookup.inputs.iter().map(|input| self.of_expression(*input));
-        parts.max().unwrap_or(0)
+        let roots = lookup.inputs.iter().chain(&lookup.computed_table);
+        roots
+            .map(|root| self.of_expression(*root))
+            .max()
+            .unwrap_or(0)
     }
 
     pub(crate) fn of_columns(&self, columns: &[Column]) -> usize {

@@ -9,13 +9,14 @@
 //!      └─────▶ check ┘
 //! ```
 
+mod limits;
 mod registry;
 
 pub use aureole_backend::{
     Backend, CircuitReport, Contract, ContractCost, Cost, Error, Estimate, JobWitness, KeyCache,
-    KeyDigest, KeyFacts, Options, Proof, ProofJob, ProverKind, Reason, ReportedInput, ReportedLint,
-    SecondPhase, ThreadPool, Timings, Verdict, WITNESSES_MAX, WarmKeys, split_public_inputs,
-    witness_count,
+    KeyDigest, KeyFacts, KeyFiles, LARGE_KEY_CELLS, Options, Proof, ProofJob, ProverKind, Reason,
+    ReportedInput, ReportedLint, SecondPhase, StoredKey, ThreadPool, Timings, Verdict,
+    WITNESSES_MAX, WarmKeys, key_cells, split_public_inputs, witness_count,
 };
 pub use aureole_check::{
     Cell, CellLocation, CellValue, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, Failure,
@@ -26,4 +27,7 @@ pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
     estimate, mock, processor, proof_work, verifying_bytes,
 };
-pub use registry::{BACKENDS, Backends, Setup, USES_CEREMONY, crates, largest_ceremony};
+pub use limits::circuit_limits;
+pub use registry::{
+    BACKENDS, Backends, CeremonyFile, Setup, USES_CEREMONY, ceremony_files, crates,
+};

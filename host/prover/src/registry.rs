@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use aureole_backend::{Backend, Error, KeyFacts, Options};
+use aureole_backend::{Backend, Error, KeyFacts, KeyFiles, Options};
 use aureole_ipa::{Halo2Ipa, ParamsDir};
 use aureole_ir::{CheckedCircuit, CircuitDigest};
 use serde::{Deserialize, Serialize};
@@ -56,6 +56,16 @@ impl Backends {
             kzg: kzg::open(ceremony_dir, setup, options)?,
             key_cache_bytes: options.key_cache_bytes,
         })
+    }
+
+    /// Keeps the proving keys of large circuits as files too.
+    #[must_use]
+    pub fn with_key_files(mut self, files: KeyFiles) -> Self {
+        if let Some(kzg) = &mut self.kzg {
+            kzg.keep_keys_in(files.clone());
+        }
+        self.ipa.keep_keys_in(files);
+        self
     }
 
     /// The proof system that a circuit is for.
@@ -132,18 +142,31 @@ pub fn crates(backend: &aureole_ir::Backend, setup: Setup) -> String {
     }
 }
 
-/// The k and digest of the largest parameters in a ceremony's folder. They are for circuits of 2^k rows. A build
-/// without `evm` finds none.
+/// A file of a ceremony's parameters on this machine.
+#[derive(Clone, Debug)]
+pub struct CeremonyFile {
+    /// The ceremony's name.
+    pub ceremony: String,
+    /// It is for circuits of up to 2^k rows.
+    pub k: u32,
+    /// SHA-256 of the file.
+    pub digest: [u8; 32],
+    /// Where it is.
+    pub path: std::path::PathBuf,
+}
+
+/// The files of a folder that are worth copying to other machines: each ceremony's largest, and those that are
+/// slow to cut from it. A build without `evm` finds none.
 ///
 /// # Errors
 /// If the folder cannot be read.
-pub fn largest_ceremony(folder: &Path) -> Result<Option<(u32, [u8; 32])>, Error> {
-    kzg::largest(folder)
+pub fn ceremony_files(folder: &Path) -> Result<Vec<CeremonyFile>, Error> {
+    kzg::files(folder)
 }
 
 #[cfg(feature = "evm")]
 mod kzg {
-    use aureole_kzg::{Halo2Kzg, ParamsDir, UnsafeSetup};
+    use aureole_kzg::{Halo2Kzg, K_SLOW, ParamsDir, UnsafeSetup};
 
     use super::{Backend, Error, Options, Path, Setup};
 
@@ -154,13 +177,25 @@ mod kzg {
     ) -> Result<Option<Box<dyn Backend>>, Error> {
         Ok(Some(match setup {
             Setup::Ceremony => Box::new(Halo2Kzg::with_options(ParamsDir::open(folder)?, options)),
-            Setup::Unsafe => Box::new(Halo2Kzg::with_options(UnsafeSetup::default(), options)),
+            Setup::Unsafe => Box::new(Halo2Kzg::with_options(UnsafeSetup::beside(folder), options)),
         }))
     }
 
-    pub(super) fn largest(folder: &Path) -> Result<Option<(u32, [u8; 32])>, Error> {
-        let largest = ParamsDir::open(folder)?.list()?.pop();
-        Ok(largest.map(|kept| (kept.k, kept.digest.0)))
+    pub(super) fn files(folder: &Path) -> Result<Vec<super::CeremonyFile>, Error> {
+        let all = ParamsDir::open(folder)?.list()?;
+        let worth = all.iter().filter(|file| {
+            file.k >= K_SLOW
+                || !all
+                    .iter()
+                    .any(|other| other.ceremony == file.ceremony && other.k > file.k)
+        });
+        let files = worth.map(|file| super::CeremonyFile {
+            ceremony: file.ceremony.to_string(),
+            k: file.k,
+            digest: file.digest.0,
+            path: file.path.clone(),
+        });
+        Ok(files.collect())
     }
 }
 
@@ -172,7 +207,7 @@ mod kzg {
         Ok(None)
     }
 
-    pub(super) fn largest(_: &Path) -> Result<Option<(u32, [u8; 32])>, Error> {
-        Ok(None)
+    pub(super) fn files(_: &Path) -> Result<Vec<super::CeremonyFile>, Error> {
+        Ok(Vec::new())
     }
 }

@@ -63,7 +63,7 @@ fn compiler() -> Result<Engine, Error> {
 /// An engine that runs and cannot compile.
 ///
 /// Address space: `slots` times ([`MEMORY_RESERVATION`] + [`MEMORY_GUARD`]) and one guard more,
-/// 608 MiB for one slot; tables and instances take under 40 MiB.
+/// 4,160 MiB for one slot; tables and instances take under 40 MiB.
 pub(crate) fn runner(limits: &Limits) -> Result<Engine, Error> {
     let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let slots = limits.slots.max(1);

@@ -10,13 +10,12 @@ use serde::{Deserialize, Serialize};
 
 /// Address space kept for one linear memory, and so the most [`Limits::memory_bytes`] may be.
 ///
-/// wasmtime's default is 4 GiB, which saves every bounds check but does not fit under an
-/// `RLIMIT_AS` of 2 GiB. 512 MiB is a k = 16 witness of 32 columns three times over. It is part
-/// of the compiled code: changing it makes every cached artifact a miss.
-pub const MEMORY_RESERVATION: u64 = 512 << 20;
+/// 4 GiB is all that a plugin can address, so its code needs no bounds checks. Only the pages that it
+/// touches take memory. It is part of the compiled code: changing it makes every cached artifact a miss.
+pub const MEMORY_RESERVATION: u64 = 4 << 30;
 
 /// Unmapped bytes before and after a linear memory: loads with a static offset up to this need
-/// one bounds check for many. wasmtime's default for 64-bit hosts.
+/// no bounds check. wasmtime's default for 64-bit hosts.
 pub const MEMORY_GUARD: u64 = 32 << 20;
 
 /// Machine stack for WebAssembly frames. Twice wasmtime's default, because gadget code nests
@@ -104,7 +103,7 @@ pub struct Limits {
     pub tables: u32,
 
     /// Bytes of linear memory a call may use. Recording a k = 14 circuit of 40 columns takes
-    /// under 100 MiB, but more than 300 MiB with halo2-base, which keeps several records of each cell.
+    /// under 100 MiB, and workers raise it for larger circuits, up to [`MEMORY_RESERVATION`].
     pub memory_bytes: u64,
     /// Elements of a table: ours have 364 function pointers, a whole halo2 prover under 3,000.
     pub table_elements: u32,

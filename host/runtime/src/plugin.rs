@@ -7,6 +7,7 @@ mod convert;
 mod description;
 mod handover;
 mod host;
+mod pieces;
 
 use std::{
     sync::Arc,
@@ -24,6 +25,7 @@ pub(crate) use self::{bindings::Level, classify::classify, host::Host};
 use self::{
     bindings::PluginError,
     contract::{Exports, Functions, ProofSystem},
+    pieces::CircuitError,
 };
 pub use self::{
     description::{Description, PublicInputDescription},
@@ -127,7 +129,13 @@ impl Plugin {
         self.call(
             Inputs::None,
             |functions, store| functions.circuit(store, params),
-            |answer| convert::circuit(answer.map_err(said)?, proof_system),
+            |answer| match answer {
+                Ok(recorded) => convert::circuit(recorded, proof_system),
+                Err(CircuitError::Failed(error)) => Err(said(error)),
+                Err(CircuitError::Unsupported(reason)) => Err(Error::Unsupported {
+                    detail: text::sanitise(&reason),
+                }),
+            },
         )
     }
 
@@ -192,10 +200,18 @@ impl Plugin {
     ) -> Result<Call<ir::Witness>, Failure> {
         self.check_length("parameters", params)?;
         self.check_length("input", input)?;
-        self.call(
+        self.call_instance(
             Inputs::Private,
-            |functions, store| functions.witness(store, params, input, challenges),
-            |answer| convert::witness(answer.map_err(said)?),
+            |functions, instance, store| {
+                handover::call(
+                    functions,
+                    instance,
+                    store,
+                    (params, input, challenges),
+                    None,
+                )
+            },
+            |answer| convert::witness(answer.map_err(said)?.0),
         )
     }
 
@@ -216,10 +232,16 @@ impl Plugin {
         self.call_instance(
             Inputs::Private,
             |functions, instance, store| {
-                handover::call(functions, instance, store, (params, input), taker)
+                handover::call(
+                    functions,
+                    instance,
+                    store,
+                    (params, input, &[]),
+                    Some(taker),
+                )
             },
             |answer| {
-                let (witness, taken) = answer.map_err(said)?.into_parts();
+                let (witness, taken) = answer.map_err(said)?;
                 let witness = convert::witness(witness)?;
                 Ok(Handed { witness, taken })
             },

@@ -10,7 +10,7 @@ use aureole_ledger::Digest;
 use bytes::Bytes;
 use tokio::io::AsyncRead;
 
-use crate::depot::{Depot, DepotError};
+use crate::depot::{BlobFile, Depot, DepotError};
 
 /// Where a streamed blob comes from.
 pub type BlobSource = Pin<Box<dyn AsyncRead + Send>>;
@@ -47,6 +47,12 @@ pub trait Blobs: Send + Sync + fmt::Debug + 'static {
     /// [`DepotError::Io`].
     async fn get(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError>;
 
+    /// A blob as a file on this machine, checked. A large blob is never whole in memory.
+    ///
+    /// # Errors
+    /// As [`Blobs::get`], and as [`Depot::put`] if the blob must be fetched and this disk refuses it.
+    async fn file(&self, digest: &Digest) -> Result<BlobFile, DepotError>;
+
     /// Whether a blob of this digest can be had; its bytes are not checked.
     ///
     /// # Errors
@@ -72,6 +78,10 @@ impl Blobs for Depot {
 
     async fn get(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
         Self::get(self, digest, max).await
+    }
+
+    async fn file(&self, digest: &Digest) -> Result<BlobFile, DepotError> {
+        Self::file(self, digest).await
     }
 
     async fn contains(&self, digest: &Digest) -> Result<bool, DepotError> {

@@ -14,6 +14,8 @@
 
 mod collect;
 mod error;
+mod file;
+mod incoming;
 mod range;
 mod space;
 
@@ -26,17 +28,18 @@ use std::time::SystemTime;
 
 use aureole_ledger::Digest;
 use bytes::Bytes;
-use sha2::{Digest as _, Sha256};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
+use tokio::io::AsyncRead;
 
 use crate::durable::{self, TempFile};
-use crate::limits::{BLOB_BYTES_MAX, SPACE_CHECK_BYTES, STREAM_CHUNK_BYTES};
+use crate::limits::BLOB_BYTES_MAX;
 use error::{failed, unread};
 use range::Checked;
 use space::Room;
 
 pub use collect::{BlobInfo, Collected};
 pub use error::DepotError;
+pub use file::BlobFile;
+pub use incoming::Incoming;
 pub use space::{DepotConfig, FileSystem, Probe, Space};
 
 /// A handle to the depot; clones share it.
@@ -138,56 +141,12 @@ impl Depot {
     /// A dropped call stores nothing and removes what it wrote.
     pub async fn put_stream(
         &self,
-        mut source: impl AsyncRead + Unpin,
+        source: impl AsyncRead + Unpin,
         max: u64,
     ) -> Result<(Digest, u64), DepotError> {
-        let max = max.min(BLOB_BYTES_MAX);
-        let inner = Arc::clone(&self.inner);
-        let (temp, file) = blocking(move || {
-            inner.room.admit(0)?;
-            TempFile::create(&inner.temp).map_err(failed("create a file in", &inner.temp))
-        })
-        .await?;
-        let mut file = tokio::fs::File::from_std(file);
-        let mut hasher = Sha256::new();
-        let (mut length, mut asked_at) = (0_u64, 0_u64);
-        let mut chunk = vec![0; STREAM_CHUNK_BYTES];
-        loop {
-            let read = source
-                .read(&mut chunk)
-                .await
-                .map_err(|source| DepotError::Source {
-                    bytes: length,
-                    source,
-                })?;
-            if read == 0 {
-                break;
-            }
-            length += read as u64;
-            if length > max {
-                return Err(DepotError::TooLarge { max });
-            }
-            if length - asked_at >= SPACE_CHECK_BYTES {
-                asked_at = length;
-                let inner = Arc::clone(&self.inner);
-                blocking(move || inner.room.admit(0)).await?;
-            }
-            let part = chunk.get(..read).unwrap_or(&chunk);
-            hasher.update(part);
-            file.write_all(part)
-                .await
-                .map_err(failed("write into", &self.inner.temp))?;
-        }
-        // The last write may be under way still: `sync_all` waits for it and keeps quiet if it failed.
-        file.flush()
-            .await
-            .map_err(failed("write into", &self.inner.temp))?;
-        file.sync_all()
-            .await
-            .map_err(failed("sync a file in", &self.inner.temp))?;
-        let digest = Digest::from_bytes(hasher.finalize().into());
-        let inner = Arc::clone(&self.inner);
-        blocking(move || inner.keep(temp, &digest)).await?;
+        let incoming = self.receive_stream(source, max).await?;
+        let (digest, length) = (incoming.digest(), incoming.file().bytes());
+        self.keep(incoming).await?;
         Ok((digest, length))
     }
 
@@ -283,14 +242,10 @@ impl Inner {
     /// reference may follow. It is also synced, because its writer may not have done that yet.
     fn already_there(&self, digest: &Digest) -> Result<bool, DepotError> {
         let path = self.path(digest);
-        match self.get(digest, BLOB_BYTES_MAX) {
+        match self.file(digest) {
             Ok(_) => {}
             Err(DepotError::NotFound { .. }) => return Ok(false),
-            Err(
-                error @ (DepotError::Corrupt { .. }
-                | DepotError::Unreadable { .. }
-                | DepotError::TooLarge { .. }),
-            ) => {
+            Err(error @ (DepotError::Corrupt { .. } | DepotError::Unreadable { .. })) => {
                 let error: &dyn std::error::Error = &error;
                 tracing::warn!(%digest, error, "replacing a blob that is damaged on disk");
                 return Ok(false);
@@ -315,14 +270,7 @@ impl Inner {
 
     fn get(&self, digest: &Digest, max: u64) -> Result<Vec<u8>, DepotError> {
         let path = self.path(digest);
-        let mut file = match File::open(&path) {
-            Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(DepotError::NotFound { digest: *digest });
-            }
-            Err(source) => return Err(unread(digest, &path)(source)),
-        };
-        let length = file.metadata().map_err(unread(digest, &path))?.len();
+        let (mut file, length) = self.open_blob(digest)?;
         if length > max {
             return Err(DepotError::TooLarge { max });
         }

@@ -28,9 +28,15 @@ pub use archive::{
 pub use aureole_ledger::{Digest, TaskId};
 pub use blobs::{BlobSource, Blobs, SharedBlobs};
 pub use cache::{Admission, Cache, CacheConfig, CacheError, Lock, RateLimit};
-pub use depot::{BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Probe, Space};
-pub use limits::{ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, SEALED_OVERHEAD_BYTES};
-pub use pull::{Holder, HolderError, Part, pull};
+pub use depot::{
+    BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Probe,
+    Space,
+};
+pub use limits::{
+    ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, SEALED_OVERHEAD_BYTES, SMALL_BLOB_BYTES_MAX,
+    transfer_time,
+};
+pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};
 pub use secret::Secret;
 pub use tiles::{Filler, TileFolder, TileLog, TileLogError, Upkeep};
 pub use vault::{InputKey, InputVault, KeyInfo, Sealed, VaultError, open_input, seal_input};

@@ -2,9 +2,24 @@
 
 use aureole_ledger::limits::{ENTRY_COMMANDS_MAX, SNAPSHOT_ENTRIES};
 
-/// The largest blob the depot takes: twice the canonical bytes of the largest circuit that the
-/// IR's default limits admit, and eight times the largest component or request body.
-pub const BLOB_BYTES_MAX: u64 = 64 << 20;
+/// The largest blob the depot takes. A ceremony's parameters for 2^25 rows have just over 4 GiB.
+pub const BLOB_BYTES_MAX: u64 = 8 << 30;
+
+/// The largest blob that is held in memory on its way to another disk: twice the largest component
+/// or request body. Larger ones go from file to file in parts.
+pub const SMALL_BLOB_BYTES_MAX: u64 = 16 << 20;
+
+/// Bytes a second of the slowest link between two nodes that a large blob is waited for.
+const SLOWEST_TRANSFER: u64 = 4 << 20;
+
+/// What a blob's size adds to the timeout of one transfer. Small blobs add nothing.
+#[must_use]
+pub const fn transfer_time(bytes: u64) -> std::time::Duration {
+    std::time::Duration::from_secs(bytes.saturating_sub(SMALL_BLOB_BYTES_MAX) / SLOWEST_TRANSFER)
+}
+
+/// How much of a blob's file is read at a time: as much as one message between nodes carries.
+pub(crate) const FILE_PART_BYTES: u64 = 256 << 10;
 
 /// How much of a stream is hashed and written at a time: large enough that the write calls do
 /// not show, small enough that hashing it does not hold an async thread for 0.1 ms.
@@ -67,15 +82,15 @@ pub(crate) const SPACE_CHECK_BYTES: u64 = 1 << 20;
 /// twentieth, as file systems themselves keep back for root.
 pub(crate) const RESERVE_SHARE: u64 = 20;
 
-/// The least that stays free: two blobs of the largest size, which may be under way when the
+/// The least that stays free: eight small blobs, which may be under way when the
 /// reserve is met.
-pub(crate) const RESERVE_BYTES_MIN: u64 = 2 * BLOB_BYTES_MAX;
+pub(crate) const RESERVE_BYTES_MIN: u64 = 8 * SMALL_BLOB_BYTES_MAX;
 
 /// The most that stays free unless configuration asks for more: two snapshots of a quarter million
 /// tasks, and the log between them.
 pub(crate) const RESERVE_BYTES_MAX: u64 = 1 << 30;
 
-/// How long the parts of a blob are returned after the whole was checked. Copying the largest blob
+/// How long the parts of a blob are returned after the whole was checked. Copying a small blob
 /// over a slow network takes less, and the receiver checks the digest again.
 pub(crate) const CHECKED_FOR: std::time::Duration = std::time::Duration::from_secs(10);
 

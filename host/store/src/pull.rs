@@ -11,14 +11,15 @@
 //! The holders implement the transport; this module has no network code.
 
 use std::fmt;
+use std::io;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use aureole_ledger::Digest;
 use bytes::{Bytes, BytesMut};
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::stream::{self, BoxStream, StreamExt as _};
 
-use crate::depot::DepotError;
+use crate::depot::{Depot, DepotError, Incoming};
 use crate::limits::{BLOB_BYTES_MAX, PART_BYTES, PARTS_AT_ONCE};
 
 /// A node that may have a blob.
@@ -59,6 +60,44 @@ pub struct HolderError {
 /// A shared holder.
 type Shared = Arc<dyn Holder>;
 
+/// The parts of a blob in order.
+type Parts<'a> = BoxStream<'a, io::Result<Bytes>>;
+
+/// Where the parts of a blob are put together.
+#[async_trait]
+trait Assembler: Sync {
+    type Blob: Send;
+
+    /// Returns the blob and its digest, or [`DepotError::Source`] if a part is missing.
+    async fn assemble(&self, parts: Parts<'_>) -> Result<(Digest, Self::Blob), DepotError>;
+}
+
+struct InMemory;
+
+#[async_trait]
+impl Assembler for InMemory {
+    type Blob = Bytes;
+
+    async fn assemble(&self, mut parts: Parts<'_>) -> Result<(Digest, Bytes), DepotError> {
+        let mut whole = BytesMut::new();
+        while let Some(part) = parts.next().await {
+            let bytes = whole.len() as u64;
+            whole.extend_from_slice(&part.map_err(|source| DepotError::Source { bytes, source })?);
+        }
+        Ok((Digest::of(&whole), whole.freeze()))
+    }
+}
+
+#[async_trait]
+impl Assembler for Depot {
+    type Blob = Incoming;
+
+    async fn assemble(&self, parts: Parts<'_>) -> Result<(Digest, Incoming), DepotError> {
+        let incoming = self.receive(parts, BLOB_BYTES_MAX).await?;
+        Ok((incoming.digest(), incoming))
+    }
+}
+
 /// Copies a blob from the first holders that have it; the bytes have the digest.
 ///
 /// # Errors
@@ -66,6 +105,28 @@ type Shared = Arc<dyn Holder>;
 /// [`DepotError::Unreachable`] if one could not say or gave something else,
 /// [`DepotError::TooLarge`] if the blob has more than `max` bytes.
 pub async fn pull(digest: &Digest, max: u64, holders: &[Shared]) -> Result<Bytes, DepotError> {
+    pull_with(&InMemory, digest, max, holders).await
+}
+
+/// As [`pull`], into a temporary file of a depot. Only a few parts are in memory at a time.
+///
+/// # Errors
+/// As [`pull`], and as [`Depot::put`] if the disk refuses the blob.
+pub async fn pull_to_disk(
+    depot: &Depot,
+    digest: &Digest,
+    max: u64,
+    holders: &[Shared],
+) -> Result<Incoming, DepotError> {
+    pull_with(depot, digest, max, holders).await
+}
+
+async fn pull_with<A: Assembler>(
+    assembler: &A,
+    digest: &Digest,
+    max: u64,
+    holders: &[Shared],
+) -> Result<A::Blob, DepotError> {
     let max = max.min(BLOB_BYTES_MAX);
     let mut failures = HolderFailures::default();
     for (place, holder) in holders.iter().enumerate() {
@@ -77,45 +138,42 @@ pub async fn pull(digest: &Digest, max: u64, holders: &[Shared]) -> Result<Bytes
         }
         // Those before this one lack the blob or do not answer.
         let candidates = holders.get(place..).unwrap_or_default();
-        match assemble(digest, first.clone(), candidates).await {
-            Ok(bytes) if Digest::of(&bytes) == *digest => return Ok(bytes),
+        match assembler
+            .assemble(parts(digest, first.clone(), candidates))
+            .await
+        {
+            Ok((found, blob)) if found == *digest => return Ok(blob),
             Ok(_) => {
                 tracing::warn!(%digest, "parts of a blob from several nodes do not match; trying \
                     each node alone")
             }
-            Err(trouble) => tracing::debug!(%digest, reason = trouble.reason, "parts are missing"),
+            Err(DepotError::Source { source, .. }) => {
+                tracing::debug!(%digest, reason = %source, "parts are missing")
+            }
+            Err(error) => return Err(error),
         }
         let alone = std::slice::from_ref(holder);
-        match assemble(digest, first, alone).await {
-            Ok(bytes) if Digest::of(&bytes) == *digest => return Ok(bytes),
+        match assembler.assemble(parts(digest, first, alone)).await {
+            Ok((found, blob)) if found == *digest => return Ok(blob),
             Ok(_) => {
                 tracing::error!(%digest, holder = holder.name(),
                     "a node returned wrong bytes for a blob");
                 failures.add(holder, "it returned bytes with another digest");
             }
-            Err(trouble) => failures.add(holder, &trouble.reason),
+            Err(DepotError::Source { source, .. }) => failures.add(holder, &source.to_string()),
+            Err(error) => return Err(error),
         }
     }
     Err(failures.into_error(digest))
 }
 
-/// Gets the parts behind the first and puts all together.
-async fn assemble(digest: &Digest, first: Part, holders: &[Shared]) -> Result<Bytes, HolderError> {
+/// The first part, and the others as they are fetched.
+fn parts<'a>(digest: &'a Digest, first: Part, holders: &'a [Shared]) -> Parts<'a> {
     let Part { total, bytes } = first;
-    let offsets: Vec<u64> = (PART_BYTES..total)
-        .step_by(usize::try_from(PART_BYTES).unwrap_or(usize::MAX))
-        .collect();
-    if offsets.is_empty() {
-        return Ok(bytes);
-    }
-    let rest: Vec<Bytes> = stream::iter(offsets.into_iter().enumerate())
-        .map(|(turn, offset)| part(digest, total, offset, turn, holders))
-        .buffered(PARTS_AT_ONCE)
-        .try_collect()
-        .await?;
-    let mut whole = BytesMut::from(bytes);
-    rest.iter().for_each(|part| whole.extend_from_slice(part));
-    Ok(whole.freeze())
+    let rest = stream::iter((1..total.div_ceil(PART_BYTES)).enumerate())
+        .map(move |(turn, index)| part(digest, total, index * PART_BYTES, turn, holders))
+        .buffered(PARTS_AT_ONCE);
+    stream::iter([Ok(bytes)]).chain(rest).boxed()
 }
 
 /// Gets one part, from the holder whose turn it is or from any other.
@@ -125,7 +183,7 @@ async fn part(
     offset: u64,
     turn: usize,
     holders: &[Shared],
-) -> Result<Bytes, HolderError> {
+) -> io::Result<Bytes> {
     let expected = PART_BYTES.min(total - offset);
     let mut reason = "no node has the rest of the blob".to_owned();
     for holder in holders.iter().cycle().skip(turn).take(holders.len()) {
@@ -140,7 +198,7 @@ async fn part(
             Err(error) => reason = format!("{}: {error}", holder.name()),
         }
     }
-    Err(HolderError { reason })
+    Err(io::Error::other(reason))
 }
 
 /// The reasons why holders failed to return a part.

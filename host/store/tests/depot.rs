@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use aureole_store::{BLOB_BYTES_MAX, Depot, DepotError, Digest};
+use aureole_store::{Depot, DepotError, Digest};
 use tempfile::TempDir;
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
 
@@ -116,19 +116,14 @@ async fn a_blob_larger_than_asked_for_is_refused() {
 }
 
 #[tokio::test]
-async fn a_blob_over_the_depots_limit_is_refused() {
+async fn a_received_blob_that_is_not_kept_leaves_no_file_and_stays_readable() {
     let (dir, depot) = depot();
-    let large = vec![0; usize::try_from(BLOB_BYTES_MAX).unwrap() + 1];
-    let error = depot.put(large).await.unwrap_err();
-    assert!(
-        matches!(
-            error,
-            DepotError::TooLarge {
-                max: BLOB_BYTES_MAX
-            }
-        ),
-        "{error}"
-    );
+    let incoming = depot.receive_stream(b"bytes".as_slice(), 5).await.unwrap();
+    let (digest, file) = (incoming.digest(), incoming.file());
+    drop(incoming);
+    assert!(!depot.contains(&digest).await.unwrap());
+    assert_eq!(file.read(2, 9).await.unwrap(), b"tes".as_slice());
+    assert!(file.read(u64::MAX, 9).await.unwrap().is_empty());
     assert_eq!(temporary_files(&dir), 0);
 }
 

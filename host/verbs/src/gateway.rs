@@ -17,11 +17,26 @@ pub struct Authenticate {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetChecks;
 
-/// Records a ceremony's parameters in the cluster. They are already in the depot.
+/// Records the default ceremony's parameters in the cluster. They are already in the depot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct KeepParams {
     /// The parameters.
     pub params: CeremonyParams,
+}
+
+/// As [`KeepParams`], for any ceremony and size.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct KeepCeremony {
+    /// The ceremony's name or fingerprint.
+    pub name: String,
+    /// The parameters.
+    pub params: CeremonyParams,
+}
+
+impl Verb<Gateway> for KeepCeremony {
+    type Answer = ();
+    const NAME: &'static str = "keep_ceremony";
+    const ROLES: Roles = &[];
 }
 
 impl Verb<Gateway> for Authenticate {

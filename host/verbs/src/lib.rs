@@ -27,7 +27,7 @@ pub use answer::{Answer, Blob, Packed};
 pub use caller::{Asker, Caller, Credential, Gateway, Roles, unauthenticated};
 pub use circuits::{CheckInput, DownloadCircuit, GetCircuit, GetContract, PutCircuit};
 pub use condition::{Condition, entity_tag};
-pub use gateway::{Authenticate, GetChecks, KeepParams};
+pub use gateway::{Authenticate, GetChecks, KeepCeremony, KeepParams};
 pub use key::{ApiKey, KeyHash, KeyHashError};
 pub use keys::{
     GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, RevokeVerifyingKey,
@@ -224,5 +224,5 @@ verbs! {
         TrustWorker,
     ],
     uploads: [PutPlugin],
-    gateways: [Authenticate, GetChecks, KeepParams]
+    gateways: [Authenticate, GetChecks, KeepCeremony, KeepParams]
 }

@@ -1,14 +1,15 @@
 //! The files of a ceremony's parameters, which proofs for Ethereum are made with.
 //!
-//! A file is named after its digest. The prover process checks the points that it reads, so no file
-//! needs to be trusted.
+//! A file is named after its digest. The prover process checks each file that it reads.
 
 use std::fs::{self, File};
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
-use std::io::{self, Write as _};
+use std::io;
 use std::path::Path;
 
-use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
+use aureole_api::ceremony::is_name;
+use aureole_ledger::CeremonyParams;
+use aureole_store::{Digest, SharedBlobs};
 
 use crate::error::Error;
 
@@ -19,38 +20,36 @@ use crate::error::Error;
 pub async fn fetch_ceremony(
     folder: &Path,
     depot: &SharedBlobs,
+    ceremony: &str,
     digest: &Digest,
 ) -> Result<(), Error> {
+    let folder = match ceremony {
+        CeremonyParams::DEFAULT => folder.to_owned(),
+        name if is_name(name) => folder.join(name),
+        _ => return Err(Error::Ceremony(io::ErrorKind::InvalidFilename.into())),
+    };
     let path = folder.join(format!("{digest}.params"));
     if path.exists() {
         return Ok(());
     }
-    let bytes = depot.get(digest, BLOB_BYTES_MAX).await?;
-    let written = tokio::task::spawn_blocking(move || write(&path, &bytes)).await;
+    let blob = depot.file(digest).await?;
+    let written =
+        tokio::task::spawn_blocking(move || write(&path, |file| blob.copy_to(file))).await;
     written
         .map_err(|_| Error::Stopped)?
         .map_err(Error::Ceremony)
 }
 
-/// The k and digest of the largest parameters in the folder. They are for circuits of 2^k rows.
-///
-/// # Errors
-/// If the folder cannot be read.
-pub fn largest_ceremony(folder: &Path) -> io::Result<Option<(u32, Digest)>> {
-    let largest = aureole_prover::largest_ceremony(folder).map_err(io::Error::other)?;
-    Ok(largest.map(|(k, digest)| (k, Digest::from_bytes(digest))))
-}
-
 /// Writes a file under a random name, and renames it when it is complete. Several leases may fetch it at the same
 /// time.
-fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
+fn write(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let random = RandomState::new().build_hasher().finish();
     let unfinished = path.with_extension(format!("{random:016x}"));
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
     let written = File::create_new(&unfinished).and_then(|mut file| {
-        file.write_all(bytes)?;
+        fill(&mut file)?;
         file.sync_all()?;
         fs::rename(&unfinished, path)
     });
@@ -64,6 +63,8 @@ fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 mod tests {
+    use std::io::Write as _;
+
     use super::*;
 
     #[test]
@@ -75,7 +76,7 @@ mod tests {
             for _ in 0..4 {
                 scope.spawn(|| {
                     for _ in 0..8 {
-                        write(&path, &bytes).unwrap();
+                        write(&path, |file| file.write_all(&bytes)).unwrap();
                         assert!(fs::read(&path).unwrap() == bytes);
                     }
                 });

@@ -12,6 +12,7 @@
 //! It exits when its parent exits, because that closes the pipe. It can be killed at any moment,
 //! because it writes every file under a temporary name first.
 
+mod ceremony;
 mod compile;
 mod key_makers;
 mod loaded;
@@ -101,6 +102,7 @@ fn serve(kind: Kind) -> Result<(), String> {
                 ceremony_dir,
                 threads,
                 options,
+                key_files,
                 shared_key_bytes,
                 verifies_only,
                 limits,
@@ -116,7 +118,10 @@ fn serve(kind: Kind) -> Result<(), String> {
                 shared_key_bytes,
                 verifies_only,
             };
-            Box::new(prover::Prover::new(backends, settings))
+            Box::new(prover::Prover::new(
+                backends.with_key_files(key_files),
+                settings,
+            ))
         }
         (kind, _) => {
             return Err(format!(

@@ -109,10 +109,6 @@ pub enum Error {
     /// The depot failed, or does not have the requested blob.
     #[error("the storage for plugins, inputs and proofs failed")]
     Depot(#[from] aureole_store::DepotError),
-    /// The process does not have the circuit yet. Never leaves this crate: the worker sends the
-    /// circuit and repeats the call.
-    #[error("the circuit must be sent first")]
-    NeedCircuit,
     /// A verifier is still making the circuit's key. Never leaves this crate: the call is repeated.
     #[error("the verifying key is not ready yet")]
     KeyPending,
@@ -176,7 +172,6 @@ impl Error {
             Self::Spawn { .. }
             | Self::Protocol { .. }
             | Self::Failed { .. }
-            | Self::NeedCircuit
             | Self::KeyPending
             | Self::Lease { .. }
             | Self::Thread(_)
@@ -209,7 +204,6 @@ impl Error {
             | Self::TooLarge { .. }
             | Self::TooSmall { .. }
             | Self::Depot(_)
-            | Self::NeedCircuit
             | Self::KeyPending
             | Self::Lease { .. }
             | Self::Thread(_)

@@ -32,13 +32,13 @@ mod transit;
 mod unsatisfied;
 mod worker;
 
-pub use aureole_prover::{Contract, ProverKind};
+pub use aureole_prover::{CeremonyFile, Contract, ProverKind, USES_CEREMONY, ceremony_files};
 pub use capacity::{cores, memory_bytes};
-pub use ceremony::{fetch_ceremony, largest_ceremony};
+pub use ceremony::fetch_ceremony;
 pub use connect::{Connect, ConnectError};
 pub use error::{Error, Seen};
 pub use limits::VERIFY_BATCH_MAX;
-pub use message::{CircuitLimits, Prepared, Setup, Stage};
+pub use message::{CircuitLimits, Prepared, Setup, Size, Stage};
 pub use phase::SecondPhase;
 pub use pipeline::{Pipeline, ProvedInput};
 pub use problem::{Problem, clean_problem, clean_problem_at};

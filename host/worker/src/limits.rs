@@ -9,9 +9,22 @@ pub(crate) const HEADER_BYTES_MAX: u32 = 1 << 20;
 /// Byte strings behind a header: a full batch of proofs with their public inputs.
 pub(crate) const BLOBS_MAX: u32 = 2 * VERIFY_BATCH_MAX;
 
-/// Bytes of a whole message. The largest is a witness: the runtime stops a plugin at 64 MiB, and
-/// its denominators may take as much again.
-pub(crate) const MESSAGE_BYTES_MAX: u64 = 192 << 20;
+/// Bytes of a whole message: all that a plugin's memory can hold. The runtime sets each call a lower limit.
+pub(crate) const MESSAGE_BYTES_MAX: u64 = SANDBOX_BYTES_MAX;
+
+/// The most memory of a plugin: the address space of wasm32.
+pub(crate) const SANDBOX_BYTES_MAX: u64 = 4 << 30;
+
+/// Memory that a plugin may take for each advice cell of a large circuit. halo2-base was seen to take over 500 bytes.
+pub(crate) const SANDBOX_BYTES_PER_CELL: u64 = 600;
+
+/// The calls of large plugins may together take the worker's memory divided by this. Their provers are idle
+/// meanwhile, or make keys, and so leave free the memory that is set aside for their proofs.
+pub(crate) const LARGE_SANDBOXES_PART: u64 = 3;
+
+/// The estimated work of a proof up to which timeouts hold as they are configured: about a second of one core.
+/// Above it they grow in proportion. The margin is for public parameters, which the first key of a size waits for.
+pub(crate) const TIMEOUT_WORK: u64 = 500_000;
 
 /// Most proofs in one batch. Larger batches are no cheaper for each proof.
 pub const VERIFY_BATCH_MAX: u32 = 256;
@@ -80,8 +93,7 @@ pub(crate) const IDLE_AFTER: Duration = Duration::from_millis(100);
 /// Stack of each thread of a prover, as large as a main thread's: halo2 recurses over expressions.
 pub(crate) const PROVER_STACK_BYTES: usize = 8 << 20;
 
-/// Verifying keys that a verifier makes at a time. More than one, so that a small circuit's key
-/// does not wait for a large one's.
+/// Verifying keys that a verifier makes at a time, of small circuits and of large ones each.
 pub(crate) const KEYS_AT_ONCE_MAX: usize = 4;
 
 /// The first and the longest wait before a verifier is asked again for a key that it is making.
@@ -94,10 +106,12 @@ pub(crate) const VERIFYING_KEYS_BYTES_MIN: u64 = 512 << 20;
 /// Circuits that a prover child keeps decoded and checked, beside their keys.
 pub(crate) const LOADED_CIRCUITS_MAX: usize = 64;
 
-/// Canonical bytes of the loaded circuits, which take about as much memory. This fits the largest
-/// circuit that a plugin can return, or 64 of Orchard's. A circuit's memory estimate does not count
-/// the other loaded circuits.
+/// Canonical bytes of the loaded circuits, which take about as much memory: 64 of Orchard's. The latest stays whatever
+/// its size. A circuit's memory estimate does not count the other loaded circuits.
 pub(crate) const LOADED_CIRCUITS_BYTES: u64 = 64 << 20;
+
+/// A verifier's loaded circuits may take its memory divided by this, because it serves all circuits in turn.
+pub(crate) const VERIFIER_CIRCUITS_PART: u64 = 16;
 
 /// Names of regions that are kept with a circuit, the largest regions first. A picture has room for
 /// thirty, while a plugin may name any number.

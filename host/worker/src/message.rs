@@ -6,11 +6,14 @@
 use std::path::PathBuf;
 
 pub use aureole_prover::Setup;
-use aureole_prover::{CircuitReport, Options, Unsatisfied, Values, Verdict};
+use aureole_prover::{
+    CircuitReport, K_MAX, KeyFiles, LARGE_KEY_CELLS, Options, Unsatisfied, Values, Verdict,
+};
 use aureole_runtime::Description;
 use serde::{Deserialize, Serialize};
 
 use crate::lent::{Loan, SharedFile};
+use crate::limits::TIMEOUT_WORK;
 use crate::problem::Problem;
 
 /// A request to a child process.
@@ -45,11 +48,17 @@ pub(crate) enum Request {
     /// Prover child, after [`Reply::NeedSecondPhase`]: continue. Blobs: the second phase, or
     /// nothing to give up. Replies: those of the request that waits.
     Resume,
-    /// Prover child: keys of a circuit, and the facts about it. Blobs: none, or the circuit's
-    /// canonical bytes. Replies: [`Reply::Usage`], [`Reply::Prepared`].
+    /// Prover child: check and keep a circuit, before any other request for it. Blobs: none, or the circuit's
+    /// canonical bytes. Reply: [`Reply::Measured`].
+    Measure { circuit: Key },
+    /// Prover child: read the circuit's verifying key instead of making it. Blobs: the key. Reply: [`Reply::Done`].
+    ImportKey { circuit: Key, digest: Key },
+    /// Prover child: keys of a circuit, and the facts about it. Replies: [`Reply::Usage`], [`Reply::Prepared`].
     Prepare {
         circuit: Key,
         proving: bool,
+        /// Whether the report on a large circuit gets its verifying key.
+        export: bool,
         /// Threads to use, at most the child's number; 0 means all.
         threads: u32,
     },
@@ -100,7 +109,7 @@ pub(crate) enum Reply {
     Done,
     /// The component's compiled code is not in the cache.
     NeedCode,
-    /// The circuit is not known here: send its bytes with [`Request::Prepare`].
+    /// The circuit is not known here: send its bytes with [`Request::Measure`].
     NeedCircuit,
     /// The circuit's verifying key is being made on other threads: ask again later.
     KeyPending,
@@ -126,6 +135,8 @@ pub(crate) enum Reply {
     /// A witness in the provided shared memory, in three pieces: its values, and the parts of its
     /// encoding before and after them.
     Lent { loan: Loan, micros: u64 },
+    /// The circuit is loaded.
+    Measured(Size),
     /// Keys are warm.
     Prepared(Box<Prepared>),
     /// Blobs: proof, public inputs.
@@ -206,6 +217,7 @@ pub(crate) enum Role {
         ceremony_dir: PathBuf,
         threads: u32,
         options: Options,
+        key_files: KeyFiles,
         /// See [`ProversConfig::shared_key_bytes`](crate::ProversConfig::shared_key_bytes).
         shared_key_bytes: u64,
         /// See [`ProversConfig::for_verifying`](crate::ProversConfig::for_verifying).
@@ -215,18 +227,31 @@ pub(crate) enum Role {
     },
 }
 
-/// The limits of circuits that an operator may set; the others are the IR's defaults.
+/// The limits of circuits that an operator may set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CircuitLimits {
     /// The largest k.
     pub k_max: u32,
-    /// Most bytes that a circuit's keys may take, as estimated before they are made.
-    pub key_bytes_max: u64,
-    /// Most bytes that one proof may take on top, as estimated.
-    pub prove_bytes_max: u64,
+    /// A circuit whose key has so many cells is large: its keys are made once and stored.
+    pub large_key_cells: u64,
     /// Memory available for a circuit: for parameters, keys and a proof in a prover; for parameters
     /// and a verifying key in a verifier. A circuit that needs more is left to a larger worker.
     pub memory_bytes: u64,
+}
+
+/// What a circuit takes, as its backend estimates before any key is made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Size {
+    /// Rows times advice columns.
+    pub advice_cells: u64,
+    /// Memory of one proof with its parameters and keys.
+    pub memory_bytes: u64,
+    /// The same, or the memory in which stock halo2 makes a large circuit's verifying key, if that is more.
+    pub preparing_bytes: u64,
+    /// Terms of one proof's multiexponentiations.
+    pub work: u64,
+    /// See [`CircuitLimits::large_key_cells`].
+    pub is_large: bool,
 }
 
 /// The facts about a circuit whose keys were made.
@@ -278,12 +303,22 @@ impl<'de> Deserialize<'de> for Key {
 impl Default for CircuitLimits {
     fn default() -> Self {
         Self {
-            k_max: aureole_ir::Limits::default().k_max,
-            // A k = 14 key with 40 columns and gates of degree 9 takes 330 MB.
-            key_bytes_max: 2 << 30,
-            prove_bytes_max: 4 << 30,
+            k_max: K_MAX,
+            large_key_cells: LARGE_KEY_CELLS,
             memory_bytes: u64::MAX,
         }
+    }
+}
+
+// === impl Size ===
+
+impl Size {
+    /// The factor by which the circuit's timeouts are longer than a small circuit's.
+    pub(crate) fn patience(self) -> u32 {
+        u16::try_from(self.work / TIMEOUT_WORK)
+            .unwrap_or(u16::MAX)
+            .max(1)
+            .into()
     }
 }
 

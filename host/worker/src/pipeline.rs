@@ -10,7 +10,7 @@ use aureole_store::{Digest, Secret};
 use tracing::{Instrument as _, Span};
 
 use crate::error::Error;
-use crate::message::Stage;
+use crate::message::{Size, Stage};
 use crate::phase::SecondPhase;
 use crate::provers::{Proved, Provers, Session};
 use crate::sandboxes::Sandboxes;
@@ -46,6 +46,8 @@ pub struct ProvedInput {
     pub witness: Duration,
     /// Whether the keys were in memory.
     pub warm: bool,
+    /// The circuit's estimate.
+    pub size: Size,
 }
 
 // === impl Pipeline ===
@@ -63,9 +65,12 @@ impl Pipeline<'_> {
         input: Secret,
         mut on_stage: impl FnMut(Stage) + Send,
     ) -> Result<Result<ProvedInput, Unsatisfied>, Error> {
+        let mut session = self.provers.open(&self.circuit).await?;
+        let size = session.size().await?;
+        let sandboxes = &self.sandboxes.for_cells(size.advice_cells);
         let input = Arc::new(input);
         let second_phase = SecondPhase {
-            sandboxes: self.sandboxes.clone(),
+            sandboxes: sandboxes.clone(),
             component: self.component,
             params: self.params.to_vec(),
             input: Arc::clone(&input),
@@ -73,11 +78,8 @@ impl Pipeline<'_> {
         // Keys and witness are made at the same time. Both complete: a refused input must not kill a
         // prover that is making keys for all tasks of the circuit.
         let attempt = Span::current();
-        let witness = self
-            .sandboxes
-            .witness_for_prover(&self.component, self.params, &input);
+        let witness = sandboxes.witness_for_prover(&self.component, self.params, &input);
         let keys = async {
-            let session = self.provers.open(&self.circuit).await?;
             let session = session.with_threads(self.threads).with_stock(self.stock);
             let mut session = session.with_second_phase(second_phase);
             let warming = session
@@ -112,6 +114,7 @@ impl Pipeline<'_> {
                     proved,
                     witness: witness.took,
                     warm: keygen.is_zero(),
+                    size,
                 })
             }
             Err(unsatisfied) => {
@@ -129,10 +132,8 @@ impl Pipeline<'_> {
         witness: &Transit,
     ) -> Option<Unsatisfied> {
         let names = async {
-            let annotations = self
-                .sandboxes
-                .annotate(&self.component, self.params)
-                .await?;
+            let sandboxes = self.sandboxes.for_cells(session.size().await?.advice_cells);
+            let annotations = sandboxes.annotate(&self.component, self.params).await?;
             session
                 .diagnose(&annotations.value, witness, Values::Hidden)
                 .await

@@ -37,6 +37,8 @@ struct Inner {
     idle: Mutex<Vec<Warm>>,
     /// Most bytes of warm keys in all idle processes together.
     idle_key_bytes: AtomicU64,
+    /// The estimated memory of the work in the leased processes.
+    busy_bytes: AtomicU64,
     kept: Arc<Kept>,
 }
 
@@ -74,6 +76,8 @@ pub(crate) struct Lease {
     waiting: bool,
     /// The peak resident memory during this lease's calls.
     peak_bytes: u64,
+    /// This lease's part of the pool's `busy_bytes`.
+    busy_bytes: u64,
 }
 
 // === impl Pool ===
@@ -91,6 +95,7 @@ impl Pool {
                 permits,
                 idle,
                 idle_key_bytes: AtomicU64::new(u64::MAX),
+                busy_bytes: AtomicU64::new(0),
                 kept: Arc::default(),
             }),
         }
@@ -157,6 +162,7 @@ impl Inner {
             dirty: false,
             waiting: false,
             peak_bytes: 0,
+            busy_bytes: 0,
         })
     }
 
@@ -186,19 +192,24 @@ impl Inner {
 
     fn give_back(&self, warm: Warm) {
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.idle_key_bytes.load(Ordering::Relaxed);
+        self.trim(
+            &mut idle,
+            all.saturating_sub(self.kept.bytes_of(warm.number)),
+        );
+        idle.push(warm);
+    }
+
+    /// Ends the longest idle processes until the others keep at most so many bytes of keys.
+    fn trim(&self, idle: &mut Vec<Warm>, bytes_max: u64) {
         let bytes_of = |warm: &Warm| self.kept.bytes_of(warm.number);
-        let all = idle
-            .iter()
-            .chain([&warm])
-            .map(bytes_of)
-            .fold(0, u64::saturating_add);
-        let mut excess = all.saturating_sub(self.idle_key_bytes.load(Ordering::Relaxed));
+        let all = idle.iter().map(bytes_of).fold(0, u64::saturating_add);
+        let mut excess = all.saturating_sub(bytes_max);
         idle.retain(|other| {
             let freed = bytes_of(other).min(excess);
             excess -= freed;
             freed == 0
         });
-        idle.push(warm);
     }
 }
 
@@ -298,6 +309,25 @@ impl Lease {
         self.peak_bytes
     }
 
+    /// Notes that this lease's work needs so many bytes of `memory_bytes`, and ends the idle processes whose keys no
+    /// longer fit beside the work of all leases.
+    pub(crate) fn make_room(&mut self, needed: u64, memory_bytes: u64) {
+        // The process refuses such work.
+        if needed > memory_bytes {
+            return;
+        }
+        let more = needed.saturating_sub(self.busy_bytes);
+        self.busy_bytes += more;
+        let busy = self.inner.busy_bytes.fetch_add(more, Ordering::Relaxed) + more;
+        let mut idle = self
+            .inner
+            .idle
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        self.inner
+            .trim(&mut idle, memory_bytes.saturating_sub(busy));
+    }
+
     /// Notes that the process has this key warm.
     pub(crate) fn has(&mut self, key: Key) {
         if let Some(warm) = &mut self.warm {
@@ -330,6 +360,9 @@ impl Lease {
 
 impl Drop for Lease {
     fn drop(&mut self) {
+        self.inner
+            .busy_bytes
+            .fetch_sub(self.busy_bytes, Ordering::Relaxed);
         let (Some(warm), Some(permit)) = (self.warm.take(), self.permit.take()) else {
             return;
         };

@@ -7,6 +7,7 @@
 mod config;
 mod crates;
 mod session;
+mod stored;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,6 +17,7 @@ use aureole_store::{Digest, SharedBlobs};
 use tokio::time::{Instant, sleep};
 use tracing::Instrument as _;
 
+use self::session::Keys;
 pub use self::{config::ProversConfig, session::Session};
 use crate::ceremony::fetch_ceremony;
 use crate::child::Kind;
@@ -38,6 +40,7 @@ pub struct Provers {
 struct Inner {
     config: ProversConfig,
     depot: SharedBlobs,
+    stored: stored::StoredKeys,
 }
 
 /// A proof that is not verified yet.
@@ -82,6 +85,7 @@ impl Provers {
                 ceremony_dir: config.ceremony_dir.clone(),
                 threads: config.threads,
                 options: config.options(),
+                key_files: config.key_files(),
                 shared_key_bytes: config.shared_key_bytes,
                 verifies_only: config.verifies_only,
                 limits: config.limits,
@@ -92,7 +96,11 @@ impl Provers {
         pool.limit_idle_keys(config.idle_key_bytes);
         Self {
             pool,
-            inner: Arc::new(Inner { config, depot }),
+            inner: Arc::new(Inner {
+                config,
+                depot,
+                stored: stored::StoredKeys::default(),
+            }),
         }
     }
 
@@ -173,9 +181,9 @@ impl Provers {
     ///
     /// # Errors
     /// [`Error::Depot`] and [`Error::Ceremony`].
-    pub async fn fetch_ceremony(&self, digest: &Digest) -> Result<(), Error> {
-        let Inner { config, depot } = &*self.inner;
-        fetch_ceremony(&config.ceremony_dir, depot, digest).await
+    pub async fn fetch_ceremony(&self, ceremony: &str, digest: &Digest) -> Result<(), Error> {
+        let Inner { config, depot, .. } = &*self.inner;
+        fetch_ceremony(&config.ceremony_dir, depot, ceremony, digest).await
     }
 
     /// Checks a circuit, makes its keys and returns the facts about it.
@@ -184,16 +192,27 @@ impl Provers {
     /// [`Error::Refused`] with an `ir.*`, `limits.*` or `circuit.*` code, [`Error::TooSmall`], and the
     /// errors of a child process.
     pub async fn prepare(&self, circuit: &[u8]) -> Result<Prepared, Error> {
-        self.prepare_with(circuit, 0).await
+        self.load(circuit).await?.prepare(Keys::Proving).await
     }
 
-    /// As [`Provers::prepare`], with fewer threads than the process has; 0 is all of them.
+    /// As [`Provers::prepare`], with fewer threads than the process has; 0 is all of them. The report on a large
+    /// circuit gets the verifying key of stock halo2, if its backend can read one.
     ///
     /// # Errors
     /// As [`Provers::prepare`].
     pub async fn prepare_with(&self, circuit: &[u8], threads: u32) -> Result<Prepared, Error> {
-        let mut session = self.open(&Digest::of(circuit)).await?.with_threads(threads);
-        session.prepare(&[circuit], true).await
+        self.load(circuit)
+            .await?
+            .with_threads(threads)
+            .prepare(Keys::Exported)
+            .await
+    }
+
+    /// Takes a process, and has it check a circuit that may not be in the depot yet.
+    pub(crate) async fn load(&self, circuit: &[u8]) -> Result<Session, Error> {
+        let mut session = self.open(&Digest::of(circuit)).await?;
+        session.measure(Some(circuit)).await?;
+        Ok(session)
     }
 
     /// Makes a circuit's verifying key, unless it is warm, and returns the facts about the circuit.
@@ -206,14 +225,11 @@ impl Provers {
     /// caller finds the key in memory.
     pub async fn verifying_key(&self, circuit: &Digest) -> Result<Prepared, Error> {
         let [mut wait, longest] = KEY_POLL;
-        let limit = self.inner.config.keygen_timeout;
-        let mut deadline = None;
+        let mut since = None;
         loop {
             let mut session = self.open(circuit).await?;
-            if Instant::now() > *deadline.get_or_insert_with(|| Instant::now() + limit) {
-                return Err(session.keygen_timed_out());
-            }
-            match to_its_end(async move { session.prepare_known(false).await }).await {
+            let waited = since.get_or_insert_with(Instant::now).elapsed();
+            match to_its_end(async move { session.verifying_key(waited).await }).await {
                 // The process serves other circuits meanwhile.
                 Err(Error::KeyPending) => sleep(wait).await,
                 done => return done,

@@ -15,16 +15,20 @@ mod home;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::io::Cursor;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use aureole_store::{BLOB_BYTES_MAX, BlobSource, Blobs, DepotError, Digest, Holder, pull};
+use aureole_api::transfer::{PutMessages, put_messages, put_parts};
+use aureole_store::{
+    BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, DepotError, Digest, Holder, SMALL_BLOB_BYTES_MAX,
+    pull, pull_to_disk, transfer_time,
+};
 use aureole_telemetry::WorkerMeters;
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use bytes::Bytes;
-use tokio::io::AsyncReadExt;
 use tokio::sync::OwnedMutexGuard;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -116,11 +120,55 @@ impl RemoteBlobs {
         self.inner.cache.bytes()
     }
 
+    /// Stores a blob of this length at the coordinators, with retries.
+    async fn send(
+        &self,
+        digest: &Digest,
+        bytes: u64,
+        messages: impl Fn() -> PutMessages,
+    ) -> Result<(), DepotError> {
+        // A blob travels twice: to one coordinator, and from there to the others.
+        let more_time = 2 * transfer_time(bytes);
+        let mut patience = self.inner.patience();
+        patience.deadline += more_time;
+        while let Err(error) = patience
+            .bound(digest, self.put_once(digest, &messages, more_time))
+            .await
+        {
+            patience.wait(error).await?;
+        }
+        Ok(())
+    }
+
+    /// Fetches a blob onto this disk. Each part has its own timeout, so the time for retries counts
+    /// from the first failure.
+    async fn download(&self, digest: &Digest, max: u64) -> Result<BlobFile, DepotError> {
+        let (cache, mut patience) = (&self.inner.cache, None);
+        loop {
+            let pulled = match self.inner.holders().as_slice() {
+                [] => Err(nobody(digest)),
+                holders => pull_to_disk(cache.depot(), digest, max, holders).await,
+            };
+            match pulled {
+                Ok(incoming) => return Ok(cache.adopt(incoming).await),
+                Err(error) => {
+                    let patience = patience.get_or_insert_with(|| self.inner.patience());
+                    patience.wait(error).await?;
+                }
+            }
+        }
+    }
+
     /// Asks the coordinators in order to store a blob.
-    async fn put_once(&self, digest: &Digest, bytes: &Bytes) -> Result<(), DepotError> {
+    async fn put_once(
+        &self,
+        digest: &Digest,
+        messages: &impl Fn() -> PutMessages,
+        more_time: Duration,
+    ) -> Result<(), DepotError> {
         let mut seen = nobody(digest);
         for home in self.inner.in_order() {
-            match home.put(digest, bytes).await {
+            match home.put(digest, messages(), more_time).await {
                 Ok(()) => return Ok(()),
                 // Another coordinator may have disk space, or may reach a majority.
                 Err(error) => seen = error,
@@ -168,41 +216,42 @@ impl RemoteBlobs {
 #[async_trait]
 impl Blobs for RemoteBlobs {
     async fn put(&self, bytes: Bytes) -> Result<Digest, DepotError> {
-        if bytes.len() as u64 > BLOB_BYTES_MAX {
-            return Err(DepotError::TooLarge {
-                max: BLOB_BYTES_MAX,
-            });
+        let length = bytes.len() as u64;
+        if length > SMALL_BLOB_BYTES_MAX {
+            // Hashing it at once would hold up this thread's other tasks.
+            return Ok(self
+                .put_stream(Box::pin(Cursor::new(bytes)), length)
+                .await?
+                .0);
         }
         let digest = Digest::of(&bytes);
-        let mut patience = self.inner.patience();
-        while let Err(error) = patience
-            .bound(&digest, self.put_once(&digest, &bytes))
-            .await
-        {
-            patience.wait(error).await?;
-        }
+        self.send(&digest, length, || put_messages(digest.as_bytes(), &bytes))
+            .await?;
         self.inner.cache.keep(&digest, bytes).await;
         Ok(digest)
     }
 
-    async fn put_stream(
-        &self,
-        mut source: BlobSource,
-        max: u64,
-    ) -> Result<(Digest, u64), DepotError> {
-        let max = max.min(BLOB_BYTES_MAX);
-        let mut bytes = Vec::new();
-        let mut bounded = (&mut source).take(max.saturating_add(1));
-        let read = bounded.read_to_end(&mut bytes).await;
-        let length = bytes.len() as u64;
-        read.map_err(|source| DepotError::Source {
-            bytes: length,
-            source,
-        })?;
-        if length > max {
-            return Err(DepotError::TooLarge { max });
+    async fn put_stream(&self, source: BlobSource, max: u64) -> Result<(Digest, u64), DepotError> {
+        let cache = &self.inner.cache;
+        let incoming = cache.depot().receive_stream(source, max).await?;
+        let (digest, file) = (incoming.digest(), incoming.file());
+        let length = file.bytes();
+        self.send(&digest, length, || {
+            put_parts(digest.as_bytes(), length, file.parts())
+        })
+        .await?;
+        cache.adopt(incoming).await;
+        Ok((digest, length))
+    }
+
+    async fn file(&self, digest: &Digest) -> Result<BlobFile, DepotError> {
+        let _turn = self.turn(digest).await;
+        let kept = self.inner.cache.file(digest).await?;
+        self.inner.config.meters.looked("blobs", kept.is_some());
+        match kept {
+            Some(file) => Ok(file),
+            None => self.download(digest, BLOB_BYTES_MAX).await,
         }
-        Ok((self.put(bytes.into()).await?, length))
     }
 
     async fn get(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
@@ -216,9 +265,13 @@ impl Blobs for RemoteBlobs {
             return Ok(bytes);
         }
         let mut patience = self.inner.patience();
+        let small = max.min(SMALL_BLOB_BYTES_MAX);
         let bytes = loop {
-            match patience.bound(digest, self.pull_once(digest, max)).await {
+            match patience.bound(digest, self.pull_once(digest, small)).await {
                 Ok(bytes) => break bytes,
+                Err(DepotError::TooLarge { .. }) if small < max => {
+                    return self.download(digest, max).await?.whole(digest).await;
+                }
                 Err(error) => patience.wait(error).await?,
             }
         };

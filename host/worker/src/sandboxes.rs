@@ -14,6 +14,7 @@
 //! compile child reads untrusted components, so it does not get the secret.
 
 mod code;
+mod large;
 mod share;
 mod unsaved;
 
@@ -24,19 +25,22 @@ use std::time::Duration;
 use aureole_runtime::{Description, Limits};
 use aureole_store::{Digest, Secret, SharedBlobs};
 use aureole_telemetry::WorkerMeters;
-use tokio::sync::OwnedSemaphorePermit;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
 use crate::lent::{Loan, Memory};
-use crate::limits::{CLOCK_PER_CPU, COMPILE_TIMEOUT, MESSAGE_BYTES_MAX, SANDBOX_GRACE};
+use crate::limits::{
+    CLOCK_PER_CPU, COMPILE_TIMEOUT, MESSAGE_BYTES_MAX, SANDBOX_BYTES_MAX, SANDBOX_GRACE,
+};
 use crate::message::{Key, Reply, Request, Role, Start};
 use crate::pool::{Lease, Pool};
 use crate::problem::Problem;
 use crate::process::ChildCommand;
 use crate::transit::{Held, Transit};
 use code::Code;
+use large::Room;
 use share::Shares;
 
 /// How plugins are run.
@@ -57,6 +61,8 @@ pub struct SandboxesConfig {
     pub call_timeout: Duration,
     /// Address space of a sandbox child.
     pub memory_bytes: u64,
+    /// Memory for all calls together that need more than `limits` allow: see [`SandboxesConfig::within`].
+    pub large_bytes: u64,
     /// The metrics of code cache lookups. The default records nothing.
     pub meters: WorkerMeters,
     /// Added to the children's niceness; compilations always get the maximum.
@@ -70,6 +76,7 @@ pub struct SandboxesConfig {
 #[derive(Clone, Debug)]
 pub struct Sandboxes {
     pool: Pool,
+    room: Room,
     inner: Arc<Inner>,
 }
 
@@ -78,6 +85,8 @@ struct Inner {
     config: SandboxesConfig,
     code: Code,
     shares: Shares,
+    /// The free part of `large_bytes`, in MiB.
+    large: Semaphore,
 }
 
 /// A result, and the time the plugin took for it.
@@ -113,14 +122,28 @@ impl SandboxesConfig {
             code_dir,
             compile_timeout: COMPILE_TIMEOUT,
             call_timeout: Duration::ZERO,
-            // One linear memory with its guards reserves 0.6 GiB, which includes its used pages.
-            // The result, its encoding and the mapped code of 32 plugins come on top.
+            // For the result, its encoding and the mapped code of 32 plugins. The child adds the linear memory.
             memory_bytes: 3 << 30,
+            large_bytes: SANDBOX_BYTES_MAX,
             meters: WorkerMeters::default(),
             nice: 10,
             show_panics: false,
         };
         config.with_call_time(call_time)
+    }
+
+    fn pool(&self) -> Pool {
+        let start = Start {
+            memory_bytes: self.memory_bytes,
+            cpu_seconds: None,
+            nice: self.nice,
+            role: Role::Sandbox {
+                limits: self.limits.clone(),
+                code_dir: self.code_dir.clone(),
+                show_panics: self.show_panics,
+            },
+        };
+        Pool::new(self.command.clone(), Kind::Sandbox, start, self.size)
     }
 
     /// Sets the processor time of one plugin call, and a far longer wall-clock timeout. Only a
@@ -142,21 +165,13 @@ impl Sandboxes {
     /// [`Error::CodeCache`].
     pub fn new(config: SandboxesConfig, depot: SharedBlobs) -> Result<Self, Error> {
         let code = Code::open(config.clone(), depot)?;
-        let start = Start {
-            memory_bytes: config.memory_bytes,
-            cpu_seconds: None,
-            nice: config.nice,
-            role: Role::Sandbox {
-                limits: config.limits.clone(),
-                code_dir: config.code_dir.clone(),
-                show_panics: config.show_panics,
-            },
-        };
-        let pool = Pool::new(config.command.clone(), Kind::Sandbox, start, config.size);
+        let pool = config.pool();
         let shares = Shares::new(config.size);
         Ok(Self {
             pool,
+            room: Room::usual(&config),
             inner: Arc::new(Inner {
+                large: Semaphore::new(large::mebibytes(config.large_bytes) as usize),
                 config,
                 code,
                 shares,
@@ -219,11 +234,22 @@ impl Sandboxes {
         params: &[u8],
     ) -> Result<Timed<Vec<u8>>, Error> {
         let first = self.circuit(component, params).await?;
+        self.confirmed(first, component, params).await
+    }
+
+    /// The second half of [`Sandboxes::recorded`].
+    pub(crate) async fn confirmed(
+        &self,
+        first: Timed<Vec<u8>>,
+        component: &Digest,
+        params: &[u8],
+    ) -> Result<Timed<Vec<u8>>, Error> {
         let second = self.circuit(component, params).await?;
         agreed(first, &second)
     }
 
-    /// The canonical bytes of a plugin's circuit for parameters, not checked yet.
+    /// The canonical bytes of a plugin's circuit for parameters, not checked yet. Its size is unknown, so a plugin that
+    /// outgrows the usual limits is called again with the largest.
     ///
     /// # Errors
     /// [`Error::Refused`], and the errors of a child process.
@@ -235,8 +261,15 @@ impl Sandboxes {
         let request = Request::Circuit {
             component: Key(*component.as_bytes()),
         };
-        self.make(component, &request, &[params], "recording the circuit")
-            .await
+        let (blobs, during) = ([params], "recording the circuit");
+        match self.make(component, &request, &blobs, during).await {
+            Err(error) if large::is_outgrown(&error) => {
+                self.with_memory(u64::MAX)
+                    .make(component, &request, &blobs, during)
+                    .await
+            }
+            done => done,
+        }
     }
 
     /// The encoded names of a circuit's regions.
@@ -369,7 +402,7 @@ impl Sandboxes {
         }
     }
 
-    /// Calls a child; compiles the component first if the child has no code for it.
+    /// Calls a child, once the memory for a large call is free.
     async fn call(
         &self,
         component: &Digest,
@@ -377,8 +410,21 @@ impl Sandboxes {
         blobs: &[&[u8]],
         during: &'static str,
     ) -> Result<(Called, Reply, Blobs), Error> {
+        let _memory = self.take_memory().await?;
+        let called = self.call_now(component, request, blobs, during).await;
+        called.map_err(|error| self.room.blame(error))
+    }
+
+    /// Calls a child; compiles the component first if the child has no code for it.
+    async fn call_now(
+        &self,
+        component: &Digest,
+        request: &Request,
+        blobs: &[&[u8]],
+        during: &'static str,
+    ) -> Result<(Called, Reply, Blobs), Error> {
         let key = Key(*component.as_bytes());
-        let limit = self.inner.config.call_timeout;
+        let limit = self.room.timeout;
         let place = self.inner.shares.take(key).await?;
         let mut lease = self.pool.take(Some(key)).await?;
         let (mut reply, mut answer) = lease

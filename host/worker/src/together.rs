@@ -104,16 +104,19 @@ impl Pipeline<'_> {
         inputs: Secret,
         mut on_stage: impl FnMut(Stage) + Send,
     ) -> Result<Result<ProvedInput, BadInput>, Error> {
+        let mut session = self.provers.open(&self.circuit).await?;
+        let size = session.size().await?;
+        let sandboxes = &self.sandboxes.for_cells(size.advice_cells);
         let attempt = Span::current();
         let keys = async {
-            let session = self.provers.open(&self.circuit).await?;
             let mut session = session.with_threads(self.threads).with_stock(self.stock);
             let keygen = session.warm().await?;
             Ok::<_, Error>((session, keygen))
         };
         // Both complete, as for a single input.
         let (witnesses, keys) = tokio::join!(
-            self.witnesses(inputs)
+            Pipeline { sandboxes, ..self }
+                .witnesses(inputs)
                 .instrument(spans::stage(&attempt, Stage::Witness)),
             keys.instrument(spans::stage(&attempt, Stage::Keygen))
         );
@@ -138,6 +141,7 @@ impl Pipeline<'_> {
                     proved,
                     witness,
                     warm,
+                    size,
                 }));
             }
             Ok(Err(unsatisfied)) => Error::Refused(unsatisfied.to_problem()),

@@ -14,10 +14,12 @@
 //! worker takes no more leases, lets running attempts finish within a timeout, and hands the rest
 //! back.
 
+mod admission;
 mod attempt;
 mod caller;
 mod heartbeat;
 mod join;
+mod offer;
 mod report;
 mod route;
 mod running;
@@ -161,8 +163,12 @@ impl Worker {
         let route = Arc::new(Route::new(config.coordinators.clone()));
         let caller = Arc::new(Caller::new(Arc::clone(&connect)));
         let running = Arc::new(Running::new());
-        let (reporter, progress) =
-            Reporter::new(config.id.clone(), Arc::clone(&route), Arc::clone(&caller));
+        let (reporter, progress) = Reporter::new(
+            config.id.clone(),
+            Arc::clone(&route),
+            Arc::clone(&caller),
+            Arc::clone(&running),
+        );
         let reporting = tokio::spawn(progress);
         let beats = Beats {
             worker_id: config.id.clone(),
@@ -311,7 +317,7 @@ async fn run_attempt(
     guard: &running::Guard,
     work: lease::Work,
     threads: u32,
-    ceremony: &[u8],
+    ceremony: &offer::Offer,
 ) {
     let work = KeptWork(work);
     let threads = context
@@ -343,7 +349,7 @@ async fn run_once(
     guard: &running::Guard,
     work: lease::Work,
     threads: u32,
-    ceremony: &[u8],
+    ceremony: &offer::Offer,
     stock: bool,
 ) -> bool {
     let key = guard.key();

@@ -407,3 +407,22 @@ async fn nobody_to_ask_is_an_error_and_nobody_who_has_it_another() {
     }
     assert!(format!("{blobs:?}").contains("RemoteBlobs"));
 }
+
+#[tokio::test]
+async fn a_blob_that_is_larger_than_the_cache_goes_to_a_coordinator_and_back() {
+    let dir = tempfile::tempdir().unwrap();
+    let office = Running::start(dir.path(), "a").await;
+    let blobs = remote(&dir, 1 << 20, &[&office]).await;
+    let bytes = b"seventeen letters".repeat(1 << 20);
+    let digest = blobs.put(bytes.clone().into()).await.unwrap();
+    assert!(blobs.get(&digest, 1 << 30).await.unwrap() == bytes);
+    let mut copy = Vec::new();
+    blobs
+        .file(&digest)
+        .await
+        .unwrap()
+        .copy_to(&mut copy)
+        .unwrap();
+    assert!(copy == bytes);
+    assert_eq!(cached_files(&dir), 0);
+}

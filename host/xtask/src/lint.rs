@@ -7,7 +7,14 @@ use crate::{shell, tidy, tools};
 
 const PYPI: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
 
-const NPM: [&str; 2] = ["@biomejs/biome@2.6.11", "typescript@7.1.2"];
+/// The linters, then the packages whose types the scripts use.
+const NPM: [&str; 5] = [
+    "@biomejs/biome@2.6.11",
+    "typescript@7.1.2",
+    "@types/node@20.19.0",
+    tools::SOLC,
+    tools::VIEM,
+];
 
 /// The scripts outside the clients that the linters leave out, one a line.
 const UNLINTED: &str = ".ci/unlinted.txt";
@@ -78,6 +85,14 @@ fn javascript(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
             "biome lint --error-on-warnings",
             scripts,
         )?;
+        // tsc looks for packages above each file, so it gets copies beside them.
+        for script in scripts {
+            let copy = folder.join(script);
+            std::fs::create_dir_all(copy.parent().unwrap_or(&folder))?;
+            std::fs::copy(workspace.join(script), copy)?;
+        }
+        let tsc = "tsc --noEmit --allowJs --strict --skipLibCheck --module nodenext --types node";
+        tool(&folder, &programs, tsc, scripts)?;
     }
     Ok(())
 }

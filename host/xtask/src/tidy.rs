@@ -60,7 +60,7 @@ const ARROWS: [(&str, &[&str]); 36] = [
     ("host/backend", &["ir"]),
     ("host/check", &["ir", "bn254", "backend"]),
     ("host/kernels", &[]),
-    ("host/plonk", &["ir", "kernels"]),
+    ("host/plonk", &["ir", "backend", "kernels"]),
     ("host/ipa", &["ir", "backend", "kernels", "plonk"]),
     ("host/kzg", &["ir", "backend", "kernels", "plonk"]),
     ("host/prover", &["ir", "backend", "check", "ipa", "kzg"]),

@@ -13,6 +13,16 @@ use crate::shell;
 /// The npm packages that drive the browser and check accessibility.
 const BROWSER: [&str; 2] = ["playwright-core@1.65.1", "axe-core@4.14.1"];
 
+pub(crate) const SOLC: &str = "solc@0.8.39";
+pub(crate) const VIEM: &str = "viem@2.58.13";
+
+const FOUNDRY: [&str; 4] = [
+    "@foundry-rs/forge@1.7.1",
+    "@foundry-rs/anvil@1.7.1",
+    SOLC,
+    VIEM,
+];
+
 const SCHEMATHESIS: [&str; 1] = ["schemathesis==4.32.5"];
 
 /// The version that `plugins/cubic-c/cubic.wasm.origin` names.
@@ -49,6 +59,7 @@ fn own_packages(need: Need) -> &'static [&'static str] {
         Need::Browser => &BROWSER,
         Need::Schemathesis => &SCHEMATHESIS,
         Need::Zig => &ZIG,
+        Need::Foundry => &FOUNDRY,
         _ => &[],
     }
 }
@@ -56,6 +67,7 @@ fn own_packages(need: Need) -> &'static [&'static str] {
 fn lacks_package(need: Need) -> bool {
     match need {
         Need::Mount => false,
+        Need::Foundry => Need::Node.require().is_err(),
         Need::Schemathesis | Need::Zig => Need::Python.require().is_err(),
         Need::Browser | Need::Namespaces | Need::Container => need.program().is_none(),
         _ => need.require().is_err(),
@@ -67,7 +79,7 @@ fn install_one(need: Need) -> anyhow::Result<()> {
         apt(package)?;
     }
     match need {
-        Need::Browser => npm(&need.folder(), &BROWSER),
+        Need::Browser | Need::Foundry => npm(&need.folder(), own_packages(need)),
         Need::Schemathesis | Need::Zig => pip(&need.folder(), own_packages(need)),
         _ => Ok(()),
     }

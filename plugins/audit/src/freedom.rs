@@ -77,6 +77,17 @@ fn freedom_over<F: CircuitField>(
     let table = Table::<F>::new(circuit, witness)?;
     let mut matrix = Matrix::new();
     let rows = (0..1_u32 << circuit.k).filter(|row| table.is_usable(*row));
+    let lookups = &circuit.constraint_system.lookups;
+    let mut entries = vec![BTreeMap::new(); lookups.len()];
+    for (lookup, entries) in lookups.iter().zip(&mut entries) {
+        if lookup.computed_table.is_empty() {
+            continue;
+        }
+        for row in rows.clone() {
+            let (entry, gradients) = tuple(&table, &lookup.computed_table, row)?;
+            entries.entry(entry).or_insert(gradients);
+        }
+    }
     for row in rows {
         for gate in &circuit.constraint_system.gates {
             for constraint in &gate.constraints {
@@ -91,10 +102,15 @@ fn freedom_over<F: CircuitField>(
                 matrix.insert(gradient);
             }
         }
-        // A table is a finite set, so what is looked up in it cannot move at all.
-        for lookup in &circuit.constraint_system.lookups {
-            for input in &lookup.inputs {
-                let (_, gradient) = table.differentiate(*input, row)?;
+        // A table is a finite set, so an input moves only with its entry. Fixed entries stay.
+        for (lookup, entries) in lookups.iter().zip(&entries) {
+            let (input, gradients) = tuple(&table, &lookup.inputs, row)?;
+            let mut of_entry = entries.get(&input).into_iter().flatten();
+            for mut gradient in gradients {
+                for (unknown, weight) in of_entry.next().into_iter().flatten() {
+                    *gradient.entry(*unknown).or_insert(F::ZERO) -= weight;
+                }
+                gradient.retain(|_, weight| *weight != F::ZERO);
                 matrix.insert(gradient);
             }
         }
@@ -112,6 +128,18 @@ fn freedom_over<F: CircuitField>(
         unknowns: unknowns.len(),
         free_cells: free,
     })
+}
+
+/// The values and derivatives of one side of a lookup on a row.
+fn tuple<F: CircuitField>(
+    table: &Table<'_, F>,
+    nodes: &[u32],
+    row: u32,
+) -> Result<(Vec<F>, Vec<Gradient<F>>), FreedomError> {
+    nodes
+        .iter()
+        .map(|node| table.differentiate(*node, row))
+        .collect()
 }
 
 /// An advice or instance cell that stands for all those it is copied to; ordered from the first

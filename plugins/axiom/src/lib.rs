@@ -14,8 +14,9 @@
 //!
 //! Its constraint system is rebuilt with the same columns, queries and order, and its assignments
 //! are forwarded call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped
-//! circuit with combined selectors (`keygen_vk_custom` with `true`).
+//! circuit: with plain `keygen_vk` if the plugin sets `COMBINE_SELECTORS` to `false`.
 
+mod foreign;
 mod randomness;
 mod rows;
 mod system;
@@ -23,15 +24,17 @@ mod system;
 use std::any::Any;
 use std::cell::RefCell;
 use std::fmt;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 
 use aureole_sdk::bn254::Fr;
 use aureole_sdk::ff::PrimeField as _;
 use aureole_sdk::halo2_proofs::circuit::Layouter;
 use aureole_sdk::halo2_proofs::plonk;
+use aureole_sdk::{ir, wrapper};
 pub use halo2_axiom;
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::halo2curves::ff::PrimeField as _;
+use halo2_axiom::halo2curves::serde::SerdeObject as _;
 use halo2_axiom::plonk::{Circuit, Column, ConstraintSystem, Fixed, FloorPlanner as _};
 
 pub use randomness::allow_predictable_randomness;
@@ -50,11 +53,14 @@ pub struct Config<C> {
     own: C,
     constants: Vec<Column<Fixed>>,
     columns: Rc<Columns>,
+    /// Why the circuit cannot be proved. `configure` has no way to say it.
+    refusal: Option<ir::Refusal>,
 }
 
 thread_local! {
-    /// The circuit that was wrapped last: halo2_proofs configures without a circuit.
-    static WRAPPED: RefCell<Option<Rc<dyn Any>>> = const { RefCell::new(None) };
+    /// The wrapped circuits, the newest last: halo2_proofs configures without a circuit. One may take gigabytes,
+    /// so none is kept alive here.
+    static WRAPPED: RefCell<Vec<Weak<dyn Any>>> = const { RefCell::new(Vec::new()) };
 }
 
 // === impl Axiom ===
@@ -63,7 +69,10 @@ impl<C: Circuit<AxiomFr> + 'static> Axiom<C> {
     /// Wraps a circuit.
     pub fn new(circuit: C) -> Self {
         let circuit = Rc::new(circuit);
-        WRAPPED.set(Some(Rc::clone(&circuit) as _));
+        WRAPPED.with_borrow_mut(|all| {
+            all.retain(|other| other.strong_count() > 0);
+            all.push(Rc::<C>::downgrade(&circuit));
+        });
         Self(circuit)
     }
 }
@@ -77,20 +86,39 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
     }
 
     fn configure(meta: &mut plonk::ConstraintSystem<Fr>) -> Self::Config {
-        let wrapped = WRAPPED.with_borrow(Clone::clone);
-        let wrapped = wrapped.and_then(|wrapped| wrapped.downcast::<C>().ok());
-        let params = wrapped.map_or_else(C::Params::default, |circuit| circuit.params());
+        let wrapped = WRAPPED.with_borrow(|all| {
+            all.iter()
+                .rev()
+                .find_map(|it| it.upgrade()?.downcast::<C>().ok())
+        });
+        let params = wrapped
+            .as_ref()
+            .map_or_else(C::Params::default, |circuit| circuit.params());
         let mut system = ConstraintSystem::default();
         let own = C::configure_with_params(&mut system, params);
+        if foreign::is_foreign(&system) {
+            wrapper::declare(wrapper::Foreign {
+                system: foreign::record(&system),
+                #[cfg(not(target_arch = "wasm32"))]
+                mock: wrapped.as_ref().map(foreign::mock),
+                #[cfg(target_arch = "wasm32")]
+                mock: None,
+            });
+        }
+        let phases = ir::Phases::new(&system.advice_column_phase(), &system.challenge_phase());
         Config {
             own,
+            refusal: phases.clone().err(),
             constants: system.constants().clone(),
-            columns: Rc::new(Columns::new(&system, meta)),
+            columns: Rc::new(Columns::new(&system, phases.unwrap_or_default(), meta)),
         }
     }
 
     /// Leaves the layout to [`Planner`], which calls this.
     fn synthesize(&self, config: Self::Config, _: impl Layouter<Fr>) -> Result<(), plonk::Error> {
+        if let Some(refusal) = &config.refusal {
+            return Err(wrapper::refuse(refusal.to_string()));
+        }
         let circuit = Rc::clone(&self.0);
         Job::leave(move |rows| {
             let mut forward = Forward::new(rows, &config.columns);
@@ -119,5 +147,8 @@ pub fn to_axiom(value: Fr) -> AxiomFr {
 /// The same element for the SDK.
 #[must_use]
 pub fn from_axiom(value: AxiomFr) -> Fr {
-    Option::from(Fr::from_repr(value.to_repr())).unwrap_or_default()
+    // Both keep the same Montgomery form, which fills these bytes exactly.
+    let mut bytes = [0; 32];
+    let _ = value.write_raw(&mut bytes.as_mut_slice());
+    Fr::from_montgomery(&bytes).unwrap_or_default()
 }

@@ -14,6 +14,7 @@ use aureole_sdk::halo2_proofs::plonk::{
     Advice, Any, Assigned, Assignment, Circuit, Column, Error, Fixed, FloorPlanner, Instance,
     Selector,
 };
+use aureole_sdk::wrapper;
 use halo2_axiom::circuit::Value as AxiomValue;
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
@@ -22,6 +23,12 @@ use crate::system::Columns;
 use crate::{from_axiom, to_axiom};
 
 type Result<T = ()> = std::result::Result<T, Error>;
+
+/// A cell's value as the wrapped circuit gives it, if it is known.
+type Given<'a> = Option<&'a axiom::Assigned<AxiomFr>>;
+
+/// The region in which halo2-base writes out the cells that it has computed. It reads none of them back.
+const BASE_REGION: &str = "BaseCircuitBuilder generated circuit";
 
 /// The layout of a circuit, to be written.
 pub(crate) struct Job;
@@ -45,10 +52,10 @@ pub(crate) trait Rows {
     fn pop_namespace(&mut self, gadget: Option<String>);
     fn selector(&mut self, selector: &Selector, row: usize) -> Result;
     fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fr>>;
-    fn advice(&mut self, column: Column<Advice>, row: usize, value: Value<Assigned<Fr>>) -> Result;
-    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Assigned<Fr>) -> Result;
+    fn advice(&mut self, column: Column<Advice>, row: usize, value: Given<'_>) -> Result;
+    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result;
     fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result;
-    fn fill(&mut self, column: Column<Fixed>, row: usize, value: Value<Assigned<Fr>>) -> Result;
+    fn fill(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result;
 }
 
 struct Writer<'a, F, CS> {
@@ -66,8 +73,19 @@ pub(crate) struct Forward<'a> {
     /// The first thing that went wrong where halo2-axiom has no error.
     wrong: Option<Error>,
     region: u32,
-    /// By column and row, the region that assigned an advice cell, while there is no witness.
-    taken: Vec<Vec<Option<u32>>>,
+    /// Whether the region may read the values of the cells that it assigns.
+    reads_back: bool,
+    /// By column, the advice cells that were assigned, while there is no witness.
+    taken: Vec<Vec<Taken>>,
+}
+
+/// 64 rows of a column, a bit for each.
+#[derive(Clone, Copy, Default)]
+struct Taken {
+    /// The last region to assign one of them.
+    region: u32,
+    by_earlier: u64,
+    by_any: u64,
 }
 
 // === impl Job ===
@@ -104,10 +122,16 @@ fn typed<T: Copy + 'static, U: Copy + 'static>(value: T) -> Result<U> {
     value.downcast_ref().copied().ok_or(Error::Synthesis)
 }
 
-fn typed_value<F: Field>(value: Value<Assigned<Fr>>) -> Result<Value<Assigned<F>>> {
-    let mut known = Ok(Value::unknown());
-    let _ = value.map(|value| known = typed::<_, Assigned<F>>(value).map(Value::known));
-    known
+fn converted<F: Field>(value: Given<'_>) -> Value<Assigned<F>> {
+    let element = |value: &AxiomFr| typed(from_axiom(*value)).unwrap_or(F::ZERO);
+    match value {
+        None => Value::unknown(),
+        Some(axiom::Assigned::Zero) => Value::known(Assigned::Zero),
+        Some(axiom::Assigned::Trivial(value)) => Value::known(Assigned::Trivial(element(value))),
+        Some(axiom::Assigned::Rational(above, below)) => {
+            Value::known(Assigned::Rational(element(above), element(below)))
+        }
+    }
 }
 
 impl<F: Field, CS: Assignment<F>> Rows for Writer<'_, F, CS> {
@@ -138,23 +162,22 @@ impl<F: Field, CS: Assignment<F>> Rows for Writer<'_, F, CS> {
         known
     }
 
-    fn advice(&mut self, column: Column<Advice>, row: usize, value: Value<Assigned<Fr>>) -> Result {
-        let value = typed_value::<F>(value)?;
-        self.to.assign_advice(|| "", column, row, || value)
+    fn advice(&mut self, column: Column<Advice>, row: usize, value: Given<'_>) -> Result {
+        self.to
+            .assign_advice(|| "", column, row, || converted::<F>(value))
     }
 
-    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Assigned<Fr>) -> Result {
-        let value = typed::<_, Assigned<F>>(value)?;
+    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result {
         self.to
-            .assign_fixed(|| "", column, row, || Value::known(value))
+            .assign_fixed(|| "", column, row, || converted::<F>(value))
     }
 
     fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result {
         self.to.copy(left.0, left.1, right.0, right.1)
     }
 
-    fn fill(&mut self, column: Column<Fixed>, row: usize, value: Value<Assigned<Fr>>) -> Result {
-        self.to.fill_from_row(column, row, typed_value(value)?)
+    fn fill(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result {
+        self.to.fill_from_row(column, row, converted(value))
     }
 }
 
@@ -208,6 +231,7 @@ impl<'a> Forward<'a> {
             columns,
             wrong: None,
             region: 0,
+            reads_back: true,
             taken: vec![Vec::new(); columns.advice.len()],
         }
     }
@@ -232,21 +256,18 @@ impl<'a> Forward<'a> {
         let Some(rows) = self.taken.get_mut(column) else {
             return;
         };
-        rows.resize(rows.len().max(row + 1), None);
-        let owner = *rows[row].get_or_insert(region);
-        assert!(
-            owner == region,
-            "two regions assign row {row} of advice column {column}: the second would overwrite the first"
-        );
-    }
-}
-
-fn assigned(value: axiom::Assigned<AxiomFr>) -> Assigned<Fr> {
-    match value {
-        axiom::Assigned::Zero => Assigned::Zero,
-        axiom::Assigned::Trivial(value) => Assigned::Trivial(from_axiom(value)),
-        axiom::Assigned::Rational(numerator, denominator) => {
-            Assigned::Rational(from_axiom(numerator), from_axiom(denominator))
+        let (word, bit) = (row / 64, 1 << (row % 64));
+        rows.resize(rows.len().max(word + 1), Taken::default());
+        let taken = &mut rows[word];
+        if taken.region != region {
+            (taken.region, taken.by_earlier) = (region, taken.by_any);
+        }
+        taken.by_any |= bit;
+        if taken.by_earlier & bit != 0 {
+            self.wrong = Some(wrapper::refuse(format!(
+                "two regions assign row {row} of advice column {column}, and the second would overwrite the first: \
+                 every region of halo2-axiom begins in row 0, so give each its own rows"
+            )));
         }
     }
 }
@@ -260,7 +281,9 @@ fn known<T>(value: AxiomValue<T>) -> Option<T> {
 impl axiom::Assignment<AxiomFr> for Forward<'_> {
     fn enter_region<NR: Into<String>, N: FnOnce() -> NR>(&mut self, name: N) {
         self.region += 1;
-        self.rows.enter_region(name().into());
+        let name: String = name().into();
+        self.reads_back = name != BASE_REGION;
+        self.rows.enter_region(name);
     }
 
     fn annotate_column<A, AR>(&mut self, _: A, _: axiom::Column<axiom::Any>)
@@ -315,19 +338,21 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         to: AxiomValue<axiom::Assigned<AxiomFr>>,
     ) -> AxiomValue<&'v axiom::Assigned<AxiomFr>> {
         let value = known(to);
-        if value.is_none() {
-            self.take(column.index(), row);
-        }
-        let forwarded = value.map_or_else(Value::unknown, |value| Value::known(assigned(value)));
+
         let written = match self.columns.advice.get(column.index()) {
-            Some(column) => self.rows.advice(*column, row, forwarded),
+            Some(column) => self.rows.advice(*column, row, value.as_ref()),
             None => Err(Error::BoundsFailure),
         };
         self.note(written);
-        // The reference may outlive everything here. A sandbox's memory ends with the call.
-        value.map_or_else(AxiomValue::unknown, |value| {
-            AxiomValue::known(&*Box::leak(Box::new(value)))
-        })
+        match &value {
+            // halo2-axiom lets the reference outlive everything here. A sandbox's memory ends with the call.
+            Some(value) if self.reads_back => {
+                return AxiomValue::known(Box::leak(Box::new(*value)));
+            }
+            None if self.wrong.is_none() => self.take(column.index(), row),
+            _ => {}
+        }
+        AxiomValue::unknown()
     }
 
     fn assign_fixed(
@@ -337,7 +362,7 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         to: axiom::Assigned<AxiomFr>,
     ) {
         let written = match self.columns.fixed.get(column.index()) {
-            Some(column) => self.rows.fixed(*column, row, assigned(to)),
+            Some(column) => self.rows.fixed(*column, row, Some(&to)),
             None => Err(Error::BoundsFailure),
         };
         self.note(written);
@@ -363,9 +388,8 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         row: usize,
         to: AxiomValue<axiom::Assigned<AxiomFr>>,
     ) -> std::result::Result<(), axiom::Error> {
-        let value = known(to).map_or_else(Value::unknown, |value| Value::known(assigned(value)));
         let filled = match self.columns.fixed.get(column.index()) {
-            Some(column) => self.rows.fill(*column, row, value),
+            Some(column) => self.rows.fill(*column, row, known(to).as_ref()),
             None => Err(Error::BoundsFailure),
         };
         self.note(filled);

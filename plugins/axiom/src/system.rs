@@ -13,7 +13,11 @@ use aureole_sdk::{ir, phases};
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
-use crate::from_axiom;
+use crate::{foreign::is_foreign, from_axiom};
+
+/// Names the gate that stands in for those of a foreign system. It never holds, so no test passes without them.
+const STAND_IN: &str =
+    "halo2_proofs cannot check this circuit: use `native::mock` or halo2-axiom's `MockProver`";
 
 /// Columns and selectors by their numbers, which are the same on both sides.
 #[derive(Debug)]
@@ -36,9 +40,10 @@ struct Queries {
 // === impl Columns ===
 
 impl Columns {
-    /// Makes the system again. What halo2_proofs lacks ends in a panic with the reason: `configure` has no error.
+    /// Makes the system again; of a [foreign](is_foreign) one, only the columns and the permutation.
     pub(crate) fn new(
         system: &axiom::ConstraintSystem<AxiomFr>,
+        phases: ir::Phases,
         meta: &mut plonk::ConstraintSystem<Fr>,
     ) -> Self {
         let tables = tables(system);
@@ -60,7 +65,7 @@ impl Columns {
         let selectors = selectors.collect();
         let columns = Self {
             selectors,
-            challenges: phases::declare(phases_of(system)),
+            challenges: phases::declare(phases),
             advice: (0..system.num_advice_columns())
                 .map(|_| meta.advice_column())
                 .collect(),
@@ -71,7 +76,11 @@ impl Columns {
                 .map(|_| scratch.fixed_column())
                 .collect(),
         };
-        columns.constrain(system, meta, &table_columns);
+        if is_foreign(system) {
+            meta.create_gate(STAND_IN, |_| [Expression::Constant(Fr::ONE)]);
+        } else {
+            columns.constrain(system, meta, &table_columns);
+        }
         for column in system.permutation().get_columns() {
             if let Some(column) = columns.any(column) {
                 meta.enable_equality(column);
@@ -149,12 +158,6 @@ impl Columns {
                 .extend(queried.map(|expression| (place, expression)));
         }
         for (column, at) in system.fixed_queries() {
-            assert!(
-                at.0 == 0,
-                "a gate reads fixed column {} {} rows away: only the current row can be read",
-                column.index(),
-                at.0
-            );
             let handle = self.fixed.get(column.index()).copied();
             let queried = handle.map(|handle| cells.query_fixed(handle));
             let place = (column.index(), at.0);
@@ -213,36 +216,28 @@ impl Columns {
 fn tables(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
     let lookups = system.lookups().iter();
     let tables = lookups.flat_map(|lookup| lookup.table_expressions());
-    let tables = tables.map(|table| {
-        let column = column_of(table);
-        assert!(
-            column.is_some(),
-            "a lookup's table is computed or has advice columns: it must be fixed columns"
-        );
-        column.unwrap_or_default()
-    });
-    tables.collect()
+    tables.filter_map(column_of).collect()
 }
 
-fn column_of(table: &axiom::Expression<AxiomFr>) -> Option<usize> {
+pub(crate) fn column_of(table: &axiom::Expression<AxiomFr>) -> Option<usize> {
     match table {
         axiom::Expression::Fixed(query) if query.rotation().0 == 0 => Some(query.column_index()),
         _ => None,
     }
 }
 
-#[expect(clippy::panic, reason = "`configure` has no error")]
-fn phases_of(system: &axiom::ConstraintSystem<AxiomFr>) -> ir::Phases {
-    ir::Phases::new(&system.advice_column_phase(), &system.challenge_phase())
-        .unwrap_or_else(|refusal| panic!("{refusal}"))
-}
-
-fn simple_selectors(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
+pub(crate) fn simple_selectors(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
     let gates = system.gates().iter().flat_map(|gate| gate.polynomials());
     let lookups = system.lookups().iter();
-    let inputs = lookups.flat_map(|lookup| lookup.input_expressions());
+    let sides = lookups.flat_map(|lookup| [lookup.input_expressions(), lookup.table_expressions()]);
+    simple_in(gates.chain(sides.flatten()))
+}
+
+pub(crate) fn simple_in<'a>(
+    expressions: impl Iterator<Item = &'a axiom::Expression<AxiomFr>>,
+) -> BTreeSet<usize> {
     let mut simple = BTreeSet::new();
-    for expression in gates.chain(inputs) {
+    for expression in expressions {
         let found = expression.evaluate(
             &|_| BTreeSet::new(),
             &|selector| {

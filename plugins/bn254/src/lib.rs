@@ -33,6 +33,15 @@ impl Fr {
         Self(limbs::multiply(limbs::R2, value))
     }
 
+    /// The element whose Montgomery form has these bytes, as halo2curves keeps it. `None` if they are not below
+    /// the modulus.
+    #[must_use]
+    #[inline]
+    pub fn from_montgomery(bytes: &[u8; 32]) -> Option<Self> {
+        let value = limbs::read(bytes);
+        limbs::is_below_modulus(value).then_some(Self(value))
+    }
+
     /// The canonical integer.
     const fn canonical(&self) -> Limbs {
         limbs::multiply(self.0, [1, 0, 0, 0])

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{ConstraintSystem, Field, Layout, Phases};
+use crate::{Accumulator, ConstraintSystem, Field, Layout, Phases};
 
 /// The proof system a circuit is written for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -47,6 +47,10 @@ pub struct Circuit {
     /// What the instance columns hold, in order: a column's length is the sum of its entries'
     /// rows, and zero without one.
     pub public_inputs: Vec<PublicInput>,
+    /// The public inputs that verifiers must check with a pairing.
+    pub accumulator: Option<Accumulator>,
+    /// The name of the ceremony whose parameters its keys are made with, unless that is the default one.
+    pub ceremony: Option<String>,
 }
 
 /// SHA-256 of a circuit's canonical bytes.

@@ -5,9 +5,7 @@
 //! exactly what encoding makes, never panics, and allocates no more than a small multiple of the
 //! bytes it was given. It does not validate the decoded value.
 
-use sha2::{Digest, Sha256};
-
-use crate::{Annotations, Circuit, CircuitDigest, Witness};
+use crate::{Annotations, Backend, Circuit, CircuitDigest, Witness};
 
 mod circuit;
 mod reader;
@@ -98,10 +96,21 @@ impl Circuit {
         Ok(circuit)
     }
 
+    /// Reads the proof system and k from the start of canonical bytes.
+    ///
+    /// # Errors
+    /// When the bytes do not start as those of a circuit.
+    pub fn decode_head(bytes: &[u8]) -> Result<(Backend, u32), DecodeError> {
+        let head = circuit::read_head(&mut Reader::new(bytes, CIRCUIT_MAGIC, "aureole circuit1")?)?;
+        Ok((head.backend, head.k))
+    }
+
     /// SHA-256 of the canonical bytes.
     #[must_use]
     pub fn digest(&self) -> CircuitDigest {
-        CircuitDigest(Sha256::digest(self.encode()).into())
+        let mut writer = Writer::hashing(CIRCUIT_MAGIC);
+        circuit::write(&mut writer, self);
+        CircuitDigest(writer.digest())
     }
 }
 

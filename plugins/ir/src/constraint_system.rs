@@ -89,8 +89,10 @@ pub struct Gate {
 pub struct Lookup {
     /// Input expressions, as many as table columns.
     pub inputs: Vec<NodeIndex>,
-    /// Fixed columns of the table, read at rotation 0.
+    /// Fixed columns of the table, read at rotation 0. Empty if the table is computed.
     pub table: Vec<u32>,
+    /// The expressions of any other table, such as one in advice columns. Only halo2-axiom has these.
+    pub computed_table: Vec<NodeIndex>,
 }
 
 /// A circuit's constraint system, before halo2 compresses its selectors.

@@ -6,6 +6,7 @@
 //! computes with field elements, reads a clock or does IO, so the crate builds for the sandbox and
 //! natively alike.
 
+mod accumulator;
 mod annotations;
 mod calldata;
 mod circuit;
@@ -22,6 +23,7 @@ mod refusal;
 mod validate;
 mod witness;
 
+pub use accumulator::Accumulator;
 pub use annotations::{Annotations, Region};
 pub use calldata::calldata;
 pub use circuit::{Backend, Circuit, CircuitDigest, PublicInput};

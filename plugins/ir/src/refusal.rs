@@ -20,7 +20,7 @@ pub struct Refusal {
 pub(crate) const K: &str = "ir.k";
 /// A degree above the limit.
 pub(crate) const DEGREE: &str = "ir.degree";
-/// A rotation out of range, or any rotation of a fixed column.
+/// A rotation out of range, or one of a fixed column in zcash's halo2.
 pub(crate) const ROTATION: &str = "ir.rotation";
 /// A column index out of range, a column twice, too many columns, or a query list that halo2
 /// would not make.

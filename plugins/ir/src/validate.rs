@@ -97,14 +97,18 @@ impl Circuit {
         columns::counts(cs, limits)?;
         self.phases().check(cs.advice_columns)?;
         names::check(cs, limits)?;
+        names::ceremony(&self, limits)?;
         let rows = rows::check(&self, limits)?;
-        columns::queries(cs, &rows, limits)?;
+        columns::queries(&self, &rows, limits)?;
         columns::permutation(cs)?;
         let sizes = expressions::check(cs, self.field, limits)?;
         let domain = rows::domain(&self, &rows, sizes.degree, limits)?;
         let instance_lengths = public_inputs::check(&self, &rows, limits)?;
         layout::check(&self, &rows, limits)?;
-        tables::check(cs, &self.layout, &rows)?;
+        tables::check(&self, &rows)?;
+        if let Some(accumulator) = &self.accumulator {
+            accumulator.check(&self, &instance_lengths)?;
+        }
 
         let shape = Shape {
             k: self.k,

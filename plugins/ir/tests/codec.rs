@@ -123,6 +123,37 @@ fn bytes_after_the_end_are_refused() {
 }
 
 #[test]
+fn a_computed_table_an_accumulator_and_a_ceremony_are_each_part_of_bytes_and_digest() {
+    use sha2::{Digest as _, Sha256};
+    let changes: [fn(&mut Circuit); 3] = [
+        |circuit| circuit.constraint_system.lookups[0].computed_table = vec![1, 2],
+        |circuit| circuit.accumulator = Some(aureole_ir::Accumulator::at(0, 3)),
+        |circuit| circuit.ceremony = Some("other".into()),
+    ];
+    for change in changes {
+        let mut changed = circuit();
+        // More than are hashed at a time.
+        changed.layout.copies = changed.layout.copies.repeat(1_000);
+        change(&mut changed);
+        let bytes = changed.encode();
+        assert_eq!(changed.digest().0[..], Sha256::digest(&bytes)[..]);
+        assert_eq!(
+            Circuit::decode_head(&bytes[..32]),
+            Ok((changed.backend, changed.k))
+        );
+        assert_eq!(Circuit::decode(&bytes), Ok(changed));
+    }
+    // Without any of them there is only the short encoding.
+    let mut long = circuit().encode();
+    long.insert(16, 128);
+    long.extend([0; 6]);
+    assert!(matches!(
+        Circuit::decode(&long),
+        Err(DecodeError::Tag { value: 128, .. })
+    ));
+}
+
+#[test]
 fn a_number_that_stands_for_no_case_is_refused() {
     for (at, what) in [(16, "backend"), (17, "field")] {
         for value in [0, 6, 255] {
@@ -255,8 +286,12 @@ fn a_constraint_system() -> impl Strategy<Value = ConstraintSystem> {
         any::<(String, u32)>().prop_map(|(name, expression)| Constraint { name, expression });
     let gate = (any::<String>(), vec(constraint, 0..3))
         .prop_map(|(name, constraints)| Gate { name, constraints });
-    let lookup = (vec(any::<u32>(), 0..3), vec(any::<u32>(), 0..3))
-        .prop_map(|(inputs, table)| Lookup { inputs, table });
+    let lookup =
+        (vec(any::<u32>(), 0..3), vec(any::<u32>(), 0..3)).prop_map(|(inputs, table)| Lookup {
+            inputs,
+            table,
+            computed_table: Vec::new(),
+        });
     (
         any::<[u32; 3]>(),
         (queries(), queries(), queries()),
@@ -344,6 +379,8 @@ fn a_circuit() -> impl Strategy<Value = Circuit> {
             constraint_system,
             layout,
             public_inputs,
+            accumulator: None,
+            ceremony: None,
         })
 }
 

@@ -473,6 +473,7 @@ fn a_lookup_of_uneven_arity_or_without_columns_is_refused() {
         circuit.constraint_system.lookups[0] = Lookup {
             inputs: vec![],
             table: vec![],
+            computed_table: Vec::new(),
         };
     });
     assert_refused(&none, "ir.lookup", &["lookup 0", "0 inputs"]);
@@ -480,6 +481,7 @@ fn a_lookup_of_uneven_arity_or_without_columns_is_refused() {
         circuit.constraint_system.lookups[0] = Lookup {
             inputs: vec![1; 33],
             table: vec![1; 33],
+            computed_table: Vec::new(),
         };
     });
     assert_refused(&wide, "ir.lookup", &["columns of lookup 0", "limit of 32"]);

@@ -1,6 +1,6 @@
 //! The sandbox's side of the contract: `wit/circuit.wit` in terms of [`native`](crate::native).
 //!
-//! That is version 0.1.0, which plugins over [`Fp`](crate::Fp) go on using. `v0_2` is for the other fields.
+//! That is version 0.1.0, which plugins over [`Fp`](crate::Fp) go on using. Other fields have `v0_2` and `v0_3`.
 //!
 //! Only compiled for `wasm32`, and only [`export!`](crate::export) refers to it.
 
@@ -14,6 +14,7 @@ use crate::{AnyPlugin, Description, Plugin, Problem};
 
 mod convert;
 pub mod v0_2;
+mod v0_3;
 
 /// What `wit-bindgen` makes of the contract.
 #[allow(

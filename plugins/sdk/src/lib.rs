@@ -34,8 +34,10 @@ mod over;
 pub mod phases;
 mod plugin;
 pub mod record;
+pub mod wrapper;
 
 pub use aureole_ir as ir;
+pub use aureole_ir::Accumulator;
 pub use aureole_ir::ELEMENT_PATTERN;
 pub use aureole_ir::PublicInput;
 pub use decimal::Decimal;

@@ -5,8 +5,13 @@
 use aureole_ir as ir;
 use ff::PrimeField;
 use halo2_proofs::dev::MockProver;
+use halo2_proofs::plonk::{self, ConstraintSystem};
 
-use crate::{AnyPlugin, Description, Plugin, Problem, describe, json, record};
+use crate::{AnyPlugin, Description, Plugin, Problem, describe, json, record, wrapper};
+
+/// Copies above which a circuit is recorded only once: a second time would take many seconds, in memory that the
+/// first has fragmented. If its layout changes, its witnesses fail their check.
+const COMPARED_COPIES_MAX: usize = 1 << 20;
 
 /// The plugin's parameters.
 type Params<P> = <<P as AnyPlugin>::Plugin as Plugin<<P as AnyPlugin>::Field>>::Params;
@@ -92,8 +97,13 @@ pub fn describe<P: AnyPlugin>() -> Result<Description, Error> {
 /// When the parameters are no good, or the circuit cannot be recorded or changes from call to call.
 pub fn circuit<P: AnyPlugin>(params_json: &str) -> Result<ir::Circuit, Error> {
     let params = params::<P>(params_json)?;
-    // Of the first one only the digest is kept: a sandbox's memory would not hold two of the largest.
-    let first = recorded::<P>(&params)?.digest();
+    let first = {
+        let first = recorded::<P>(&params)?;
+        if first.layout.copies.len() > COMPARED_COPIES_MAX {
+            return Ok(first);
+        }
+        first.digest()
+    };
     let circuit = recorded::<P>(&params)?;
     if circuit.digest() != first {
         return Err(Error::ChangingCircuit);
@@ -115,7 +125,17 @@ fn recorded<P: AnyPlugin>(params: &Params<P>) -> Result<ir::Circuit, Error> {
     }
     let k = P::Plugin::k(params);
     // Nothing of the author's runs between `shape` and `configure`.
-    let circuit = record::circuit_over(&P::Plugin::shape(params), k, public_inputs)?;
+    let mut circuit = record::circuit_over(&P::Plugin::shape(params), k, public_inputs)?;
+    circuit.accumulator = P::Plugin::accumulator(params);
+    if let ir::Backend::Halo2Kzg {
+        compress_selectors, ..
+    } = &mut circuit.backend
+    {
+        *compress_selectors = P::Plugin::COMBINE_SELECTORS;
+    } else if circuit.accumulator.is_some() {
+        let reason = "only circuits over BN254 can have an accumulator";
+        return Err(record::RecordError::Unsupported(reason.to_owned()).into());
+    }
     let columns = circuit.constraint_system.instance_columns;
     for input in &circuit.public_inputs {
         if input.column >= columns {
@@ -129,13 +149,22 @@ fn recorded<P: AnyPlugin>(params: &Params<P>) -> Result<ir::Circuit, Error> {
     Ok(circuit)
 }
 
-/// Records the circuit and applies the platform's rules with its default limits.
+/// Records the circuit and applies the platform's rules. Its size is not limited here: that depends on the
+/// memory of a node's workers.
 ///
 /// # Errors
 /// As [`circuit`], or when the circuit breaks a rule.
 pub fn check<P: AnyPlugin>(params_json: &str) -> Result<ir::CheckedCircuit, Error> {
+    let limits = ir::Limits {
+        k_max: u32::MAX,
+        fixed_cells_max: u32::MAX,
+        selector_rows_max: u32::MAX,
+        copies_max: u32::MAX,
+        extended_bytes_max: u64::MAX,
+        ..ir::Limits::default()
+    };
     circuit::<P>(params_json)?
-        .check(&ir::Limits::default())
+        .check(&limits)
         .map_err(Error::Refused)
 }
 
@@ -153,6 +182,13 @@ pub fn annotate<P: AnyPlugin>(params_json: &str) -> Result<ir::Annotations, Erro
 /// # Errors
 /// When the parameters or the input are no good, or the witness cannot be recorded.
 pub fn witness<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<ir::Witness, Error> {
+    Ok(witness_in_pieces::<P>(params_json, input_json)?.map_values(|pieces| pieces.concat()))
+}
+
+pub(crate) fn witness_in_pieces<P: AnyPlugin>(
+    params_json: &str,
+    input_json: &str,
+) -> Result<record::WitnessInPieces, Error> {
     let assigned = assign::<P>(params_json, input_json)?;
     // Not before there is a circuit: its constructor may choose what `configure` makes.
     let configured = record::Configured::<P::Field, Circuit<P>>::new()?;
@@ -179,6 +215,15 @@ pub fn mock<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<(), Vec
     let instance = assigned
         .instance(recorded.constraint_system.instance_columns)
         .map_err(|error| lines(&error))?;
+    let configure = <Circuit<P> as plonk::Circuit<P::Field>>::configure;
+    let (_, foreign) = wrapper::declared_by(|| configure(&mut ConstraintSystem::default()));
+    if let Some(mock) = foreign.and_then(|foreign| foreign.mock) {
+        let element = |value: &P::Field| ir::FieldElement(value.to_repr());
+        let columns = instance
+            .iter()
+            .map(|values| values.iter().map(element).collect());
+        return mock(recorded.k, columns.collect());
+    }
     MockProver::run(recorded.k, &assigned.circuit, instance)
         .map_err(|error| lines(&error))?
         .verify()

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_ir::PublicInput;
+use aureole_ir::{Accumulator, PublicInput};
 use halo2_proofs::plonk::Circuit;
 use pasta_curves::Fp;
 use schemars::JsonSchema;
@@ -111,6 +111,10 @@ pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     const SUMMARY: &'static str;
     /// Name and one-line summary of every public input that a circuit of this plugin may have.
     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)];
+    /// Chooses the key of a circuit over BN254. `false` gives that of halo2-axiom's plain `keygen_vk`, which
+    /// snark-verifier-sdk's `gen_pk` calls too. `true` gives that of `keygen_vk_custom(.., true)`, whose proofs can
+    /// be smaller. Circuits over [`Fp`] always combine selectors.
+    const COMBINE_SELECTORS: bool = true;
 
     /// What chooses among the plugin's circuits; an empty struct when there is one only.
     type Params: Serialize + DeserializeOwned + JsonSchema;
@@ -143,6 +147,13 @@ pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     /// The public inputs of this circuit, in the order in which [`assign`](Self::assign) gives
     /// their values: name, instance column, rows.
     fn public_inputs(params: &Self::Params) -> Vec<PublicInput>;
+
+    /// The public inputs that hold a KZG accumulator, for a circuit that verifies other proofs. Without this
+    /// declaration verifiers skip its pairing check, and a proof says nothing about those other proofs.
+    #[must_use]
+    fn accumulator(_params: &Self::Params) -> Option<Accumulator> {
+        None
+    }
 
     /// The circuit without a witness.
     fn shape(params: &Self::Params) -> Self::Circuit;

@@ -9,7 +9,7 @@ use aureole_ir as ir;
 use halo2_proofs::plonk::{self, Circuit, ConstraintSystem, FloorPlanner};
 use pasta_curves::Fp;
 
-use crate::{CircuitField, K, phases};
+use crate::{CircuitField, K, phases, wrapper};
 
 mod annotations;
 mod assignment;
@@ -31,6 +31,9 @@ use witness::Witness;
 /// Rows a recorder accepts when k is automatic. Parameters for more would take a day to make.
 const K_MAX: u32 = 25;
 
+/// A witness whose values are still in the blocks that they were recorded in.
+pub(crate) type WitnessInPieces = ir::Witness<Vec<Vec<u8>>>;
+
 /// Why a circuit or a witness was not recorded.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -38,6 +41,9 @@ pub enum RecordError {
     /// The circuit's own `synthesize` or its floor planner gave up.
     #[error("the circuit cannot be laid out")]
     Synthesis(#[source] plonk::Error),
+    /// The circuit uses something that cannot be proved.
+    #[error("{0}")]
+    Unsupported(String),
     /// The circuit does not fit.
     #[error(
         "k = {k} gives {rows_usable} usable rows, and the circuit uses {rows_used}: k = {k_needed} would do"
@@ -125,8 +131,17 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
     public_inputs: Vec<ir::PublicInput>,
 ) -> Result<ir::Circuit, RecordError> {
     let mut cs = ConstraintSystem::default();
-    let (config, declared) = phases::declared_by(|| C::configure(&mut cs));
-    let constraint_system = debug::parse(&cs)?;
+    let ((config, declared), foreign) =
+        wrapper::declared_by(|| phases::declared_by(|| C::configure(&mut cs)));
+    let constraint_system = match foreign {
+        Some(wrapper::Foreign { mut system, .. }) => {
+            for gate in &mut system.gates {
+                gate.name = debug::printable(std::mem::take(&mut gate.name));
+            }
+            system
+        }
+        None => debug::parse(&cs)?,
+    };
     let handles = Handles::new(&constraint_system);
     let mut recorder = Layout::new(&handles);
     C::FloorPlanner::synthesize(
@@ -136,7 +151,7 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
         handles.constants(),
     )
     .map_err(|error| recorder.explain(error))?;
-    let (layout, rows_used) = recorder.finish()?;
+    let (layout, rows_used) = recorder.finish();
 
     let mut recorded = ir::Circuit {
         backend: F::BACKEND,
@@ -145,6 +160,8 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
         constraint_system,
         layout,
         public_inputs,
+        accumulator: None,
+        ceremony: None,
     };
     if let ir::Backend::Halo2Kzg { phases, .. } = &mut recorded.backend {
         *phases = declared;
@@ -152,7 +169,7 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
     let instance_rows = recorded.instance_lengths().into_iter().max().unwrap_or(0);
     recorded.k = choose_k(
         k,
-        cs.blinding_factors(),
+        recorded.constraint_system.blinding_factors(),
         rows_used.max(instance_rows.into()),
         recorded.constraint_system.rotation_max(),
     )?;
@@ -203,7 +220,9 @@ pub fn witness_over<F: CircuitField, C: Circuit<F>>(
             });
         }
     }
-    let mut witness = configured.assign(circuit, instance)?;
+    let mut witness = configured
+        .assign(circuit, instance)?
+        .map_values(|pieces| pieces.concat());
     let mut columns: Vec<_> = instance.iter().map(|values| values.iter()).collect();
     for input in &recorded.public_inputs {
         if let Some(values) = columns.get_mut(input.column as usize) {
@@ -274,12 +293,12 @@ pub(crate) struct Configured<F: CircuitField, C: Circuit<F>> {
 
 fn choose_k(
     k: K,
-    blinding_factors: usize,
+    blinding_factors: u32,
     rows_used: u64,
     rotation_max: u32,
 ) -> Result<u32, RecordError> {
     // halo2 keeps the blinding rows and one more, and wants two usable rows (`minimum_rows`).
-    let reserved = blinding_factors as u64 + 1;
+    let reserved = u64::from(blinding_factors) + 1;
     let needed = rows_used.max(2) + reserved;
     let k_needed = (0..=K_MAX)
         .find(|k| 1 << k >= needed)
@@ -337,7 +356,7 @@ impl<F: CircuitField, C: Circuit<F>> Configured<F, C> {
         self,
         circuit: &C,
         instance: &[Vec<F>],
-    ) -> Result<ir::Witness, RecordError> {
+    ) -> Result<WitnessInPieces, RecordError> {
         let found = u32::try_from(instance.len()).unwrap_or(u32::MAX);
         same("instance columns", self.shape.instance_columns, found)?;
         let handles = Handles::new(&self.shape);

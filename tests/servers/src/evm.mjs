@@ -4,12 +4,13 @@
 // Standard output: {"abi", "codeBytes", "calls": [{"gas", "returned"} or {"error"}]}. The gas is that of a whole
 // transaction.
 import { readFileSync } from 'node:fs';
+import { Common, Mainnet } from '@ethereumjs/common';
 import { createEVM } from '@ethereumjs/evm';
 import { bytesToHex, hexToBytes } from '@ethereumjs/util';
 import solc from 'solc';
 
 const { source, settings, calls } = JSON.parse(readFileSync(0, 'utf8'));
-const outputSelection = { '*': { '*': ['abi', 'evm.bytecode.object', 'evm.deployedBytecode.object'] } };
+const outputSelection = { '*': { '*': ['abi', 'evm.bytecode.object'] } };
 const compiled = JSON.parse(solc.compile(JSON.stringify({
   language: 'Solidity',
   sources: { 'contract.sol': { content: source } },
@@ -20,9 +21,9 @@ if (errors.length > 0) {
   console.error(errors.map((error) => error.formattedMessage).join('\n').slice(0, 4000));
   process.exit(1);
 }
-const [contract] = Object.values(compiled.contracts['contract.sol']);
+const [, contract] = Object.entries(compiled.contracts['contract.sol']).find(([name]) => name.endsWith('Halo2Verifier'));
 
-const evm = await createEVM();
+const evm = await createEVM({ common: new Common({ chain: Mainnet, hardfork: 'osaka' }) });
 // Precompiled contracts are warm in every transaction (EIP-2929).
 for (const address of evm.precompiles.keys()) evm.journal.addAlwaysWarmAddress(address);
 const deployed = await evm.runCall({
@@ -32,6 +33,17 @@ const deployed = await evm.runCall({
 if (deployed.execResult.exceptionError) {
   console.error(`the deployment failed: ${deployed.execResult.exceptionError.error}`);
   process.exit(1);
+}
+
+// The deployed code must be what solc makes of its source, with the settings that the file names.
+const yul = /^(\{"optimizer".*)\.\s+(object [^*]+)/m.exec(source);
+if (yul) {
+  const input = { language: 'Yul', sources: { yul: { content: yul[2] } }, settings: { ...JSON.parse(yul[1]), outputSelection } };
+  const output = JSON.parse(solc.compile(JSON.stringify(input)));
+  if (output.contracts?.yul.Halo2Verifier.evm.bytecode.object !== bytesToHex(deployed.execResult.returnValue).slice(2)) {
+    console.error(`the bytecode differs from its source: ${JSON.stringify(output.errors)}`);
+    process.exit(1);
+  }
 }
 
 const results = [];
@@ -50,6 +62,6 @@ for (const call of calls) {
 }
 console.log(JSON.stringify({
   abi: contract.abi,
-  codeBytes: contract.evm.deployedBytecode.object.length / 2,
+  codeBytes: deployed.execResult.returnValue.length,
   calls: results,
 }));

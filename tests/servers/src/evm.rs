@@ -11,14 +11,14 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 
 /// The EVM; solc is added in the version that a contract needs.
-const PACKAGES: &str = "@ethereumjs/evm@10.1.3 @ethereumjs/util@10.1.3";
+const PACKAGES: &str = "@ethereumjs/common@10.1.3 @ethereumjs/evm@10.1.3 @ethereumjs/util@10.1.3";
 /// The program that runs contracts.
 const PROGRAM: &str = include_str!("evm.mjs");
 
 /// A contract to compile.
 #[derive(Clone, Copy, Debug)]
 pub struct Solidity<'a> {
-    /// The source, with one contract.
+    /// The source. Its contract whose name ends in `Halo2Verifier` is deployed.
     pub source: &'a str,
     /// The version of solc.
     pub solc: &'a str,
@@ -57,6 +57,15 @@ pub enum Call {
 // === impl Solidity ===
 
 impl Solidity<'_> {
+    /// A `node_modules` folder with this version of solc.
+    ///
+    /// # Errors
+    /// If npm cannot install it.
+    pub fn packages(solc: &str) -> anyhow::Result<PathBuf> {
+        crate::Need::Node.require()?;
+        Ok(installed(solc)?.join("node_modules"))
+    }
+
     /// Compiles and deploys the contract, and calls it with each calldata.
     ///
     /// # Errors

@@ -6,6 +6,7 @@
 
 mod child;
 mod evm;
+mod foundry;
 mod needs;
 mod postgres;
 mod prometheus;
@@ -13,6 +14,7 @@ mod redis;
 
 pub use child::free_port;
 pub use evm::{Call, Deployed, Solidity};
+pub use foundry::{Anvil, forge};
 pub use needs::Need;
 pub use postgres::Postgres;
 pub use prometheus::{Prometheus, promtool};

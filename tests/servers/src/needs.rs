@@ -38,6 +38,8 @@ pub enum Need {
     Schemathesis,
     /// The C compiler that made the committed module of the plugin in C.
     Zig,
+    /// Foundry's `forge` and `anvil`, with solc and viem.
+    Foundry,
     /// Network namespaces, to cut links.
     Namespaces,
     /// The right to mount a file system.
@@ -50,7 +52,7 @@ pub enum Need {
 
 impl Need {
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Postgres,
         Self::Redis,
         Self::Prometheus,
@@ -60,6 +62,7 @@ impl Need {
         Self::Browser,
         Self::Schemathesis,
         Self::Zig,
+        Self::Foundry,
         Self::Namespaces,
         Self::Mount,
         Self::Container,
@@ -78,6 +81,7 @@ impl Need {
             Self::Browser => "Chromium with Playwright",
             Self::Schemathesis => "Schemathesis",
             Self::Zig => "Zig's C compiler",
+            Self::Foundry => "Foundry with viem",
             Self::Namespaces => "network namespaces",
             Self::Mount => "the right to mount",
             Self::Container => "a Debian container",
@@ -91,7 +95,7 @@ impl Need {
             Self::Postgres => Some("postgresql"),
             Self::Redis => Some("redis-server"),
             Self::Prometheus => Some("prometheus"),
-            Self::Node => Some("npm"),
+            Self::Node | Self::Foundry => Some("npm"),
             Self::Python | Self::Schemathesis | Self::Zig => Some("python3-venv"),
             Self::OpenSsl => Some("openssl"),
             Self::Browser => Some("chromium"),
@@ -113,7 +117,9 @@ impl Need {
                 "sudo --preserve-env env PATH=\"$PATH\" cargo xtask test".to_owned()
             }
             Self::Browser => format!("{install} npm && cargo xtask test"),
-            Self::Schemathesis | Self::Zig => format!("{install} && cargo xtask test"),
+            Self::Schemathesis | Self::Zig | Self::Foundry => {
+                format!("{install} && cargo xtask test")
+            }
             _ => install,
         }
     }
@@ -142,6 +148,7 @@ impl Need {
             Self::Schemathesis => named("AUREOLE_SCHEMATHESIS")
                 .or_else(|| Some(self.folder().join("bin/schemathesis"))),
             Self::Zig => Some(self.folder().join("bin/python")),
+            Self::Foundry => Some(crate::foundry::program("forge")),
             Self::Namespaces => on_path("ip"),
             Self::Mount => on_path("mount"),
             Self::Container => on_path("systemd-nspawn"),
@@ -168,7 +175,7 @@ impl Need {
                 on_path("npm").is_some() && succeeds(program, &["--eval", is_recent])
             }
             Self::Python => succeeds(program, &["-c", "import ensurepip, venv"]),
-            Self::Browser => {
+            Self::Browser | Self::Foundry => {
                 self.folder().join("installed").is_file() && Self::Node.require().is_ok()
             }
             Self::Zig => succeeds(program, &["-m", "ziglang", "version"]),

@@ -20,6 +20,7 @@ mod drain;
 mod fairness;
 mod files;
 mod kills;
+mod large;
 mod losses;
 mod network;
 mod pauses;

@@ -92,7 +92,7 @@ fn an_input_outside_a_lookup_table_is_refused_by_the_circuit() -> anyhow::Result
 }
 
 #[tokio::test]
-async fn a_node_proves_for_ethereum_once_it_has_a_ceremonys_parameters() -> anyhow::Result<()> {
+async fn a_node_proves_for_ethereum_without_an_import() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     let folder = folder.path();
     let node = Node::start_with(Options {
@@ -100,17 +100,6 @@ async fn a_node_proves_for_ethereum_once_it_has_a_ceremonys_parameters() -> anyh
         ..Options::default()
     })?;
     let client = node.client()?;
-    let refused = node.upload(plugin("preimage-evm")?).await;
-    let refused = refused.expect_err("there are no parameters");
-    let refused = format!("{refused:#}");
-    for words in ["ceremony.missing", "powersOfTau28_hez_final_08.ptau"] {
-        assert!(refused.contains(words), "{refused}");
-    }
-    let imported = Command::new(binary()?)
-        .args(["params", "import", CEREMONY])
-        .env("AUREOLE_PARAMS_DIR", folder)
-        .output()?;
-    assert!(imported.status.success(), "{imported:?}");
     node.upload(plugin("preimage-evm")?).await?;
 
     let input = json!({"message": [element(1), element(2)]});

@@ -9,6 +9,7 @@ use aureole_client::rest::{Plugin, PluginState, Role, Sharing};
 use aureole_tests::{
     MERKLE_REQUEST, Node, Options, binary, client_of, eventually, http, params_dir,
 };
+use serde_json::json;
 
 /// How long a node takes to end that does nothing.
 const STOP: Duration = Duration::from_secs(30);
@@ -52,8 +53,32 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     assert!([200, 202].contains(&answer.status), "{task}");
     node.done(task["id"].as_str().unwrap_or_default()).await?;
 
+    // The plugins for Ethereum wait for a request, also over a restart, and need no file.
+    assert!(!node.log()?.contains("lean-imt"));
+    node.stop(STOP)?;
+    node.restart()?;
+    let request = json!({"plugin": "preimage-evm", "input": {"message": ["1", "2"]}});
+    let task = eventually("the plugin for Ethereum", || async {
+        let answer = http::post_json(node.url(), "/api/v1/tasks", &request.to_string())?;
+        (answer.status != 503).then(|| answer.json()).transpose()
+    })
+    .await?;
+    node.done(task["id"].as_str().unwrap_or_default()).await?;
+
     let first = ready(&node).await?;
-    assert_eq!(names(&first), ["merkle", "preimage", "range"]);
+    assert_eq!(
+        names(&first),
+        ["lean-imt", "merkle", "preimage", "preimage-evm", "range"]
+    );
+    // Its default circuit has 2^11 rows.
+    let request = serde_json::from_value(json!({"plugin": "lean-imt"}))?;
+    let refused = format!(
+        "{:?}",
+        node.client()?
+            .put_circuit(&request, aureole_tests::PATIENCE)
+            .await
+    );
+    assert!(refused.contains("aureole params fetch 11"), "{refused}");
     for plugin in &first {
         assert_eq!(plugin.sharing, Some(Sharing::Public), "{}", plugin.label());
     }
@@ -65,7 +90,10 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     node.stop(STOP)?;
     node.restart()?;
     let second = ready(&node).await?;
-    assert_eq!(names(&second), ["merkle", "preimage"]);
+    assert_eq!(
+        names(&second),
+        ["lean-imt", "merkle", "preimage", "preimage-evm"]
+    );
     for (before, after) in first.iter().zip(&second) {
         assert_eq!(before.registered_at, after.registered_at);
     }

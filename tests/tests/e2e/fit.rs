@@ -167,3 +167,53 @@ async fn by_default_a_worker_has_a_slot_more_than_cores_and_proves_a_queue_with_
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_tenants_limit_refuses_its_proofs_and_its_new_circuits_with_the_figures()
+-> anyhow::Result<()> {
+    let mut node = Node::start_with(Options {
+        config: format!("[limits.tenants.acme]\nmemory_bytes = {NOTHING}\n"),
+        ..Options::default()
+    })?;
+    let circuit = node
+        .upload(fixture("workload")?)
+        .await?
+        .default_circuit
+        .context("no default circuit")?;
+    let needed = needed(&node.client()?, &circuit).await?;
+
+    // The limit was another tenant's so far.
+    node.stop(END)?;
+    let config = node.data_dir().with_file_name("node.toml");
+    fs::write(
+        &config,
+        fs::read_to_string(&config)?.replace("tenants.acme", "tenants.default"),
+    )?;
+    node.restart()?;
+    workers(&node.client()?, 1).await?;
+    let task = http::post_json(node.url(), "/api/v1/tasks/workload", r#"{"start": 3}"#)?;
+    let of_task = refused(&task, 422, "limits.cost")?;
+    ensure!(of_task.contains(&needed.to_string()), "{of_task}");
+    let request = json!({"plugin": "workload", "params": {"k": 9}}).to_string();
+    let circuit = http::post_json(node.url(), "/api/v1/circuits?wait=60s", &request)?;
+    for detail in [of_task, refused(&circuit, 422, "limits.cost")?] {
+        ensure!(
+            detail.contains(&format!("the tenant's limit is {NOTHING}")),
+            "{detail}"
+        );
+    }
+
+    // A limit of time refuses a circuit before its parameters are made.
+    node.stop(END)?;
+    fs::write(
+        &config,
+        fs::read_to_string(&config)?
+            .replace(&format!("memory_bytes = {NOTHING}"), "proof_seconds = 0"),
+    )?;
+    node.restart()?;
+    let request = json!({"plugin": "workload", "params": {"k": 16}}).to_string();
+    let circuit = http::post_json(node.url(), "/api/v1/circuits?wait=60s", &request)?;
+    let detail = refused(&circuit, 422, "limits.cost")?;
+    ensure!(detail.contains("seconds of one core"), "{detail}");
+    Ok(())
+}

@@ -8,6 +8,7 @@
     reason = "a refusal that does not come fails its test, and what another program tells is shown"
 )]
 
+mod accumulator;
 mod backup;
 mod batches;
 mod cancel;
@@ -24,6 +25,7 @@ mod first_party;
 mod first_proof;
 mod fit;
 mod foreign;
+mod foundry;
 mod gateway;
 mod grpc;
 mod keys;

@@ -1,7 +1,7 @@
 //! Bad requests are refused with a status, a stable code and the location of the error; the node
 //! stays up.
 
-use aureole_tests::{MERKLE_REQUEST, Node, fixture, http, plugin};
+use aureole_tests::{MERKLE_REQUEST, Node, Options, fixture, http, plugin};
 use serde_json::{Value, json};
 
 /// What a refusal must say.
@@ -400,7 +400,13 @@ async fn a_version_never_changes_its_bytes() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn circuits_over_a_limit_are_refused_with_the_number() -> anyhow::Result<()> {
-    let node = Node::with_plugins(&["merkle", "preimage"]).await?;
+    let node = Node::start_with(Options {
+        config: "[limits]\nk_max = 14\n".to_owned(),
+        ..Options::default()
+    })?;
+    for name in ["merkle", "preimage"] {
+        node.upload(plugin(name)?).await?;
+    }
     assert_eq!(upload(&node, &fixture("workload")?)?.status, 201);
     let table: [(&str, Value, Expected<'_>); 5] = [
         (

@@ -9,23 +9,17 @@ use aureole_tests::{Node, verify_on_chain};
 use crate::author::{Author, checkout, ran};
 use crate::guide::worked_example;
 
-/// The ceremony's smallest file, for circuits of up to 2^8 rows.
-const CEREMONY: &str = "powersOfTau28_hez_final_08.ptau";
-
 #[tokio::test]
 async fn a_new_plugin_ends_in_a_contract_that_accepts_its_proof_and_reverts_others()
 -> anyhow::Result<()> {
     let node = Node::start()?;
     let author = Author::new(Some(node.url()))?;
-    let ceremony = checkout()?.join("host/kzg/tests/data").join(CEREMONY);
-    fs::copy(ceremony, author.path().join(CEREMONY))?;
     author.write("example.sh", &worked_example("ethereum.md")?)?;
     let shell = ["-eu", "example.sh"];
     let output = ran(author.program(Path::new("/bin/sh"))?.args(shell))?.text()?;
     for words in [
         "a contract can verify its proofs",
         "6 of 6 examples as expected",
-        "circuits of up to 2^8 rows",
         "\nvalid\n",
     ] {
         assert!(output.contains(words), "no {words:?} in {output}");
@@ -38,6 +32,17 @@ async fn a_new_plugin_ends_in_a_contract_that_accepts_its_proof_and_reverts_othe
     let of_node = ["circuit", "contract", "votes@0.1.0", "-o", "OfNode.sol"];
     let of_node = author.json(&of_node)?;
     assert_eq!(of_node["key_digest"], of_crate["key_digest"]);
+    assert_eq!(of_node["key_source"], "node");
+    assert_eq!(of_crate["key_source"], "local");
+
+    // Without `--proof`, the project's test has a proof of one of the crate's examples.
+    let project = author.json(&["circuit", "contract", "votes", "--foundry", "example"])?;
+    let proof = fs::read(author.path().join("example/test/proof.json"))?;
+    let proof: serde_json::Value = serde_json::from_slice(&proof)?;
+    let parts =
+        [&proof["publicInputs"][0], &proof["proof"]].map(|part| part.as_str().unwrap_or_default());
+    author.write("example/calldata.hex", &parts.concat().replace("0x", ""))?;
+    verify_on_chain(author.path(), &project, "example")?;
     Ok(())
 }
 

@@ -14,7 +14,7 @@ codes! {
         "The proof system refused the circuit during key generation.",
         "The detail says why. Run key generation natively in the plugin's tests to find the place.";
     KEY_MISMATCH = "circuit.key_mismatch", 500, "two processes made different keys for the circuit",
-        "A worker and the verifier each make the circuit's verifying key, and the two must be equal.",
+        "A worker and the verifier, or two workers, each make the circuit's verifying key, and the two must be equal.",
         "The nodes have different versions, or a machine is faulty: read the node's log, then register the circuit again.";
     BACKEND = "circuit.backend", 422, "the circuit is for another proof system",
         "The worker's program was built without this proof system.",
@@ -44,9 +44,9 @@ codes! {
     PARAMS_TOO_LARGE = "params.too_large", 413, "the parameters are too large",
         "Parameters may have up to 64 KiB as JSON.",
         "Move large data into the input.";
-    COST = "limits.cost", 422, "the circuit needs too much memory",
-        "The circuit's keys or one proof would need more memory than the platform allows on any worker.",
-        "Use a smaller k or fewer columns. The detail names the need and the limit.";
+    COST = "limits.cost", 422, "the circuit needs too much memory or time",
+        "One proof would take more than the operator allows the tenant, or more memory than this machine has.",
+        "Use a smaller k or fewer columns, or ask the operator. The detail names the need and the limit.";
     LEDGER = "limits.ledger", 503, "the cluster's state is full",
         "The coordinators hold as many plugins, circuits or tasks as they can. The detail names the number and the limit.",
         "Try again when finished tasks are archived, or ask the operator.";

@@ -86,8 +86,11 @@ codes! {
         "The task had not finished at its deadline, so the platform stopped it.",
         "Submit it with a later deadline, or add workers. GET /api/v1/tasks/{id}/explain shows what it waited for.";
     WORKER_TOO_SMALL = "task.worker_too_small", 503, "the worker has too little memory",
-        "The circuit needs more memory than this worker has. The detail names both.",
-        "Nothing: a larger worker gets the task, and this attempt does not count.";
+        "The circuit needs more memory than this worker has, or had set aside for it. The detail names the figures.",
+        "Nothing: a worker with enough free memory gets the task, and this attempt does not count.";
+    KEY_UNCONFIRMED = "task.key_unconfirmed", 503, "a second worker has to confirm the key",
+        "The coordinators do not make the verifying key of a large circuit. They accept it when two workers agree.",
+        "Nothing: another worker gets the task, and this attempt does not count.";
     TOO_LARGE_FOR_WORKERS = "task.too_large_for_workers", 503, "no worker has enough memory for the task",
         "A proof of the circuit needs more memory than any connected worker has.",
         "Start a worker with the memory that the detail names, or make the circuit smaller.";

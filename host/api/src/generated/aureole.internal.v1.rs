@@ -4507,14 +4507,14 @@ pub struct WarmCircuits {
     #[prost(bytes = "vec", repeated, tag = "1")]
     pub circuits: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Assignment {
     #[prost(oneof = "assignment::Assignment", tags = "1, 2")]
     pub assignment: ::core::option::Option<assignment::Assignment>,
 }
 /// Nested message and enum types in `Assignment`.
 pub mod assignment {
-    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Assignment {
         #[prost(message, tag = "1")]
         Lease(super::Lease),
@@ -4529,7 +4529,7 @@ pub struct AttemptId {
     #[prost(uint32, tag = "2")]
     pub attempt: u32,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Lease {
     #[prost(message, optional, tag = "1")]
     pub attempt: ::core::option::Option<AttemptId>,
@@ -4542,10 +4542,14 @@ pub struct Lease {
     /// The W3C traceparent of the request that submitted the task; empty if it is not traced.
     #[prost(string, tag = "7")]
     pub traceparent: ::prost::alloc::string::String,
-    /// Digest of the ceremony's parameters, with which the worker makes proofs for Ethereum. Empty until
-    /// an operator imports parameters.
+    /// Digest of the default ceremony's parameters, for workers that do not know `ceremony_files`. Empty
+    /// until an operator imports parameters.
     #[prost(bytes = "vec", tag = "8")]
     pub ceremony: ::prost::alloc::vec::Vec<u8>,
+    /// The parameters that the work may need. The worker fetches the smallest of the circuit's ceremony
+    /// that is large enough.
+    #[prost(message, repeated, tag = "30")]
+    pub ceremony_files: ::prost::alloc::vec::Vec<CeremonyFile>,
     #[prost(oneof = "lease::Work", tags = "3, 4, 5")]
     pub work: ::core::option::Option<lease::Work>,
 }
@@ -4561,10 +4565,38 @@ pub mod lease {
         Prove(super::Prove),
     }
 }
+/// A ceremony's parameters for circuits of up to 2^k rows.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CeremonyFile {
+    #[prost(string, tag = "1")]
+    pub ceremony: ::prost::alloc::string::String,
+    #[prost(uint32, tag = "2")]
+    pub k: u32,
+    #[prost(bytes = "vec", tag = "3")]
+    pub digest: ::prost::alloc::vec::Vec<u8>,
+}
+/// The limits of an attempt whose circuit is not known yet. An earlier leader sends none.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Allowance {
+    /// What the scheduler has set aside. If the circuit needs more, the worker returns the task with
+    /// needed_memory_bytes before it makes keys.
+    #[prost(uint64, tag = "1")]
+    pub reserved_bytes: u64,
+    /// The tenant's limits for one proof, if it has any: memory, and time on one core.
+    #[prost(uint64, optional, tag = "2")]
+    pub tenant_bytes: ::core::option::Option<u64>,
+    #[prost(uint64, optional, tag = "3")]
+    pub tenant_seconds: ::core::option::Option<u64>,
+    /// The time of one unit of CircuitPrepared.work in this cluster.
+    #[prost(uint64, tag = "4")]
+    pub unit_nanos: u64,
+}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct InspectPlugin {
     #[prost(bytes = "vec", tag = "1")]
     pub component: ::prost::alloc::vec::Vec<u8>,
+    #[prost(message, optional, tag = "2")]
+    pub allowance: ::core::option::Option<Allowance>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PrepareCircuit {
@@ -4573,6 +4605,8 @@ pub struct PrepareCircuit {
     /// Digest of the parameters' JSON.
     #[prost(bytes = "vec", tag = "2")]
     pub params: ::prost::alloc::vec::Vec<u8>,
+    #[prost(message, optional, tag = "3")]
+    pub allowance: ::core::option::Option<Allowance>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 #[prost(skip_debug)]

@@ -1725,6 +1725,9 @@ pub struct Verdict {
     /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof.
     #[prost(bool, tag = "5")]
     pub forgeable: bool,
+    /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
+    #[prost(string, optional, tag = "20")]
+    pub trusted_ceremony: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct VerifyProofsReply {
@@ -2422,6 +2425,9 @@ pub struct Proof {
     /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof.
     #[prost(bool, tag = "4")]
     pub forgeable: bool,
+    /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
+    #[prost(string, optional, tag = "20")]
+    pub trusted_ceremony: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Explanation {

@@ -47,6 +47,9 @@ pub struct ProofRecord {
     /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub forgeable: bool,
+    /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trusted_ceremony: Option<String>,
 }
 
 /// A request to verify a proof.
@@ -83,6 +86,9 @@ pub struct Verdict {
     /// Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge a valid proof.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub forgeable: bool,
+    /// The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to trust it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trusted_ceremony: Option<String>,
 }
 
 // === impl Verdict ===

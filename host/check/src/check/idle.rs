@@ -6,7 +6,7 @@
 
 use aureole_ir::{Annotations, CheckedCircuit, Witness};
 
-use super::{Cells, check_gate, check_lookup, described, malformed, over_field};
+use super::{Cells, check_gate, check_lookup, described, malformed, over_field, tables};
 use crate::{Error, Unsatisfied, Values, values::Field};
 
 /// Looks for gates and lookups that no witness satisfies, on the rows that no region uses.
@@ -37,7 +37,9 @@ fn check_unused_rows_over<F: Field>(
                 found.extend(check_gate(circuit.circuit(), &cells, index, gate)?);
             }
             for (index, lookup) in (0..).zip(&system.lookups) {
-                found.extend(check_lookup(circuit.circuit(), &cells, index, lookup)?);
+                if tables::is_fixed(system, lookup) {
+                    found.extend(check_lookup(circuit.circuit(), &cells, index, lookup)?);
+                }
             }
             Ok((cells, found))
         });

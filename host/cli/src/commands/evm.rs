@@ -4,10 +4,15 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_ir::CheckedCircuit;
-use aureole_kzg::{Error, Params, ParamsDir, ProofFormat, VerifyingKeys, supports};
+use aureole_kzg::{
+    Error, Params, ParamsDir, ParamsSource as _, ProofFormat, VerifyingKeys, supports,
+};
 
 use crate::bundle::{Chain, Kzg};
 use crate::workbench::imported_dir;
+
+/// The largest forgeable parameters that are made only to explain a refusal. Larger ones take minutes.
+const FORGEABLE_K_MAX: u32 = 18;
 
 /// The ceremonies' parameters that this user has imported.
 pub(super) fn imported() -> anyhow::Result<ParamsDir> {
@@ -17,7 +22,7 @@ pub(super) fn imported() -> anyhow::Result<ParamsDir> {
 /// The imported parameters for a circuit.
 fn params_for(circuit: &CheckedCircuit) -> anyhow::Result<Arc<Params>> {
     supports(circuit)?;
-    let found = imported()?.get(circuit.shape().k);
+    let found = imported()?.of(circuit);
     match found {
         Err(Error::NoParams { .. }) => {
             found.context("import parameters first, with `aureole params import FILE`")
@@ -37,7 +42,7 @@ pub(super) fn verify(
 ) -> anyhow::Result<Option<String>> {
     let params = params_for(circuit);
     let is_known = |params: &Arc<Params>| params.digest().to_string() == made_with.params_digest;
-    if !params.as_ref().is_ok_and(is_known) {
+    if !params.as_ref().is_ok_and(is_known) && circuit.shape().k <= FORGEABLE_K_MAX {
         supports(circuit)?;
         let forgeable = Params::make_forgeable(circuit.shape().k)?.digest();
         ensure!(
@@ -59,7 +64,9 @@ pub(super) fn verify(
     let mut results = keys.verify_batch_of(witnesses, &[(public_inputs, proof)], ProofFormat::Evm);
     match results.pop().unwrap_or(Err(Error::Invalid)) {
         Ok(()) => Ok(None),
-        Err(error @ (Error::Invalid | Error::ProofLength { .. })) => Ok(Some(error.to_string())),
+        Err(error @ (Error::Invalid | Error::ProofLength { .. } | Error::Refused(_))) => {
+            Ok(Some(error.to_string()))
+        }
         Err(error) => bail!(error),
     }
 }

@@ -13,6 +13,7 @@ use super::{Context, unsatisfied};
 use crate::bundle::{Bundle, Chain, Kzg, Manifest, named_public_inputs, of_each_input};
 use crate::host::{Verified, check_contract, failure};
 use crate::inputs::{Inputs, Lines};
+use crate::order::InputOrder;
 use crate::workbench::Purpose;
 use crate::{print, progress};
 
@@ -79,6 +80,8 @@ pub(crate) async fn run(
         prepared.key_digest,
         named_public_inputs(circuit, &proved.public_inputs),
     );
+    let order = InputOrder::of(&circuit.public_inputs);
+    manifest.order = order.clone();
     let milliseconds = |took: Duration| took.as_secs_f64() * 1000.0;
     let mut document = json!({
         "plugin": manifest.plugin,
@@ -96,6 +99,10 @@ pub(crate) async fn run(
     });
     if count.is_some() {
         document["together"] = json!(of_each_input(&manifest.public_inputs, count));
+    }
+    let trusted = aureole_client::ceremony::trusted(&recording.params);
+    if let Some(fingerprint) = &trusted {
+        document["trusted_ceremony"] = json!(fingerprint);
     }
     let contract = prepared.report.contract;
     let mut calldata = None;
@@ -126,7 +133,10 @@ pub(crate) async fn run(
         .write(folder)?;
     }
     print::result(context.output, &document, |document| {
-        print::line(serde_json::to_string_pretty(document).unwrap_or_default());
+        if let Some(warning) = trusted.as_deref().map(print::trusted_ceremony) {
+            print::remark(format_args!("warning: {warning}"));
+        }
+        print::line(order.pretty(document).unwrap_or_default());
         if let Some(folder) = out {
             print::written(folder);
             if contract.is_some() {
@@ -134,7 +144,9 @@ pub(crate) async fn run(
             }
         }
     })?;
-    if let Some(Err(problem)) = contract.map(|it| check_contract(it.code_bytes, it.code_bytes_max))
+    let words = proved.public_inputs.len() as u64 / 32;
+    if let Some(Err(problem)) =
+        contract.map(|it| check_contract(it.code_bytes, it.code_bytes_max, words))
     {
         print::remark(format_args!("warning: {}", problem.detail));
     }

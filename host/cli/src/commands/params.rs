@@ -1,8 +1,10 @@
 //! `aureole params`: the public parameters of a ceremony, which proofs for Ethereum need.
 
+mod fetch;
+
 use std::path::PathBuf;
 
-use aureole_kzg::{CEREMONY, K_MAX, StoredParams, published_files};
+use aureole_kzg::{CEREMONIES, CEREMONY, CeremonyName, K_MAX, StoredParams, published_files};
 use clap::Subcommand;
 use serde_json::{Value, json};
 
@@ -11,15 +13,32 @@ use crate::{print, progress};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Params {
+    /// Download the default ceremony's file for circuits of up to 2^K rows, and import it
+    ///
+    /// An interrupted download continues where it stopped. The file's hash is checked, so any mirror will do.
+    Fetch {
+        /// The circuit has 2^K rows
+        #[arg(value_name = "K", value_parser = clap::value_parser!(u32).range(1..=i64::from(K_MAX)))]
+        k: u32,
+        /// The address of a folder with the files that `aureole params files` lists
+        #[arg(
+            long,
+            value_name = "URL",
+            env = "AUREOLE_PARAMS_MIRROR",
+            hide_env_values = true,
+            default_value = "https://circom.info"
+        )]
+        mirror: String,
+    },
     /// Check a ceremony's file and keep its parameters for later commands
     ///
-    /// FILE is one that `aureole params files` lists, or the same parameters as halo2 writes them. Parameters
-    /// for 2^K rows also serve all smaller circuits.
+    /// FILE is a .ptau file, or parameters as halo2 writes them, of one of `aureole params ceremonies`.
+    /// Parameters for 2^K rows also serve all smaller circuits.
     Import {
         /// The ceremony's file
         #[arg(value_name = "FILE")]
         file: PathBuf,
-        /// Keep only what circuits of up to 2^K rows need [default: all, up to 2^18 rows]
+        /// Keep only what circuits of up to 2^K rows need [default: all, up to 2^25 rows]
         #[arg(
             short,
             long,
@@ -27,10 +46,15 @@ pub(crate) enum Params {
             value_parser = clap::value_parser!(u32).range(1..=i64::from(K_MAX))
         )]
         k: Option<u32>,
+        /// Accept a ceremony that is not known, if it has this fingerprint. Its proofs will say so
+        #[arg(long, value_name = "FINGERPRINT", value_parser = fingerprint)]
+        trust: Option<CeremonyName>,
     },
     /// List the imported parameters
     List,
-    /// List the ceremony's files, with their published hashes
+    /// List the known ceremonies, and how each is known
+    Ceremonies,
+    /// List the default ceremony's files, with their published hashes
     ///
     /// Download the smallest one that is large enough for your circuits. Any copy will do: `aureole params
     /// import` checks the hash.
@@ -38,31 +62,32 @@ pub(crate) enum Params {
 }
 
 /// Runs the verb.
-pub(crate) fn run(context: &Context, verb: &Params) -> anyhow::Result<()> {
+pub(crate) async fn run(context: &Context, verb: &Params) -> anyhow::Result<()> {
     match verb {
-        Params::Import { file, k } => {
+        Params::Fetch { k, mirror } => show(context, &fetch::run(context, *k, mirror).await?),
+        Params::Ceremonies => ceremonies(context),
+        Params::Import { file, k, trust } => {
             let spinner = progress::spinner(context.output, "checking the parameters");
-            let imported = evm::imported()?.import(file, *k);
+            let imported = evm::imported()?.import_of(*trust, file, *k);
             spinner.finish_and_clear();
-            let imported = imported?;
-            let mut document = document(&imported);
-            document["ceremony"] = CEREMONY.into();
-            print::result(context.output, &document, |_| {
-                print::line(format_args!("parameters  {}", imported.digest));
-                print::line(format_args!("for         {}", served(imported.k)));
-                print::line(format_args!("ceremony    {CEREMONY}"));
-                print::line(format_args!("file        {}", imported.path.display()));
-            })
+            show(context, &imported?)
         }
         Params::List => {
             let listed = evm::imported()?.list()?;
             let documents: Vec<Value> = listed.iter().map(document).collect();
             print::result(context.output, &json!({"params": documents}), |_| {
                 for stored in &listed {
-                    print::line(format_args!("{}  {}", stored.digest, served(stored.k)));
+                    print::line(format_args!(
+                        "{}  {}  {}",
+                        stored.digest,
+                        served(stored.k),
+                        stored.ceremony
+                    ));
                 }
                 if listed.is_empty() {
-                    print::line("no parameters; import some with `aureole params import FILE`");
+                    print::line(
+                        "no parameters are imported; circuits of more than 2^8 rows need `aureole params fetch K`",
+                    );
                 }
             })
         }
@@ -82,8 +107,65 @@ pub(crate) fn run(context: &Context, verb: &Params) -> anyhow::Result<()> {
     }
 }
 
+fn show(context: &Context, stored: &StoredParams) -> anyhow::Result<()> {
+    print::result(context.output, &document(stored), |_| {
+        let name = stored.ceremony;
+        print::line(format_args!("parameters  {}", stored.digest));
+        print::line(format_args!("for         {}", served(stored.k)));
+        print::line(format_args!("ceremony    {}", title(name)));
+        if let Some(known) = name.known() {
+            print::line(format_args!("known by    {}", known.known_by));
+        }
+        print::line(format_args!("file        {}", stored.path.display()));
+        if !name.is_default() {
+            print::line(format_args!(
+                "to use it   add \"$ceremony\": \"{name}\" to a circuit's parameters"
+            ));
+        }
+    })
+}
+
+fn ceremonies(context: &Context) -> anyhow::Result<()> {
+    let documents = CEREMONIES.each_ref().map(|known| {
+        json!({
+            "name": known.name,
+            "title": known.title,
+            "files": known.files,
+            "fingerprint": known.fingerprint,
+            "known_by": known.known_by,
+            "provenance_only": known.provenance_only,
+        })
+    });
+    print::result(context.output, &json!({"ceremonies": documents}), |_| {
+        for known in &CEREMONIES {
+            print::line(format_args!("{}  {}", known.name, known.title));
+            print::line(format_args!("  files        {}", known.files));
+            print::line(format_args!("  fingerprint  {}", known.fingerprint));
+            print::line(format_args!("  known by     {}", known.known_by));
+        }
+    })
+}
+
+fn fingerprint(digits: &str) -> Result<CeremonyName, &'static str> {
+    CeremonyName::from_fingerprint(digits).ok_or("a fingerprint has 64 hex digits")
+}
+
+fn title(ceremony: CeremonyName) -> &'static str {
+    ceremony
+        .known()
+        .map_or("not a known one: trusted by its fingerprint", |known| {
+            known.title
+        })
+}
+
 fn document(stored: &StoredParams) -> Value {
-    json!({"digest": stored.digest.to_string(), "k": stored.k, "file": stored.path})
+    json!({
+        "digest": stored.digest.to_string(),
+        "k": stored.k,
+        "file": stored.path,
+        "ceremony": title(stored.ceremony),
+        "ceremony_name": stored.ceremony.to_string(),
+    })
 }
 
 fn served(k: u32) -> String {

@@ -4,7 +4,7 @@ pub(crate) mod build;
 pub(crate) mod check;
 mod checkout;
 pub(crate) mod encode;
-mod examples;
+pub(crate) mod examples;
 pub(crate) mod fuzz;
 pub(crate) mod inspect;
 pub(crate) mod key;

@@ -11,6 +11,7 @@ use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Prove};
 use crate::bundle::{Bundle, Chain, Kzg, Manifest};
 use crate::inputs::{self, Inputs, Lines};
+use crate::order::InputOrder;
 use crate::print;
 
 /// Submits, follows, downloads.
@@ -90,8 +91,9 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     if let Some(folder) = &options.out {
         download(&client, &task.id, folder).await?;
     }
+    let order = InputOrder::of_task(&client, &task).await;
     print::result(context.output, &task::without_proof(task), |task| {
-        print::task(task);
+        print::task(task, &order);
         if let Some(folder) = &options.out {
             print::written(folder);
             if for_evm {
@@ -121,6 +123,7 @@ pub(super) async fn download(
     folder: &Path,
 ) -> anyhow::Result<()> {
     let downloaded = client.bundle(task).await?;
+    let order = InputOrder::of_view(&downloaded.circuit);
     let public_inputs = downloaded.task.public_inputs.unwrap_or_default();
     let mut manifest = Manifest::new(
         downloaded.circuit.plugin.unwrap_or_default(),
@@ -131,6 +134,7 @@ pub(super) async fn download(
             .map(|(name, values)| (name, values.texts().to_vec()))
             .collect(),
     );
+    manifest.order = order;
     manifest.revoked = downloaded.revoked;
     manifest.kzg = downloaded.circuit.contract.map(|contract| Kzg {
         params_digest: contract.params_digest,

@@ -113,7 +113,7 @@ impl Recorded {
             return Ok(first);
         }
         let plugin = SecondPhase {
-            sandboxes: self.host.bench.sandboxes.clone(),
+            sandboxes: self.host.sandboxes(&self.recording),
             component: *self.host.component(),
             params: self.recording.params.to_string().into_bytes(),
             input: Arc::new(input),

@@ -5,17 +5,21 @@ mod submit;
 
 use std::pin::pin;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use aureole_client::rest::{Task as View, TaskEvent, TaskState};
 use futures::StreamExt as _;
 
 use super::{Context, prove};
 use crate::arguments::{Output, Task};
+use crate::order::InputOrder;
 use crate::{print, progress};
 
 /// How long `watch` and `prove` follow a task: a day, which no proof of this size takes.
 pub(crate) const FOLLOW: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// How often a log repeats the stage of a long task, with the time left.
+const LOG_EVERY: Duration = Duration::from_secs(30);
 
 /// Runs the verb.
 pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCode> {
@@ -25,7 +29,7 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
         Task::List(options) => list::run(context, options).await?,
         Task::Show { id } => {
             let task = client.task(&id, Duration::ZERO).await?;
-            print::result(context.output, &without_proof(task), print::task)?;
+            show(context, task).await?;
         }
         Task::Explain { id } => print::result(
             context.output,
@@ -41,7 +45,7 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
         Task::Watch { id } => {
             let task = follow(context, &id).await?;
             let is_done = task.state == TaskState::Done;
-            print::result(context.output, &without_proof(task), print::task)?;
+            show(context, task).await?;
             if !is_done {
                 return Ok(ExitCode::FAILURE);
             }
@@ -56,20 +60,48 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
+/// Prints a task, with the time left if it has not ended.
+async fn show(context: &Context, task: View) -> anyhow::Result<()> {
+    let (mut order, mut ends_in_ms) = (InputOrder::default(), None);
+    if context.output == Output::Text {
+        let client = context.client()?;
+        order = InputOrder::of_task(&client, &task).await;
+        if !task.state.is_final() {
+            // The task may have ended meanwhile.
+            ends_in_ms = client
+                .explain(&task.id)
+                .await
+                .ok()
+                .and_then(|told| told.ends_in_ms);
+        }
+    }
+    print::result(context.output, &without_proof(task), |task| {
+        print::task(task, &order);
+        if let Some(millis) = ends_in_ms {
+            print::line(format_args!("  time       {}", progress::time_left(millis)));
+        }
+    })
+}
+
 /// Follows a task to its end, showing its stages.
 pub(crate) async fn follow(context: &Context, id: &str) -> anyhow::Result<View> {
     let spinner = progress::spinner(context.output, "queued");
     let client = context.client()?;
     let mut watch = pin!(client.watch(id, FOLLOW));
-    let mut shown = String::new();
+    let (mut shown, mut logged_at) = (String::new(), Instant::now());
     while let Some(event) = watch.next().await {
         let event = event?;
         let stage = stage(&event);
-        // An estimate comes again and again; a log wants to hear of a stage once.
-        if spinner.is_hidden() && context.output == Output::Text && shown != stage {
-            print::remark(format_args!("{id}: {stage}"));
+        let message = match event.ends_in_ms {
+            Some(millis) => format!("{stage}, {}", progress::time_left(millis)),
+            None => stage.clone(),
+        };
+        let is_due = shown != stage || logged_at.elapsed() >= LOG_EVERY;
+        if spinner.is_hidden() && context.output == Output::Text && is_due {
+            print::remark(format_args!("{id}: {message}"));
+            logged_at = Instant::now();
         }
-        spinner.set_message(format!("{stage}{}", remains(&event)));
+        spinner.set_message(message);
         shown = stage;
     }
     spinner.finish_and_clear();
@@ -80,14 +112,6 @@ fn stage(event: &TaskEvent) -> String {
     event
         .stage
         .map_or_else(|| event.state.to_string(), |stage| stage.to_string())
-}
-
-/// What remains, while it can be foreseen.
-fn remains(event: &TaskEvent) -> String {
-    let seconds = event.ends_in_ms.map(|ms| ms.div_ceil(1000));
-    seconds.map_or(String::new(), |seconds| {
-        format!(", done in about {seconds} s")
-    })
 }
 
 /// A task with its proof's digest but not its bytes, which `prove -o` writes to a file.

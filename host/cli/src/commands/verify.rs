@@ -7,9 +7,13 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
+use aureole_client::ceremony::is_fingerprint;
 use aureole_client::rest::{ProvedInput, Revocation};
-use aureole_ir::{CheckedCircuit, Limits};
-use aureole_prover::{Backend as _, Halo2Ipa, K_MAX, ParamsDir, Verdict};
+use aureole_ir::CheckedCircuit;
+use aureole_prover::{
+    Backend as _, Halo2Ipa, K_MAX, LARGE_KEY_CELLS, ParamsDir, Verdict, circuit_limits, key_cells,
+    verifying_bytes,
+};
 use aureole_receipts::Digest;
 use serde::Serialize;
 use serde_json::json;
@@ -19,6 +23,7 @@ use super::Context;
 use super::evm;
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, named_public_inputs, of_each_input};
+use crate::order::InputOrder;
 use crate::workbench::params_dir;
 use crate::{print, progress};
 
@@ -31,6 +36,9 @@ struct BundleVerdict {
     /// Whether anybody could have made the proof. Without a node, such a proof is refused.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     forgeable: bool,
+    /// The fingerprint of a ceremony that is not a known one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trusted_ceremony: Option<String>,
     /// As the node knows it. Here there is no node, and the proof says nothing of a name.
     plugin: Option<String>,
     /// What the bundle calls its plugin. This name is not checked.
@@ -39,6 +47,8 @@ struct BundleVerdict {
     public_inputs: BTreeMap<String, Vec<String>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     together: Vec<ProvedInput>,
+    #[serde(skip)]
+    order: InputOrder,
 }
 
 /// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
@@ -91,14 +101,20 @@ fn in_full(judged: &BundleVerdict) {
         return;
     }
     print::line("valid");
+    if let Some(fingerprint) = &judged.trusted_ceremony {
+        print::line(format_args!(
+            "  warning    {}",
+            print::trusted_ceremony(fingerprint)
+        ));
+    }
     if judged.forgeable {
         print::line(format_args!("  warning    {}", print::FORGEABLE));
     }
     print::line(format_args!("  key        {}", judged.key_digest));
     if !judged.together.is_empty() {
-        return print::together(&judged.together);
+        return print::together(&judged.together, &judged.order);
     }
-    for (name, values) in &judged.public_inputs {
+    for (name, values) in judged.order.sorted(&judged.public_inputs) {
         let line = format!("  public     {name} = {}", values.join(", "));
         print::line(print::foreign(line));
     }
@@ -108,7 +124,14 @@ fn in_short(dir: &Path, judged: &BundleVerdict) {
     let dir = print::foreign(dir.display());
     match judged.valid {
         true if judged.forgeable => print::line(format_args!("valid  {dir}: {}", print::FORGEABLE)),
-        true => print::line(format_args!("valid  {dir}")),
+        true => match judged
+            .trusted_ceremony
+            .as_deref()
+            .map(print::trusted_ceremony)
+        {
+            Some(warning) => print::line(format_args!("valid  {dir}: {warning}")),
+            None => print::line(format_args!("valid  {dir}")),
+        },
         false => {
             let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
             print::line(format_args!("NOT valid  {dir}: {reason}"));
@@ -130,13 +153,17 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
     let circuit = bundle.decode()?;
     let inputs = bundle.inputs();
     // The user chose the bundle, so only what the prover itself cannot do is refused.
-    let limits = Limits {
-        k_max: K_MAX,
-        ..Limits::default()
-    };
     let circuit = circuit
-        .check(&limits)
+        .check(&circuit_limits(K_MAX))
         .context("the bundle's circuit is refused")?;
+    let (needed, there) = (
+        verifying_bytes(circuit.shape()),
+        aureole_worker::memory_bytes(),
+    );
+    ensure!(
+        needed <= there,
+        "the circuit's verifying key needs about {needed} bytes of memory, this machine has {there}: use --on-node"
+    );
     let manifest = &bundle.manifest;
     let digest = Digest::of(&bundle.circuit).to_string();
     ensure!(
@@ -155,6 +182,14 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         );
         check_key(key, wanted)
     };
+    if key_cells(circuit.shape()) >= LARGE_KEY_CELLS {
+        print::remark(format_args!(
+            "the bundle's circuit has 2^{} rows: making its verifying key takes up to {} MiB and may take minutes, or \
+             hours if its parameters have to be computed first; --on-node is faster",
+            circuit.shape().k,
+            needed >> 20
+        ));
+    }
     let spinner = progress::spinner(context.output, "rebuilding the verifying key");
     let fault = match &manifest.kzg {
         None => with_ipa(&circuit, witnesses, &public_inputs, &bundle.proof, accept)?,
@@ -183,9 +218,15 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         revoked: manifest.revoked,
         reason,
         forgeable: false,
+        trusted_ceremony: circuit
+            .circuit()
+            .ceremony
+            .clone()
+            .filter(|name| is_fingerprint(name)),
         plugin: None,
         claimed_plugin: manifest.plugin,
         key_digest: manifest.key_digest,
+        order: InputOrder::of(&circuit.circuit().public_inputs),
         together: of_each_input(&public_inputs, inputs),
         public_inputs,
     })
@@ -199,7 +240,7 @@ fn with_ipa(
     proof: &[u8],
     accept: impl FnOnce(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<Option<String>> {
-    let prover = Halo2Ipa::new(ParamsDir::open(params_dir()?)?, 0);
+    let prover = Halo2Ipa::new(ParamsDir::open(params_dir()?)?, u64::MAX);
     accept(&prover.verifying(circuit)?.key_digest().to_string())?;
     let mut verdicts = prover.verify_proofs(circuit, witnesses, &[(public_inputs, proof)])?;
     Ok(

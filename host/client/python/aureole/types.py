@@ -666,6 +666,9 @@ class ProofRecord(Document):
     """SHA-256 of the bytes."""
     forgeable: bool | None
     """Set if the node uses the parameters of `--unsafe-setup`: then anybody can forge such a proof."""
+    trusted_ceremony: str | None
+    """The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
+    trust it."""
     url: str
     """The path of the bytes on this node."""
 
@@ -1064,6 +1067,9 @@ class Verdict(Document):
     """Why it is not valid."""
     revoked: Revocation | None
     """Set if the circuit's key is revoked. Then the proof is not valid."""
+    trusted_ceremony: str | None
+    """The fingerprint of the circuit's ceremony, if that is not a known one and the operator chose to
+    trust it."""
     valid: bool
     """Whether the proof is valid for the circuit's key and these public inputs, and the key is not
     revoked."""

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use aureole_ledger::Digest;
-use aureole_store::{DepotError, Holder, HolderError, Part, pull};
+use aureole_store::{Depot, DepotError, Holder, HolderError, Incoming, Part, pull, pull_to_disk};
 use bytes::Bytes;
 use recloser::{AsyncRecloser, Recloser};
 
@@ -19,6 +19,9 @@ use super::limits::{BREAKER_CALLS, BREAKER_WAIT};
 /// The breakers, by member.
 #[derive(Debug, Default)]
 pub(super) struct Breakers(Mutex<BTreeMap<u64, AsyncRecloser>>);
+
+/// The peers that one try asks.
+struct Holders(Vec<Arc<dyn Holder>>);
 
 /// A peer behind its breaker.
 #[derive(Debug)]
@@ -55,6 +58,29 @@ impl Breakers {
         max: u64,
         peers: Vec<(u64, Arc<dyn Holder>)>,
     ) -> Result<Bytes, DepotError> {
+        let once = |holders: Holders| async move { pull(digest, max, &holders.0).await };
+        self.guarded(peers, once).await
+    }
+
+    /// As [`Self::pull`], into a temporary file of a depot.
+    pub(super) async fn pull_to_disk(
+        &self,
+        depot: &Depot,
+        digest: &Digest,
+        max: u64,
+        peers: Vec<(u64, Arc<dyn Holder>)>,
+    ) -> Result<Incoming, DepotError> {
+        let once =
+            |holders: Holders| async move { pull_to_disk(depot, digest, max, &holders.0).await };
+        self.guarded(peers, once).await
+    }
+
+    /// Pulls from the peers behind their breakers, and from all if that fails.
+    async fn guarded<T, F: Future<Output = Result<T, DepotError>>>(
+        &self,
+        peers: Vec<(u64, Arc<dyn Holder>)>,
+        pull: impl Fn(Holders) -> F,
+    ) -> Result<T, DepotError> {
         let guard = |(member, peer): &(u64, Arc<dyn Holder>)| {
             Arc::new(GuardedPeer {
                 peer: Arc::clone(peer),
@@ -68,10 +94,10 @@ impl Breakers {
             .map(|guarded| Arc::clone(guarded) as Arc<dyn Holder>)
             .collect();
         let left_out = |guarded: &Arc<GuardedPeer>| guarded.left_out.load(Ordering::Relaxed);
-        match pull(digest, max, &holders).await {
+        match pull(Holders(holders)).await {
             Err(DepotError::Unreachable { .. }) if guarded.iter().any(left_out) => {
                 let everybody: Vec<_> = peers.into_iter().map(|(_, peer)| peer).collect();
-                pull(digest, max, &everybody).await
+                pull(Holders(everybody)).await
             }
             pulled => pulled,
         }

@@ -8,7 +8,6 @@ use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_api::transfer;
 use aureole_ledger::{Digest, TaskId};
 use aureole_store::{Holder, HolderError, InputKey, Part};
-use bytes::Bytes;
 use thiserror::Error;
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -128,12 +127,10 @@ impl Peer {
     /// Stores a blob at the peer; it is on its disk when this returns.
     pub(super) async fn put(
         &self,
-        digest: &Digest,
-        bytes: &Bytes,
+        messages: transfer::PutMessages,
         patience: Duration,
     ) -> Result<(), PeerError> {
         let mut client = self.client.clone();
-        let messages = transfer::put_messages(digest.as_bytes(), bytes);
         self.within(patience, client.put(messages)).await?;
         Ok(())
     }
@@ -392,7 +389,10 @@ mod tests {
         let (peer, digest) = (faulty_peer().await, Digest::of(b"x"));
         let patience = Duration::from_millis(50);
         let silent = peer
-            .put(&digest, &Bytes::new(), patience)
+            .put(
+                transfer::put_messages(digest.as_bytes(), &bytes::Bytes::new()),
+                patience,
+            )
             .await
             .unwrap_err();
         assert!(matches!(silent, PeerError::Silent { .. }), "{silent}");

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-/// The timeout for storing a blob on a majority. The largest blob takes half a second at 1 Gbit/s,
-/// an fsync on a busy disk as long, and a leader change up to two seconds. It must not exceed the
+/// The timeout for storing a small blob on a majority; a large one adds time by its size. An fsync
+/// on a busy disk takes half a second, and a leader change up to two seconds. It must not exceed the
 /// time that a gateway waits for a leader.
 pub(super) const PUT_PATIENCE: Duration = Duration::from_secs(5);
 
@@ -26,11 +26,11 @@ pub(super) const BREAKER_WAIT: Duration = Duration::from_secs(10);
 /// once a majority has the blob. The peer fetches these blobs later.
 pub(super) const PUTS_AT_ONCE: usize = 16;
 
-/// Kibibytes of blobs that a service holds in memory while they are being received: eight of the
-/// largest. More uploads wait.
+/// Kibibytes of small blobs that a service holds in memory while they are being received. More
+/// uploads wait. A large blob goes to disk, and counts as the largest small one.
 pub(super) const RECEIVED_KIB_MAX: u32 = 512 << 10;
 
-/// How long a transfer may take once it has a slot: enough for the largest blob at 10 Mbit/s. A
+/// How long a transfer may take once it has a slot: a large blob adds time by its size. A
 /// slower sender loses its slot.
 pub(super) const RECEIVE_PATIENCE: Duration = Duration::from_secs(60);
 

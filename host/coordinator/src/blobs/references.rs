@@ -13,7 +13,7 @@ use crate::Coordinator;
 /// digests, because the caller holds the state's lock meanwhile and can sort afterwards.
 pub fn references(state: &State) -> Vec<Digest> {
     let mut found = Vec::new();
-    found.extend(state.ceremony().map(|params| params.digest));
+    found.extend(state.ceremonies().map(|(_, params)| params.digest));
     state
         .plugins()
         .for_each(|plugin| of_plugin(plugin, &mut found));

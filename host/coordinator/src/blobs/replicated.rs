@@ -1,12 +1,17 @@
 //! Stores blobs on the disks of a majority of the members.
 
+use std::io::Cursor;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use aureole_api::transfer::{PutMessages, put_messages, put_parts};
 use aureole_ledger::Digest;
-use aureole_store::{BLOB_BYTES_MAX, BlobSource, Blobs, Depot, DepotError, Holder};
+use aureole_store::{
+    BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, Depot, DepotError, Holder, Incoming,
+    SMALL_BLOB_BYTES_MAX, transfer_time,
+};
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 
@@ -75,13 +80,36 @@ impl Replicated {
     /// # Errors
     /// As [`Blobs::get`], and as [`Depot::put`] if this disk refuses a peer's copy.
     pub async fn fetch(&self, digest: &Digest) -> Result<u64, DepotError> {
-        let seen = match self.local().get(digest, BLOB_BYTES_MAX).await {
+        Ok(self.file(digest).await?.bytes())
+    }
+
+    /// Opens a blob, after fetching it if it is missing and has at most `max` bytes.
+    pub(super) async fn fetch_up_to(
+        &self,
+        digest: &Digest,
+        max: u64,
+    ) -> Result<BlobFile, DepotError> {
+        let seen = match self.local().file(digest).await {
             Err(seen) if seen.is_lost() => seen,
-            read => return read.map(|bytes| bytes.len() as u64),
+            opened => return opened,
         };
-        let bytes = self.pull(digest, BLOB_BYTES_MAX, seen).await?;
-        let length = bytes.len() as u64;
-        self.local().put(bytes).await.map(|_| length)
+        let pulled = self
+            .inner
+            .breakers
+            .pull_to_disk(self.local(), digest, max, self.holders());
+        let incoming = replacement(digest, pulled.await, seen)?;
+        self.local().keep(incoming).await
+    }
+
+    /// Stores a blob that this member's depot has received on a majority.
+    pub(super) async fn keep(&self, incoming: Incoming) -> Result<(), DepotError> {
+        let digest = incoming.digest();
+        let file = self.local().keep(incoming).await?;
+        let bytes = file.bytes();
+        self.replicate(bytes, move || {
+            put_parts(digest.as_bytes(), bytes, file.parts())
+        })
+        .await
     }
 
     /// Asks the upkeep to count again ahead of its schedule.
@@ -95,12 +123,16 @@ impl Replicated {
     }
 
     /// Sends a blob to the peers, until a majority including this member has it.
-    async fn replicate(&self, digest: Digest, bytes: Bytes) -> Result<(), DepotError> {
+    async fn replicate(
+        &self,
+        bytes: u64,
+        messages: impl Fn() -> PutMessages + Clone + Send + Sync + 'static,
+    ) -> Result<(), DepotError> {
         let (group, peers) = self.peers();
-        let patience = self.inner.patience;
+        let patience = self.inner.patience + transfer_time(bytes);
         let put = move |peer: Peer| {
-            let bytes = bytes.clone();
-            async move { peer.put(&digest, &bytes, patience).await }
+            let messages = messages();
+            async move { peer.put(messages, patience).await }
         };
         spread(&group, peers, &self.inner.lanes, patience, put)
             .await
@@ -111,43 +143,52 @@ impl Replicated {
             })
     }
 
-    /// Fetches a missing or damaged blob from a peer.
-    async fn pull(&self, digest: &Digest, max: u64, seen: DepotError) -> Result<Bytes, DepotError> {
-        let (_, peers) = self.peers();
+    fn holders(&self) -> Vec<(u64, Arc<dyn Holder>)> {
         let holder = |peer: Peer| (peer.member, Arc::new(peer) as Arc<dyn Holder>);
-        let peers = peers.into_iter().map(holder).collect();
-        let bytes = match self.inner.breakers.pull(digest, max, peers).await {
-            Ok(bytes) => bytes,
-            // No peer has it either, so report the local error.
-            Err(DepotError::NotFound { .. }) => return Err(seen),
-            Err(error) => return Err(error),
-        };
-        if !matches!(seen, DepotError::NotFound { .. }) {
-            tracing::warn!(%digest, "replacing a damaged blob with a copy from another member");
-        }
-        Ok(bytes)
+        self.peers().1.into_iter().map(holder).collect()
+    }
+}
+
+/// The result of pulling a blob whose local copy gave the error `seen`.
+fn replacement<T>(
+    digest: &Digest,
+    pulled: Result<T, DepotError>,
+    seen: DepotError,
+) -> Result<T, DepotError> {
+    if pulled.is_ok() && !matches!(seen, DepotError::NotFound { .. }) {
+        tracing::warn!(%digest, "replacing a damaged blob with a copy from another member");
+    }
+    match pulled {
+        // No peer has it either, so report the local error.
+        Err(DepotError::NotFound { .. }) => Err(seen),
+        pulled => pulled,
     }
 }
 
 #[async_trait]
 impl Blobs for Replicated {
     async fn put(&self, bytes: Bytes) -> Result<Digest, DepotError> {
-        let digest = Digest::of(&bytes);
+        let length = bytes.len() as u64;
+        if length > SMALL_BLOB_BYTES_MAX {
+            // Hashing it at once would hold up this thread's other tasks.
+            return Ok(self
+                .put_stream(Box::pin(Cursor::new(bytes)), length)
+                .await?
+                .0);
+        }
+        let (digest, sent) = (Digest::of(&bytes), bytes.clone());
         let (here, there) = tokio::join!(
-            self.local().put(bytes.clone()),
-            self.replicate(digest, bytes.clone())
+            self.local().put(bytes),
+            self.replicate(length, move || put_messages(digest.as_bytes(), &sent))
         );
         // Report the local disk error rather than "no majority".
         here.and(there).map(|()| digest)
     }
 
     async fn put_stream(&self, source: BlobSource, max: u64) -> Result<(Digest, u64), DepotError> {
-        let (digest, length) = self.local().put_stream(source, max).await?;
-        let (group, _) = self.peers();
-        if !group.is_majority(&[group.me].into()) {
-            let bytes = self.local().get(&digest, max).await?;
-            self.replicate(digest, bytes).await?;
-        }
+        let incoming = self.local().receive_stream(source, max).await?;
+        let (digest, length) = (incoming.digest(), incoming.file().bytes());
+        self.keep(incoming).await?;
         Ok((digest, length))
     }
 
@@ -156,7 +197,18 @@ impl Blobs for Replicated {
             Err(seen) if seen.is_lost() => seen,
             answer => return answer,
         };
-        let pulled = self.pull(digest, max, seen).await;
+        let small = max.min(SMALL_BLOB_BYTES_MAX);
+        let pulled = match self
+            .inner
+            .breakers
+            .pull(digest, small, self.holders())
+            .await
+        {
+            Err(DepotError::TooLarge { .. }) if small < max => {
+                return self.fetch_up_to(digest, max).await?.whole(digest).await;
+            }
+            pulled => replacement(digest, pulled, seen),
+        };
         let bytes = pulled.inspect_err(|error| {
             if error.is_lost() {
                 self.note_miss();
@@ -167,6 +219,10 @@ impl Blobs for Replicated {
                 "a blob from another member could not be stored");
         }
         Ok(bytes)
+    }
+
+    async fn file(&self, digest: &Digest) -> Result<BlobFile, DepotError> {
+        self.fetch_up_to(digest, BLOB_BYTES_MAX).await
     }
 
     async fn contains(&self, digest: &Digest) -> Result<bool, DepotError> {

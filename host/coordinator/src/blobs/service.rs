@@ -5,6 +5,7 @@
 //! do not go in circles. An interceptor checks the caller's permission before.
 
 use std::fmt;
+use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -13,8 +14,11 @@ use aureole_api::internal::v1::blobs_server::{self, BlobsServer};
 use aureole_api::internal::v1::replicas_server::{self, ReplicasServer};
 use aureole_api::transfer;
 use aureole_ledger::{Digest, TaskId};
-use aureole_store::{BLOB_BYTES_MAX, Blobs, DepotError, InputKey, SharedBlobs};
-use futures::Stream;
+use aureole_store::{
+    BLOB_BYTES_MAX, Blobs, Depot, DepotError, Incoming, InputKey, SMALL_BLOB_BYTES_MAX,
+    SharedBlobs, transfer_time,
+};
+use futures::{Stream, TryStreamExt as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 use tonic::{Code, Request, Response, Status, Streaming};
@@ -34,6 +38,12 @@ type Parts = Pin<Box<dyn Stream<Item = Result<v1::BlobChunk, Status>> + Send>>;
 struct TransferLimits {
     received_kib: Arc<Semaphore>,
     sent: Arc<Semaphore>,
+}
+
+/// A blob that has arrived and has its digest.
+enum Received {
+    Small(bytes::Bytes),
+    Large(Incoming),
 }
 
 /// Blobs for workers.
@@ -66,21 +76,24 @@ impl TransferLimits {
     async fn receive(
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
-        store: impl AsyncFnOnce(bytes::Bytes) -> Result<Digest, DepotError>,
+        depot: &Depot,
+        store: impl AsyncFnOnce(Received) -> Result<(), DepotError>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
         let mut stream = request.into_inner();
         let head = transfer::read_head(&mut stream, BLOB_BYTES_MAX).await?;
         let claimed = digest(&head.digest)?;
-        let kib = u32::try_from(head.total.div_ceil(1024)).unwrap_or(RECEIVED_KIB_MAX);
+        let in_memory = head.total.min(SMALL_BLOB_BYTES_MAX);
+        let kib = u32::try_from(in_memory.div_ceil(1024)).unwrap_or(RECEIVED_KIB_MAX);
         let _room = permit(Arc::clone(&self.received_kib).acquire_many_owned(kib).await)?;
-        let body = timeout(RECEIVE_PATIENCE, transfer::read_body(&mut stream, head)).await;
-        let upload =
+        let patience = RECEIVE_PATIENCE + transfer_time(head.total);
+        let body = timeout(patience, read_body(stream, head, depot)).await;
+        let (found, blob) =
             body.map_err(|_| Status::deadline_exceeded("the blob arrived too slowly"))??;
-        if Digest::of(&upload.bytes) != claimed {
+        if found != claimed {
             let told = format!("the received bytes do not have the digest {claimed}");
             return Err(Status::data_loss(told));
         }
-        store(upload.bytes).await.map_err(|error| status(&error))?;
+        store(blob).await.map_err(|error| status(&error))?;
         Ok(Response::new(v1::PutBlobReply {}))
     }
 
@@ -104,6 +117,31 @@ impl TransferLimits {
             chunk
         })))
     }
+}
+
+/// Reads the bytes that follow a head: a small blob into memory, a large one onto the disk.
+async fn read_body(
+    mut stream: Streaming<v1::PutBlobRequest>,
+    head: v1::BlobHead,
+    depot: &Depot,
+) -> Result<(Digest, Received), Status> {
+    if head.total <= SMALL_BLOB_BYTES_MAX {
+        let bytes = transfer::read_body(&mut stream, head).await?.bytes;
+        return Ok((Digest::of(&bytes), Received::Small(bytes)));
+    }
+    let parts = stream
+        .map_ok(|message| message.bytes)
+        .map_err(io::Error::other);
+    let incoming = depot
+        .receive(parts, head.total)
+        .await
+        .map_err(|error| status(&error))?;
+    if incoming.file().bytes() < head.total {
+        return Err(Status::invalid_argument(
+            "the blob is shorter than announced",
+        ));
+    }
+    Ok((incoming.digest(), Received::Large(incoming)))
 }
 
 /// Why a part cannot be sent. A peer's copy may fix a depot error.
@@ -159,10 +197,14 @@ impl blobs_server::Blobs for BlobsService {
                 | DepotError::Corrupt { digest, .. }
                 | DepotError::Unreadable { digest, .. },
             )) => {
-                replicated
-                    .fetch(&digest)
-                    .await
-                    .map_err(|error| status(&error))?;
+                // A large blob would outlast the call. The upkeep fetches it, and the worker asks again.
+                let fetched = replicated.fetch_up_to(&digest, SMALL_BLOB_BYTES_MAX).await;
+                fetched.map_err(|error| match error {
+                    DepotError::TooLarge { .. } => {
+                        Status::unavailable("this coordinator has not received the blob yet")
+                    }
+                    error => status(&error),
+                })?;
                 Ok(Response::new(gates.send(replicated, &request).await?))
             }
             sent => Ok(Response::new(sent?)),
@@ -173,8 +215,13 @@ impl blobs_server::Blobs for BlobsService {
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
-        let store = async |bytes| self.replicated.put(bytes).await;
-        self.gates.receive(request, store).await
+        let store = async |blob: Received| match blob {
+            Received::Small(bytes) => self.replicated.put(bytes).await.map(drop),
+            Received::Large(incoming) => self.replicated.keep(incoming).await,
+        };
+        self.gates
+            .receive(request, self.replicated.local(), store)
+            .await
     }
 
     async fn has(
@@ -225,8 +272,12 @@ impl replicas_server::Replicas for ReplicasService {
         &self,
         request: Request<Streaming<v1::PutBlobRequest>>,
     ) -> Result<Response<v1::PutBlobReply>, Status> {
-        let store = async |bytes: bytes::Bytes| self.replicated.local().put(bytes).await;
-        self.gates.receive(request, store).await
+        let depot = self.replicated.local();
+        let store = async |blob: Received| match blob {
+            Received::Small(bytes) => depot.put(bytes).await.map(drop),
+            Received::Large(incoming) => depot.keep(incoming).await.map(drop),
+        };
+        self.gates.receive(request, depot, store).await
     }
 
     async fn has(

@@ -8,7 +8,7 @@ use std::slice;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use aureole_ledger::Digest;
+use aureole_ledger::{CircuitFacts, Digest};
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 use tracing::{Instrument as _, Span};
@@ -51,6 +51,11 @@ impl SharedVerifier {
     /// As [`Verifier::build_for`].
     pub(crate) async fn build_for(&self, circuit: Digest) -> Result<String, VerifyError> {
         self.verifier.build_for(circuit).await
+    }
+
+    /// As [`Verifier::expect_key`].
+    pub(crate) fn expect_key(&self, facts: &CircuitFacts) {
+        self.verifier.expect_key(facts);
     }
 
     /// As [`Verifier::key`].

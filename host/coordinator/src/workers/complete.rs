@@ -21,6 +21,7 @@ use aureole_store::DepotError;
 use aureole_telemetry::{adopt, is_on};
 use tracing::{Instrument as _, Span};
 
+use super::confirm::Confirmation;
 use crate::inner::Inner;
 use crate::limits::PUBLIC_INPUT_BYTES_MAX;
 use crate::proposer::ProposeError;
@@ -32,7 +33,7 @@ use crate::wire;
 const RESULT_MISSING: &str = "task.result_missing";
 
 /// Worker and verifier made different keys of one circuit.
-const KEY_MISMATCH: &str = "circuit.key_mismatch";
+pub(super) const KEY_MISMATCH: &str = "circuit.key_mismatch";
 
 /// The verifier failed, which says nothing of the proof.
 const VERIFIER_FAILED: &str = "node.verifier_failed";
@@ -114,10 +115,13 @@ impl Inner {
                 checked.map(|acceptance| (Some(micros_since(started)), acceptance))
             }
             (Completion::Proved { .. }, None) => Err(invalid("its circuit is not known")),
-            (completion, _) => {
-                let checked = self.check_prepared(completion).await;
-                checked.map(|()| (None, Acceptance::none()))
-            }
+            _ => match self.check_prepared(&reported).await {
+                Ok(Confirmation::Enough) => Ok((None, Acceptance::none())),
+                Ok(Confirmation::Needed(facts)) => {
+                    return self.ask_second_worker(reported, &facts).await;
+                }
+                Err(problem) => Err(problem),
+            },
         };
         match checked {
             Ok((verify_micros, acceptance)) => {
@@ -296,6 +300,7 @@ impl Inner {
             public_inputs: public_inputs.to_vec(),
             proof: proof.to_vec(),
         };
+        self.verifier.expect_key(facts);
         let verdict = self.verifier.verify(facts.circuit_digest, claim);
         let verdict = verdict
             .await
@@ -306,22 +311,29 @@ impl Inner {
         }
     }
 
-    /// Checks an inspection or a preparation: its blobs exist, and its key equals the verifier's.
-    async fn check_prepared(&self, completion: &Completion) -> Result<(), Problem> {
-        self.check_blobs(completion).await?;
-        match completion {
+    /// Checks an inspection or a preparation: its blobs exist, and the verifier or a second worker has its key too.
+    async fn check_prepared(&self, reported: &Reported) -> Result<Confirmation, Problem> {
+        self.check_blobs(&reported.completion).await?;
+        match &reported.completion {
             Completion::PluginInspected {
                 default_circuit: Some(facts),
                 ..
             }
-            | Completion::CircuitPrepared(facts) => self.check_key(facts).await,
-            _ => Ok(()),
+            | Completion::CircuitPrepared(facts) => {
+                let confirmation = self.confirm(reported, facts).await?;
+                if matches!(confirmation, Confirmation::Enough) {
+                    self.check_key(facts).await?;
+                }
+                Ok(confirmation)
+            }
+            _ => Ok(Confirmation::Enough),
         }
     }
 
-    /// Lets the verifier make the circuit's key and compares it. This also caches the key for the
+    /// Lets the verifier make or read the circuit's key and compares it. This also caches the key for the
     /// first proof.
     async fn check_key(&self, facts: &CircuitFacts) -> Result<(), Problem> {
+        self.verifier.expect_key(facts);
         let key = self
             .verifier
             .key(facts.circuit_digest)
@@ -413,7 +425,7 @@ fn invalid(reason: &str) -> Problem {
     )
 }
 
-fn missing(name: &str, error: &DepotError) -> Problem {
+pub(super) fn missing(name: &str, error: &DepotError) -> Problem {
     Problem::new(RESULT_MISSING, format!("the {name} of the result: {error}"))
 }
 

@@ -5,7 +5,7 @@ use aureole_api::internal::v1::blobs_client::BlobsClient;
 use aureole_api::internal::v1::replicas_client::ReplicasClient;
 use aureole_api::transfer;
 use aureole_ledger::Digest;
-use aureole_store::BLOB_BYTES_MAX;
+use aureole_store::{BLOB_BYTES_MAX, Blobs as _, SMALL_BLOB_BYTES_MAX};
 use bytes::Bytes;
 use std::sync::atomic::Ordering;
 use tonic::Code;
@@ -60,6 +60,33 @@ async fn a_worker_puts_on_a_majority_and_gets_from_whoever_it_asks() {
 }
 
 #[tokio::test]
+async fn a_large_blob_reaches_a_majority_and_a_damaged_copy_is_replaced() {
+    let town = BlobCluster::of(2).await;
+    let mut bytes = b"eleven byte".repeat(usize::try_from(SMALL_BLOB_BYTES_MAX / 11).unwrap());
+    bytes.extend(b"and some more");
+    let (digest, bytes) = (Digest::of(&bytes), Bytes::from(bytes));
+    let put = async |digest: &[u8; 32]| {
+        client(&town, 1)
+            .put(transfer::put_messages(digest, &bytes))
+            .await
+    };
+    assert_eq!(put(&[0; 32]).await.unwrap_err().code(), Code::DataLoss);
+    assert!(town.holders(&digest).await.is_empty());
+    put(digest.as_bytes()).await.unwrap();
+    assert_eq!(town.holders(&digest).await, [1, 2]);
+
+    let second = &town.member(2).replicated;
+    town.member(2).flip(&digest);
+    assert!(second.get(&digest, BLOB_BYTES_MAX).await.unwrap() == bytes);
+    second.local().file(&digest).await.unwrap();
+
+    // A worker is told to come again, and not that the blob is lost.
+    second.remove(&digest).await.unwrap();
+    let early = client(&town, 2).get(part(&digest, 0, 1)).await.unwrap_err();
+    assert_eq!(early.code(), Code::Unavailable);
+}
+
+#[tokio::test]
 async fn bytes_that_are_not_those_announced_are_refused() {
     let town = BlobCluster::of(1).await;
     let (digest, wrong) = (Digest::of(b"right"), Bytes::from_static(b"wrong"));
@@ -81,6 +108,10 @@ async fn bytes_that_are_not_those_announced_are_refused() {
     assert_eq!(put(vec![head(5), body()]).await, Code::DataLoss);
     assert_eq!(put(vec![head(6), body()]).await, Code::InvalidArgument);
     assert_eq!(put(vec![head(4), body()]).await, Code::InvalidArgument);
+    assert_eq!(
+        put(vec![head(1 << 30), body()]).await,
+        Code::InvalidArgument
+    );
     assert_eq!(put(vec![body()]).await, Code::InvalidArgument);
     assert_eq!(put(vec![]).await, Code::InvalidArgument);
     assert_eq!(put(vec![head(BLOB_BYTES_MAX + 1)]).await, Code::OutOfRange);

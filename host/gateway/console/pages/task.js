@@ -27,6 +27,12 @@ class Clock {
   ended(stage) { this.done = { ...this.done, [stage]: Date.now() - this.began.get(stage) }; }
 }
 
+// Counts down between the node's estimates.
+const timeLeft = (endsAt) => {
+  const seconds = Math.ceil((endsAt - Date.now()) / 1000);
+  return h("p", { id: "time-left" }, seconds > 0 ? `About ${seconds < 60 ? `${seconds} s` : span(1000 * seconds)} left.` : "Taking longer than estimated.");
+};
+
 const timeline = (task, clock) => {
   const live = !isFinal(task);
   const times = live ? { ...clock.done, ...(clock.current && { [clock.current]: Math.max(0, Date.now() - clock.began.get(clock.current)) }) } : task.timings_ms ?? {};
@@ -43,6 +49,7 @@ const timeline = (task, clock) => {
     ["Took", (row) => span(row.took), "right"],
     [unseen("When"), (row) => h("span", { class: "track" }, h("span", { class: `bar stage-${row.stage}`, from: `${(100 * row.from) / whole}%`, share: `${(100 * row.took) / whole}%` })), "bars"],
   ], rows, live ? "Not started yet." : "No times were recorded."),
+  live && clock.endsAt !== undefined && timeLeft(clock.endsAt),
   task.timings_ms?.total !== undefined && task.timings_ms?.total !== null && h("p", {}, "Total time from submission: ", h("strong", {}, span(task.timings_ms.total)))];
 };
 
@@ -50,7 +57,6 @@ const explanation = (told) => [
   h("p", { class: "summary" }, told.summary),
   told.wait !== "ended" && facts(["Waits for", words(told.wait)], ["Tasks ahead", told.ahead !== undefined && told.ahead !== null ? `${number(told.ahead)}${told.ahead_is_more ? " or more" : ""}` : undefined],
     ["Queued in total", number(told.queued)], ["Starts in", told.starts_in_ms !== undefined && told.starts_in_ms !== null ? span(told.starts_in_ms) : undefined],
-    ["Done in", told.ends_in_ms !== undefined && told.ends_in_ms !== null ? span(told.ends_in_ms) : undefined],
     ["Tenant's share", `${told.tenant}: weight ${told.weight}, ${number(told.tenant_running)} running`],
     ["Expected per attempt", told.estimate && `${span(told.estimate.duration_ms)}, ${bytes(told.estimate.memory_bytes)}, ${told.estimate.threads} threads (${told.estimate.basis})`]),
 ];
@@ -63,10 +69,21 @@ const attempts = (task) => table("Attempts at the task", [
   ["Error", (each) => (each.problem ? [h("code", {}, each.problem.code), " ", each.problem.detail ?? ""] : ""), "wide"],
 ], task.attempts ?? [], "None yet.");
 
-const publicInputs = (task) => table("Public inputs", [
+const inputsTable = (entries) => table("Public inputs", [
   ["Public input", ([name]) => h("code", {}, name)],
   ["Elements", ([, elements]) => [elements].flat().slice(0, 64).map((each) => h("div", {}, h("code", { class: "formula" }, each))), "wide"],
-], Object.entries(task.public_inputs ?? {}), "No public inputs.");
+], entries, "No public inputs.");
+
+// The task has its public inputs by the alphabet, and the circuit knows their order. An archived task may outlive it.
+const publicInputs = (task, context) => {
+  const entries = Object.entries(task.public_inputs ?? {});
+  const shown = h("div", {}, inputsTable(entries));
+  if (entries.length > 1) get(`circuits/${task.circuit}`, context.signal).then((circuit) => {
+    const place = ([name]) => circuit.public_inputs.findIndex((input) => input.name === name);
+    put(shown, inputsTable(entries.sort((a, b) => place(a) - place(b))));
+  }).catch(() => {});
+  return shown;
+};
 
 const downloads = (task, context) => {
   const told = h("div", {});
@@ -75,7 +92,7 @@ const downloads = (task, context) => {
   const receipt = task.receipt && button("Download the receipt", () => doing(receipt, told, async () =>
     save(`${task.id}.receipt.json`, `${JSON.stringify(await get(`tasks/${task.id}/receipt`, context.signal), null, 2)}\n`, "application/json")), undefined, { id: "download-receipt" });
   const calldata = task.proof.calldata && button("Download the calldata", () =>
-    save(`${task.id}.calldata.hex`, `${task.proof.calldata}\n`, "text/plain"), undefined, { id: "download-calldata" });
+    save(`${task.id}.calldata.hex`, task.proof.calldata, "text/plain"), undefined, { id: "download-calldata" });
   return [h("div", { class: "buttons" }, proof, receipt, calldata), told];
 };
 
@@ -83,7 +100,7 @@ const proofSection = (task, context) => section("Proof",
   task.proof.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this proof was made with --unsafe-setup, and anybody can forge such proofs.")),
   facts(["Size", bytes(task.proof.bytes)], ["SHA-256", h("code", {}, task.proof.digest)],
     ["In the log", task.receipt ? [`leaf ${number(task.receipt.leaf)}, `, link("the log", "receipts")] : "not yet"]),
-  downloads(task, context), verification(task, context), h("h3", {}, "Public inputs"), publicInputs(task));
+  downloads(task, context), verification(task, context), h("h3", {}, "Public inputs"), publicInputs(task, context));
 
 const failureSection = (task) => section("Why it failed", problemBox({ body: task.error }),
   task.error.failures?.length > 0 && failures(task.error.failures));
@@ -127,7 +144,11 @@ export const show = async (context) => {
       task.proof && proofSection(task, context), section("Attempts", attempts(task)), folded("Task as JSON", task));
     else put(rest, section("Attempts", attempts(task)));
   };
-  const explain = async () => put(why, explanation(await get(`tasks/${id}/explain`, signal)));
+  const explain = async () => {
+    const told = await get(`tasks/${id}/explain`, signal);
+    clock.endsAt = typeof told.ends_in_ms === "number" ? Date.now() + told.ends_in_ms : undefined;
+    put(why, explanation(told));
+  };
   let ended = false;
   const changed = async () => {
     if (ended) return true;

@@ -18,6 +18,8 @@ const ofProof = async (task, signal) => {
     ok: verdict.valid, note: verdict.reason ?? (verdict.revoked ? `The key is revoked: ${verdict.revoked.reason}` : undefined),
   }, ...(verdict.forgeable ? [{
     name: "The key was made with a ceremony's parameters.", ok: false, note: "It was made with --unsafe-setup: anybody can forge this proof.",
+  }] : []), ...(verdict.trusted_ceremony ? [{
+    name: "The operator trusts the key's ceremony.", ok: true, note: `It is not a known ceremony. Its fingerprint is ${verdict.trusted_ceremony}.`,
   }] : [])];
 };
 

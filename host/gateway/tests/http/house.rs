@@ -277,6 +277,7 @@ pub(crate) fn done(task: Task) -> Task {
         base64: None,
         calldata: None,
         forgeable: false,
+        trusted_ceremony: None,
     };
     Task {
         state: TaskState::Done,
@@ -764,6 +765,7 @@ impl Perform<VerifyProof> for FakePlatform {
             reason: (!valid).then(|| "it does not verify".to_owned()),
             revoked: None,
             forgeable: false,
+            trusted_ceremony: None,
         })
     }
 }
@@ -779,6 +781,7 @@ impl Perform<VerifyProofs> for FakePlatform {
                 reason: (!valid).then(|| "it does not verify".to_owned()),
                 revoked: None,
                 forgeable: false,
+                trusted_ceremony: None,
             }
         });
         Ok(verdicts.collect())

@@ -8,25 +8,24 @@ use std::{collections::HashMap, iter::Peekable};
 
 use super::{
     LEAVE,
-    cost::{Cost, Words},
+    cost::Cost,
+    yul::{Expression, Program, Words},
 };
 
 /// Ends the last statement that reads a point from the calldata.
 const LAST_READ: &str = "success := and(validate_ec_point(x, y), success)";
 /// Begins the pairing, the last step.
 const PAIRING: &str = "success := and(eq(staticcall(gas(), 0x8,";
-/// The generated code checks that memory is unused. The table is there.
-const UNUSED_MEMORY: [&str; 2] = ["let data := mload(0x40)", "let success := true"];
-/// Where the code begins.
-const ASSEMBLY: &str = "assembly (\"memory-safe\") {";
+/// Draws the weights of accumulators, shortly before the pairing. The table has no instruction for it.
+const HASH: &str = "keccak256(";
 /// Bytes of a word of memory.
 const WORD: u32 = 32;
 /// Addresses in instructions count words and have 14 bits.
 const ADDRESSES: u32 = 1 << 14;
 /// Words for variables and intermediate results.
 const VARIABLES: u32 = 8;
-/// Bytes of code that the compiler adds for the table.
-const TABLE_FRAME_BYTES: u64 = 36;
+/// Bytes of code that copy the table to memory.
+const TABLE_FRAME_BYTES: u64 = 12;
 
 /// The operations, the most frequent ones first. `a` and `b` are addresses, and `to` is where the result goes. It
 /// moves on by a word after each instruction.
@@ -95,14 +94,6 @@ const OPERATIONS: [(Operation, &str); 12] = [
 const DECODE: &str = "let step := mload(at) let a := and(shr(237, step), 0x7ffe0) \
                       let b := and(shr(223, step), 0x7ffe0)";
 
-/// An expression of the generated code.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Expression<'a> {
-    Number([u8; 32]),
-    Name(&'a str),
-    Call(&'a str, Vec<Self>),
-}
-
 /// Turns statements into instructions.
 struct Compiler<'a> {
     words: Peekable<Words<'a>>,
@@ -118,21 +109,21 @@ struct Compiler<'a> {
     known: HashMap<[u8; 32], u32>,
 }
 
-/// Rewrites a contract, and returns its new cost. As many steps go into the table as are necessary for `most_bytes`
-/// of code. Nothing if the generated code has another form than expected.
+/// Rewrites a contract, and returns the gas of a call. As many steps go into the table as are necessary for `most_bytes`
+/// of code. Nothing if the generated code has another form than expected, or uses more memory than instructions
+/// can address.
 pub(super) fn rewrite(
     source: &str,
     calldata_bytes: u64,
     numbers: u64,
     most_bytes: u64,
-) -> Option<(String, Cost)> {
-    let (head, rest) = source.split_once(ASSEMBLY)?;
-    let (_, rest) = rest.split_once(UNUSED_MEMORY[0])?;
-    let (_, rest) = rest.split_once(UNUSED_MEMORY[1])?;
+) -> Option<(Program, u64)> {
+    let rest = source.strip_prefix('{')?;
     let read = rest.rfind(LAST_READ)?;
     let end = read + rest.get(read..)?.find('}')? + 1;
     let (reading, rest) = rest.split_at_checked(end)?;
-    let (computing, pairing) = rest.split_at_checked(rest.find(PAIRING)?)?;
+    let last = rest.find(HASH).or_else(|| rest.find(PAIRING))?;
+    let (computing, pairing) = rest.split_at_checked(rest.get(..last)?.rfind('\n')? + 1)?;
 
     let (_, memory_bytes) = Cost::of_code(rest);
     // The pairing reads 12 words.
@@ -156,19 +147,15 @@ pub(super) fn rewrite(
 
     let length = table.len();
     let end = constants as usize + length;
-    let before = format!(
-        "{head}bytes memory table = hex\"{}\";\n        {ASSEMBLY}\n            let success := \
-         staticcall(gas(), 4, add(table, 32), {length}, {constants}, {length}){reading}\n",
-        hex::encode(table)
-    );
+    let before = format!("{{\ndatacopy({constants}, dataoffset(\"table\"), {length}){reading}\n");
     let run = run(end - 4 * steps.len(), end);
     let straight = [&before, &after, pairing].concat();
     let mut cost = Cost::of(&straight, calldata_bytes, numbers, end as u64);
-    cost.bytes += bytes(&run) + length as u64 + TABLE_FRAME_BYTES;
-    // The table is copied twice, for 3 gas a word.
-    cost.gas += 6 * length as u64 / u64::from(WORD);
+    // Copying the table takes 3 gas a word.
+    cost.gas += 3 * length as u64 / u64::from(WORD);
     cost.gas += steps.iter().map(|(step, ..)| step.gas()).sum::<u64>();
-    Some(([&before, &run, &after, pairing].concat(), cost))
+    let code = [&before, &run, &after, pairing].concat();
+    Some((Program { code, table }, cost.gas))
 }
 
 /// The code that runs the instructions between two addresses.
@@ -274,7 +261,7 @@ impl<'a> Compiler<'a> {
                 }
             }
             "mstore" => {
-                let arguments = self.arguments()?;
+                let arguments = Expression::arguments(&mut self.words)?;
                 let [Expression::Number(address), value] = &arguments[..] else {
                     return None;
                 };
@@ -294,7 +281,7 @@ impl<'a> Compiler<'a> {
 
     /// `success := and(eq(staticcall(gas(), CONTRACT, FROM, LENGTH, TO, LENGTH), 1), success)`.
     fn call(&mut self) -> Option<()> {
-        let Expression::Call("and", and) = self.expression()? else {
+        let Expression::Call("and", and) = Expression::read(&mut self.words)? else {
             return None;
         };
         let Some(Expression::Call("eq", eq)) = and.first() else {
@@ -325,7 +312,7 @@ impl<'a> Compiler<'a> {
     }
 
     fn assign(&mut self, name: &'a str) -> Option<()> {
-        let value = self.expression()?;
+        let value = Expression::read(&mut self.words)?;
         let variable = self.variable(name)?;
         // `sum := addmod(term, sum, f_q)`.
         if let Expression::Call("addmod", of) = &value
@@ -441,28 +428,6 @@ impl<'a> Compiler<'a> {
     fn expect(&mut self, word: &str) -> Option<()> {
         self.words.next_if(|next| *next == word).map(|_| ())
     }
-
-    fn expression(&mut self) -> Option<Expression<'a>> {
-        let word = self.words.next()?;
-        let is_call = self.words.peek() == Some(&"(");
-        Some(
-            match word.starts_with(|first: char| first.is_ascii_digit()) {
-                true => Expression::Number(number(word)?),
-                false if is_call => Expression::Call(word, self.arguments()?),
-                false => Expression::Name(word),
-            },
-        )
-    }
-
-    fn arguments(&mut self) -> Option<Vec<Expression<'a>>> {
-        self.expect("(")?;
-        let mut arguments = Vec::new();
-        while self.words.next_if_eq(&")").is_none() {
-            arguments.push(self.expression()?);
-            self.words.next_if_eq(&",");
-        }
-        Some(arguments)
-    }
 }
 
 /// The number of an aligned address in words.
@@ -477,25 +442,6 @@ fn one() -> [u8; 32] {
     let mut one = [0; 32];
     one[31] = 1;
     one
-}
-
-/// Reads a decimal or hexadecimal number.
-fn number(text: &str) -> Option<[u8; 32]> {
-    let (digits, base) = match text.strip_prefix("0x") {
-        Some(digits) => (digits, 16),
-        None => (text, 10),
-    };
-    let mut number = [0_u8; 32];
-    for digit in digits.chars() {
-        let mut carry = digit.to_digit(base)?;
-        for byte in number.iter_mut().rev() {
-            carry += u32::from(*byte) * base;
-            *byte = (carry & 0xff) as u8;
-            carry >>= 8;
-        }
-        (carry == 0).then_some(())?;
-    }
-    Some(number)
 }
 
 #[cfg(test)]
@@ -535,15 +481,5 @@ mod tests {
             (Operation::Copy, 100, 0),
         ];
         assert_eq!(compiled(code), expected);
-    }
-
-    #[test]
-    fn numbers_have_their_value_in_both_notations() {
-        let number = |text: &str| number(text).unwrap();
-        assert_eq!(number("0x1234"), number("4660"));
-        assert_eq!(number("256")[30..], [1, 0]);
-        let largest = [0xff; 32];
-        assert_eq!(number(&format!("0x{}", "f".repeat(64))), largest);
-        assert!(super::number(&format!("0x1{}", "0".repeat(64))).is_none());
     }
 }

@@ -3,21 +3,22 @@
 //! The code is nearly straight-line and compiled without an optimiser, so each word of it has a known size
 //! and price.
 
-/// Where the code begins.
-const START: &str = "assembly (\"memory-safe\")";
-/// Bytes around the code: what finds the calldata, and the compiler's mark.
-const FRAME_BYTES: u64 = 64;
+use super::yul::Words;
+
 /// Gas of a transaction before anything is done.
 const TRANSACTION_GAS: u64 = 21_000;
 /// Gas of a byte of calldata. A zero takes 4, and few of a proof's bytes are.
 const CALLDATA_GAS: u64 = 16;
+/// Gas that an accumulator saves in the calldata: each of its 12 limbs begins with 21 zeros.
+pub(super) const ACCUMULATOR_ZEROS_GAS: u64 = 12 * 21 * (CALLDATA_GAS - 4);
 /// Gas of each turn of the loops that check the calldata's numbers.
 const CHECK_GAS: u64 = 77;
 /// Gas inside the function that checks a point.
 const POINT_GAS: u64 = 240;
 /// Gas of the chain's own functions: an inverse, a sum of points, a multiple of one, two pairings.
+/// The inverse has the price of EIP-7883, which holds since the fork Osaka.
 const PRECOMPILED: [(&str, u64); 4] = [
-    ("staticcall(gas(), 0x5,", 1_349),
+    ("staticcall(gas(), 0x5,", 4_048),
     ("staticcall(gas(), 0x6,", 150),
     ("staticcall(gas(), 0x7,", 6_000),
     ("staticcall(gas(), 0x8,", 113_000),
@@ -30,27 +31,19 @@ pub(super) struct Cost {
     pub(super) gas: u64,
 }
 
-/// Names, numbers, `:=` and single marks.
-#[derive(Clone, Debug)]
-pub(super) struct Words<'a>(pub(super) &'a str);
-
 // === impl Cost ===
 
 impl Cost {
     /// Of the contract, and of a transaction that calls it with so many bytes. `numbers` is how many numbers of the
     /// calldata are checked, and `memory_bytes` how much memory is used at least.
-    pub(super) fn of(source: &str, calldata_bytes: u64, numbers: u64, memory_bytes: u64) -> Self {
-        let lines = source.lines();
-        let lines = lines.filter(|line| !line.trim_start().starts_with("//"));
-        let code = lines.collect::<Vec<_>>().join("\n");
-        let body = code.split_once(START).map_or("", |(_, body)| body);
+    pub(super) fn of(body: &str, calldata_bytes: u64, numbers: u64, memory_bytes: u64) -> Self {
         let (mut cost, highest) = Self::of_code(body);
         let memory_bytes = memory_bytes.max(highest);
         // Memory costs more the more there is of it.
         let words = memory_bytes / 32 + 1;
         let memory = 3 * words + words * words / 512;
         cost.add(
-            FRAME_BYTES,
+            0,
             TRANSACTION_GAS
                 + CALLDATA_GAS * calldata_bytes
                 + CHECK_GAS * numbers
@@ -106,7 +99,7 @@ impl Cost {
                 "mod" => cost.add(1, 5),
                 "keccak256" => cost.add(1, 36),
                 "staticcall" => cost.add(1, 100),
-                "gas" | "calldatasize" => cost.add(1, 2),
+                "gas" | "callvalue" | "calldatasize" => cost.add(1, 2),
                 "revert" | "return" => cost.add(1, 0),
                 "mstore" | "mstore8" | "mload" | "calldataload" | "add" | "sub" | "and" | "or"
                 | "eq" | "lt" | "iszero" => cost.add(1, 3),
@@ -147,26 +140,5 @@ fn literal(number: &str) -> (u64, u64) {
         Ok(value) => (u64::from(value.max(1).ilog2()) / 8 + 1, value),
         // Field elements: most take all their 32 bytes.
         Err(_) => (32.min((number.len() as u64 * 10).div_ceil(24)), 0),
-    }
-}
-
-// === impl Words ===
-
-impl<'a> Iterator for Words<'a> {
-    type Item = &'a str;
-
-    fn next(&mut self) -> Option<&'a str> {
-        let rest = self.0.trim_start();
-        let is_word = |character: char| character.is_ascii_alphanumeric() || character == '_';
-        let end = match rest.find(|character: char| !is_word(character)) {
-            _ if rest.is_empty() => return None,
-            Some(0) if rest.starts_with(":=") => 2,
-            Some(0) => rest.chars().next().map_or(1, char::len_utf8),
-            Some(end) => end,
-            None => rest.len(),
-        };
-        let (word, rest) = rest.split_at(end);
-        self.0 = rest;
-        Some(word)
     }
 }

@@ -1,28 +1,32 @@
-//! The parameters that a machine keeps: files in halo2's own form, each named after its digest.
+//! The ceremonies' parameters that a machine keeps.
 //!
-//! The points are checked each time a file is read, so its name needs no trust.
+//! ```text
+//! DIR/DIGEST.params        the default ceremony
+//! DIR/NAME/DIGEST.params   another known one, or one that is trusted by its fingerprint
+//! ```
+//!
+//! A file's fingerprint is checked each time it is read, so it cannot pass for another ceremony's.
 
 use std::{
-    collections::BTreeMap,
-    fs::{self, File},
-    io::{BufWriter, Read as _, Write as _},
+    fs,
+    io::Cursor,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
-use rand_core::{OsRng, RngCore as _};
-
-use super::{Params, ParamsDigest, at, check_k, published};
-use crate::{Error, ParamsFault};
-
-/// How the files' names end.
-const EXTENSION: &str = "params";
+use super::{
+    Ceremony, CeremonyName, Params, ParamsDigest, ParamsFile, check_k,
+    folder::{Folder, failed},
+    in_file, published,
+    source::Loaded,
+};
+use crate::{Error, K_SLOW};
 
 /// A folder of ceremonies' parameters, and those read from it so far.
 #[derive(Debug)]
 pub struct ParamsDir {
     dir: PathBuf,
-    loaded: Mutex<BTreeMap<u32, Arc<Params>>>,
+    loaded: Loaded<(CeremonyName, u32), Ceremony>,
 }
 
 /// A file of a [`ParamsDir`]. It serves all circuits of up to 2^k rows.
@@ -34,6 +38,8 @@ pub struct StoredParams {
     pub digest: ParamsDigest,
     /// Where it stands.
     pub path: PathBuf,
+    /// Whose secret it has.
+    pub ceremony: CeremonyName,
 }
 
 // === impl ParamsDir ===
@@ -48,7 +54,7 @@ impl ParamsDir {
         fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, error))?;
         Ok(Self {
             dir,
-            loaded: Mutex::default(),
+            loaded: Loaded::default(),
         })
     }
 
@@ -57,95 +63,104 @@ impl ParamsDir {
     /// # Errors
     /// Those of [`Params::read`], or [`Error::Params`] if they cannot be written.
     pub fn import(&self, file: &Path, k: impl Into<Option<u32>>) -> Result<StoredParams, Error> {
-        self.keep(&Params::read(file, k)?)
+        self.import_of(None, file, k.into())
     }
 
-    /// The parameters for circuits of 2^k rows: from memory, from their file, or from a larger one. The last
-    /// takes a transform, so the result is kept.
+    /// As [`ParamsDir::import`]. With `trusted`, the file must be of that ceremony, which need not be known.
+    ///
+    /// # Errors
+    /// As [`ParamsDir::import`].
+    pub fn import_of(
+        &self,
+        trusted: Option<CeremonyName>,
+        path: &Path,
+        k: Option<u32>,
+    ) -> Result<StoredParams, Error> {
+        k.map_or(Ok(()), check_k)?;
+        let mut file = ParamsFile::open(path).map_err(in_file(path))?;
+        file.admit(trusted).map_err(in_file(path))?;
+        let k = file.rows(k).map_err(in_file(path))?;
+        let smallest = if file.has_every_size() { K_SLOW } else { k };
+        let folder = self.folder(file.ceremony);
+        let mut keep =
+            |k| folder.keep(&Params::new(file.read(k).map_err(in_file(path))?, Ceremony));
+        for smaller in smallest..k {
+            keep(smaller)?;
+        }
+        keep(k)
+    }
+
+    /// The default ceremony's parameters for circuits of 2^k rows: from memory, from their file, or from a
+    /// larger one. The last takes a transform, so the result is kept. Up to k = 8 no file is needed.
     ///
     /// # Errors
     /// [`Error::NoParams`] if no file is large enough, or those of [`Params::read`].
     pub fn get(&self, k: u32) -> Result<Arc<Params>, Error> {
+        self.load(CeremonyName::or_default(None)?, k)
+    }
+
+    pub(super) fn load(&self, ceremony: CeremonyName, k: u32) -> Result<Arc<Params>, Error> {
         check_k(k)?;
-        if let Some(params) = self.loaded().get(&k) {
-            return Ok(Arc::clone(params));
-        }
-        let stored = self.list()?.into_iter().find(|stored| stored.k >= k);
-        let stored = stored.ok_or_else(|| Error::NoParams {
-            k,
-            file: published::file(k),
-        })?;
-        let params = Arc::new(Params::read(&stored.path, k)?);
-        if stored.k > k {
-            // A full disk only costs the next process the same transform.
-            let _ = self.keep(&params);
-        }
-        self.loaded().insert(k, Arc::clone(&params));
-        Ok(params)
-    }
-
-    /// The files, smallest first.
-    ///
-    /// # Errors
-    /// [`Error::Params`] if the folder or a file cannot be read.
-    pub fn list(&self) -> Result<Vec<StoredParams>, Error> {
-        let mut files = Vec::new();
-        for entry in fs::read_dir(&self.dir).map_err(|error| failed("read", &self.dir, error))? {
-            let path = entry
-                .map_err(|error| failed("read", &self.dir, error))?
-                .path();
-            let name = path.file_stem().and_then(|name| name.to_str());
-            let digest = name.and_then(ParamsDigest::from_hex);
-            let (Some(digest), Some(true)) = (digest, path.extension().map(|it| it == EXTENSION))
-            else {
-                continue;
-            };
-            let mut k = [0; 4];
-            File::open(&path)
-                .and_then(|mut file| file.read_exact(&mut k))
-                .map_err(|error| failed("read", &path, error))?;
-            files.push(StoredParams {
-                k: u32::from_le_bytes(k),
-                digest,
-                path,
-            });
-        }
-        files.sort_by_key(|stored| (stored.k, stored.digest));
-        Ok(files)
-    }
-
-    /// Writes them under their digest. A file that is cut short never gets that name.
-    fn keep(&self, params: &Params) -> Result<StoredParams, Error> {
-        let path = self.dir.join(format!("{}.{EXTENSION}", params.digest()));
-        let unfinished = path.with_extension(format!("{:016x}", OsRng.next_u64()));
-        let written = File::create_new(&unfinished).and_then(|file| {
-            let mut file = BufWriter::new(file);
-            params.write(&mut file)?;
-            file.flush()?;
-            file.get_ref().sync_all()?;
-            fs::rename(&unfinished, &path)
-        });
-        if let Err(error) = written {
-            // If it cannot be removed either, it stays: its name is never read.
-            let _ = fs::remove_file(&unfinished);
-            return Err(failed("write", &path, error));
-        }
-        Ok(StoredParams {
-            k: params.k(),
-            digest: params.digest(),
-            path,
+        let folder = self.folder(ceremony);
+        self.loaded.get_or((ceremony, k), || match folder.find(k)? {
+            Some(stored) if stored.k == k => folder.read(&stored, k, Ceremony),
+            Some(stored) => folder.make_once(k, Ceremony, || folder.read(&stored, k, Ceremony)),
+            None if ceremony.is_default() && k <= published::POWER_MIN => built_in(k),
+            None => Err(missing(ceremony, k)),
         })
     }
 
-    fn loaded(&self) -> MutexGuard<'_, BTreeMap<u32, Arc<Params>>> {
-        self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The files of each ceremony, smallest first. The default ceremony comes first.
+    ///
+    /// # Errors
+    /// [`Error::Params`] if a folder or a file cannot be read.
+    pub fn list(&self) -> Result<Vec<StoredParams>, Error> {
+        let entries = fs::read_dir(&self.dir).map_err(|error| failed("read", &self.dir, error))?;
+        let mut others: Vec<CeremonyName> = entries
+            .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok())
+            .collect();
+        others.sort_by_key(CeremonyName::to_string);
+        let mut files = self.folder(CeremonyName::or_default(None)?).list()?;
+        for ceremony in others.into_iter().filter(|it| !it.is_default()) {
+            files.extend(self.folder(ceremony).list()?);
+        }
+        Ok(files)
+    }
+
+    fn folder(&self, ceremony: CeremonyName) -> Folder {
+        let path = match ceremony.is_default() {
+            true => self.dir.clone(),
+            false => self.dir.join(ceremony.to_string()),
+        };
+        Folder { path, ceremony }
     }
 }
 
-fn failed(action: &'static str, path: &Path, error: std::io::Error) -> Error {
-    let fault: ParamsFault = at(action)(error);
-    Error::Params {
-        path: path.to_owned(),
-        fault,
+fn missing(ceremony: CeremonyName, k: u32) -> Error {
+    let advice = match ceremony.known() {
+        Some(_) if ceremony.is_default() => format!(
+            "; `aureole params fetch {k}` downloads it; to use another ceremony, name it as \
+                 \"$ceremony\" in the circuit's parameters"
+        ),
+        Some(_) => String::new(),
+        None => "; it is not a known ceremony, so the import needs --trust".to_owned(),
+    };
+    Error::NoParams {
+        k,
+        file: ceremony.file(k),
+        advice,
     }
+}
+
+/// Parameters from the file that is part of this program.
+fn built_in(k: u32) -> Result<Params, Error> {
+    let file = ParamsFile::new(
+        Cursor::new(published::SMALLEST),
+        published::SMALLEST.len() as u64,
+    );
+    let kzg = file.and_then(|mut file| file.read_unchecked(k));
+    Ok(Params::new(
+        kzg.map_err(in_file(Path::new(&published::file(k))))?,
+        Ceremony,
+    ))
 }

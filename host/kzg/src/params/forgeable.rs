@@ -8,15 +8,23 @@ use halo2_axiom::{
         bn256::{Bn256, Fr, G1, G1Affine, G2Affine},
         ff::{self, BatchInvert as _},
         group::{Curve as _, Group as _},
+        serde::SerdeObject as _,
     },
     poly::kzg::commitment::ParamsKZG,
 };
 use rayon::prelude::*;
+use sha2::{Digest as _, Sha256};
 
-use super::{FixedRng, Powers, from_parts};
+use super::{CeremonyName, FixedRng, Powers, from_parts};
 
 /// Points that share the inversion which makes them affine.
 const JOB: usize = 1024;
+
+/// The secret's fingerprint.
+pub(super) fn fingerprint() -> CeremonyName {
+    let point: G2Affine = (G2Affine::generator() * <Fr as ff::Field>::random(FixedRng)).into();
+    CeremonyName(Sha256::digest(point.to_raw_bytes()).into())
+}
 
 pub(super) fn params(k: u32) -> ParamsKZG<Bn256> {
     let (rows, secret) = (1 << k, <Fr as ff::Field>::random(FixedRng));

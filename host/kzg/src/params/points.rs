@@ -17,7 +17,7 @@ use rand_core::OsRng;
 use rayon::prelude::*;
 
 use super::{Powers, at};
-use crate::ParamsFault;
+use crate::{ParamsFault, limits::READ_POINTS};
 
 /// Bytes of a point of the first group: both coordinates as the processor holds them.
 pub(super) const G1_BYTES: u64 = 64;
@@ -39,18 +39,28 @@ fn read<P, const BYTES: usize>(from: &mut impl Read, count: usize) -> Result<Vec
 where
     P: SerdeObject + Send,
 {
-    let mut bytes = vec![0; count * BYTES];
-    from.read_exact(&mut bytes).map_err(at("read"))?;
-    let points = bytes.as_chunks::<BYTES>().0.par_iter().enumerate();
-    points
-        .map(|(index, point)| P::from_raw_bytes(point).ok_or(ParamsFault::Point { index }))
-        .collect()
+    let mut points = Vec::with_capacity(count);
+    let mut bytes = Vec::new();
+    for first in (0..count).step_by(READ_POINTS) {
+        bytes.resize(READ_POINTS.min(count - first) * BYTES, 0);
+        from.read_exact(&mut bytes).map_err(at("read"))?;
+        let part = bytes.as_chunks::<BYTES>().0.par_iter().enumerate();
+        let part: Result<Vec<P>, _> = part
+            .map(|(index, point)| {
+                P::from_raw_bytes(point).ok_or(ParamsFault::Point {
+                    index: first + index,
+                })
+            })
+            .collect();
+        points.append(&mut part?);
+    }
+    Ok(points)
 }
 
 /// Checks that the points are 1, s, s^2 and so on times the generator, for the s of the second group.
 ///
 /// One pairing on each side, over a random combination of neighbours: points that are no such powers
-/// pass with a probability of 2^-254.
+/// pass with a probability below 2^-220.
 pub(super) fn check_powers(powers: &Powers) -> Result<(), ParamsFault> {
     let [generator, secret] = &powers.g2;
     let generators = powers.g1.first() == Some(&G1Affine::generator())
@@ -88,6 +98,9 @@ pub(super) fn check_evaluations(
     }
 }
 
+/// The powers of a random number: one draw serves millions of points.
 fn random(count: usize) -> Vec<Fr> {
-    (0..count).map(|_| Fr::random(OsRng)).collect()
+    aureole_kernels::powers(Fr::random(OsRng))
+        .take(count)
+        .collect()
 }

@@ -1,15 +1,17 @@
 //! snarkjs' `.ptau` files: a header, then numbered sections, each with its length before it.
 //!
 //! Section 1 names the field and the power, section 2 has the powers of the secret in the first group,
-//! section 3 in the second. The rest serves other proof systems. Coordinates are in halo2curves'
-//! in-memory form.
+//! section 3 in the second. Section 12 of a prepared file has the points for evaluations on 1, 2, 4 and more
+//! rows. The rest serves other proof systems. Coordinates are in halo2curves' in-memory form.
 
 use std::io::{Read, Seek, SeekFrom};
 
+use halo2_axiom::halo2curves::bn256::G1Affine;
+
 use super::{
-    Powers, at,
-    points::{G1_BYTES, G2_BYTES, check_powers, read_g1, read_g2},
-    published, rows,
+    at,
+    file::{Form, Places},
+    points::{G1_BYTES, G2_BYTES, read_g1},
 };
 use crate::{
     ParamsFault,
@@ -28,40 +30,26 @@ const MODULUS: [u8; 32] = [
 /// Powers that snarkjs makes files for, at most.
 const POWER_MAX: u32 = 28;
 
-/// Where the points of a file stand.
-struct Places {
-    g1: u64,
-    g2: u64,
-}
+/// halo2's root of unity is snarkjs' to this power: they start from the generators 7 and 5.
+const ROOT_EXPONENT: usize = 52_831_969;
 
-/// Reads 2^k powers, or all that the file has. Sizes, curve and the published hash are looked at before any point is.
-pub(super) fn read(
+/// Reads the points for evaluations on 2^k rows, in halo2's order.
+pub(super) fn evaluations(
     file: &mut (impl Read + Seek),
-    length: u64,
-    k: Option<u32>,
-) -> Result<Powers, ParamsFault> {
-    let (power, places) = places(file, length)?;
-    let k = rows(power, k)?;
-    let found = hash(file)?;
-    if published::hash(power) != Some(found.as_str()) {
-        return Err(ParamsFault::Unpublished {
-            found,
-            file: published::file(k),
-        });
-    }
-    file.seek(SeekFrom::Start(places.g1)).map_err(at("read"))?;
-    let g1 = read_g1(file, 1 << k)?;
-    file.seek(SeekFrom::Start(places.g2)).map_err(at("read"))?;
-    let powers = Powers {
-        g1,
-        g2: read_g2(file)?,
-    };
-    check_powers(&powers)?;
-    Ok(powers)
+    section: u64,
+    k: u32,
+) -> Result<Vec<G1Affine>, ParamsFault> {
+    file.seek(SeekFrom::Start(section + (G1_BYTES << k) - G1_BYTES))
+        .map_err(at("read"))?;
+    let rows = 1_usize << k;
+    let points = read_g1(file, rows)?;
+    Ok((0..rows)
+        .map(|row| points[row.wrapping_mul(ROOT_EXPONENT) % rows])
+        .collect())
 }
 
 /// Finds the power and the points, and holds every length to the file's own.
-fn places(file: &mut (impl Read + Seek), length: u64) -> Result<(u32, Places), ParamsFault> {
+pub(super) fn places(file: &mut (impl Read + Seek), length: u64) -> Result<Places, ParamsFault> {
     let within = |end: u64| match end <= length {
         true => Ok(()),
         false => Err(ParamsFault::Cut {
@@ -75,7 +63,7 @@ fn places(file: &mut (impl Read + Seek), length: u64) -> Result<(u32, Places), P
     if count > SECTIONS_MAX {
         return Err(ParamsFault::Unknown);
     }
-    let (mut power, mut g1, mut g2) = (None, None, None);
+    let (mut power, mut g1, mut g2, mut prepared) = (None, None, None, None);
     let mut start = HEADER_BYTES;
     for _ in 0..count {
         let body = start.saturating_add(SECTION_HEADER_BYTES);
@@ -89,6 +77,7 @@ fn places(file: &mut (impl Read + Seek), length: u64) -> Result<(u32, Places), P
             1 => power = Some(header(file)?),
             2 => g1 = Some((body, bytes)),
             3 => g2 = Some((body, bytes)),
+            12 => prepared = Some((body, bytes)),
             _ => {}
         }
     }
@@ -100,7 +89,13 @@ fn places(file: &mut (impl Read + Seek), length: u64) -> Result<(u32, Places), P
     if [g1.1, g2.1] != [points[0] * G1_BYTES, points[1] * G2_BYTES] {
         return Err(ParamsFault::Unknown);
     }
-    Ok((power, Places { g1: g1.0, g2: g2.0 }))
+    let evaluations = prepared.and_then(|(body, bytes)| (bytes >= g1.1).then_some(body));
+    Ok(Places {
+        k: power,
+        g1: g1.0,
+        g2: g2.0,
+        form: Form::Ptau { evaluations },
+    })
 }
 
 /// The curve's base field and the power.
@@ -126,7 +121,7 @@ fn number(file: &mut impl Read) -> Result<u32, ParamsFault> {
 }
 
 /// BLAKE2b-512 of the whole file.
-fn hash(file: &mut (impl Read + Seek)) -> Result<String, ParamsFault> {
+pub(super) fn hash(file: &mut (impl Read + Seek)) -> Result<String, ParamsFault> {
     file.seek(SeekFrom::Start(0)).map_err(at("read"))?;
     let mut state = blake2b_simd::State::new();
     let mut buffer = vec![0; HASH_BUFFER_BYTES];

@@ -1,4 +1,4 @@
-//! The files of the ceremony whose parameters are accepted, with their published hashes.
+//! The files of the default ceremony, with their published hashes.
 //!
 //! In Perpetual Powers of Tau, 54 participants in turn multiplied a secret into the parameters, and a random
 //! beacon ended the ceremony. Proofs can be forged only if all of them kept their secrets. snarkjs' README
@@ -6,7 +6,7 @@
 
 use crate::limits::K_MAX;
 
-/// The name of the ceremony whose parameters are accepted.
+/// The name of the default ceremony.
 pub const NAME: &str = "Perpetual Powers of Tau (54 contributions, Hermez beacon)";
 
 /// The least power that there is a file for.
@@ -37,11 +37,9 @@ const FILES: [&str; 21] = [
     "55c77ce8562366c91e7cda394cf7b7c15a06c12d8c905e8b36ba9cf5e13eb37d1a429c589e8eaba4c591bc4b88a0e2828745a53e170eac300236f5c1a326f41a",
 ];
 
-/// The secret times the generator of the second group, as the files have it.
-pub(super) const SECRET_IN_G2: &str = "928fafb3d0cc3dd716c7fe5a36b98d0adb6c6702fbe795377d7e0efb9f1f2106\
-     36d8956b2b84318ddd639b267eb43295efdc0b100fbac66a52699795b72d2009\
-     69aacab458251d048001be96afedf2784e3c8d7f000fc4ec668bedbbbee51101\
-     2d538df8e9e3b94e0769b193070f1b8b7e3bfeadcc85880fd356b3be595c6900";
+/// The file for [`POWER_MIN`], so that small circuits need no download.
+pub(super) static SMALLEST: &[u8] =
+    include_bytes!("../../tests/data/powersOfTau28_hez_final_08.ptau");
 
 /// A file of the ceremony.
 #[derive(Clone, Debug, PartialEq, Eq)]

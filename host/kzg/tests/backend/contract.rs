@@ -3,8 +3,11 @@
 use std::{path::Path, sync::Arc};
 
 use aureole_check::check;
-use aureole_ir::Field;
-use aureole_kzg::{CONTRACT_BYTES_MAX, Forgeable, Params, ParamsDir, ProofFormat, ProvingKeys};
+use aureole_ir::{Field, Limits, PublicInput};
+use aureole_kzg::{
+    CONTRACT_BYTES_MAX, Contract, Forgeable, Params, ParamsDir, ProofFormat, ProvingKeys,
+    VerifyingKeys,
+};
 use aureole_power::{K, Power};
 use halo2_axiom::halo2curves::bn256::Fr;
 
@@ -144,6 +147,46 @@ fn contracts_of_random_circuits_accept_their_proofs() {
             }
         }
     });
+}
+
+/// The contract of a small circuit with 2^k rows and these public inputs.
+fn contract_with(k: u32, inputs: &[PublicInput]) -> Contract {
+    let power = Power {
+        exponent: 3,
+        secret: Some(7),
+        claim: None,
+    };
+    let mut circuit = record::circuit(&power, k, &power.instance(), false)
+        .circuit()
+        .clone();
+    circuit.public_inputs = inputs.to_vec();
+    let circuit = Arc::new(circuit.check(&Limits::default()).unwrap());
+    let params = Arc::new(Params::make_forgeable(k).unwrap());
+    VerifyingKeys::new(circuit, params)
+        .unwrap()
+        .contract()
+        .unwrap()
+}
+
+#[test]
+fn names_that_solidity_refuses_get_an_underscore() {
+    let names = ["address", "uint8", "a-b", "a_b", "proof", "days"];
+    let contract = contract_with(K, &names.map(|name| PublicInput::new(name, 0, 2)));
+    let members = contract
+        .source
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("uint256[2] "));
+    assert_eq!(
+        String::from_iter(members),
+        "address_;uint8_;a_b;a_b_;proof;days_;"
+    );
+    assert_eq!(call(&contract, &[Vec::new()]), [None]);
+}
+
+#[test]
+fn thousands_of_public_inputs_give_a_size_that_can_be_refused() {
+    let contract = contract_with(12, &[PublicInput::new("values", 0, 4000)]);
+    assert!(contract.code_bytes > CONTRACT_BYTES_MAX);
 }
 
 /// Adds the modulus to the big-endian number that begins there.

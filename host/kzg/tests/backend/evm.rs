@@ -13,7 +13,9 @@ pub(crate) fn call(contract: &Contract, calls: &[Vec<u8>]) -> Vec<Option<u64>> {
     };
     let deployed = solidity.deploy(calls).unwrap();
     let abi: Value = serde_json::from_str(CONTRACT_ABI).unwrap();
-    assert_eq!(deployed.abi, abi);
+    let entries = deployed.abi.as_array().unwrap().iter();
+    let callable = entries.filter(|entry| entry["type"] != "constructor");
+    assert_eq!(Value::from_iter(callable.cloned()), abi);
     for call in &deployed.calls {
         let accepted = matches!(call, Call::Accepted { returned, .. } if returned == "0x");
         assert!(accepted || call.is_reverted(), "{call:?}");
@@ -24,7 +26,7 @@ pub(crate) fn call(contract: &Contract, calls: &[Vec<u8>]) -> Vec<Option<u64>> {
         "contract: {} B, {accepted:?} gas; estimated: {} B, {} gas",
         deployed.code_bytes, contract.code_bytes, contract.gas
     );
-    assert!(is_near(contract.code_bytes, deployed.code_bytes));
+    assert_eq!(contract.code_bytes, deployed.code_bytes);
     assert!(accepted.is_none_or(|gas| is_near(contract.gas, gas)));
     gas
 }

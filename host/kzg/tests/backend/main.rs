@@ -6,6 +6,7 @@
     reason = "a test stops at the first broken fact"
 )]
 
+mod accumulator;
 mod base;
 mod blinding;
 mod conformance;
@@ -17,4 +18,5 @@ mod random;
 mod record;
 mod refusals;
 mod stock;
+mod tables;
 mod wide;

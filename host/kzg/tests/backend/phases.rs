@@ -213,9 +213,11 @@ fn a_challenge_after_the_last_phase_needs_no_further_one() {
 }
 
 #[test]
-#[should_panic(
-    expected = "advice column 2: it belongs to a third phase, and circuits may have two"
-)]
 fn a_third_phase_is_refused_by_name() {
-    record::circuit(&Late::<3>, K, &[], true);
+    let recorded =
+        aureole_sdk::record::circuit_over(&Axiom::new(Late::<3>), aureole_sdk::K::Auto, Vec::new());
+    assert_eq!(
+        recorded.unwrap_err().to_string(),
+        "advice column 2: it belongs to a third phase, and circuits may have two"
+    );
 }

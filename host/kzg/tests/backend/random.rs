@@ -13,10 +13,14 @@ use halo2_axiom::{
     },
     plonk::{
         Advice, Assigned, Circuit, Column, ConstraintSystem, Error, Expression, Fixed, Instance,
-        Selector, TableColumn, VirtualCells,
+        Selector, VirtualCells,
     },
     poly::Rotation,
 };
+
+use self::tables::{Entries, TableKind};
+
+mod tables;
 
 /// Rows above and below that an expression reads.
 const REACH: i32 = 3;
@@ -28,7 +32,7 @@ struct Dice(u64);
 enum Expr {
     Constant(Fr),
     Advice(usize, i32),
-    Fixed(usize),
+    Fixed(usize, i32),
     Instance(usize, i32),
     /// A complex selector.
     Selector(usize),
@@ -64,6 +68,7 @@ struct Table {
     columns: usize,
     rows: Vec<Vec<Fr>>,
     loaded: bool,
+    kind: TableKind,
 }
 
 /// A step of `configure`; their order is part of the circuit.
@@ -119,7 +124,7 @@ pub(crate) struct Config {
     balances: Vec<Column<Fixed>>,
     instance: Vec<Column<Instance>>,
     selectors: Vec<Selector>,
-    tables: Vec<Vec<TableColumn>>,
+    tables: Vec<Vec<Entries>>,
 }
 
 // === impl Dice ===
@@ -191,6 +196,12 @@ impl Spec {
                 columns,
                 rows,
                 loaded,
+                kind: match dice.below(6) {
+                    0 => TableKind::Fixed(dice.below(2)),
+                    1 => TableKind::Advice,
+                    2 => TableKind::Selected(dice.below(3)),
+                    _ => TableKind::Table,
+                },
             });
         }
     }
@@ -235,7 +246,7 @@ impl Spec {
         if height == 0 || dice.one_in(5) {
             return match dice.below(8) {
                 0 => Expr::Constant(Fr::from(dice.number() % 3)),
-                1 if self.fixed > 0 => Expr::Fixed(dice.below(self.fixed)),
+                1 if self.fixed > 0 => Expr::Fixed(dice.below(self.fixed), at(dice) / 2),
                 2 if !self.instance.is_empty() => {
                     Expr::Instance(dice.below(self.instance.len()), at(dice))
                 }
@@ -353,7 +364,7 @@ impl Spec {
         match expr {
             Expr::Constant(value) => *value,
             Expr::Advice(column, offset) => or_zero(self.cells.get(&(*column, at(offset)))),
-            Expr::Fixed(column) => or_zero(self.fixed_cells.get(&(*column, row))),
+            Expr::Fixed(column, offset) => or_zero(self.fixed_cells.get(&(*column, at(offset)))),
             Expr::Instance(column, offset) => or_zero(self.instance[*column].get(at(offset))),
             Expr::Selector(selector) => Fr::from(u64::from(self.on.contains(&(*selector, row)))),
             Expr::Negated(inner) => -self.value(inner, row),
@@ -398,7 +409,7 @@ impl Circuit<Fr> for SpecCircuit {
                 .iter()
                 .map(|table| {
                     let columns = 0..table.columns;
-                    columns.map(|_| meta.lookup_table_column()).collect()
+                    columns.map(|_| Entries::new(table.kind, meta)).collect()
                 })
                 .collect(),
             advice: (0..spec.advice).map(|_| meta.advice_column()).collect(),
@@ -427,17 +438,10 @@ impl Circuit<Fr> for SpecCircuit {
             if !table.loaded {
                 continue;
             }
-            layouter.assign_table(
-                || "table",
-                |mut cells| {
-                    for (offset, row) in table.rows.iter().enumerate() {
-                        for (column, value) in columns.iter().zip(row) {
-                            cells.assign_cell(|| "", *column, offset, || Value::known(*value))?;
-                        }
-                    }
-                    Ok(())
-                },
-            )?;
+            for (index, column) in columns.iter().enumerate() {
+                let values: Vec<_> = table.rows.iter().map(|row| row[index]).collect();
+                column.assign(&values, &mut layouter)?;
+            }
         }
         let cells = layouter.assign_region(
             || "all",
@@ -498,7 +502,7 @@ impl Config {
                 polynomials
             }),
             Step::Lookup(lookup) => {
-                meta.lookup("lookup", |cells| {
+                meta.lookup_any("lookup", |cells| {
                     let lookup = &spec.lookups[*lookup];
                     let first = &spec.tables[lookup.table].rows[0];
                     let guard = cells.query_selector(self.selectors[lookup.guard]);
@@ -507,7 +511,7 @@ impl Config {
                     for (input, (first, column)) in lookup.inputs.iter().zip(columns) {
                         let inner = self.balanced(input, cells);
                         let input = guard.clone() * inner + Expression::Constant(*first);
-                        pairs.push((input, *column));
+                        pairs.push((input, column.query(cells)));
                     }
                     pairs
                 });
@@ -529,7 +533,7 @@ impl Config {
         match expr {
             Expr::Constant(value) => Expression::Constant(*value),
             Expr::Advice(column, at) => cells.query_advice(self.advice[*column], Rotation(*at)),
-            Expr::Fixed(column) => cells.query_fixed(self.fixed[*column], Rotation::cur()),
+            Expr::Fixed(column, at) => cells.query_fixed(self.fixed[*column], Rotation(*at)),
             Expr::Instance(column, at) => {
                 cells.query_instance(self.instance[*column], Rotation(*at))
             }

@@ -24,7 +24,7 @@ pub(crate) fn circuit<C: Circuit<Fr> + 'static>(
     let circuit = Axiom::new(circuit.without_witnesses());
     let mut recorded =
         record::circuit_over(&circuit, K::Fixed(k), public_inputs.collect()).unwrap();
-    // Plugins always have them combined.
+
     recorded.backend = Backend::Halo2Kzg {
         compress_selectors,
         phases: recorded.phases(),

@@ -18,7 +18,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Step;
 use crate::estimate::thread_ms;
-use crate::limits::{ATTEMPT_ESTIMATES_MAX, ATTEMPT_MS_MIN, ATTEMPT_RECORDS_MAX, THREADS_MAX};
+use crate::limits::{
+    ATTEMPT_ESTIMATES_MAX, ATTEMPT_MS_MIN, ATTEMPT_RECORDS_MAX, ATTEMPT_STEP_BYTES, THREADS_MAX,
+};
 use crate::{
     Accepted, Attempt, CircuitFacts, Digest, Lease, Millis, Outcome, Problem, Refusal, Stage,
     State, TaskId, TaskKind, TaskRecord, TaskState, Timings, WorkerId,
@@ -314,9 +316,13 @@ impl State {
             let estimate = self.estimate(&task.kind, threads.unwrap_or(1), false);
             estimate.duration_ms
         });
+        // Below level 6, some members may run a build without this rule.
+        let task = self.task(id).filter(|_| self.level() >= 6);
+        let steps = task.map_or(1, |task| self.need_of(task).least / ATTEMPT_STEP_BYTES);
+        // A day at most, because a worker reported the need.
         estimate
             .saturating_mul(ATTEMPT_ESTIMATES_MAX)
-            .max(ATTEMPT_MS_MIN)
+            .max(ATTEMPT_MS_MIN * steps.clamp(1, 48))
     }
 
     /// Refuses a worker that does not have the attempt's lease.

@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Step;
+use super::{Step, within};
+use crate::limits::CEREMONY_FILES_MAX;
 use crate::{CeremonyParams, Millis, Outcome, State};
 
-/// Announces a ceremony's parameters to all members and workers. The parameters are in the depot.
+/// Announces the default ceremony's parameters to all members and workers. The parameters are in the depot.
 /// The set with the largest k is kept, because it serves all smaller circuits too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeepParams {
@@ -13,6 +14,40 @@ pub struct KeepParams {
     pub params: CeremonyParams,
     /// When the command was proposed.
     pub now: Millis,
+}
+
+/// Announces one size of any ceremony's parameters. They are in the depot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeepCeremony {
+    /// The ceremony's name or fingerprint.
+    pub name: String,
+    /// The parameters.
+    pub params: CeremonyParams,
+    /// When the command was proposed.
+    pub now: Millis,
+}
+
+// === impl KeepCeremony ===
+
+impl KeepCeremony {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (params, now) = (self.params, self.now);
+        within(
+            "files of ceremonies",
+            state.ceremonies().count() as u64 + 1,
+            CEREMONY_FILES_MAX,
+        )?;
+        let sizes = state
+            .facts_mut()
+            .ceremonies
+            .entry(self.name.clone())
+            .or_default();
+        sizes.entry(params.k).or_insert(params.digest);
+        match self.name == CeremonyParams::DEFAULT {
+            true => KeepParams { params, now }.apply(state),
+            false => Ok(Outcome::ParamsKept),
+        }
+    }
 }
 
 // === impl KeepParams ===

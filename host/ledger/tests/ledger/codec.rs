@@ -214,7 +214,7 @@ fn the_log_of_a_release_still_gives_its_snapshot() {
 #[test]
 fn a_state_is_written_as_the_oldest_build_reads_it_that_its_cluster_may_have() {
     let mut ledger = Ledger::with_proof();
-    for (level, version) in (0..=LEVEL).zip([6_u16, 8, 9, 10, 11, 12]) {
+    for (level, version) in (0..=LEVEL).zip([6_u16, 8, 9, 10, 11, 12, 13]) {
         let _ = ledger.apply(&RaiseLevel { level }.into());
         let bytes = ledger.state.encode().unwrap();
         assert_eq!(bytes[8..10], version.to_be_bytes());
@@ -247,8 +247,8 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// `Command::level`.
 #[test]
 fn each_level_has_its_commands_and_what_stands_in_them() {
-    has_variants::<Command>([34, 36, 36, 37, 38, 40]);
-    has_variants::<Act>([12, 13, 13, 13, 13, 13]);
+    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41]);
+    has_variants::<Act>([12, 13, 13, 13, 13, 13, 13]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
     has_variants::<Failure>([9; LEVELS]);
@@ -256,7 +256,7 @@ fn each_level_has_its_commands_and_what_stands_in_them() {
     has_variants::<Settlement>([2; LEVELS]);
     has_variants::<Stage>([8; LEVELS]);
     has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3]);
+    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);
 }
@@ -369,4 +369,35 @@ fn a_state_with_the_right_digest_but_other_contents_is_refused() {
         let error = State::decode(&with_body(body)).unwrap_err();
         assert!(matches!(error, StateError::Malformed { .. }), "{error}");
     }
+}
+
+#[test]
+fn a_snapshot_holds_several_ceremonies_and_only_the_default_one_serves_earlier_builds() {
+    use aureole_ledger::{CeremonyParams, Digest, commands::KeepCeremony};
+    let mut state = State::new();
+    let _ = state.apply(&RaiseLevel { level: LEVEL }.into());
+    let files = [("axiom-85", 20), ("hermez", 14), ("hermez", 16)];
+    for (name, k) in files {
+        let params = CeremonyParams {
+            k,
+            digest: Digest::of(&k.to_le_bytes()),
+        };
+        let _ = state.apply(
+            &KeepCeremony {
+                name: name.into(),
+                params,
+                now: 1,
+            }
+            .into(),
+        );
+    }
+    let state = State::decode(&state.encode().unwrap()).unwrap();
+    assert!(
+        state
+            .ceremonies()
+            .map(|(name, it)| (name, it.k))
+            .take(3)
+            .eq(files)
+    );
+    assert_eq!(state.ceremony().unwrap().k, 16);
 }

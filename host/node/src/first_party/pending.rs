@@ -18,6 +18,16 @@ pub(crate) struct Pending(watch::Sender<Vec<Entry>>);
 struct Entry {
     name: &'static str,
     is_wanted: bool,
+    /// Whether the list of all plugins was requested.
+    is_listed: bool,
+    /// Whether it is prepared only if it is wanted or listed.
+    on_demand: bool,
+}
+
+impl Entry {
+    fn is_due(&self) -> bool {
+        self.is_wanted || self.is_listed || !self.on_demand
+    }
 }
 
 // === impl Pending ===
@@ -27,13 +37,62 @@ impl Pending {
         let entry = |name| Entry {
             name,
             is_wanted: false,
+            is_listed: false,
+            on_demand: false,
         };
         self.0.send_replace(names.map(entry).collect());
     }
 
+    pub(super) fn add_on_demand(&self, names: impl Iterator<Item = &'static str>) {
+        let entry = |name| Entry {
+            name,
+            is_wanted: false,
+            is_listed: false,
+            on_demand: true,
+        };
+        self.0.send_modify(|all| all.extend(names.map(entry)));
+    }
+
     /// Returns the plugin to prepare next.
-    pub(super) fn next(&self) -> Option<&'static str> {
-        self.0.borrow().first().map(|entry| entry.name)
+    fn next(&self) -> Option<&'static str> {
+        self.0
+            .borrow()
+            .iter()
+            .find(|entry| entry.is_due())
+            .map(|entry| entry.name)
+    }
+
+    /// Waits for a plugin to prepare. Returns `None` when all are prepared.
+    pub(super) async fn next_due(&self) -> Option<&'static str> {
+        self.until(|all| all.is_empty() || all.iter().any(Entry::is_due))
+            .await;
+        self.next()
+    }
+
+    /// Waits until only plugins on demand are left.
+    pub(super) async fn settled(self) {
+        self.until(|all| all.iter().all(|entry| entry.on_demand))
+            .await;
+    }
+
+    async fn until(&self, holds: impl Fn(&[Entry]) -> bool) {
+        // It fails only without a sender, and `self` is one.
+        let _ = self.0.subscribe().wait_for(|all| holds(all)).await;
+    }
+
+    /// Has the plugins on demand prepared too, after the others.
+    pub(crate) fn want_all(&self) {
+        self.0
+            .send_modify(|all| all.iter_mut().for_each(|entry| entry.is_listed = true));
+    }
+
+    /// Counts the plugins that are prepared without a request.
+    pub(super) fn count_at_start(&self) -> usize {
+        self.0
+            .borrow()
+            .iter()
+            .filter(|entry| !entry.on_demand)
+            .count()
     }
 
     /// Notes that a plugin is ready or was refused, and lets its requests go on.
@@ -46,7 +105,7 @@ impl Pending {
         self.0.borrow().len()
     }
 
-    /// Waits until a plugin is not pending. Without a plugin's name, waits for all.
+    /// Waits until a plugin is not pending. Without a plugin's name, waits for all that are due.
     ///
     /// # Errors
     /// `node.starting`, if that takes too long.
@@ -59,17 +118,15 @@ impl Pending {
             Some(PluginRef::Name { name, .. }) => Some(name.as_str()),
             Some(PluginRef::Digest(_)) | None => None,
         };
-        self.0.send_if_modified(|all| {
+        self.0.send_modify(|all| {
             for entry in all.iter_mut() {
                 entry.is_wanted |= Some(entry.name) == name;
             }
             // The sort is stable, so wanted plugins stay in the order of their first requests.
             all.sort_by_key(|entry| !entry.is_wanted);
-            false
         });
-        let is_awaited = |entry: &Entry| name.is_none_or(|name| name == entry.name);
-        let mut changes = self.0.subscribe();
-        let done = changes.wait_for(|all| !all.iter().any(is_awaited));
+        let is_awaited = |entry: &Entry| name.map_or(entry.is_due(), |name| name == entry.name);
+        let done = self.until(|all| !all.iter().any(is_awaited));
         if tokio::time::timeout(limit, done).await.is_ok() {
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! Distributes a ceremony's parameters, which proofs for Ethereum need, from the coordinator that
+//! Distributes the ceremonies' parameters, which proofs for Ethereum need, from the coordinator that
 //! imported them to all processes of the cluster.
 //!
 //! ```text
@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use aureole_coordinator::Coordinator;
 use aureole_ledger::CeremonyParams;
-use aureole_store::SharedBlobs;
-use aureole_verbs::KeepParams;
-use aureole_worker::{fetch_ceremony, largest_ceremony};
+use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
+use aureole_verbs::{KeepCeremony, KeepParams};
+use aureole_worker::{CeremonyFile, ceremony_files, fetch_ceremony};
 use tokio_util::sync::CancellationToken;
 
 use crate::relay::Relay;
@@ -24,6 +24,8 @@ use crate::upkeep::causes;
 /// How often the folder and the ledger are compared. Short, because a plugin upload often follows
 /// an import at once.
 const ROUND: Duration = Duration::from_secs(1);
+
+type Failure = Box<dyn Error + Send + Sync>;
 
 /// Keeps one coordinator's folder and the ledger in sync.
 pub(super) struct Sharing {
@@ -58,40 +60,69 @@ impl Sharing {
         }
     }
 
-    async fn compare(&self) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let known = self.coordinator.read(|state| state.ceremony());
-        let here = largest_ceremony(&self.folder)?;
-        let rows = |params: Option<CeremonyParams>| params.map(|params| params.k);
-        let here = here.map(|(k, digest)| CeremonyParams { k, digest });
-        match (known, here) {
-            (Some(known), _) if rows(here) < Some(known.k) => {
-                Ok(fetch_ceremony(&self.folder, &self.depot, &known.digest).await?)
-            }
-            (_, Some(params)) if rows(known) < Some(params.k) => {
-                // A large file takes long to store. Circuits that lack the parameters wait meanwhile.
-                let announce = async {
-                    loop {
-                        self.coordinator.expect_params();
-                        tokio::time::sleep(ROUND).await;
-                    }
-                };
-                tokio::select! {
-                    biased;
-                    never = announce => never,
-                    shared = self.share(params) => shared,
+    /// A file that fails does not hold up the others.
+    async fn compare(&self) -> Result<(), Failure> {
+        let (level, known): (_, Vec<_>) = self.coordinator.read(|state| {
+            let known = state
+                .ceremonies()
+                .map(|(name, params)| (name.to_owned(), params));
+            (state.level(), known.collect())
+        });
+        let is_upgrading = level < CeremonyParams::LEVEL;
+        let mut result = Ok(());
+        for (name, params) in &known {
+            let fetched = fetch_ceremony(&self.folder, &self.depot, name, &params.digest).await;
+            result = result.and(fetched.map_err(Failure::from));
+        }
+        for file in ceremony_files(&self.folder)? {
+            let is_new = match is_upgrading {
+                // Earlier builds hold one file.
+                true => {
+                    file.ceremony == CeremonyParams::DEFAULT
+                        && file.k <= CeremonyParams::EARLIER_K_MAX
+                        && known.iter().all(|(_, params)| params.k < file.k)
                 }
+                false => !known
+                    .iter()
+                    .any(|(name, params)| *name == file.ceremony && params.k == file.k),
+            };
+            if is_new {
+                let shared = tokio::select! {
+                    biased;
+                    never = self.announce() => never,
+                    shared = self.share(file, is_upgrading) => shared,
+                };
+                result = result.and(shared);
             }
-            _ => Ok(()),
+        }
+        result
+    }
+
+    /// A large file takes long to store. Circuits that lack the parameters wait while this runs.
+    async fn announce(&self) -> Result<(), Failure> {
+        loop {
+            self.coordinator.expect_params();
+            tokio::time::sleep(ROUND).await;
         }
     }
 
     /// Stores imported parameters in the depot, and names them in the ledger.
-    async fn share(&self, params: CeremonyParams) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let file = self.folder.join(format!("{}.params", params.digest));
-        let stored = self.depot.put(tokio::fs::read(&file).await?.into()).await?;
-        if stored != params.digest {
-            return Err(format!("{} is damaged: import it again", file.display()).into());
+    async fn share(&self, file: CeremonyFile, is_upgrading: bool) -> Result<(), Failure> {
+        let source = tokio::fs::File::open(&file.path).await?;
+        let (digest, _) = self
+            .depot
+            .put_stream(Box::pin(source), BLOB_BYTES_MAX)
+            .await?;
+        if digest != Digest::from_bytes(file.digest) {
+            return Err(format!("{} is damaged: import it again", file.path.display()).into());
         }
-        Ok(self.relay.tell_leader(KeepParams { params }).await?)
+        let (name, params) = (file.ceremony, CeremonyParams { k: file.k, digest });
+        match is_upgrading {
+            true => Ok(self.relay.tell_leader(KeepParams { params }).await?),
+            false => Ok(self
+                .relay
+                .tell_leader(KeepCeremony { name, params })
+                .await?),
+        }
     }
 }

@@ -401,6 +401,7 @@ fn member_config(
         member.snapshot_every = entries.get().into();
     }
     member.losses_max = config.worker.losses_max;
+    member.ceilings.clone_from(&config.limits.tenants);
     member.receipts_dir = config.data_dir.join("receipts");
     member.address = config.cluster.advertised()?.unwrap_or_default();
     member.stays_alone = match config.archive_place()? {

@@ -15,10 +15,13 @@ use crate::first_party::Registration;
 /// The lowest allowed `limits.k_max`. Parameters for a smaller k take almost no time.
 const K_MIN: u32 = 4;
 
+/// Parameters for a larger k take minutes, and are made when a circuit needs them.
+const K_AHEAD_MAX: u32 = 14;
+
 /// Added to the process's niceness. It is the maximum, so that proofs go first.
 const NICE: i32 = 19;
 
-/// Starts a temporary child that generates the missing parameters for every accepted circuit size,
+/// Starts a temporary child that generates the missing parameters for the usual circuit sizes,
 /// smallest first. A request that needs a size earlier generates that size itself.
 pub(super) fn make_missing(
     config: &Config,
@@ -32,7 +35,7 @@ pub(super) fn make_missing(
         nice: NICE,
         ..provers_config(config)?
     };
-    let sizes = K_MIN..=config.limits.k_max;
+    let sizes = K_MIN..=config.limits.k_max.min(K_AHEAD_MAX);
     // A problem with the folder is reported later, by the task that needs the parameters.
     let lacks = ParamsDir::open(&making.params_dir).is_ok_and(|dir| dir.lacks(sizes.clone()));
     if lacks {

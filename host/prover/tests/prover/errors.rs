@@ -85,13 +85,10 @@ fn a_lookup_outside_its_table_is_halo2s_own_error() {
 #[test]
 fn k_above_what_parameters_are_made_for_is_refused() {
     let public_inputs = Series::<5>::public_inputs();
-    let k = aureole_sdk::K::Fixed(19);
+    let k = aureole_sdk::K::Fixed(25);
     let circuit = aureole_sdk::record::circuit(&Series::<5>::empty(), k, public_inputs).unwrap();
-    let limits = Limits {
-        k_max: 20,
-        ..Limits::default()
-    };
+    let limits = aureole_prover::circuit_limits(25);
     let circuit = circuit.check(&limits).unwrap();
     let error = backend().verifying(&circuit).unwrap_err();
-    assert!(matches!(error, Error::K { k: 19, .. }), "{error}");
+    assert!(matches!(error, Error::K { k: 25, .. }), "{error}");
 }

@@ -40,6 +40,7 @@ pub(super) use generated::v0_1::{
 /// The interface of each version, as components export it.
 pub(super) const PLUGIN_V0_1: &str = "aureole:circuit/plugin@0.1.0";
 pub(super) const PLUGIN_V0_2: &str = "aureole:circuit/plugin@0.2.0";
+pub(super) const PIECES_V0_3: &str = "aureole:circuit/pieces@0.3.0";
 
 /// Version 0.2.0: what differs.
 pub(super) mod v0_2 {

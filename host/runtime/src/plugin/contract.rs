@@ -9,6 +9,7 @@ use wasmtime::{
 use super::{
     Host,
     bindings::{self as wit, CircuitPlugin, CircuitPluginIndices, PluginError, v0_2},
+    pieces::{self, CircuitError, InPieces},
 };
 use crate::{error::Error, text};
 
@@ -46,13 +47,14 @@ pub(super) enum Exports {
 /// The functions of an instance.
 pub(super) enum Functions {
     V0_1(CircuitPlugin),
-    V0_2(v0_2::CircuitComponent),
+    V0_2(v0_2::CircuitComponent, Option<InPieces>),
 }
 
 /// A circuit as a plugin answers it.
 pub(super) enum Recorded {
     V0_1(wit::Circuit),
     V0_2(v0_2::Circuit),
+    V0_3(pieces::Circuit),
 }
 
 // === impl ProofSystem ===
@@ -92,11 +94,14 @@ impl Exports {
         CircuitPluginIndices::new(component).map(Self::V0_1)
     }
 
-    /// Compares the types of all four functions with the contract's; no plugin code runs.
+    /// Compares the types of all functions with the contract's; no plugin code runs.
     pub(super) fn load(&self, store: &mut Store<Host>, instance: &Instance) -> Result<Functions> {
         match self {
             Self::V0_1(exports) => exports.load(store, instance).map(Functions::V0_1),
-            Self::V0_2(exports) => exports.load(store, instance).map(Functions::V0_2),
+            Self::V0_2(exports) => Ok(Functions::V0_2(
+                exports.load(&mut *store, instance)?,
+                InPieces::find(store, instance)?,
+            )),
         }
     }
 }
@@ -125,7 +130,7 @@ impl Functions {
                     public_inputs: said.public_inputs,
                 })
             }
-            Self::V0_2(plugin) => plugin.aureole_circuit0_2_0_plugin().call_describe(store),
+            Self::V0_2(plugin, _) => plugin.aureole_circuit0_2_0_plugin().call_describe(store),
         }
     }
 
@@ -133,16 +138,23 @@ impl Functions {
         &self,
         store: &mut Store<Host>,
         params: &str,
-    ) -> Result<Result<Recorded, PluginError>> {
+    ) -> Result<Result<Recorded, CircuitError>> {
         Ok(match self {
             Self::V0_1(plugin) => plugin
                 .aureole_circuit_plugin()
                 .call_circuit(store, params)?
-                .map(Recorded::V0_1),
-            Self::V0_2(plugin) => plugin
+                .map(Recorded::V0_1)
+                .map_err(CircuitError::Failed),
+            Self::V0_2(plugin, None) => plugin
                 .aureole_circuit0_2_0_plugin()
                 .call_circuit(store, params)?
-                .map(Recorded::V0_2),
+                .map(Recorded::V0_2)
+                .map_err(CircuitError::Failed),
+            Self::V0_2(_, Some(pieces)) => pieces
+                .circuit(store)?
+                .call(store, (params,))?
+                .0
+                .map(Recorded::V0_3),
         })
     }
 
@@ -153,28 +165,9 @@ impl Functions {
     ) -> Result<Result<wit::Annotations, PluginError>> {
         match self {
             Self::V0_1(plugin) => plugin.aureole_circuit_plugin().call_annotate(store, params),
-            Self::V0_2(plugin) => plugin
+            Self::V0_2(plugin, _) => plugin
                 .aureole_circuit0_2_0_plugin()
                 .call_annotate(store, params),
-        }
-    }
-
-    /// `challenges` has a list for each phase before the one that is asked for.
-    pub(super) fn witness(
-        &self,
-        store: &mut Store<Host>,
-        params: &str,
-        input: &str,
-        challenges: &[Vec<(u64, u64, u64, u64)>],
-    ) -> Result<Result<wit::Witness, PluginError>> {
-        match self {
-            // Its circuits have one phase.
-            Self::V0_1(plugin) => plugin
-                .aureole_circuit_plugin()
-                .call_witness(store, params, input),
-            Self::V0_2(plugin) => plugin
-                .aureole_circuit0_2_0_plugin()
-                .call_witness(store, params, input, challenges),
         }
     }
 }

@@ -12,6 +12,7 @@ use super::{
 use crate::{error::Error, text};
 
 mod v0_2;
+mod v0_3;
 
 pub(super) fn circuit(recorded: Recorded, proof_system: ProofSystem) -> Result<ir::Circuit, Error> {
     match recorded {
@@ -22,8 +23,11 @@ pub(super) fn circuit(recorded: Recorded, proof_system: ProofSystem) -> Result<i
             constraint_system: constraint_system(circuit.constraint_system),
             layout: layout(circuit.layout)?,
             public_inputs: public_inputs(circuit.public_inputs),
+            accumulator: None,
+            ceremony: None,
         }),
         Recorded::V0_2(circuit) => v0_2::circuit(circuit, proof_system),
+        Recorded::V0_3(circuit) => v0_3::circuit(circuit, proof_system),
     }
 }
 
@@ -74,6 +78,7 @@ fn constraint_system(cs: wit::ConstraintSystem) -> ir::ConstraintSystem {
             .map(|lookup| ir::Lookup {
                 inputs: lookup.inputs,
                 table: lookup.table,
+                computed_table: Vec::new(),
             })
             .collect(),
         permutation: cs.permutation.into_iter().map(column).collect(),
@@ -120,6 +125,14 @@ fn gate(gate: wit::Gate) -> ir::Gate {
 }
 
 fn layout(layout: wit::Layout) -> Result<ir::Layout, Error> {
+    let lists = [layout.fixed_cells, layout.selector_rows, layout.copies];
+    layout_in_pieces(layout.fixed_fills, lists.map(|list| vec![list]))
+}
+
+fn layout_in_pieces(
+    fills: Vec<wit::Fill>,
+    [fixed_cells, selector_rows, copies]: [Vec<Vec<u8>>; 3],
+) -> Result<ir::Layout, Error> {
     let fill = |fill: wit::Fill| ir::Fill {
         column: fill.column,
         from_row: fill.from_row,
@@ -143,17 +156,24 @@ fn layout(layout: wit::Layout) -> Result<ir::Layout, Error> {
         }
     };
     Ok(ir::Layout {
-        fixed_fills: layout.fixed_fills.into_iter().map(fill).collect(),
-        fixed_cells: whole("fixed-cells", &layout.fixed_cells)?
-            .iter()
-            .map(fixed_cell)
-            .collect(),
-        selector_rows: whole("selector-rows", &layout.selector_rows)?
-            .iter()
-            .map(selector_row)
-            .collect(),
-        copies: whole("copies", &layout.copies)?.iter().map(copy).collect(),
+        fixed_fills: fills.into_iter().map(fill).collect(),
+        fixed_cells: entries("fixed-cells", fixed_cells, fixed_cell)?,
+        selector_rows: entries("selector-rows", selector_rows, selector_row)?,
+        copies: entries("copies", copies, copy)?,
     })
+}
+
+/// Reads the entries of all pieces, and frees each piece when it is read.
+fn entries<const N: usize, T>(
+    item: &'static str,
+    pieces: Vec<Vec<u8>>,
+    read: impl Fn(&[u8; N]) -> T,
+) -> Result<Vec<T>, Error> {
+    let mut entries = Vec::with_capacity(pieces.iter().map(|piece| piece.len() / N).sum());
+    for piece in pieces {
+        entries.extend(whole(item, &piece)?.iter().map(&read));
+    }
+    Ok(entries)
 }
 
 fn expression(expression: wit::Expression) -> ir::Expression {

@@ -15,7 +15,7 @@
     reason = "the derived implementations have types of their own"
 )]
 
-use std::cell::Cell;
+use std::{cell::Cell, marker::PhantomData, ops::Range};
 
 use wasmtime::{
     Error, Result, Store,
@@ -31,8 +31,8 @@ use super::{
     contract::Functions,
 };
 
-/// Is shown a witness's values in the plugin's memory, and says whether it took them.
-pub type Taker = Box<dyn FnOnce(&[u8]) -> bool>;
+/// Is shown a witness's values, piece by piece in the plugin's memory, and says whether it took them.
+pub type Taker = Box<dyn FnOnce(&[&[u8]]) -> bool>;
 
 thread_local! {
     /// Who is to be shown the values of the call that this thread makes: wasmtime tells a type that reads
@@ -41,84 +41,96 @@ thread_local! {
 }
 
 /// A list of challenges for each phase before the one that is asked for.
-type Challenges = [Vec<(u64, u64, u64, u64)>];
+pub(super) type Challenges = [Vec<(u64, u64, u64, u64)>];
 
 /// What `witness` answers.
-type Answered = Result<Answer, PluginError>;
+pub(super) type Answered<L> = Result<Answer<Values<L>>, PluginError>;
 
 /// The contract's `witness`, field by field.
 #[derive(ComponentType, Lift)]
 #[component(record)]
-pub(super) struct Answer {
+pub(super) struct Answer<V> {
     #[component(name = "advice-rows")]
     advice_rows: Vec<u32>,
     #[component(name = "advice-values")]
-    advice_values: Values,
+    advice_values: V,
     denominators: Vec<u8>,
     #[component(name = "public-inputs")]
     public_inputs: Vec<u8>,
 }
 
-pub(super) enum Values {
-    Copied(Vec<u8>),
+/// A witness's values, which the contract has as an `L`.
+pub(super) struct Values<L> {
+    copied: Vec<u8>,
     /// So many bytes.
-    Taken(usize),
+    taken: Option<usize>,
+    list: PhantomData<L>,
 }
 
-/// Calls the plugin's `witness`.
+/// Where a `list<u8>` is in the plugin's memory.
+pub(super) struct Piece(Range<usize>);
+
+/// A `list<list<u8>>`.
+pub(super) type Pieces = Vec<Piece>;
+
+/// Calls the plugin's `witness`. Returns the witness, and how many bytes of values were taken out of it.
 pub(super) fn call(
     functions: &Functions,
     instance: &Instance,
     store: &mut Store<Host>,
-    (params, input): (&str, &str),
-    taker: Taker,
-) -> Result<Answered> {
+    arguments: (&str, &str, &Challenges),
+    taker: Option<Taker>,
+) -> Result<Result<(Witness, Option<usize>), PluginError>> {
     let plugin = match functions {
         Functions::V0_1(_) => PLUGIN_V0_1,
-        Functions::V0_2(_) => PLUGIN_V0_2,
+        Functions::V0_2(..) => PLUGIN_V0_2,
     };
     let plugin = instance.get_export_index(&mut *store, None, plugin);
     let witness = plugin
         .and_then(|plugin| instance.get_export_index(&mut *store, Some(&plugin), "witness"))
         .ok_or_else(|| Error::msg("the plugin has no function for its witness"))?;
-    TAKER.set(Some(taker));
+    TAKER.set(taker);
     let answer = match functions {
+        // Its circuits have one phase.
         Functions::V0_1(_) => instance
-            .get_typed_func::<(&str, &str), (Answered,)>(&mut *store, &witness)
-            .and_then(|witness| witness.call(&mut *store, (params, input))),
-        // The first phase: no challenges were drawn before it.
-        Functions::V0_2(_) => instance
-            .get_typed_func::<(&str, &str, &Challenges), (Answered,)>(&mut *store, &witness)
-            .and_then(|witness| witness.call(&mut *store, (params, input, &[]))),
+            .get_typed_func(&mut *store, witness)
+            .and_then(|witness| witness.call(&mut *store, (arguments.0, arguments.1)))
+            .map(parts::<Piece>),
+        Functions::V0_2(_, None) => instance
+            .get_typed_func(&mut *store, witness)
+            .and_then(|witness| witness.call(&mut *store, arguments))
+            .map(parts::<Piece>),
+        Functions::V0_2(_, Some(pieces)) => pieces
+            .witness(store)
+            .and_then(|witness| witness.call(&mut *store, arguments))
+            .map(parts),
     };
     // Still there if the plugin gave no witness.
     drop(TAKER.take());
-    Ok(answer?.0)
+    answer
 }
 
-// === impl Answer ===
+fn parts<L>((answered,): (Answered<L>,)) -> Result<(Witness, Option<usize>), PluginError> {
+    let answer = answered?;
+    let witness = Witness {
+        advice_rows: answer.advice_rows,
+        advice_values: answer.advice_values.copied,
+        denominators: answer.denominators,
+        public_inputs: answer.public_inputs,
+    };
+    Ok((witness, answer.advice_values.taken))
+}
 
-impl Answer {
-    /// The witness, and how many bytes of values were taken out of it, if they were.
-    pub(super) fn into_parts(self) -> (Witness, Option<usize>) {
-        let (advice_values, taken) = match self.advice_values {
-            Values::Copied(values) => (values, None),
-            Values::Taken(bytes) => (Vec::new(), Some(bytes)),
-        };
-        let witness = Witness {
-            advice_rows: self.advice_rows,
-            advice_values,
-            denominators: self.denominators,
-            public_inputs: self.public_inputs,
-        };
-        (witness, taken)
+// === impl Piece ===
+
+impl AsRef<[Self]> for Piece {
+    fn as_ref(&self) -> &[Self] {
+        std::slice::from_ref(self)
     }
 }
 
-// === impl Values ===
-
 // SAFETY: in the plugin's memory it is what `WasmList<u8>` is, which says all of this.
-unsafe impl ComponentType for Values {
+unsafe impl ComponentType for Piece {
     type Lower = <WasmList<u8> as ComponentType>::Lower;
 
     const ABI: CanonicalAbiInfo = <WasmList<u8> as ComponentType>::ABI;
@@ -128,14 +140,16 @@ unsafe impl ComponentType for Values {
     }
 }
 
-// SAFETY: wasmtime's own types do the reading; what is added is a slice with its bounds checked.
-unsafe impl Lift for Values {
+// SAFETY: wasmtime's own type does the reading, and refuses what is beyond the memory or the call's limit of bytes.
+unsafe impl Lift for Piece {
     fn linear_lift_from_flat(
         cx: &mut LiftContext<'_>,
         ty: InterfaceType,
         src: &Self::Lower,
     ) -> Result<Self> {
-        <Vec<u8> as Lift>::linear_lift_from_flat(cx, ty, src).map(Self::Copied)
+        let list = <WasmList<u8> as Lift>::linear_lift_from_flat(cx, ty, src)?;
+        let start = src[0].get_u32() as usize;
+        Ok(Self(start..start + list.len()))
     }
 
     fn linear_lift_from_memory(
@@ -143,19 +157,63 @@ unsafe impl Lift for Values {
         ty: InterfaceType,
         bytes: &[u8],
     ) -> Result<Self> {
-        // Refuses what is beyond the memory or the call's limit of bytes.
         let list = <WasmList<u8> as Lift>::linear_lift_from_memory(cx, ty, bytes)?;
-        let values = bytes
-            .first_chunk()
-            .and_then(|start| usize::try_from(u32::from_le_bytes(*start)).ok())
-            .and_then(|start| cx.memory().get(start..)?.get(..list.len()))
-            .ok_or_else(|| Error::msg("list pointer/length out of bounds of memory"))?;
+        let start = u32::from_le_bytes(*bytes.first_chunk().ok_or_else(out_of_bounds)?) as usize;
+        Ok(Self(start..start + list.len()))
+    }
+}
+
+fn out_of_bounds() -> Error {
+    Error::msg("list pointer/length out of bounds of memory")
+}
+
+// === impl Values ===
+
+impl<L: AsRef<[Piece]>> Values<L> {
+    fn offer(list: &L, memory: &[u8]) -> Result<Self> {
+        let pieces = list
+            .as_ref()
+            .iter()
+            .map(|piece| memory.get(piece.0.clone()));
+        let pieces: Vec<&[u8]> = pieces.collect::<Option<_>>().ok_or_else(out_of_bounds)?;
+        let bytes: usize = pieces.iter().map(|piece| piece.len()).sum();
         // What is no whole number of values is refused later, with a word of what is wrong.
-        let taken =
-            values.len().is_multiple_of(32) && TAKER.take().is_some_and(|taker| taker(values));
-        Ok(match taken {
-            true => Self::Taken(values.len()),
-            false => Self::Copied(values.to_vec()),
+        let taken = pieces.iter().all(|piece| piece.len().is_multiple_of(32))
+            && TAKER.take().is_some_and(|taker| taker(&pieces));
+        Ok(Self {
+            copied: if taken { Vec::new() } else { pieces.concat() },
+            taken: taken.then_some(bytes),
+            list: PhantomData,
         })
+    }
+}
+
+// SAFETY: in the plugin's memory it is what `L` is, which says all of this.
+unsafe impl<L: ComponentType> ComponentType for Values<L> {
+    type Lower = L::Lower;
+
+    const ABI: CanonicalAbiInfo = L::ABI;
+
+    fn typecheck(ty: &InterfaceType, types: &InstanceType<'_>) -> Result<()> {
+        L::typecheck(ty, types)
+    }
+}
+
+// SAFETY: `L` does the reading; what is added are slices with their bounds checked.
+unsafe impl<L: Lift + AsRef<[Piece]>> Lift for Values<L> {
+    fn linear_lift_from_flat(
+        cx: &mut LiftContext<'_>,
+        ty: InterfaceType,
+        src: &Self::Lower,
+    ) -> Result<Self> {
+        Self::offer(&L::linear_lift_from_flat(cx, ty, src)?, cx.memory())
+    }
+
+    fn linear_lift_from_memory(
+        cx: &mut LiftContext<'_>,
+        ty: InterfaceType,
+        bytes: &[u8],
+    ) -> Result<Self> {
+        Self::offer(&L::linear_lift_from_memory(cx, ty, bytes)?, cx.memory())
     }
 }

@@ -58,8 +58,8 @@ fn values_are_offered_where_the_plugin_left_them_and_copied_if_nobody_takes_them
     let whole = plugin.witness("{}", "{}").unwrap().value;
     for takes in [true, false] {
         let (offer, offered) = mpsc::channel();
-        let taker = Box::new(move |values: &[u8]| {
-            offer.send(values.to_vec()).unwrap();
+        let taker = Box::new(move |values: &[&[u8]]| {
+            offer.send(values.concat()).unwrap();
             takes
         });
         let handed = plugin.witness_to("{}", "{}", taker).unwrap().value;
@@ -94,7 +94,7 @@ fn values_that_are_no_values_are_offered_to_nobody() {
         };
         let plugin = parts.load().unwrap();
         let taker =
-            Box::new(|values: &[u8]| -> bool { panic!("{} bytes were offered", values.len()) });
+            Box::new(|values: &[&[u8]]| -> bool { panic!("{} pieces were offered", values.len()) });
         let refused = plugin.witness_to("{}", "{}", taker).unwrap_err();
         assert_eq!(refused.code(), code);
         assert_eq!(plugin.witness("{}", "{}").unwrap_err().code(), code);

@@ -15,7 +15,7 @@ use aureole_workload::Workload;
 use crate::fixture;
 
 /// Built before the tests by `cargo xtask test`; by hand with `cargo xtask plugins`.
-fn component(name: &str) -> Vec<u8> {
+pub fn component(name: &str) -> Vec<u8> {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
     let path = root.join("target/plugins").join(format!("{name}.wasm"));
     fs::read(&path).unwrap_or_else(|error| {
@@ -26,7 +26,7 @@ fn component(name: &str) -> Vec<u8> {
     })
 }
 
-fn load(name: &str) -> Plugin {
+pub fn load(name: &str) -> Plugin {
     // Honest work is given honest time, however busy the machine.
     static SANDBOX: LazyLock<Sandbox> = LazyLock::new(|| Sandbox::new(Limits::default()).unwrap());
     SANDBOX

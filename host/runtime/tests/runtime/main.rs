@@ -15,4 +15,5 @@ mod describe;
 mod first_party;
 mod fixture;
 mod hostile;
+mod pieces;
 mod scan;

@@ -1,12 +1,10 @@
 //! Reads parts of a blob, for copying it in pieces.
 //!
-//! The whole blob is checked before its first part is returned, and then trusted for a short time:
-//! a copy in 64 parts must not hash the blob 64 times. The receiver checks the digest of the
-//! assembled blob.
+//! A small blob is checked before its first part is returned, and then trusted for a short time: a
+//! copy in 16 parts must not hash it 16 times. Hashing a large blob would outlast the timeout of a
+//! part. In both cases the receiver checks the digest of the assembled blob.
 
 use std::collections::BTreeMap;
-use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
 use std::sync::{Arc, PoisonError};
 use std::time::Instant;
 
@@ -14,8 +12,8 @@ use aureole_ledger::Digest;
 use bytes::Bytes;
 
 use super::error::{DepotError, unread};
-use super::{Depot, Inner, blocking};
-use crate::limits::{BLOB_BYTES_MAX, CHECKED_BLOBS_MAX, CHECKED_FOR};
+use super::{BlobFile, Depot, Inner, blocking};
+use crate::limits::{CHECKED_BLOBS_MAX, CHECKED_FOR, SMALL_BLOB_BYTES_MAX};
 
 /// When blobs were last found to have their digest.
 #[derive(Debug, Default)]
@@ -45,31 +43,17 @@ impl Depot {
 impl Inner {
     fn range(&self, digest: &Digest, offset: u64, length: u64) -> Result<(u64, Bytes), DepotError> {
         let checked = || self.checked.lock().unwrap_or_else(PoisonError::into_inner);
-        if !checked().holds(digest) {
-            let bytes = self.get(digest, BLOB_BYTES_MAX)?;
+        let (file, total) = self.open_blob(digest)?;
+        let mut file = BlobFile::new(file, total);
+        if total <= SMALL_BLOB_BYTES_MAX && !checked().holds(digest) {
+            file = self.file(digest)?;
             checked().insert(*digest);
-            let total = bytes.len() as u64;
-            let (from, to) = (offset.min(total), offset.saturating_add(length).min(total));
-            let whole = Bytes::from(bytes);
-            // Both lie within the length of a vector.
-            let place = |at: u64| usize::try_from(at).unwrap_or(usize::MAX);
-            return Ok((total, whole.slice(place(from)..place(to))));
         }
-        let path = self.path(digest);
-        let mut file = match File::open(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(DepotError::NotFound { digest: *digest });
-            }
-            opened => opened.map_err(unread(digest, &path))?,
-        };
-        let total = file.metadata().map_err(unread(digest, &path))?.len();
-        file.seek(SeekFrom::Start(offset.min(total)))
-            .map_err(unread(digest, &path))?;
-        let mut bytes = Vec::new();
-        file.take(length)
-            .read_to_end(&mut bytes)
-            .map_err(unread(digest, &path))?;
-        Ok((total, bytes.into()))
+        let part = file.read_here(offset, length);
+        Ok((
+            file.bytes(),
+            part.map_err(unread(digest, &self.path(digest)))?,
+        ))
     }
 }
 

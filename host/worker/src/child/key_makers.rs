@@ -1,6 +1,6 @@
 //! Makes verifying keys on threads of their own, so that a verifier goes on verifying other circuits' proofs.
 //!
-//! A key cannot move between processes, so it is made in the process that will use it. Meanwhile that process answers
+//! A key is made, or read from its stored form, in the process that will use it. Meanwhile that process answers
 //! requests for the circuit with [`Reply::KeyPending`].
 
 use std::sync::{Arc, OnceLock};
@@ -19,6 +19,7 @@ pub(super) struct KeyMakers(Vec<KeyMaker>);
 
 struct KeyMaker {
     circuit: CircuitDigest,
+    is_large: bool,
     /// The estimated peak of its memory.
     bytes: u64,
     /// Set at its end: whether the cache has kept the key.
@@ -41,14 +42,14 @@ impl KeyMakers {
         let own = self.0.iter().find(|maker| maker.circuit == digest);
         let answer = match own.map(|maker| maker.result.get()) {
             Some(None) => return Err(Reply::KeyPending),
-            // Larger than the whole cache: each request makes it again. The entry stays to say so.
+            // The cache did not keep it: each request makes it again. The entry stays to say so.
             Some(Some(Ok(false))) => return Ok(()),
             Some(Some(Ok(true))) => Ok(()),
             Some(Some(Err(error))) => Err(refused(error)),
             None if backend.has_verifying_key(circuit) => return Ok(()),
             None => {
-                let bytes = backend.cost(circuit.shape(), 1).verifying_bytes;
-                if self.has_room(bytes, settings.limits.memory_bytes) {
+                let bytes = backend.verifying_bytes(circuit);
+                if self.has_room(circuit.is_large, bytes, settings.limits.memory_bytes) {
                     self.start(backends, circuit, bytes, settings.threads)?;
                 }
                 return Err(Reply::KeyPending);
@@ -59,8 +60,12 @@ impl KeyMakers {
     }
 
     /// Whether one more key can be made now. One alone always can: its circuit was checked against the memory.
-    fn has_room(&self, bytes: u64, memory_bytes: u64) -> bool {
-        let running = self.0.iter().filter(|maker| maker.result.get().is_none());
+    /// Small keys are counted apart from large ones, so that they never wait for minutes.
+    fn has_room(&self, is_large: bool, bytes: u64, memory_bytes: u64) -> bool {
+        let running = self
+            .0
+            .iter()
+            .filter(|maker| maker.is_large == is_large && maker.result.get().is_none());
         let (count, total) = running.fold((0, bytes), |(count, total), maker| {
             (count + 1, total.saturating_add(maker.bytes))
         });
@@ -82,6 +87,7 @@ impl KeyMakers {
         let result = Arc::new(OnceLock::new());
         self.0.push(KeyMaker {
             circuit: circuit.digest(),
+            is_large: circuit.is_large,
             bytes,
             result: Arc::clone(&result),
         });

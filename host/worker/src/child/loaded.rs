@@ -14,6 +14,8 @@ pub(super) struct Loaded {
     pub(super) key: Key,
     /// The number of inputs, if they are proved together.
     pub(super) inputs: Option<u32>,
+    /// See [`CircuitLimits::large_key_cells`](crate::CircuitLimits::large_key_cells).
+    pub(super) is_large: bool,
 }
 
 impl Loaded {

@@ -14,7 +14,7 @@ use zeroize::Zeroize;
 
 use crate::frame::{self, Blobs, FrameError};
 use crate::lent::Received;
-use crate::message::{Reply, Request, Start};
+use crate::message::{Reply, Request, Role, Start};
 
 /// The size of each pipe's buffer. The kernel's default costs a wake-up for every 64 KiB.
 #[cfg(target_os = "linux")]
@@ -131,8 +131,14 @@ pub(super) fn limit(start: &Start) -> Result<(), String> {
         // The soft limit's signal ends the process; the hard limit ends one that ignores it.
         lower(Resource::Cpu, seconds, seconds + 1)?;
     }
+    // A plugin's memory has a limit of its own, and reserves far more addresses than it may use.
+    let reserved = match start.role {
+        Role::Sandbox { .. } => aureole_runtime::MEMORY_RESERVATION,
+        _ => 0,
+    };
+    let addresses = start.memory_bytes.saturating_add(reserved);
     // macOS has this limit but does not enforce it.
-    lower(Resource::As, start.memory_bytes, start.memory_bytes)?;
+    lower(Resource::As, addresses, addresses)?;
     Ok(())
 }
 

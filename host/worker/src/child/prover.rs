@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
 use aureole_prover::{
-    Backend, Backends, CircuitReport, Cost, Error, JobWitness, Proof, ProofJob, check, check_drawn,
-    explain,
+    Backend, Backends, CircuitReport, Cost, Error, JobWitness, KeyDigest, Proof, ProofJob,
+    StoredKey, check, check_drawn, circuit_limits, explain, key_cells,
 };
 use aureole_store::Digest;
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -23,11 +23,13 @@ use super::loaded::Loaded;
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::recent::Recent;
 use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
-use super::{Service, foreign, micros, plain};
+use super::{Service, foreign, micros, plain, take};
 use crate::frame::Blobs;
 use crate::lent::Received;
-use crate::limits::{LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, PROVER_STACK_BYTES};
-use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Stage, Usage};
+use crate::limits::{
+    LOADED_CIRCUITS_BYTES, LOADED_CIRCUITS_MAX, PROVER_STACK_BYTES, VERIFIER_CIRCUITS_PART,
+};
+use crate::message::{CircuitLimits, Key, Prepared, Reply, Request, Size, Stage, Usage};
 use crate::problem::{Problem, clean_problem};
 use crate::together;
 
@@ -62,10 +64,16 @@ pub(super) enum During {
 
 impl Prover {
     pub(super) fn new(backends: Backends, settings: Settings) -> Self {
+        let circuit_bytes = match settings.verifies_only {
+            true => {
+                LOADED_CIRCUITS_BYTES.max(settings.limits.memory_bytes / VERIFIER_CIRCUITS_PART)
+            }
+            false => LOADED_CIRCUITS_BYTES,
+        };
         Self {
             backends: Arc::new(backends),
             settings,
-            circuits: Recent::new(LOADED_CIRCUITS_MAX, LOADED_CIRCUITS_BYTES),
+            circuits: Recent::new(LOADED_CIRCUITS_MAX, circuit_bytes),
             pool: None,
             key_makers: KeyMakers::default(),
             proved: None,
@@ -116,16 +124,16 @@ impl Prover {
     ) -> Result<(Reply, Blobs), Reply> {
         match *request {
             Request::Prepare {
-                circuit, proving, ..
+                circuit,
+                proving,
+                export,
+                ..
             } => {
-                let circuit = match <[Vec<u8>; 1]>::try_from(blobs) {
-                    Ok([bytes]) => self.load(circuit, &bytes)?,
-                    Err(_) => self.circuit(circuit)?,
-                };
+                let circuit = self.circuit(circuit)?;
                 self.check_memory(&circuit, proving)?;
                 self.require_key(&circuit)?;
                 forget_peak();
-                let reply = self.prepare(&circuit, proving);
+                let reply = self.prepare(&circuit, proving, export && circuit.is_large);
                 self.tell_usage(parent);
                 reply
             }
@@ -141,7 +149,8 @@ impl Prover {
                 let mut witnesses = receive_all(&circuit, lent, blobs)?;
                 let reply = self.prove(&circuit, &mut witnesses, stock, parent);
                 witnesses.iter_mut().for_each(wipe_witness);
-                self.proved = (reply.is_ok() && !stock).then_some(circuit);
+                // A large circuit's preparation would hold up the next request for seconds.
+                self.proved = (reply.is_ok() && !stock && !circuit.is_large).then_some(circuit);
                 self.tell_usage(parent);
                 reply
             }
@@ -164,6 +173,13 @@ impl Prover {
                 judge(&circuit, witness, parent, |circuit, witness| {
                     explain(circuit, &annotations, witness, values)
                 })
+            }
+            Request::ImportKey { circuit, digest } => {
+                let (circuit, [bytes]) = (self.circuit(circuit)?, take(blobs)?);
+                let digest = KeyDigest(digest.0);
+                self.backend(&circuit)?
+                    .import_key(&circuit, StoredKey { digest, bytes });
+                Ok(plain(Reply::Done))
             }
             Request::Verify { circuit } => {
                 let circuit = self.circuit(circuit)?;
@@ -209,10 +225,7 @@ impl Prover {
         if let Ok(circuit) = self.circuit(key) {
             return Ok(circuit);
         }
-        let limits = aureole_ir::Limits {
-            k_max: self.settings.limits.k_max,
-            ..aureole_ir::Limits::default()
-        };
+        let limits = circuit_limits(self.settings.limits.k_max);
         let (inputs, single) = together::split(bytes);
         let circuit = Circuit::decode(single).map_err(|error| malformed(&error))?;
         let circuit = circuit
@@ -225,43 +238,38 @@ impl Prover {
             });
         }
         let circuit = Loaded {
+            is_large: key_cells(circuit.shape()) >= self.settings.limits.large_key_cells,
             circuit,
             key,
             inputs,
         };
         circuit.check_inputs(&limits)?;
-        self.check_cost(&circuit)?;
+
         let circuit = Arc::new(circuit);
         let kept = Arc::clone(&circuit);
         self.circuits.put(key, kept, bytes.len() as u64);
         Ok(circuit)
     }
 
-    /// Refuses a circuit whose keys or proofs cost more than any worker allows, before they are made.
-    fn check_cost(&self, circuit: &Loaded) -> Result<(), Reply> {
-        let estimate = self.cost(circuit)?.memory;
-        for (item, bytes, limit) in [
-            (
-                "keys",
-                estimate.key_bytes,
-                self.settings.limits.key_bytes_max,
-            ),
-            (
-                "a proof",
-                estimate.prove_bytes,
-                self.settings.limits.prove_bytes_max,
-            ),
-        ] {
-            if bytes > limit {
-                let fewer = circuit.inputs.map_or("", |_| "fewer inputs, ");
-                let detail = format!(
-                    "{item} of this circuit would need about {bytes} bytes of memory, {limit} are \
-                     allowed: use {fewer}fewer columns, a lower degree or a smaller k"
-                );
-                return Err(Reply::Refused(Problem::new("limits.cost", detail)));
-            }
-        }
-        Ok(())
+    /// Loads a circuit if the request has its bytes, and estimates it.
+    fn measure(&mut self, key: Key, blobs: &Blobs) -> Result<Size, Reply> {
+        let circuit = match blobs.first() {
+            Some(bytes) => self.load(key, bytes)?,
+            None => self.circuit(key)?,
+        };
+        let (cost, shape) = (self.cost(&circuit)?, circuit.shape());
+        let of_stock_key = if circuit.is_large {
+            cost.verifying_bytes
+        } else {
+            0
+        };
+        Ok(Size {
+            preparing_bytes: cost.memory.whole_bytes().max(of_stock_key),
+            advice_cells: u64::from(shape.rows) * u64::from(shape.advice_columns),
+            memory_bytes: cost.memory.whole_bytes(),
+            work: cost.work,
+            is_large: circuit.is_large,
+        })
     }
 
     /// Refuses a circuit that needs more memory than this worker has, before any work. If needed,
@@ -270,13 +278,18 @@ impl Prover {
         let cost = self.cost(circuit)?;
         let (item, needed) = match proving {
             true => ("parameters, keys and a proof", cost.memory.whole_bytes()),
-            false => ("parameters and the verifying key", cost.verifying_bytes),
+            false => (
+                "parameters and the verifying key",
+                self.backend(circuit)?.verifying_bytes(circuit),
+            ),
         };
         let there = self.settings.limits.memory_bytes;
         if needed <= there {
             if proving {
                 let free = (there - needed).saturating_sub(self.settings.table_bytes);
-                self.backends.make_room(circuit, free);
+                // An earlier key above this process's share goes before the next is made.
+                self.backends
+                    .make_room(circuit, free.min(self.settings.shared_key_bytes));
             }
             return Ok(());
         }
@@ -287,15 +300,35 @@ impl Prover {
         Err(Reply::TooSmall { detail, needed })
     }
 
-    fn prepare(&self, circuit: &Loaded, proving: bool) -> Result<(Reply, Blobs), Reply> {
+    fn prepare(
+        &self,
+        circuit: &Loaded,
+        proving: bool,
+        export: bool,
+    ) -> Result<(Reply, Blobs), Reply> {
         let refused = |error| refusal(&error, During::Keygen);
         let start = Instant::now();
         let backend = self.backend(circuit)?;
+        // First, so that its peak of memory is over before the proving key is made.
+        let exported = match export {
+            true => backend.export_key(circuit).map_err(refused)?,
+            false => None,
+        };
         let facts = match proving {
             true => self.backends.keygen(circuit),
             false => backend.verifying_key(circuit),
         };
         let facts = facts.map_err(refused)?;
+        if let Some(stock) = exported
+            .as_ref()
+            .filter(|key| key.digest != facts.key_digest)
+        {
+            let detail = format!(
+                "stock halo2 made key {}, the prover {}",
+                stock.digest, facts.key_digest
+            );
+            return Err(Reply::Failed { detail });
+        }
         let cost = self.cost(circuit)?;
         let proof_bytes = facts.proof_bytes_of(circuit.witnesses());
         circuit.check_length(proof_bytes)?;
@@ -311,6 +344,7 @@ impl Prover {
                 .contract_for(circuit, circuit.witnesses())
                 .map_err(refused)?;
             report.contract = contract.map(|contract| contract.cost);
+            report.verifying_key = exported.map(|key| hex::encode(key.bytes));
         }
         let too_long = |_| Reply::Failed {
             detail: format!("proofs of {proof_bytes} bytes are too long"),
@@ -437,14 +471,20 @@ impl Prover {
             let detail = "the public inputs of a proof are missing".to_owned();
             return Err(Reply::Failed { detail });
         }
+        // The reported time is without the key's.
+        let backend = self.backend(circuit)?;
+        if !backend.has_verifying_key(circuit) {
+            self.check_memory(circuit, false)?;
+            backend
+                .verifying_key(circuit)
+                .map_err(|error| refusal(&error, During::Keygen))?;
+        }
         let start = Instant::now();
         let pairs: Vec<(&[u8], &[u8])> = pairs
             .iter()
             .map(|[public_inputs, proof]| (public_inputs.as_slice(), proof.as_slice()))
             .collect();
-        let verdicts = self
-            .backend(circuit)?
-            .verify_proofs(circuit, circuit.witnesses(), &pairs);
+        let verdicts = backend.verify_proofs(circuit, circuit.witnesses(), &pairs);
         let verdicts = verdicts.map_err(|error| refusal(&error, During::Verification))?;
         let micros = micros(start.elapsed().max(Duration::from_micros(1)));
         Ok(plain(Reply::Verdicts { verdicts, micros }))
@@ -458,6 +498,13 @@ impl Service for Prover {
         blobs: Blobs,
         parent: &mut Connection,
     ) -> (Reply, Blobs) {
+        // It needs no threads, so the pool stays as the last proof had it.
+        if let Request::Measure { circuit } = request {
+            return plain(
+                self.measure(circuit, &blobs)
+                    .map_or_else(|refusal| refusal, Reply::Measured),
+            );
+        }
         let pool = self.pool_for(&request);
         let answer = pool.and_then(|pool| pool.install(|| self.answer(&request, blobs, parent)));
         answer.unwrap_or_else(plain)

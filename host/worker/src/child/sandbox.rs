@@ -85,7 +85,12 @@ impl Plugins {
         Ok(plugin)
     }
 
-    fn answer(&mut self, request: &Request, blobs: Blobs) -> Result<(Reply, Blobs), Reply> {
+    fn answer(&mut self, request: &Request, mut blobs: Blobs) -> Result<(Reply, Blobs), Reply> {
+        // Every call of a plugin has the parameters first.
+        let params = blobs
+            .first_mut()
+            .filter(|_| !matches!(request, Request::Load { .. }));
+        let named = params.and_then(super::ceremony::take);
         match request {
             Request::Load { component } => {
                 let [code] = take(blobs)?;
@@ -108,9 +113,10 @@ impl Plugins {
             Request::Circuit { component } => {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
-                let call = plugin
+                let mut call = plugin
                     .circuit(text(&params, "params")?)
                     .map_err(|e| failure(&e))?;
+                super::ceremony::put(&mut call.value, named).map_err(Reply::Refused)?;
                 Ok(made(&call, call.value.encode(), Privacy::Public))
             }
             Request::Annotate { component } => {
@@ -220,9 +226,9 @@ fn made<T>(call: &Call<T>, bytes: Vec<u8>, privacy: Privacy) -> (Reply, Blobs) {
 /// Writes a large witness's values to shared memory for the prover, unless this process cannot open
 /// that memory.
 fn taker(place: Option<SharedFile>) -> Taker {
-    Box::new(move |values: &[u8]| {
-        values.len() >= LENT_BYTES_MIN
-            && place.is_some_and(|place| place.write(0, &[values]).is_ok())
+    Box::new(move |pieces: &[&[u8]]| {
+        pieces.iter().map(|piece| piece.len()).sum::<usize>() >= LENT_BYTES_MIN
+            && place.is_some_and(|place| place.write(0, pieces).is_ok())
     })
 }
 

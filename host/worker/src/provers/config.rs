@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use aureole_prover::{Options, ProverKind};
+use aureole_prover::{KeyFiles, Options, ProverKind};
 
 use crate::limits::VERIFYING_KEYS_BYTES_MIN;
 use crate::message::{CircuitLimits, Setup};
@@ -32,13 +32,17 @@ pub struct ProversConfig {
     pub ceremony_dir: PathBuf,
     /// Whether proofs for Ethereum use the ceremony's parameters or unsafe ones.
     pub setup: Setup,
-    /// Bytes of proving keys that each process keeps warm.
+    /// Bytes of proving keys that each process keeps warm. A larger key stays alone, until its memory is needed.
     pub key_cache_bytes: u64,
     /// A process keeps the keys of earlier circuits only within this many bytes, the current
     /// circuit's included. So a key larger than a process's share of the memory stays warm alone.
     pub shared_key_bytes: u64,
     /// Bytes of proving keys in all idle processes together. Above it, the oldest idle process ends.
     pub idle_key_bytes: u64,
+    /// Folder of large circuits' proving keys.
+    pub keys_dir: PathBuf,
+    /// Most bytes of that folder. With 0, the default, keys stay in memory only.
+    pub key_files_bytes: u64,
     /// Bytes of tables of fixed bases in each process.
     pub table_bytes: u64,
     /// See [`ProversConfig::for_verifying`].
@@ -47,7 +51,7 @@ pub struct ProversConfig {
     pub address_bytes: u64,
     /// The limits for a circuit.
     pub limits: CircuitLimits,
-    /// Longest time for making a circuit's keys.
+    /// Longest time for making a small circuit's keys. This timeout and the next two grow with a circuit's estimate.
     pub keygen_timeout: Duration,
     /// Longest time for one proof.
     pub prove_timeout: Duration,
@@ -69,6 +73,8 @@ impl ProversConfig {
             threads,
             shares_cores: false,
             prover: ProverKind::default(),
+            keys_dir: params_dir.join("keys"),
+            key_files_bytes: 0,
             ceremony_dir: params_dir.join("bn254"),
             params_dir,
             setup: Setup::default(),
@@ -97,6 +103,14 @@ impl ProversConfig {
         self
     }
 
+    pub(super) fn key_files(&self) -> KeyFiles {
+        KeyFiles {
+            dir: self.keys_dir.clone(),
+            bytes_max: self.key_files_bytes,
+            cells_min: self.limits.large_key_cells,
+        }
+    }
+
     /// The options of each process's backends.
     pub(super) fn options(&self) -> Options {
         let mut options = Options::new(self.key_cache_bytes);
@@ -121,7 +135,7 @@ impl ProversConfig {
         self.key_cache_bytes = self.key_cache_bytes.min(all);
         self.idle_key_bytes = all;
         self.limits.memory_bytes = memory_bytes;
-        self.address_bytes = self.address_bytes.max(memory_bytes);
+        self.address_bytes = self.address_bytes.saturating_add(memory_bytes);
         self
     }
 }

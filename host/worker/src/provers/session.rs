@@ -10,7 +10,7 @@ use super::{Inner, Proved, VERIFICATION, Verdicts};
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
-use crate::message::{Key, Prepared, Reply, Request, Stage};
+use crate::message::{Key, Prepared, Reply, Request, Size, Stage};
 use crate::phase::SecondPhase;
 use crate::pool::Lease;
 use crate::process::{OnReply, Progress};
@@ -18,6 +18,7 @@ use crate::transit::Witnessed;
 use crate::unsatisfied::Unsatisfied;
 
 const PROOF: &str = "the proof";
+const LOADING: &str = "loading the circuit";
 const KEYGEN: &str = "making the keys";
 
 /// One process, held for one circuit: its keys are made while the witness is computed elsewhere.
@@ -31,6 +32,17 @@ pub struct Session {
     /// Whether stock halo2 proves, whichever prover is configured.
     stock: bool,
     second_phase: Option<SecondPhase>,
+    /// Known once the process has the circuit.
+    size: Option<Size>,
+}
+
+/// The keys to make.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keys {
+    Verifying,
+    Proving,
+    /// The proving key, and for a large circuit's report the verifying key of stock halo2.
+    Exported,
 }
 
 // === impl Session ===
@@ -44,6 +56,7 @@ impl Session {
             threads: 0,
             stock: false,
             second_phase: None,
+            size: None,
         }
     }
 
@@ -68,12 +81,59 @@ impl Session {
         self
     }
 
+    /// Has the process load the circuit unless it knows it, and returns the circuit's estimate.
+    ///
+    /// # Errors
+    /// As [`Session::warm`].
+    pub async fn size(&mut self) -> Result<Size, Error> {
+        match self.size {
+            Some(size) => Ok(size),
+            None => self.measure(None).await,
+        }
+    }
+
+    /// As [`Session::size`]. Without `bytes`, an unknown circuit comes from the depot.
+    pub(super) async fn measure(&mut self, bytes: Option<&[u8]>) -> Result<Size, Error> {
+        let circuit = self.key();
+        let request = Request::Measure { circuit };
+        let reply = match (self.load(&request, &[]).await?, bytes) {
+            (Reply::NeedCircuit, Some(bytes)) => self.load(&request, &[bytes]).await?,
+            (Reply::NeedCircuit, None) => {
+                self.lease.lacks(circuit);
+                let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
+                self.load(&request, &[&bytes]).await?
+            }
+            (reply, _) => reply,
+        };
+        let Reply::Measured(size) = reply else {
+            return Err(self.lease.unexpected(LOADING));
+        };
+        if size.is_large
+            && let Some((digest, key)) = self.inner.stored_key(&self.circuit).await?
+        {
+            let digest = Key(*digest.as_bytes());
+            self.load(&Request::ImportKey { circuit, digest }, &[&key])
+                .await?;
+        }
+        self.lease.has(circuit);
+        Ok(*self.size.insert(size))
+    }
+
+    async fn load(&mut self, request: &Request, blobs: &[&[u8]]) -> Result<Reply, Error> {
+        let limit = self.inner.config.keygen_timeout;
+        Ok(self
+            .lease
+            .call(request, blobs, LOADING, limit, &mut |_| {})
+            .await?
+            .0)
+    }
+
     /// Makes the circuit's keys unless they are warm; returns the time that took.
     ///
     /// # Errors
     /// As [`Provers::prepare`], and [`Error::Depot`] if the circuit's bytes are not there.
     pub async fn warm(&mut self) -> Result<Duration, Error> {
-        let prepared = self.prepare_known(true).await?;
+        let prepared = self.prepare(Keys::Proving).await?;
         Ok(Duration::from_micros(prepared.keygen_micros))
     }
 
@@ -225,7 +285,8 @@ impl Session {
         }
     }
 
-    /// Calls the process, and supplies the circuit or a witness's second phase if it asks for them.
+    /// Calls the process, and supplies the circuit or a witness's second phase if it needs them. `limit` is the
+    /// timeout for a small circuit.
     async fn call(
         &mut self,
         request: &Request,
@@ -234,19 +295,11 @@ impl Session {
         limit: Duration,
         on_reply: OnReply<'_>,
     ) -> Result<(Reply, Blobs), Error> {
-        let mut answer = self
+        let limit = limit.saturating_mul(self.size().await?.patience());
+        let answer = self
             .lease
             .call(request, blobs, during, limit, on_reply)
             .await?;
-        if matches!(answer.0, Reply::NeedCircuit) {
-            let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
-            // A verifier needs no proving key; a proof makes its own.
-            self.prepare(&[&bytes], false).await?;
-            answer = self
-                .lease
-                .call(request, blobs, during, limit, on_reply)
-                .await?;
-        }
         let ((Reply::NeedSecondPhase, challenges), Some(plugin)) = (&answer, &self.second_phase)
         else {
             return Ok(answer);
@@ -261,57 +314,52 @@ impl Session {
         second.and(answer)
     }
 
-    /// Makes the keys of the circuit, whose bytes are fetched if the process does not know it.
-    pub(super) async fn prepare_known(&mut self, proving: bool) -> Result<Prepared, Error> {
-        match self.prepare(&[], proving).await {
-            Err(Error::NeedCircuit) => {
-                let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
-                self.prepare(&[&bytes], proving).await
-            }
-            result => result,
+    /// Makes the keys unless they are warm.
+    pub(super) async fn prepare(&mut self, keys: Keys) -> Result<Prepared, Error> {
+        let (proving, export) = (keys != Keys::Verifying, keys == Keys::Exported);
+        if proving {
+            let size = self.size().await?;
+            let needed = if export {
+                size.preparing_bytes
+            } else {
+                size.memory_bytes
+            };
+            self.lease
+                .make_room(needed, self.inner.config.limits.memory_bytes);
         }
-    }
-
-    pub(super) async fn prepare(
-        &mut self,
-        circuit: &[&[u8]],
-        proving: bool,
-    ) -> Result<Prepared, Error> {
         let during = KEYGEN;
         let key = self.key();
         let request = Request::Prepare {
             circuit: key,
             proving,
+            export,
             threads: self.threads,
         };
         let limit = self.inner.config.keygen_timeout;
-        match self
-            .lease
-            .call(&request, circuit, during, limit, &mut |_| {})
-            .await?
-        {
+        match self.call(&request, &[], during, limit, &mut |_| {}).await? {
             (Reply::Prepared(prepared), _) if prepared.circuit_digest == hex::encode(key.0) => {
-                self.lease.has(key);
                 // Drop the private input if no second phase needs it.
                 self.second_phase.take_if(|_| !prepared.two_phases);
                 Ok(*prepared)
-            }
-            (Reply::NeedCircuit, _) => {
-                self.lease.lacks(key);
-                Err(Error::NeedCircuit)
             }
             _ => Err(self.lease.unexpected(during)),
         }
     }
 
-    /// The error for a verifying key that takes too long. Only the end of the process stops its threads.
-    pub(super) fn keygen_timed_out(&mut self) -> Error {
+    /// Asks for the verifying key, which the caller has `waited` for so far.
+    pub(super) async fn verifying_key(&mut self, waited: Duration) -> Result<Prepared, Error> {
+        let patience = self.size().await?.patience();
+        let limit = self.inner.config.keygen_timeout.saturating_mul(patience);
+        if waited <= limit {
+            return self.prepare(Keys::Verifying).await;
+        }
+        // Only the end of the process stops the threads that make the key.
         self.lease.condemn();
-        Error::Timeout {
+        Err(Error::Timeout {
             kind: Kind::Prover,
             during: KEYGEN,
-            limit: self.inner.config.keygen_timeout,
-        }
+            limit,
+        })
     }
 
     /// The error for an answer of the wrong kind.

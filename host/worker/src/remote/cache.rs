@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use aureole_store::{Depot, DepotError, Digest};
+use aureole_store::{BlobFile, Depot, DepotError, Digest, Incoming};
 use bytes::Bytes;
 
 /// The cache.
@@ -64,17 +64,35 @@ impl Cache {
         self.index().bytes
     }
 
+    /// The folder that receives blobs for [`Self::adopt`].
+    pub(super) fn depot(&self) -> &Depot {
+        &self.depot
+    }
+
     pub(super) fn contains(&self, digest: &Digest) -> bool {
         self.index().blobs.contains_key(digest)
     }
 
     /// Returns a blob after checking its digest; `None` if it is missing or damaged.
     pub(super) async fn get(&self, digest: &Digest, max: u64) -> Result<Option<Bytes>, DepotError> {
+        self.read(digest, self.depot.get(digest, max)).await
+    }
+
+    /// As [`Self::get`], without reading the blob into memory.
+    pub(super) async fn file(&self, digest: &Digest) -> Result<Option<BlobFile>, DepotError> {
+        self.read(digest, self.depot.file(digest)).await
+    }
+
+    async fn read<T>(
+        &self,
+        digest: &Digest,
+        read: impl Future<Output = Result<T, DepotError>>,
+    ) -> Result<Option<T>, DepotError> {
         if !self.index().touch(digest) {
             return Ok(None);
         }
-        match self.depot.get(digest, max).await {
-            Ok(bytes) => Ok(Some(bytes)),
+        match read.await {
+            Ok(blob) => Ok(Some(blob)),
             Err(error @ DepotError::TooLarge { .. }) => Err(error),
             Err(error) => {
                 tracing::warn!(%digest, error = &error as &dyn std::error::Error,
@@ -89,7 +107,24 @@ impl Cache {
 
     /// Stores a blob, if possible.
     pub(super) async fn keep(&self, digest: &Digest, bytes: Bytes) {
-        let length = bytes.len() as u64;
+        self.add(digest, bytes.len() as u64, self.depot.put(bytes))
+            .await;
+    }
+
+    /// Stores a received blob, if possible. The returned file is readable either way.
+    pub(super) async fn adopt(&self, incoming: Incoming) -> BlobFile {
+        let (digest, file) = (incoming.digest(), incoming.file());
+        self.add(&digest, file.bytes(), self.depot.keep(incoming))
+            .await;
+        file
+    }
+
+    async fn add<T>(
+        &self,
+        digest: &Digest,
+        length: u64,
+        store: impl Future<Output = Result<T, DepotError>>,
+    ) {
         if length > self.bytes_max {
             return;
         }
@@ -99,7 +134,7 @@ impl Cache {
         }
         let kept = async {
             self.make_room(length).await?;
-            self.depot.put(bytes).await
+            store.await
         };
         match kept.await {
             Ok(_) => self.index().insert(*digest, length),

@@ -8,7 +8,6 @@ use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
 use aureole_api::transfer;
 use aureole_store::{DepotError, Digest, Holder, HolderError, Part};
-use bytes::Bytes;
 use recloser::{AsyncRecloser, Recloser};
 use tokio::time::timeout;
 use tonic::transport::Channel;
@@ -43,11 +42,15 @@ impl Home {
     }
 
     /// Stores a blob; it is on a majority's disks when this returns.
-    pub(super) async fn put(&self, digest: &Digest, bytes: &Bytes) -> Result<(), DepotError> {
+    pub(super) async fn put(
+        &self,
+        digest: &Digest,
+        messages: transfer::PutMessages,
+        more_time: Duration,
+    ) -> Result<(), DepotError> {
         let mut client = self.client.clone();
-        let messages = transfer::put_messages(digest.as_bytes(), bytes);
         let put = async { client.put(messages).await.map(drop) };
-        self.call(BLOB_PUT_TIMEOUT, put)
+        self.call(BLOB_PUT_TIMEOUT + more_time, put)
             .await
             .map_err(|status| self.refused(digest, &status))
     }

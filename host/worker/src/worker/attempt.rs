@@ -3,21 +3,21 @@
 use std::time::Duration;
 
 use aureole_api::internal::v1::{self, complete_request, lease};
-use aureole_ledger::codes::CEREMONY_MISSING;
 use aureole_store::{DepotError, Digest, Secret, open_input};
 use bytes::Bytes;
 use tokio::time::{Instant, sleep_until};
 use tracing::{Instrument as _, Span};
 use zeroize::Zeroize;
 
-use super::Context;
 use super::join::BACKENDS;
+use super::offer::{Offer, is_missing};
 use super::report::Done;
 use super::running::AttemptKey;
 use super::waits::Waits;
+use super::{Context, admission};
 use crate::error::Error;
 use crate::limits::{PARAMS_BYTES_MAX, REPORT_TIMEOUT, SEALED_BYTES_MAX};
-use crate::message::{Prepared, Stage};
+use crate::message::{Prepared, Size, Stage};
 use crate::pipeline::{Pipeline, ProvedInput};
 use crate::problem::Problem;
 use crate::remote::may_pass;
@@ -33,25 +33,15 @@ pub(super) async fn run(
     key: &AttemptKey,
     work: lease::Work,
     threads: u32,
-    ceremony: &[u8],
+    offer: &Offer,
     stock: bool,
 ) -> Result<Done, Error> {
-    let mut fetched = Ok(());
-    if aureole_prover::USES_CEREMONY && !ceremony.is_empty() {
-        fetched = context.provers.fetch_ceremony(&digest(ceremony)?).await;
-    }
     let done = match work {
-        lease::Work::InspectPlugin(work) => inspect(context, key, &work, threads).await,
-        lease::Work::PrepareCircuit(work) => prepare(context, key, &work, threads).await,
-        lease::Work::Prove(work) => prove(context, key, work, threads, stock).await,
+        lease::Work::InspectPlugin(work) => inspect(context, key, &work, threads, offer).await,
+        lease::Work::PrepareCircuit(work) => prepare(context, key, &work, threads, offer).await,
+        lease::Work::Prove(work) => prove(context, key, work, threads, offer, stock).await,
     };
-    // A failed fetch matters only to work that needs the parameters, and is then this worker's fault.
-    match (done, fetched) {
-        (Err(Error::Refused(problem)), Err(error)) if problem.code == CEREMONY_MISSING => {
-            Err(error)
-        }
-        (done, _) => done,
-    }
+    done.map_err(|error| offer.blame(error))
 }
 
 /// Inspects a component: reads its description and makes its default circuit.
@@ -60,10 +50,11 @@ async fn inspect(
     key: &AttemptKey,
     work: &v1::InspectPlugin,
     threads: u32,
+    offer: &Offer,
 ) -> Result<Done, Error> {
     let component = digest(&work.component)?;
     let mut timings = Timings::new();
-    let mut peak_bytes = 0;
+    let (mut peak_bytes, mut patience) = (0, 1);
     context.reporter.stage(key, Stage::Compile);
     let attempt = Span::current();
     let compiling = context.sandboxes.compile(&component);
@@ -95,23 +86,36 @@ async fn inspect(
     };
     if let Some(params) = &description.default_params {
         let params = to_json(params)?;
-        let circuit = context.sandboxes.recorded(&component, &params);
-        let circuit = circuit.instrument(inspecting).await?;
+        let circuit = admission::record(context, &component, &params, work.allowance);
+        let (circuit, size) = circuit.instrument(inspecting).await?;
+        patience = size.patience();
         inspect_time += circuit.took;
         context.reporter.stage(key, Stage::Keygen);
-        let making = make_keys(context, &component, &params, circuit.value, threads);
+        offer
+            .fetch_for(&context.provers, &params, &circuit.value)
+            .await;
+        let making = make_keys(context, &component, &params, circuit.value, size, threads);
         let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
-        let (prepared, keygen, peak) = making.await?;
-        timings.push((Stage::Keygen, keygen));
-        peak_bytes = peak;
-        result.default_params = Some(context.depot.put(params.into()).await?.as_bytes().to_vec());
-        result.default_circuit = Some(prepared);
+        match making.await.map_err(|error| offer.blame(error)) {
+            // The plugin still serves smaller circuits and other ceremonies. The first attempt fails, because
+            // a coordinator may not have noticed an import yet.
+            Err(error) if is_missing(&error) && key.attempt > 1 => {}
+            made => {
+                let (prepared, keygen, peak) = made?;
+                timings.push((Stage::Keygen, keygen));
+                peak_bytes = peak;
+                result.default_params =
+                    Some(context.depot.put(params.into()).await?.as_bytes().to_vec());
+                result.default_circuit = Some(prepared);
+            }
+        }
     }
     timings.push((Stage::Inspect, inspect_time));
     Ok(Done {
         result: complete_request::Result::PluginInspected(result),
         timings,
         peak_bytes,
+        patience,
         threads,
     })
 }
@@ -122,6 +126,7 @@ async fn prepare(
     key: &AttemptKey,
     work: &v1::PrepareCircuit,
     threads: u32,
+    offer: &Offer,
 ) -> Result<Done, Error> {
     let component = digest(&work.component)?;
     let params = context
@@ -130,19 +135,22 @@ async fn prepare(
         .await?;
     context.reporter.stage(key, Stage::Inspect);
     let attempt = Span::current();
-    let (inputs, params) = together::split(&params);
-    let circuit = context.sandboxes.recorded(&component, params);
+    let circuit = admission::record(context, &component, &params, work.allowance);
     let circuit = circuit.instrument(spans::stage(&attempt, Stage::Inspect));
-    let circuit = circuit.await?;
+    let (circuit, size) = circuit.await?;
     context.reporter.stage(key, Stage::Keygen);
-    let marked = together::mark(inputs, circuit.value);
-    let making = make_keys(context, &component, params, marked, threads);
+    let params = together::split(&params).1;
+    offer
+        .fetch_for(&context.provers, params, &circuit.value)
+        .await;
+    let making = make_keys(context, &component, params, circuit.value, size, threads);
     let making = making.instrument(spans::stage(&attempt, Stage::Keygen));
     let (prepared, keygen, peak_bytes) = making.await?;
     Ok(Done {
         result: complete_request::Result::CircuitPrepared(prepared),
         timings: vec![(Stage::Inspect, circuit.took), (Stage::Keygen, keygen)],
         peak_bytes,
+        patience: size.patience(),
         threads,
     })
 }
@@ -154,12 +162,13 @@ async fn make_keys(
     component: &Digest,
     params: &[u8],
     circuit: Vec<u8>,
+    size: Size,
     threads: u32,
 ) -> Result<(v1::CircuitPrepared, Duration, u64), Error> {
     // Another process names the regions while the keys are made.
     let (prepared, regions) = tokio::join!(
         context.provers.prepare_with(&circuit, threads),
-        regions(context, component, params)
+        regions(context, component, params, size)
     );
     let Prepared {
         key_digest,
@@ -199,8 +208,14 @@ async fn make_keys(
 }
 
 /// The circuit's regions by name. A plugin that does not name them can still prove.
-async fn regions(context: &Context, component: &Digest, params: &[u8]) -> serde_json::Value {
-    match context.sandboxes.regions(component, params).await {
+async fn regions(
+    context: &Context,
+    component: &Digest,
+    params: &[u8],
+    size: Size,
+) -> serde_json::Value {
+    let sandboxes = context.sandboxes.for_cells(size.advice_cells);
+    match sandboxes.regions(component, params).await {
         Ok(named) => serde_json::from_slice(&named.value).unwrap_or_default(),
         Err(error) => {
             tracing::debug!(%component, %error, "could not get the names of a circuit's regions");
@@ -215,6 +230,7 @@ async fn prove(
     key: &AttemptKey,
     work: v1::Prove,
     threads: u32,
+    offer: &Offer,
     stock: bool,
 ) -> Result<Done, Error> {
     let component = digest(&work.component)?;
@@ -227,6 +243,8 @@ async fn prove(
     );
     let (params, input) = (params?, input?);
     let (inputs, params) = together::split(&params);
+    // The leader offers only files that are large enough for a proof.
+    offer.fetch(&context.provers, params, 0).await;
     let pipeline = Pipeline {
         sandboxes: &context.sandboxes,
         provers: &context.provers,
@@ -241,6 +259,7 @@ async fn prove(
         proved,
         witness,
         warm,
+        size,
     } = match inputs {
         None => match pipeline.prove(input, on_stage).await? {
             Ok(proved) => proved,
@@ -274,6 +293,7 @@ async fn prove(
             (Stage::Prove, proved.prove),
         ],
         peak_bytes: proved.peak_bytes,
+        patience: size.patience(),
         threads,
     })
 }

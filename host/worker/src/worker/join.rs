@@ -119,6 +119,7 @@ async fn visit(
     let since = Instant::now();
     let leader = context.route.follow(address);
     drop(joining);
+    context.reporter.repeat_stages();
     tracing::info!(
         worker = context.config.id,
         leader = address,
@@ -197,7 +198,10 @@ fn join_request(context: &Context) -> v1::JoinRequest {
         instance: context.instance.to_vec(),
         backends: BACKENDS
             .iter()
-            .chain([&aureole_api::internal::TOGETHER])
+            .chain([
+                &aureole_api::internal::TOGETHER,
+                &aureole_api::internal::CEREMONIES,
+            ])
             .map(ToString::to_string)
             .collect(),
         warm: Some(warm(&context.provers)),
@@ -242,6 +246,7 @@ fn accept(context: &Arc<Context>, attempts: &TaskTracker, lease: v1::Lease) {
         tracing::warn!("ignoring a lease without a valid attempt");
         return;
     };
+    let offer = super::offer::Offer::of(&lease);
     let Some(work) = lease.work else {
         tracing::warn!(task = %key.task,
             "ignoring a lease for a kind of work that this version does not know");
@@ -253,9 +258,8 @@ fn accept(context: &Arc<Context>, attempts: &TaskTracker, lease: v1::Lease) {
     match guard {
         Some(guard) => {
             let span = spans::attempt(key.task, key.attempt, name(&work), &lease.traceparent);
-            let running = async move {
-                run_attempt(&context, &guard, work, lease.threads, &lease.ceremony).await
-            };
+            let running =
+                async move { run_attempt(&context, &guard, work, lease.threads, &offer).await };
             attempts.spawn(running.instrument(span));
         }
         // The attempt is already running: the leader sent its lease again after a lost stream.

@@ -1,7 +1,7 @@
 //! Reports stages, results and failures to the coordinators.
 //!
 //! A result is sent to the current leader until it is accepted, refused, or too old. A stage is
-//! sent only once, because a lost one only affects the progress display.
+//! sent once to each leader, because a lost one only affects the progress display.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use tracing::Span;
 
 use super::caller::Caller;
 use super::route::Route;
-use super::running::{AttemptKey, Ended, Guard};
+use super::running::{AttemptKey, Ended, Guard, Running};
 use super::waits::Waits;
 use crate::error::Error;
 use crate::limits::{CALL_TIMEOUT, COMPLETE_TIMEOUT, REPORT_TIMEOUT};
@@ -38,6 +38,8 @@ pub(super) struct Done {
     pub(super) peak_bytes: u64,
     /// Threads that it used.
     pub(super) threads: u32,
+    /// The factor by which the leader may take longer for it than for a small circuit's result.
+    pub(super) patience: u32,
 }
 
 /// Reports to the coordinators for all attempts.
@@ -46,6 +48,7 @@ pub(super) struct Reporter {
     worker_id: String,
     route: Arc<Route>,
     caller: Arc<Caller>,
+    running: Arc<Running>,
     stages: mpsc::Sender<v1::ProgressRequest>,
 }
 
@@ -57,6 +60,7 @@ impl Reporter {
         worker_id: String,
         route: Arc<Route>,
         caller: Arc<Caller>,
+        running: Arc<Running>,
     ) -> (Self, impl Future<Output = ()> + Send + 'static) {
         let (stages, queue) = mpsc::channel(STAGES_MAX);
         let telling = tell_stages(Arc::clone(&route), Arc::clone(&caller), queue);
@@ -65,6 +69,7 @@ impl Reporter {
                 worker_id,
                 route,
                 caller,
+                running,
                 stages,
             },
             telling,
@@ -73,6 +78,17 @@ impl Reporter {
 
     /// Reports that an attempt has reached a stage.
     pub(super) fn stage(&self, key: &AttemptKey, stage: Stage) {
+        self.running.set_stage(key, stage);
+        self.send_stage(key, stage);
+    }
+
+    /// Tells a new leader the stages, because one stage of a large proof lasts minutes.
+    pub(super) fn repeat_stages(&self) {
+        self.running
+            .each_stage(|key, stage| self.send_stage(key, stage));
+    }
+
+    fn send_stage(&self, key: &AttemptKey, stage: Stage) {
         let request = v1::ProgressRequest {
             worker_id: self.worker_id.clone(),
             attempt: Some(key.to_proto()),
@@ -105,10 +121,14 @@ impl Reporter {
             own_prover,
         };
         let answer = self
-            .offer(Some(guard), COMPLETE_TIMEOUT, |mut leader| {
-                let request = traced(request.clone(), parent.as_deref());
-                async move { leader.complete(request).await }
-            })
+            .offer(
+                Some(guard),
+                COMPLETE_TIMEOUT * done.patience,
+                |mut leader| {
+                    let request = traced(request.clone(), parent.as_deref());
+                    async move { leader.complete(request).await }
+                },
+            )
             .await;
         if own_prover && answer.as_ref().is_some_and(|reply| reply.prove_with_stock) {
             return true;
@@ -193,7 +213,8 @@ impl Reporter {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
-        let deadline = Instant::now() + REPORT_TIMEOUT;
+        // Time for a second call: a new leader begins its work on the result again.
+        let deadline = Instant::now() + REPORT_TIMEOUT.max(2 * limit);
         let mut waits = Waits::new();
         loop {
             // A lost lease stops the retries only between calls. A running call is not cancelled:

@@ -10,6 +10,7 @@ use aureole_store::TaskId;
 use tokio::sync::watch;
 
 use crate::limits::{HEARTBEAT, HEARTBEAT_MIN};
+use crate::message::Stage;
 
 /// A task and its attempt number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,6 +48,7 @@ struct Entry {
     lease: Duration,
     /// Whether the attempt is still working, and so holds a slot.
     works: bool,
+    stage: Option<Stage>,
 }
 
 /// An attempt's entry in the table, removed on drop, even after a panic.
@@ -102,6 +104,7 @@ impl Running {
             end: sender,
             lease,
             works: true,
+            stage: None,
         };
         table.attempts.insert(key, entry);
         Some(Guard {
@@ -142,6 +145,21 @@ impl Running {
 
     pub(super) fn keys(&self) -> Vec<AttemptKey> {
         self.lock().attempts.keys().copied().collect()
+    }
+
+    pub(super) fn set_stage(&self, key: &AttemptKey, stage: Stage) {
+        if let Some(entry) = self.lock().attempts.get_mut(key) {
+            entry.stage = Some(stage);
+        }
+    }
+
+    /// Visits the stage of each working attempt. No attempt reaches its next stage meanwhile.
+    pub(super) fn each_stage(&self, visit: impl Fn(&AttemptKey, Stage)) {
+        for (key, entry) in &self.lock().attempts {
+            if let Some(stage) = entry.stage.filter(|_| entry.works) {
+                visit(key, stage);
+            }
+        }
     }
 
     /// Time between heartbeats: a third of the shortest lease, so that two may be lost.

@@ -137,6 +137,7 @@ impl Coordinators {
             work: Some(work),
             traceparent: String::new(),
             ceremony: Vec::new(),
+            ceremony_files: Vec::new(),
         };
         self.assign(assignment::Assignment::Lease(lease)).await;
     }

@@ -127,33 +127,27 @@ async fn a_child_out_of_memory_is_told_apart_from_a_crash() {
         };
         Provers::new(config, fixture.depot.clone().into())
     };
-    let (large, digest) = (vec![0; 90 << 20], Digest::of(b""));
-    let batch = [(large.as_slice(), large.as_slice())];
-    let error = with_memory(140 << 20)
-        .verify_batch(&digest, &batch)
-        .await
-        .unwrap_err();
+    let large = vec![0; 180 << 20];
+    let error = with_memory(140 << 20).prepare(&large).await.unwrap_err();
     assert!(
         matches!(error, Error::OutOfMemory { limit, .. } if limit == 140 << 20),
         "{error}"
     );
     assert_eq!(error.to_problem().0.code, "task.prover_crashed");
-    // With more room the same message only lacks a circuit.
-    let error = with_memory(400 << 20)
-        .verify_batch(&digest, &batch)
-        .await
-        .unwrap_err();
-    assert!(matches!(error, Error::Depot(_)), "{error}");
+    // With more room the same message is read, and refused as a circuit.
+    let error = with_memory(400 << 20).prepare(&large).await.unwrap_err();
+    assert!(matches!(error, Error::Refused(_)), "{error}");
 }
 
 #[tokio::test]
 async fn a_message_over_the_limit_is_refused_by_the_sender() {
     let fixture = Fixture::new("large");
     let large = vec![0; 100 << 20];
-    let batch = [(large.as_slice(), large.as_slice())];
+    let batch = [(large.as_slice(), large.as_slice()); 21];
+    let digest = fixture.depot.put(circuit()).await.unwrap();
     let error = fixture
         .provers()
-        .verify_batch(&Digest::of(b""), &batch)
+        .verify_batch(&digest, &batch)
         .await
         .unwrap_err();
     assert!(matches!(error, Error::TooLarge { .. }), "{error}");
@@ -195,8 +189,8 @@ fn a_child_without_a_parent_ends_soon_even_while_it_works() {
             r#"{{"start":{{"memory_bytes":4294967296,"cpu_seconds":null,"nice":0,"role":
             {{"prover":{{"params_dir":{0:?},"ceremony_dir":{0:?},"setup":"ceremony","threads":2,"verifies_only":false,
             "options":{{"prover":"aureole","key_cache_bytes":1000,"verifying_cache_bytes":1000,"table_bytes":0}},
-            "shared_key_bytes":1000,"limits":
-            {{"k_max":14,"key_bytes_max":0,"prove_bytes_max":0,"memory_bytes":0}}}}}}}}}}"#,
+            "shared_key_bytes":1000,"key_files":{{"dir":"","bytes_max":0,"cells_min":0}},"limits":
+            {{"k_max":14,"large_key_cells":0,"memory_bytes":0}}}}}}}}}}"#,
             dir.path()
         ),
     );

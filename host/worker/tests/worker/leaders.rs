@@ -38,6 +38,18 @@ async fn a_result_goes_to_the_new_leader_once_under_the_same_lease() {
 }
 
 #[tokio::test]
+async fn a_new_leader_hears_the_stage_of_a_long_attempt() {
+    let mut scene = Scene::new("stage", 1).await;
+    let (new, mut heard, at) = Coordinators::start().await;
+    scene.prove(1, "spin").await;
+    scene.heard.stage(v1::Stage::Witness).await;
+    scene.coordinators.abdicate(Some(at), &[at]);
+    heard.stage(v1::Stage::Witness).await;
+    new.cancel(attempt(1)).await;
+    eventually(|| scene.worker.running() == 0).await;
+}
+
+#[tokio::test]
 async fn a_leader_that_refuses_a_heartbeat_is_left_though_its_stream_stays() {
     let scene = Scene::new("deposed", 1).await;
     let (_new, mut heard, at) = Coordinators::start().await;
@@ -99,7 +111,10 @@ async fn a_draining_worker_says_so_to_a_new_leader_and_brings_it_the_result() {
     old_heard.join().await;
     let component = crate::fixture::upload(&fixture.depot).await;
     let component = component.as_bytes().to_vec();
-    let work = Work::InspectPlugin(v1::InspectPlugin { component });
+    let work = Work::InspectPlugin(v1::InspectPlugin {
+        allowance: None,
+        component,
+    });
     old.lease(attempt(1), work).await;
     old_heard.stage(v1::Stage::Compile).await;
     let changes = async {

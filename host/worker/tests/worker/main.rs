@@ -14,6 +14,7 @@ mod coordinators;
 mod crashes;
 mod fixture;
 mod keys;
+mod large;
 mod leaders;
 mod outage;
 mod plugins;

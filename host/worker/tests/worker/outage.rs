@@ -44,6 +44,10 @@ impl Blobs for Lonely {
         self.depot.get(digest, max).await
     }
 
+    async fn file(&self, digest: &Digest) -> Result<aureole_store::BlobFile, DepotError> {
+        self.depot.file(digest).await
+    }
+
     async fn contains(&self, digest: &Digest) -> Result<bool, DepotError> {
         self.depot.contains(digest).await
     }

@@ -39,6 +39,7 @@ async fn a_plugin_is_inspected_and_its_default_circuit_prepared() {
 async fn a_circuit_is_prepared_for_parameters() {
     let mut scene = Scene::new("prepare", 1).await;
     let work = Work::PrepareCircuit(v1::PrepareCircuit {
+        allowance: None,
         component: scene.component.as_bytes().to_vec(),
         params: scene
             .fixture
@@ -115,7 +116,10 @@ async fn a_bad_component_is_refused_with_its_reason() {
     let bytes = component_with("", "unreachable", "unreachable");
     scene.component = scene.fixture.depot.put(bytes).await.unwrap();
     let component = scene.component.as_bytes().to_vec();
-    let work = Work::InspectPlugin(v1::InspectPlugin { component });
+    let work = Work::InspectPlugin(v1::InspectPlugin {
+        allowance: None,
+        component,
+    });
     scene.coordinators.lease(attempt(1), work).await;
     assert_eq!(
         scene.heard.failure().await.problem.unwrap().code,
@@ -155,6 +159,7 @@ async fn an_input_whose_key_is_gone_is_lost() {
 async fn a_lease_with_a_malformed_digest_fails() {
     let mut scene = Scene::new("digest", 1).await;
     let work = Work::InspectPlugin(v1::InspectPlugin {
+        allowance: None,
         component: vec![1, 2, 3],
     });
     scene.coordinators.lease(attempt(1), work).await;
@@ -292,7 +297,10 @@ async fn a_lease_that_comes_while_an_idle_worker_says_goodbye_is_handed_back_bef
             .wait(|said| matches!(said, Said::Drain).then_some(()))
             .await;
         let component = component.as_bytes().to_vec();
-        let work = Work::InspectPlugin(v1::InspectPlugin { component });
+        let work = Work::InspectPlugin(v1::InspectPlugin {
+            allowance: None,
+            component,
+        });
         coordinators.lease(attempt(1), work).await;
         // The next try, which is taken, comes a fifth of a second later.
         eventually(|| coordinators.is_available()).await;

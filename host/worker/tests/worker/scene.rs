@@ -108,7 +108,10 @@ impl Scene {
     /// Leases a plugin's inspection and gives the result.
     pub async fn inspect(&mut self) -> v1::PluginInspected {
         let component = self.component.as_bytes().to_vec();
-        let work = Work::InspectPlugin(v1::InspectPlugin { component });
+        let work = Work::InspectPlugin(v1::InspectPlugin {
+            allowance: None,
+            component,
+        });
         self.coordinators.lease(attempt(100), work).await;
         match self.heard.completion().await.result {
             Some(Outcome::PluginInspected(result)) => result,

@@ -10,7 +10,7 @@ const OWNERS: [(&str, &[&str]); 25] = [
     ("wasmparser", &["host/build", "host/runtime"]),
     ("wit-bindgen", &["plugins/sdk"]),
     ("halo2-axiom", &["host/kzg", "plugins/axiom"]),
-    ("snark-verifier", &["host/kzg"]),
+    ("snark-verifier", &["host/kzg", "tests/large"]),
     ("openraft", &["host/coordinator"]),
     ("sqlx", &["host/store"]),
     ("redis", &["host/store"]),

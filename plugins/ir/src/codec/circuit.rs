@@ -2,11 +2,33 @@
 
 use super::{Reader, Writer};
 use crate::{
-    Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, DecodeError, Expression,
-    Field, Fill, Gate, Layout, Lookup, Phases, PublicInput, Query, Selector, flat,
+    Accumulator, Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, DecodeError,
+    Expression, Field, Fill, Gate, Layout, Lookup, Phases, PublicInput, Query, Selector, flat,
 };
 
+/// Comes first if computed tables, the accumulator and the ceremony follow at the end. Circuits without them keep
+/// their released bytes, and older builds refuse the others.
+const EXTENDED: u8 = 128;
+
+/// The start of a circuit's bytes.
+pub(super) struct Head {
+    is_extended: bool,
+    pub(super) backend: Backend,
+    field: Field,
+    pub(super) k: u32,
+}
+
+fn is_extended(circuit: &Circuit) -> bool {
+    let mut lookups = circuit.constraint_system.lookups.iter();
+    circuit.accumulator.is_some()
+        || circuit.ceremony.is_some()
+        || lookups.any(|lookup| !lookup.computed_table.is_empty())
+}
+
 pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
+    if is_extended(circuit) {
+        w.tag(EXTENDED);
+    }
     match circuit.backend {
         Backend::Halo2Ipa => w.tag(1),
         Backend::Halo2Kzg {
@@ -35,11 +57,19 @@ pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
         w.u32(input.column);
         w.u32(input.rows);
     });
+    if is_extended(circuit) {
+        write_extension(w, circuit);
+    }
 }
 
-pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
-    Ok(Circuit {
-        backend: match r.tag("backend")? {
+pub(super) fn read_head(r: &mut Reader<'_>) -> Result<Head, DecodeError> {
+    let (is_extended, backend) = match r.tag("backend")? {
+        EXTENDED => (true, r.tag("backend")?),
+        backend => (false, backend),
+    };
+    Ok(Head {
+        is_extended,
+        backend: match backend {
             1 => Backend::Halo2Ipa,
             tag @ (2 | 3) => Backend::Halo2Kzg {
                 compress_selectors: tag == 3,
@@ -57,6 +87,15 @@ pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
             other => return Err(tag("field", other)),
         },
         k: r.u32("k")?,
+    })
+}
+
+pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
+    let head = read_head(r)?;
+    let mut circuit = Circuit {
+        backend: head.backend,
+        field: head.field,
+        k: head.k,
         constraint_system: read_constraint_system(r)?,
         layout: read_layout(r)?,
         public_inputs: r.list("public inputs", 12, |r| {
@@ -66,7 +105,57 @@ pub(super) fn read(r: &mut Reader<'_>) -> Result<Circuit, DecodeError> {
                 rows: r.u32("a public input's rows")?,
             })
         })?,
-    })
+        accumulator: None,
+        ceremony: None,
+    };
+    if head.is_extended {
+        read_extension(r, &mut circuit)?;
+    }
+    Ok(circuit)
+}
+
+fn write_extension(w: &mut Writer, circuit: &Circuit) {
+    for lookup in &circuit.constraint_system.lookups {
+        w.list(&lookup.computed_table, |w, node| w.u32(*node));
+    }
+    w.option(circuit.accumulator, |w, accumulator| {
+        for (column, row) in accumulator.cells {
+            w.u32(column);
+            w.u32(row);
+        }
+    });
+    w.option(circuit.ceremony.as_deref(), Writer::text);
+}
+
+fn read_extension(r: &mut Reader<'_>, circuit: &mut Circuit) -> Result<(), DecodeError> {
+    for lookup in &mut circuit.constraint_system.lookups {
+        lookup.computed_table = r.list("a computed table", 4, |r| r.u32("a computed table"))?;
+    }
+    circuit.accumulator = read_option(r, "the accumulator", |r, what| {
+        let mut cells = [(0, 0); 12];
+        for cell in &mut cells {
+            *cell = (r.u32(what)?, r.u32(what)?);
+        }
+        Ok(Accumulator { cells })
+    })?;
+    circuit.ceremony = read_option(r, "the ceremony", Reader::text)?;
+    match is_extended(circuit) {
+        true => Ok(()),
+        // It has a shorter encoding.
+        false => Err(tag("backend", EXTENDED)),
+    }
+}
+
+fn read_option<'a, T>(
+    r: &mut Reader<'a>,
+    what: &'static str,
+    read: impl FnOnce(&mut Reader<'a>, &'static str) -> Result<T, DecodeError>,
+) -> Result<Option<T>, DecodeError> {
+    match r.tag(what)? {
+        0 => Ok(None),
+        1 => read(r, what).map(Some),
+        other => Err(tag("option", other)),
+    }
 }
 
 fn read_phases(r: &mut Reader<'_>) -> Result<Phases, DecodeError> {
@@ -105,13 +194,7 @@ fn write_constraint_system(w: &mut Writer, cs: &ConstraintSystem) {
     });
     w.list(&cs.permutation, write_column);
     w.list(&cs.constants, |w, column| w.u32(*column));
-    match cs.minimum_degree {
-        None => w.tag(0),
-        Some(degree) => {
-            w.tag(1);
-            w.u32(degree);
-        }
-    }
+    w.option(cs.minimum_degree, Writer::u32);
 }
 
 fn read_constraint_system(r: &mut Reader<'_>) -> Result<ConstraintSystem, DecodeError> {
@@ -143,15 +226,12 @@ fn read_constraint_system(r: &mut Reader<'_>) -> Result<ConstraintSystem, Decode
             Ok(Lookup {
                 inputs: r.list("lookup inputs", 4, |r| r.u32("a lookup input"))?,
                 table: r.list("lookup tables", 4, |r| r.u32("a table column"))?,
+                computed_table: Vec::new(),
             })
         })?,
         permutation: r.list("permutation", 5, read_column)?,
         constants: r.list("constants", 4, |r| r.u32("a constants column"))?,
-        minimum_degree: match r.tag("minimum degree")? {
-            0 => None,
-            1 => Some(r.u32("minimum degree")?),
-            other => return Err(tag("option", other)),
-        },
+        minimum_degree: read_option(r, "minimum degree", Reader::u32)?,
     })
 }
 
@@ -210,15 +290,9 @@ fn write_layout(w: &mut Writer, layout: &Layout) {
         w.u32(fill.from_row);
         w.field(&fill.value);
     });
-    w.records(
-        layout.fixed_cells.len(),
-        &flat::fixed_cells_bytes(&layout.fixed_cells),
-    );
-    w.records(
-        layout.selector_rows.len(),
-        &flat::selector_rows_bytes(&layout.selector_rows),
-    );
-    w.records(layout.copies.len(), &flat::copies_bytes(&layout.copies));
+    w.flat(&layout.fixed_cells, flat::fixed_cells_bytes);
+    w.flat(&layout.selector_rows, flat::selector_rows_bytes);
+    w.flat(&layout.copies, flat::copies_bytes);
 }
 
 fn read_layout(r: &mut Reader<'_>) -> Result<Layout, DecodeError> {

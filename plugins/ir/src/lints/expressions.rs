@@ -203,8 +203,10 @@ fn reached(cs: &ConstraintSystem, off: &[bool]) -> Vec<bool> {
             reach(constraint.expression, &mut reached);
         }
     }
-    for input in cs.lookups.iter().flat_map(|lookup| &lookup.inputs) {
-        reach(*input, &mut reached);
+    for lookup in &cs.lookups {
+        for node in lookup.inputs.iter().chain(&lookup.computed_table) {
+            reach(*node, &mut reached);
+        }
     }
     for (index, expression) in cs.expressions.iter().enumerate().rev() {
         if !reached.get(index).copied().unwrap_or(false) {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::count;
 use super::rows::Rows;
 use crate::refusal::{self, Refusal};
-use crate::{Column, ColumnKind, ConstraintSystem, Limits, Query};
+use crate::{Backend, Circuit, Column, ColumnKind, ConstraintSystem, Limits, Query};
 
 /// Checks every count, so that nothing after it is large.
 pub(super) fn counts(cs: &ConstraintSystem, limits: &Limits) -> Result<(), Refusal> {
@@ -66,13 +66,13 @@ pub(super) fn counts(cs: &ConstraintSystem, limits: &Limits) -> Result<(), Refus
 }
 
 /// Checks the query lists against the columns, the rows and what halo2 itself would make.
-pub(super) fn queries(cs: &ConstraintSystem, rows: &Rows, limits: &Limits) -> Result<(), Refusal> {
+pub(super) fn queries(circuit: &Circuit, rows: &Rows, limits: &Limits) -> Result<(), Refusal> {
     // A column opened at two rotations that differ by 2^k is opened twice at one point, and then
     // a proof says nothing. Less than half of the rows either way keeps every two apart.
     let rotation_max = limits
         .rotation_max
         .min(rows.all.div_ceil(2).saturating_sub(1));
-    for (kind, columns, list) in lists(cs) {
+    for (kind, columns, list) in lists(&circuit.constraint_system) {
         let mut seen = BTreeSet::new();
         for (index, query) in list.iter().enumerate() {
             let item = || format!("{kind} query {index} (column {})", query.column);
@@ -93,7 +93,7 @@ pub(super) fn queries(cs: &ConstraintSystem, rows: &Rows, limits: &Limits) -> Re
                     ),
                 ));
             }
-            if kind == "fixed" && query.rotation != 0 {
+            if kind == "fixed" && query.rotation != 0 && circuit.backend == Backend::Halo2Ipa {
                 return Err(Refusal::new(
                     refusal::ROTATION,
                     item(),

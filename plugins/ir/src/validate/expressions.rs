@@ -218,7 +218,15 @@ fn lookups(
 ) -> Result<(), Refusal> {
     for (index, lookup) in cs.lookups.iter().enumerate() {
         let item = || format!("lookup {index}");
-        let (inputs, table) = (count(&lookup.inputs), count(&lookup.table));
+        if !lookup.table.is_empty() && !lookup.computed_table.is_empty() {
+            return Err(Refusal::new(
+                refusal::LOOKUP,
+                item(),
+                "it has both a table of fixed columns and a computed one",
+            ));
+        }
+        let inputs = count(&lookup.inputs);
+        let table = count(&lookup.table).max(count(&lookup.computed_table));
         if inputs != table || inputs == 0 {
             return Err(Refusal::new(
                 refusal::LOOKUP,
@@ -234,22 +242,28 @@ fn lookups(
                 limits.lookup_columns_max.into(),
             ));
         }
-        let mut input_degree = 1;
-        for (inner, input) in lookup.inputs.iter().enumerate() {
-            let item = || format!("input {inner} of lookup {index}");
-            let node = root(nodes, *input, item)?;
-            if node.simple {
-                return Err(Refusal::new(
-                    refusal::SELECTOR,
-                    item(),
-                    "a simple selector is used in a lookup: use a complex selector",
-                ));
+        // Two for the argument's own factors, and at least one for each side.
+        let mut degree = 2_u32;
+        for (side, roots) in [
+            ("input", &lookup.inputs),
+            ("table column", &lookup.computed_table),
+        ] {
+            let mut side_degree = 1;
+            for (inner, expression) in roots.iter().enumerate() {
+                let item = || format!("{side} {inner} of lookup {index}");
+                let node = root(nodes, *expression, item)?;
+                if node.simple {
+                    return Err(Refusal::new(
+                        refusal::SELECTOR,
+                        item(),
+                        "a simple selector is used in a lookup: use a complex selector",
+                    ));
+                }
+                side_degree = side_degree.max(node.degree);
+                sizes.grow(node, item, limits)?;
             }
-            input_degree = input_degree.max(node.degree);
-            sizes.grow(node, item, limits)?;
+            degree = degree.saturating_add(side_degree);
         }
-        // Two for the argument's own factors, one for the table's column; never less than 4.
-        let degree = input_degree.saturating_add(3);
         if degree > limits.degree_most() {
             return Err(too_high(item(), degree, limits));
         }

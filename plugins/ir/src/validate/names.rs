@@ -1,7 +1,7 @@
 //! Names: short, few enough to be interned, and harmless in a terminal.
 
 use crate::refusal::{self, Refusal};
-use crate::{ConstraintSystem, Limits};
+use crate::{Circuit, ConstraintSystem, Limits};
 
 /// Checks the names of gates and constraints.
 pub(super) fn check(cs: &ConstraintSystem, limits: &Limits) -> Result<(), Refusal> {
@@ -60,4 +60,18 @@ pub fn unprintable(character: char) -> bool {
     character.is_control()
         || matches!(character,
             '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+/// The name of a circuit's ceremony appears in messages too.
+pub(super) fn ceremony(circuit: &Circuit, limits: &Limits) -> Result<(), Refusal> {
+    match &circuit.ceremony {
+        Some(name) if name.len() > limits.name_bytes_max as usize || name.contains(unprintable) => {
+            let detail = format!(
+                "it must be printable and have at most {} bytes",
+                limits.name_bytes_max
+            );
+            Err(Refusal::new(refusal::NAME, "name of the ceremony", detail))
+        }
+        _ => Ok(()),
+    }
 }

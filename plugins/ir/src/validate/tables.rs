@@ -5,21 +5,33 @@
 //! halo2's own layouters make it. A column that is never loaded has neither: it holds zero and
 //! nothing else, as in stock halo2. Columns of one lookup may differ in length, when each was
 //! loaded with another table: then the shorter one goes on with its fill.
+//!
+//! halo2-axiom looks up in any expression, so its tables may have any rows.
 
 use std::collections::BTreeMap;
 
 use super::rows::Rows;
 use crate::refusal::{self, Refusal};
-use crate::{ConstraintSystem, Layout, Query};
+use crate::{Backend, Circuit, Layout, Query};
 
 /// Checks the table of every lookup. The layout was checked before.
-pub(super) fn check(cs: &ConstraintSystem, layout: &Layout, rows: &Rows) -> Result<(), Refusal> {
+pub(super) fn check(circuit: &Circuit, rows: &Rows) -> Result<(), Refusal> {
+    let (cs, layout) = (&circuit.constraint_system, &circuit.layout);
+    let takes_any_table = circuit.backend != Backend::Halo2Ipa;
     let fills: BTreeMap<u32, u32> = layout
         .fixed_fills
         .iter()
         .map(|fill| (fill.column, fill.from_row))
         .collect();
     for (index, lookup) in cs.lookups.iter().enumerate() {
+        if !takes_any_table && !lookup.computed_table.is_empty() {
+            let detail = "it is computed, and `halo2-ipa` takes only fixed columns as tables";
+            return Err(Refusal::new(
+                refusal::LOOKUP,
+                format!("table of lookup {index}"),
+                detail,
+            ));
+        }
         for column in &lookup.table {
             let item = || format!("table of lookup {index}, fixed column {column}");
             let refuse = |detail: String| Err(Refusal::new(refusal::LOOKUP, item(), detail));
@@ -35,6 +47,9 @@ pub(super) fn check(cs: &ConstraintSystem, layout: &Layout, rows: &Rows) -> Resu
             };
             if !cs.fixed_queries.contains(&query) {
                 return refuse("a table's column must be among the fixed queries".into());
+            }
+            if takes_any_table {
+                continue;
             }
             let given = rows_given(layout, *column);
             let Some(from_row) = fills.get(column).copied() else {

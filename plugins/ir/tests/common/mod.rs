@@ -60,6 +60,7 @@ pub(crate) fn constraint_system() -> ConstraintSystem {
         lookups: vec![Lookup {
             inputs: vec![9, 12],
             table: vec![1, 2],
+            computed_table: Vec::new(),
         }],
         permutation: vec![
             column(ColumnKind::Advice, 0),
@@ -121,6 +122,8 @@ pub(crate) fn circuit() -> Circuit {
             PublicInput::new("root", 0, 1),
             PublicInput::new("index", 0, 1),
         ],
+        accumulator: None,
+        ceremony: None,
     }
 }
 

@@ -120,18 +120,18 @@ pub(super) fn gate(gate: ir::Gate) -> types::Gate {
 
 pub(super) fn layout(layout: &ir::Layout) -> types::Layout {
     types::Layout {
-        fixed_fills: layout
-            .fixed_fills
-            .iter()
-            .map(|fill| types::Fill {
-                column: fill.column,
-                from_row: fill.from_row,
-                value: element(fill.value),
-            })
-            .collect(),
+        fixed_fills: layout.fixed_fills.iter().map(fill).collect(),
         fixed_cells: ir::flat::fixed_cells_bytes(&layout.fixed_cells),
         selector_rows: ir::flat::selector_rows_bytes(&layout.selector_rows),
         copies: ir::flat::copies_bytes(&layout.copies),
+    }
+}
+
+pub(super) fn fill(fill: &ir::Fill) -> types::Fill {
+    types::Fill {
+        column: fill.column,
+        from_row: fill.from_row,
+        value: element(fill.value),
     }
 }
 

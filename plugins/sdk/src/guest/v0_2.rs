@@ -3,9 +3,9 @@
 use super::{
     AnyPlugin, Component, Description, convert, described, error, ir, native, report_panics,
 };
-use crate::{CircuitField, phases};
+use crate::{CircuitField, phases, record::WitnessInPieces};
 
-/// What `wit-bindgen` makes of the contract. Types that did not change are those of version 0.1.0.
+/// What `wit-bindgen` makes of this version and the next. Types that did not change are those of version 0.1.0.
 #[allow(
     missing_docs,
     missing_debug_implementations,
@@ -16,8 +16,8 @@ use crate::{CircuitField, phases};
 )]
 pub mod bindings {
     wit_bindgen::generate!({
-        path: ["../../wit", "../../wit/0.2.0"],
-        world: "aureole:circuit/circuit-component@0.2.0",
+        path: ["../../wit", "../../wit/0.2.0", "../../wit/0.3.0"],
+        world: "aureole:circuit/circuit-in-pieces@0.3.0",
         with: {
             "aureole:circuit/log@0.1.0": crate::guest::bindings::aureole::circuit::log,
             "aureole:circuit/types@0.1.0": crate::guest::bindings::aureole::circuit::types,
@@ -40,7 +40,13 @@ impl<P: AnyPlugin> Guest for Component<P> {
 
     fn circuit(params: String) -> Result<types::Circuit, shared::Error> {
         report_panics();
-        native::circuit::<P>(&params).map(circuit).map_err(error)
+        let recorded = native::circuit::<P>(&params).map_err(error)?;
+        if recorded.accumulator.is_some() {
+            let message =
+                "the circuit has an accumulator, which this node cannot check: upgrade the node";
+            return Err(shared::Error::Internal(message.to_owned()));
+        }
+        Ok(circuit(recorded))
     }
 
     fn annotate(params: String) -> Result<shared::Annotations, shared::Error> {
@@ -56,21 +62,33 @@ impl<P: AnyPlugin> Guest for Component<P> {
         challenges: Vec<Vec<shared::FieldElement>>,
     ) -> Result<shared::Witness, shared::Error> {
         report_panics();
-        let record = || native::witness::<P>(&params, &input);
-        let witness = match &*challenges {
-            [] => record(),
-            [drawn] => {
-                let drawn = drawn.iter();
-                let drawn = drawn.map(|value| ir::FieldElement::from_limbs((*value).into()));
-                phases::second(&drawn.collect::<Vec<_>>(), record)
-            }
-            _ => {
-                let message = "the host asks for a third phase, and circuits may have two";
-                return Err(shared::Error::Internal(message.to_owned()));
-            }
-        };
-        witness.map(convert::witness).map_err(error)
+        let witness = phase::<P>(&params, &input, &challenges)?;
+        Ok(convert::witness(
+            witness.map_values(|pieces| pieces.concat()),
+        ))
     }
+}
+
+/// Records the phase that follows these challenges.
+pub(super) fn phase<P: AnyPlugin>(
+    params: &str,
+    input: &str,
+    challenges: &[Vec<shared::FieldElement>],
+) -> Result<WitnessInPieces, shared::Error> {
+    let record = || native::witness_in_pieces::<P>(params, input);
+    let witness = match challenges {
+        [] => record(),
+        [drawn] => {
+            let drawn = drawn.iter();
+            let drawn = drawn.map(|value| ir::FieldElement::from_limbs((*value).into()));
+            phases::second(&drawn.collect::<Vec<_>>(), record)
+        }
+        _ => {
+            let message = "the host asks for a third phase, and circuits may have two";
+            return Err(shared::Error::Internal(message.to_owned()));
+        }
+    };
+    witness.map_err(error)
 }
 
 fn description<F: CircuitField>(description: Description) -> types::Description {
@@ -87,18 +105,20 @@ fn description<F: CircuitField>(description: Description) -> types::Description 
     }
 }
 
-fn circuit(circuit: ir::Circuit) -> types::Circuit {
-    let phases = circuit.phases();
+fn circuit(mut circuit: ir::Circuit) -> types::Circuit {
     types::Circuit {
         k: circuit.k,
-        constraint_system: constraint_system(circuit.constraint_system, &phases),
+        constraint_system: take_constraint_system(&mut circuit),
         layout: convert::layout(&circuit.layout),
         public_inputs: convert::public_inputs(circuit.public_inputs),
     }
 }
 
-/// zcash's `halo2_proofs` has tables of fixed columns, and always combines selectors.
-fn constraint_system(mut cs: ir::ConstraintSystem, phases: &ir::Phases) -> types::ConstraintSystem {
+pub(super) fn take_constraint_system(circuit: &mut ir::Circuit) -> types::ConstraintSystem {
+    let (mut cs, phases) = (
+        std::mem::take(&mut circuit.constraint_system),
+        circuit.phases(),
+    );
     let lookups = std::mem::take(&mut cs.lookups).into_iter();
     let lookups = lookups.map(|lookup| types::Lookup {
         inputs: lookup.inputs,
@@ -106,6 +126,7 @@ fn constraint_system(mut cs: ir::ConstraintSystem, phases: &ir::Phases) -> types
             .table
             .into_iter()
             .map(|column| column_node(&mut cs, column))
+            .chain(lookup.computed_table)
             .collect(),
     });
     let lookups = lookups.collect();
@@ -117,7 +138,13 @@ fn constraint_system(mut cs: ir::ConstraintSystem, phases: &ir::Phases) -> types
         instance_columns: cs.instance_columns,
         challenge_phases: phases.challenges(),
         simple_selectors: convert::simple_selectors(&cs.selectors),
-        combine_selectors: true,
+        combine_selectors: !matches!(
+            circuit.backend,
+            ir::Backend::Halo2Kzg {
+                compress_selectors: false,
+                ..
+            }
+        ),
         advice_queries: convert::queries(cs.advice_queries),
         instance_queries: convert::queries(cs.instance_queries),
         fixed_queries: convert::queries(cs.fixed_queries),

@@ -177,6 +177,7 @@ impl Nodes {
         let mut lookup = Lookup {
             inputs: Vec::new(),
             table: Vec::new(),
+            computed_table: Vec::new(),
         };
         t.fields("Argument", |t, field| {
             match field {
@@ -348,7 +349,7 @@ fn column(t: &mut Tokens<'_>) -> Result<Column, ParseError> {
 
 /// A name as one line of a message can show it: what is unprintable as its escape, what is long
 /// cut. halo2 takes any text, and no key depends on it.
-fn printable(name: String) -> String {
+pub(super) fn printable(name: String) -> String {
     if name.len() <= NAME_BYTES_MAX && !name.contains(unprintable) {
         return name;
     }

@@ -4,7 +4,7 @@
 //! yields the same ones, and they are ordered, so a binary search among ten or so finds the index:
 //! nothing is hashed or formatted for a cell.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use aureole_ir::{self as ir, ColumnKind};
 use halo2_proofs::plonk::{
@@ -17,7 +17,7 @@ pub(super) struct Handles {
     advice: Vec<Column<Advice>>,
     fixed: Vec<Column<Fixed>>,
     instance: Vec<Column<Instance>>,
-    permutation: HashMap<Column<Any>, u32>,
+    permutation: BTreeMap<Column<Any>, u32>,
     selectors: HashMap<Selector, u32>,
     constants: Vec<Column<Fixed>>,
 }

@@ -8,15 +8,15 @@ use halo2_proofs::{
 
 use super::assignment::{Recorder, known};
 use super::{Handles, RecordError};
-use crate::CircuitField;
+use crate::{CircuitField, wrapper};
 
 /// Rows beyond which a recorder gives up.
 const ROWS_MAX: usize = 1 << super::K_MAX;
 
-pub(super) struct Layout<'a, F> {
+pub(super) struct Layout<'a> {
     handles: &'a Handles,
-    fills: Vec<(u32, u32, Assigned<F>)>,
-    cells: Vec<(u32, u32, Assigned<F>)>,
+    fills: Vec<ir::Fill>,
+    cells: Vec<ir::FixedCell>,
     selector_rows: Vec<ir::SelectorRow>,
     copies: Vec<ir::Copy>,
     /// One more than the last row anything was done to.
@@ -26,7 +26,7 @@ pub(super) struct Layout<'a, F> {
 
 // === impl Layout ===
 
-impl<'a, F: CircuitField> Layout<'a, F> {
+impl<'a> Layout<'a> {
     pub(super) fn new(handles: &'a Handles) -> Self {
         Self {
             handles,
@@ -50,11 +50,11 @@ impl<'a, F: CircuitField> Layout<'a, F> {
                 k_max: super::K_MAX,
             };
         }
-        RecordError::Synthesis(error)
+        wrapper::refusal().map_or(RecordError::Synthesis(error), RecordError::Unsupported)
     }
 
     /// The layout in canonical order, and how many rows it takes.
-    pub(super) fn finish(self) -> Result<(ir::Layout, u64), RecordError> {
+    pub(super) fn finish(self) -> (ir::Layout, u64) {
         let Self {
             mut fills,
             mut cells,
@@ -64,36 +64,25 @@ impl<'a, F: CircuitField> Layout<'a, F> {
             ..
         } = self;
         // Stable, so that of several values for one place the last one stays last.
-        fills.sort_by_key(|(column, ..)| *column);
-        cells.sort_by_key(|(column, row, _)| (*column, *row));
+        fills.sort_by_key(|fill| fill.column);
+        cells.sort_by_key(|cell| (cell.column, cell.row));
+        cells.dedup_by(|later, kept| {
+            let is_same = (later.column, later.row) == (kept.column, kept.row);
+            if is_same {
+                *kept = *later;
+            }
+            is_same
+        });
         selector_rows.sort_unstable();
         selector_rows.dedup();
 
-        let mut layout = ir::Layout {
-            fixed_fills: Vec::with_capacity(fills.len()),
-            fixed_cells: Vec::with_capacity(cells.len()),
+        let layout = ir::Layout {
+            fixed_fills: fills,
+            fixed_cells: cells,
             selector_rows,
             copies,
         };
-        for (column, from_row, value) in fills {
-            layout.fixed_fills.push(ir::Fill {
-                column,
-                from_row,
-                value: element(&value),
-            });
-        }
-        for (column, row, value) in cells {
-            let cell = ir::FixedCell {
-                column,
-                row,
-                value: element(&value),
-            };
-            match layout.fixed_cells.last_mut() {
-                Some(last) if (last.column, last.row) == (column, row) => *last = cell,
-                _ => layout.fixed_cells.push(cell),
-            }
-        }
-        Ok((layout, rows_used as u64))
+        (layout, rows_used as u64)
     }
 
     fn row(&mut self, row: usize) -> Result<u32, Error> {
@@ -109,21 +98,21 @@ impl<'a, F: CircuitField> Layout<'a, F> {
         u32::try_from(index).map_err(|_| Error::BoundsFailure)
     }
 
-    fn known(
+    fn known<F: CircuitField>(
         &mut self,
         column: u32,
         row: u32,
         value: Value<Assigned<F>>,
-    ) -> Result<Assigned<F>, Error> {
+    ) -> Result<ir::FieldElement, Error> {
         let known = known(value);
         if known.is_none() {
             self.unknown = Some((column, row.into()));
         }
-        known.ok_or(Error::Synthesis)
+        known.as_ref().map(element).ok_or(Error::Synthesis)
     }
 }
 
-impl<F: CircuitField> Recorder<F> for Layout<'_, F> {
+impl<F: CircuitField> Recorder<F> for Layout<'_> {
     fn selector(&mut self, selector: &Selector, row: usize) -> Result<(), Error> {
         let row = self.row(row)?;
         let selector = self.handles.selector(selector)?;
@@ -150,7 +139,7 @@ impl<F: CircuitField> Recorder<F> for Layout<'_, F> {
         let column = self.column(column)?;
         let row = self.row(row)?;
         let value = self.known(column, row, value())?;
-        self.cells.push((column, row, value));
+        self.cells.push(ir::FixedCell { column, row, value });
         Ok(())
     }
 
@@ -180,8 +169,12 @@ impl<F: CircuitField> Recorder<F> for Layout<'_, F> {
         let value = self.known(column, from_row, value)?;
         // Canonically fills come before cells: a cell that this one covers is gone.
         self.cells
-            .retain(|(other, row, _)| *other != column || *row < from_row);
-        self.fills.push((column, from_row, value));
+            .retain(|cell| cell.column != column || cell.row < from_row);
+        self.fills.push(ir::Fill {
+            column,
+            from_row,
+            value,
+        });
         Ok(())
     }
 }

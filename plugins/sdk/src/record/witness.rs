@@ -1,11 +1,10 @@
 //! The recorder of a witness: what `create_proof` keeps.
 //!
-//! It runs once for each proof. A cell costs a binary search among the columns and one store;
-//! values become bytes at the end, in one pass.
+//! It runs once for each proof. A cell costs a binary search among the columns and one store.
 //!
 //! A sandbox's memory only grows: every allocation counts until the call ends. So values are stored
-//! in blocks that never move, without room for the denominators that few of them have, and a
-//! witness takes twice its bytes here: the blocks, and the result.
+//! in blocks that never move, without room for the denominators that few of them have. The
+//! blocks are the pieces in which the witness leaves the sandbox.
 
 use aureole_ir as ir;
 use halo2_proofs::{
@@ -14,7 +13,7 @@ use halo2_proofs::{
 };
 
 use super::assignment::{Recorder, known};
-use super::{Handles, RecordError};
+use super::{Handles, RecordError, WitnessInPieces};
 use crate::{CircuitField, phases};
 
 /// Rows beyond which a recorder gives up.
@@ -36,7 +35,7 @@ pub(super) struct Witness<'a, F> {
 /// A column's values up to the last row assigned; rows never assigned are zero.
 struct Values<F> {
     /// Numerators; all blocks but the last are full.
-    blocks: Vec<Vec<F>>,
+    blocks: Vec<Vec<[u8; 32]>>,
     rows: usize,
     /// By row, in the order of assignment. The last entry for a row wins; it may say that the row
     /// has no denominator.
@@ -69,20 +68,18 @@ impl<'a, F: CircuitField> Witness<'a, F> {
     }
 
     /// The witness, still without public inputs.
-    pub(super) fn finish(self) -> ir::Witness {
-        let total: usize = self.advice.iter().map(|values| values.rows).sum();
+    pub(super) fn finish(self) -> WitnessInPieces {
         let mut witness = ir::Witness {
             advice_rows: Vec::with_capacity(self.advice.len()),
-            advice_values: Vec::with_capacity(total * 32),
+            advice_values: Vec::new(),
             denominators: Vec::new(),
             public_inputs: Vec::new(),
         };
         for (column, mut values) in (0_u32..).zip(self.advice) {
             // `ROWS_MAX` fits.
             witness.advice_rows.push(values.rows as u32);
-            for value in values.blocks.iter().flatten() {
-                witness.advice_values.extend_from_slice(&value.to_repr());
-            }
+            let blocks = values.blocks.into_iter().map(Vec::into_flattened);
+            witness.advice_values.extend(blocks);
             // Stable, so that the last of a row stays last.
             values.denominators.sort_by_key(|(row, _)| *row);
             let rows = values
@@ -116,16 +113,16 @@ impl<F: CircuitField> Values<F> {
     /// Assigns a row below `ROWS_MAX`.
     fn set(&mut self, row: usize, value: Assigned<F>) {
         let (numerator, denominator) = match value {
-            Assigned::Zero => (F::ZERO, None),
-            Assigned::Trivial(value) => (value, None),
-            Assigned::Rational(numerator, denominator) => (numerator, Some(denominator)),
+            Assigned::Zero => ([0; 32], None),
+            Assigned::Trivial(value) => (value.to_repr(), None),
+            Assigned::Rational(numerator, denominator) => (numerator.to_repr(), Some(denominator)),
         };
         // A row that was there may have had one.
         if denominator.is_some() || (row < self.rows && !self.denominators.is_empty()) {
             self.denominators.push((row as u32, denominator));
         }
         while self.rows < row {
-            self.push(F::ZERO);
+            self.push([0; 32]);
         }
         if row == self.rows {
             self.push(numerator);
@@ -136,7 +133,7 @@ impl<F: CircuitField> Values<F> {
         }
     }
 
-    fn push(&mut self, value: F) {
+    fn push(&mut self, value: [u8; 32]) {
         if self.rows == self.blocks.len() * BLOCK_ROWS {
             self.blocks.push(Vec::with_capacity(BLOCK_ROWS));
         }

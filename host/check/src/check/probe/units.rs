@@ -1,6 +1,6 @@
 //! Evaluates single constraints and lookups, and knows which of them read a cell.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use aureole_ir::{Circuit, ColumnKind, Expression, Selector};
 
@@ -10,6 +10,7 @@ use crate::{
     check::{
         cells::Cells,
         program::{self, Outcome, Program},
+        tables::{self, Tuple},
     },
     expressions,
     limits::FINDING_READERS_MAX,
@@ -46,7 +47,12 @@ enum UnitKind {
     },
     Lookup {
         index: usize,
-        table: HashSet<Vec<[u8; 32]>>,
+        table: HashSet<Tuple>,
+    },
+    /// The other side of a lookup whose table depends on the witness.
+    Table {
+        index: usize,
+        needed: HashMap<u32, Tuple>,
     },
 }
 
@@ -85,13 +91,24 @@ impl<F: Field> Units<F> {
             }
         }
         for (index, lookup) in system.lookups.iter().enumerate() {
+            let inputs = Program::compile(system, lookup.inputs.iter().copied())?;
+            if !tables::is_fixed(system, lookup) {
+                let program = Program::compile(system, lookup.computed_table.iter().copied())?;
+                let needed = tables::needed(&inputs, &program, cells);
+                units.push(Unit {
+                    program,
+                    queries: advice(&lookup.computed_table),
+                    simple: None,
+                    kind: UnitKind::Table { index, needed },
+                });
+            }
             units.push(Unit {
-                program: Program::compile(system, lookup.inputs.iter().copied())?,
+                program: inputs,
                 queries: advice(&lookup.inputs),
                 simple: None,
                 kind: UnitKind::Lookup {
                     index,
-                    table: super::super::table(cells, lookup),
+                    table: tables::rows(system, cells, lookup)?,
                 },
             });
         }
@@ -147,20 +164,18 @@ impl<F: Field> Units<F> {
         let Some(unit) = self.units.get(unit_row.unit) else {
             return true;
         };
-        let mut scratch = unit.program.scratch();
-        unit.program.run(cells, unit_row.row, &mut scratch);
-        let mut outcomes = unit.program.outcomes(&scratch);
+        let tuple = || tables::tuple(&unit.program, cells, unit_row.row);
         match &unit.kind {
             UnitKind::Constraint { .. } => {
+                let mut scratch = unit.program.scratch();
+                unit.program.run(cells, unit_row.row, &mut scratch);
+                let mut outcomes = unit.program.outcomes(&scratch);
                 outcomes.all(|outcome| matches!(outcome, Outcome::Value(value) if value == F::ZERO))
             }
-            UnitKind::Lookup { table, .. } => {
-                let tuple = outcomes.filter_map(|outcome| match outcome {
-                    Outcome::Value(value) => Some(value.to_repr()),
-                    Outcome::Poison => None,
-                });
-                table.contains(&tuple.collect::<Vec<_>>())
-            }
+            UnitKind::Lookup { table, .. } => tuple().is_some_and(|input| table.contains(&input)),
+            UnitKind::Table { needed, .. } => needed
+                .get(&unit_row.row)
+                .is_none_or(|entry| tuple().as_ref() == Some(entry)),
         }
     }
 
@@ -233,7 +248,7 @@ impl<F: Field> Units<F> {
 impl<F: Field> Unit<F> {
     fn can_be_on(&self, cells: &Cells<F>, row: u32) -> bool {
         match (&self.kind, self.simple) {
-            (UnitKind::Lookup { .. }, _) => row < cells.usable(),
+            (UnitKind::Lookup { .. } | UnitKind::Table { .. }, _) => row < cells.usable(),
             (_, Some(selector)) => cells.selector(selector, row) == F::ONE,
             (_, None) => true,
         }
@@ -242,6 +257,7 @@ impl<F: Field> Unit<F> {
     fn name(&self, circuit: &Circuit) -> String {
         match &self.kind {
             UnitKind::Lookup { index, .. } => format!("lookup {index}"),
+            UnitKind::Table { index, .. } => format!("the table of lookup {index}"),
             UnitKind::Constraint { gate, constraint } => {
                 let of = circuit.constraint_system.gates.get(*gate);
                 let gate_name = of.map_or("", |gate| &gate.name);

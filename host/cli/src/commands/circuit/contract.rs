@@ -1,10 +1,13 @@
 //! `aureole circuit contract`: the Solidity contract that verifies a circuit's proofs.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+mod foundry;
 
-use anyhow::{Context as _, anyhow};
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_client::rest;
+use aureole_ir::PublicInput;
 use clap::Args;
 use serde_json::json;
 
@@ -12,7 +15,7 @@ use super::{ready, together};
 use crate::bundle::Chain;
 use crate::commands::plugin::source::Source;
 use crate::commands::recorded::Recorded;
-use crate::commands::{Context, read_json};
+use crate::commands::{Context, read_json, task};
 use crate::host::{check_contract, failure, refused};
 use crate::workbench::Purpose;
 use crate::{print, progress};
@@ -20,9 +23,13 @@ use crate::{print, progress};
 /// Write the Solidity contract that verifies a circuit's proofs on Ethereum.
 ///
 /// PATH is a crate or a component, and no node is needed then; import the parameters first, with `aureole params
-/// import`. Otherwise it is a plugin or a circuit of the node. The command shows the size of the contract's code,
-/// the gas of a call, and the settings to compile it with.
+/// import`. Otherwise it is a plugin or a circuit of the node. The command shows whose key the contract has,
+/// its public inputs, the size of its code and the gas of a call.
 #[derive(Debug, Args)]
+#[command(
+    override_usage = "aureole circuit contract [OPTIONS] --out <FILE.sol> [PATH]\n       \
+    aureole circuit contract [OPTIONS] --foundry <DIR> [PATH]"
+)]
 pub(crate) struct Contract {
     #[command(flatten)]
     source: Source,
@@ -32,34 +39,131 @@ pub(crate) struct Contract {
     /// For proofs of this many inputs, as `aureole prove --together` makes them
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=i64::from(rest::TOGETHER_INPUTS_MAX)))]
     together: Option<u32>,
+    /// Take the key of the node's plugin, even if a file or folder has the same name
+    #[arg(long)]
+    on_node: bool,
     /// File for the contract
-    #[arg(short = 'o', long = "out", value_name = "FILE.sol")]
-    out: PathBuf,
+    #[arg(short = 'o', long = "out", value_name = "FILE.sol", required_unless_present = "foundry", conflicts_with_all = ["foundry", "proof", "nullifier"])]
+    out: Option<PathBuf>,
+    /// Write a Foundry project: the contract, an application, a deploy script and a test
+    #[arg(long, value_name = "DIR")]
+    foundry: Option<PathBuf>,
+    /// Bundle with the proof for the project's test. Default: a proof of the crate's first example
+    #[arg(long, value_name = "DIR")]
+    proof: Option<PathBuf>,
+    /// Public input that the project's application accepts once. Default: `nullifier`, or else all together
+    #[arg(long, value_name = "NAME")]
+    nullifier: Option<String>,
+}
+
+/// A contract with the facts of its circuit.
+struct CircuitContract {
+    contract: rest::Contract,
+    inputs: Vec<PublicInput>,
+    /// How many inputs one proof covers.
+    statements: u32,
+    /// Whose key it has, in words.
+    origin: String,
+    /// The circuit, if its key was made on this machine.
+    recorded: Option<Recorded>,
 }
 
 /// Writes the contract, unless Ethereum would refuse it.
 pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result<()> {
-    let (source, params) = (&options.source, options.params.as_deref());
-    let contract = match source.path.exists() {
-        true => local(context, source, params, options.together).await?,
-        false => {
-            let name = source.path.to_string_lossy();
-            let circuit = ready(context, &name, params).await?;
-            let circuit = together(context, circuit, options.together).await?;
-            context.client()?.contract(&circuit.id).await?
-        }
+    if let Some(folder) = &options.foundry {
+        foundry::check_folder(folder)?;
+    }
+    let mut made = match options.source.path.exists() && !options.on_node {
+        true => local(context, options).await?,
+        false => of_node(context, options).await?,
     };
-    let cost = &contract.cost;
+    made.inputs.sort_by_key(|input| input.column);
+    let cost = &made.contract.cost;
     let fewer = options
         .together
         .map_or("", |_| ", or prove fewer inputs together");
-    check_contract(cost.code_bytes, cost.code_bytes_max)
-        .map_err(|problem| anyhow!("{}{fewer}", problem.detail))?;
-    let file = options.out.display();
-    fs::write(&options.out, &contract.solidity)
-        .with_context(|| format!("could not write {file}"))?;
+    let rows: u64 = made.inputs.iter().map(|input| u64::from(input.rows)).sum();
+    check_contract(
+        cost.code_bytes,
+        cost.code_bytes_max,
+        rows * u64::from(made.statements),
+    )
+    .map_err(|problem| anyhow!("{}{fewer}", problem.detail))?;
+    let file = match (&options.foundry, &options.out) {
+        (Some(folder), _) => {
+            project(options, &made).await?.write(folder)?;
+            folder.join(foundry::VERIFIER)
+        }
+        (None, Some(file)) => {
+            fs::write(file, &made.contract.solidity)
+                .with_context(|| format!("could not write {}", file.display()))?;
+            file.clone()
+        }
+        (None, None) => bail!("give -o FILE.sol or --foundry DIR"),
+    };
+    report(context, options, &made, &file.to_string_lossy())
+}
+
+async fn project<'a>(
+    options: &'a Contract,
+    made: &'a CircuitContract,
+) -> anyhow::Result<foundry::Project<'a>> {
+    ensure!(
+        has_interface(&made.contract),
+        "the node's version writes contracts without `verify`: upgrade it, or name the plugin's crate or component"
+    );
+    let calldata = match (&options.proof, &made.recorded, options.source.folder()) {
+        (Some(bundle), ..) => foundry::calldata_of(bundle, &made.contract)?,
+        (None, Some(recorded), Some(folder)) if made.statements == 1 => {
+            foundry::prove_example(folder, recorded).await?
+        }
+        _ => bail!(foundry::NEEDS_PROOF),
+    };
+    Ok(foundry::Project {
+        contract: &made.contract,
+        inputs: &made.inputs,
+        statements: made.statements,
+        nullifier: options.nullifier.as_deref(),
+        calldata,
+    })
+}
+
+/// The name of the contract with functions.
+fn name(contract: &rest::Contract) -> &'static str {
+    match contract.cost.forgeable {
+        true => "ForgeableVerifier",
+        false => "Verifier",
+    }
+}
+
+/// Nodes of older versions write only the contract for calldata.
+fn has_interface(contract: &rest::Contract) -> bool {
+    contract.solidity.contains("interface IVerifier")
+}
+
+fn listed(inputs: &[PublicInput]) -> String {
+    let each = inputs.iter().map(|input| match input.rows {
+        1 => input.name.clone(),
+        rows => format!("{}[{rows}]", input.name),
+    });
+    Vec::from_iter(each).join(", ")
+}
+
+fn report(
+    context: &Context,
+    options: &Contract,
+    made: &CircuitContract,
+    file: &str,
+) -> anyhow::Result<()> {
+    let (contract, cost) = (&made.contract, &made.contract.cost);
+    let inputs = made
+        .inputs
+        .iter()
+        .map(|input| json!({"name": input.name, "rows": input.rows}));
     let document = json!({
-        "file": options.out,
+        "file": file,
+        "public_inputs": Vec::from_iter(inputs),
+        "key_source": if made.recorded.is_some() { "local" } else { "node" },
         "code_bytes": cost.code_bytes,
         "code_bytes_max": cost.code_bytes_max,
         "gas": cost.gas,
@@ -73,29 +177,67 @@ pub(super) async fn run(context: &Context, options: &Contract) -> anyhow::Result
     });
     print::result(context.output, &document, |_| {
         print::line(format_args!("contract  {file}"));
+        print::line(format_args!("key       {}", contract.key_digest));
+        print::line(format_args!("          {}", made.origin));
+        print::line(format_args!("inputs    {}", listed(&made.inputs)));
         print::line(format_args!(
             "code      about {} bytes, of at most {}",
             cost.code_bytes, cost.code_bytes_max
         ));
         print::line(format_args!("gas       about {} a call", cost.gas));
-        print::line(format_args!(
-            "compile   with solc {} and the settings {}",
-            contract.solc_version, contract.solc_settings
-        ));
-        print::line("call      with the calldata that `aureole prove --for evm -o DIR` writes");
+        let solc = &contract.solc_version;
+        if has_interface(contract) {
+            print::line(format_args!(
+                "compile   with solc {solc} or later, and your project's settings"
+            ));
+            print::line(format_args!(
+                "call      {}.verify(publicInputs, proof)",
+                name(contract)
+            ));
+        } else {
+            print::line(format_args!(
+                "compile   with solc {solc} and the settings {}",
+                contract.solc_settings
+            ));
+            print::line("call      with the calldata that `aureole prove --for evm -o DIR` writes");
+        }
+        if let Some(folder) = &options.foundry {
+            print::line(format_args!(
+                "test      with `forge test` in {}",
+                folder.display()
+            ));
+        }
         if cost.forgeable {
             print::line("WARNING   for trials only: anybody can forge proofs for this contract");
         }
     })
 }
 
+/// The contract of a node's plugin or circuit.
+async fn of_node(context: &Context, options: &Contract) -> anyhow::Result<CircuitContract> {
+    let (client, name) = (context.client()?, options.source.path.to_string_lossy());
+    let mut circuit = ready(context, &name, options.params.as_deref()).await?;
+    if !circuit.is_settled() {
+        let spinner = progress::spinner(context.output, "waiting for the circuit's keys");
+        circuit = client.circuit(&circuit.id, task::FOLLOW).await?;
+        spinner.finish_and_clear();
+    }
+    let circuit = together(context, circuit, options.together).await?;
+    let inputs = circuit.public_inputs.into_iter();
+    Ok(CircuitContract {
+        contract: client.contract(&circuit.id).await?,
+        inputs: inputs
+            .map(|input| PublicInput::new(input.name, input.column, input.rows))
+            .collect(),
+        statements: circuit.inputs.unwrap_or(1),
+        origin: format!("the node's key for circuit {}", circuit.id),
+        recorded: None,
+    })
+}
+
 /// The contract of a crate or a component, without a node.
-async fn local(
-    context: &Context,
-    source: &Source,
-    params: Option<&Path>,
-    inputs: Option<u32>,
-) -> anyhow::Result<rest::Contract> {
+async fn local(context: &Context, options: &Contract) -> anyhow::Result<CircuitContract> {
+    let (source, params, inputs) = (&options.source, options.params.as_deref(), options.together);
     let component = source.component_for(Some(Chain::Evm))?;
     let params = params.map(read_json).transpose()?;
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
@@ -114,7 +256,7 @@ async fn local(
         .map_err(failure)?;
     spinner.finish_and_clear();
     let cost = contract.cost;
-    Ok(rest::Contract {
+    let contract = rest::Contract {
         solidity: contract.solidity,
         abi: serde_json::from_str(&contract.abi)?,
         solc_version: contract.solc_version,
@@ -128,5 +270,16 @@ async fn local(
             params_digest: cost.params_digest,
             forgeable: cost.forgeable,
         },
+    };
+    Ok(CircuitContract {
+        contract,
+        inputs: recorded.recording.circuit.circuit().public_inputs.clone(),
+        statements: inputs.unwrap_or(1),
+        origin: format!(
+            "made on this machine from the {} {}. A node's key can differ: for that, name the plugin and add --on-node",
+            source.folder().map_or("file", |_| "folder"),
+            source.path.display()
+        ),
+        recorded: Some(recorded),
     })
 }

@@ -61,7 +61,10 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
     let folder = std::path::absolute(folder.unwrap_or(Path::new(".aureole-cluster")))?;
     let params = match &settings.params_dir {
         Some(params) => std::path::absolute(params)?,
-        None => folder.join("params"),
+        // The user's own folder has what was imported, and what will be.
+        None => std::path::absolute(
+            crate::workbench::params_dir().unwrap_or_else(|_| folder.join("params")),
+        )?,
     };
     let laid = match folder.join("ca.key").exists() {
         true => laid_before(&folder, nodes, workers)?,

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use aureole_ir::{Limits, Lint};
+use aureole_ir::Lint;
 use aureole_prover::K_MAX;
 use aureole_runtime::{Description, ScanReport};
 use aureole_worker::Problem;
@@ -36,7 +36,7 @@ pub(crate) struct Check {
     #[arg(
         long,
         value_name = "K",
-        default_value_t = Limits::default().k_max,
+        default_value_t = K_MAX,
         value_parser = clap::value_parser!(u32).range(4..=i64::from(K_MAX))
     )]
     k_max: u32,
@@ -151,6 +151,8 @@ pub(super) async fn steps(
         findings.warn(&lint);
     }
     let prepared = &made.prepared;
+    let lengths = made.recording.circuit.shape().instance_lengths.iter();
+    let words = lengths.map(|length| u64::from(*length)).sum();
     match &prepared.report.contract {
         None => findings.take("keys", Ok(()), |()| {
             let (bytes, millis) = (prepared.proof_bytes, made.took.as_millis());
@@ -160,7 +162,7 @@ pub(super) async fn steps(
                 prepared.key_digest, prepared.pinned_sha256
             )
         }),
-        Some(cost) => findings.take(CONTRACT, check_contract(cost.code_bytes, cost.code_bytes_max), |()| {
+        Some(cost) => findings.take(CONTRACT, check_contract(cost.code_bytes, cost.code_bytes_max, words), |()| {
             format!(
                 "about {} bytes of code, of at most {}; a call has {} bytes and takes about {} gas",
                 cost.code_bytes, cost.code_bytes_max, cost.calldata_bytes, cost.gas

@@ -27,21 +27,21 @@ const ONE_FILE: &str = "aureole-tests.json";
 /// An input and what should become of it.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Example {
+pub(crate) struct Example {
     /// What it shows.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// The circuit's parameters, where the plugin's defaults will not do.
-    pub(super) params: Option<Value>,
+    pub(crate) params: Option<Value>,
     /// The input.
-    pub(super) input: Value,
+    pub(crate) input: Value,
     /// What should become of it.
-    pub(super) expect: Expectation,
+    pub(crate) expect: Expectation,
 }
 
 /// What should become of an example.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "Value")]
-pub(super) enum Expectation {
+pub(crate) enum Expectation {
     /// A proof that verifies; where public inputs are named, with these.
     Proves(BTreeMap<String, Elements>),
     /// A refusal with this code, at this place.
@@ -51,13 +51,13 @@ pub(super) enum Expectation {
 /// One field element, or several.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(untagged)]
-pub(super) enum Elements {
+pub(crate) enum Elements {
     One(String),
     Several(Vec<String>),
 }
 
 /// Reads a crate's examples, in the order of their files' names.
-pub(super) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
+pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Example>> {
     let mut examples = Vec::new();
     for file in files(folder)? {
         let shown = file.display();
@@ -139,7 +139,7 @@ impl TryFrom<Value> for Expectation {
 
 impl Elements {
     /// The elements in lower case.
-    pub(super) fn list(&self) -> Vec<String> {
+    pub(crate) fn list(&self) -> Vec<String> {
         match self {
             Self::One(element) => vec![element.to_lowercase()],
             Self::Several(elements) => elements.iter().map(|text| text.to_lowercase()).collect(),

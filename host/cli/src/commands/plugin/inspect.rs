@@ -109,8 +109,8 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
         column: format!("i{}", input.column),
         rows: input.rows,
     });
-    // Keys are made for real: only they tell the exact length of a proof. Above a node's default
-    // limits that would take minutes.
+    // Keys are made for real: only they tell the exact length of a proof. For larger
+    // circuits that may take minutes.
     let prepared = if shape.k <= Limits::default().k_max {
         recorded.host.keys(&recorded.recording).await.ok()
     } else {

@@ -71,7 +71,7 @@ const FILES: [(&str, &str); 9] = [
 ];
 
 /// What a crate for Ethereum has in place of the same text in [`FILES`]: another field, and other commands.
-const FOR_EVM: [(&str, &str); 11] = [
+const FOR_EVM: [(&str, &str); 12] = [
     (
         "{Fp, K, Plugin, Problem, PublicInput}",
         "{K, Plugin, Problem, PublicInput, bn254::Fr}",
@@ -80,6 +80,11 @@ const FOR_EVM: [(&str, &str); 11] = [
     ("{Fp, native}", "{Over, bn254::Fr, native}"),
     ("Fp", "Fr"),
     ("impl Plugin for", "impl Plugin<Fr> for"),
+    (
+        "    type Params = Params;\n",
+        "    // The key of halo2-axiom's plain `keygen_vk`. `true` gives another key, and smaller proofs.\n    \
+         const COMBINE_SELECTORS: bool = false;\n\n    type Params = Params;\n",
+    ),
     ("export!(ProductPlugin)", "export!(Over<ProductPlugin, Fr>)"),
     ("::<ProductPlugin>", "::<Over<ProductPlugin, Fr>>"),
     (

@@ -18,6 +18,7 @@ use super::{BundleVerdict, check_key};
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Manifest, of_each_input};
 use crate::commands::{Context, circuit};
+use crate::order::InputOrder;
 use crate::progress;
 
 /// What is asked of the node, by circuit: the places of the bundles, and their proofs.
@@ -32,7 +33,7 @@ pub(super) async fn judge(
     let client = context.client()?;
     let mut circuits: BTreeMap<(String, Option<String>, Option<u32>), Circuit> = BTreeMap::new();
     let (mut claims, mut known) = (Claims::new(), Vec::new());
-    for (place, bundle) in bundles.into_iter().enumerate() {
+    for (place, mut bundle) in bundles.into_iter().enumerate() {
         let manifest = &bundle.manifest;
         let name = options.circuit.as_deref().unwrap_or(&manifest.plugin);
         // A circuit's id includes its parameters.
@@ -56,6 +57,7 @@ pub(super) async fn judge(
         let of_circuit = claims.entry(circuit.id.clone()).or_default();
         of_circuit.push((place, claim));
         let forgeable = circuit.contract.as_ref().is_some_and(|cost| cost.forgeable);
+        bundle.manifest.order = InputOrder::of_view(circuit);
         known.push((
             circuit.plugin.clone(),
             forgeable,
@@ -78,9 +80,11 @@ pub(super) async fn judge(
                 revoked: verdict.revoked.clone(),
                 reason: verdict.reason.clone().or(calldata_fault),
                 forgeable,
+                trusted_ceremony: verdict.trusted_ceremony.clone(),
                 plugin,
                 claimed_plugin: manifest.plugin,
                 key_digest: manifest.key_digest,
+                order: manifest.order,
                 together: of_each_input(&manifest.public_inputs, inputs),
                 public_inputs: manifest.public_inputs,
             })

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_ledger::Digest;
-use aureole_store::{BLOB_BYTES_MAX, DepotError};
+use aureole_store::DepotError;
 use tokio::time::sleep;
 
 use super::Shared;
@@ -47,7 +47,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
 impl Shared {
     /// Reads a blob, and replaces it with a peer's copy if it is damaged.
     async fn reread(&self, digest: &Digest) {
-        match self.replicated.local().get(digest, BLOB_BYTES_MAX).await {
+        match self.replicated.local().file(digest).await {
             // Intact, or removed since the listing.
             Ok(_) | Err(DepotError::NotFound { .. }) => {
                 self.set_damaged(digest, false);

@@ -35,13 +35,24 @@ pub(super) fn circuit(
         }
         other => other,
     };
+    let constraint_system = constraint_system(circuit.constraint_system)?;
+    let mut lookups = constraint_system.lookups.iter();
+    if backend == ir::Backend::Halo2Ipa
+        && let Some(index) = lookups.position(|lookup| !lookup.computed_table.is_empty())
+    {
+        return Err(unsupported(format!(
+            "the table of lookup {index} is computed, and `{name}` takes only fixed columns as tables"
+        )));
+    }
     Ok(ir::Circuit {
         backend,
         field: proof_system.field,
         k: circuit.k,
-        constraint_system: constraint_system(circuit.constraint_system)?,
+        constraint_system,
         layout: layout(circuit.layout)?,
         public_inputs: public_inputs(circuit.public_inputs),
+        accumulator: None,
+        ceremony: None,
     })
 }
 
@@ -58,10 +69,11 @@ fn constraint_system(cs: wit::ConstraintSystem) -> Result<ir::ConstraintSystem, 
         .iter()
         .flat_map(|lookup| lookup.table.iter().copied())
         .collect();
-    let lookups: Vec<ir::Lookup> = (0_u32..)
-        .zip(cs.lookups)
-        .map(|(index, said)| lookup(index, said, &expressions, &fixed_queries))
-        .collect::<Result<_, _>>()?;
+    let lookups: Vec<ir::Lookup> = cs
+        .lookups
+        .into_iter()
+        .map(|said| lookup(said, &expressions, &fixed_queries))
+        .collect();
     take_tables(&mut expressions, &tables, &gates, &lookups);
     Ok(ir::ConstraintSystem {
         fixed_columns: cs.fixed_columns,
@@ -81,13 +93,12 @@ fn constraint_system(cs: wit::ConstraintSystem) -> Result<ir::ConstraintSystem, 
     })
 }
 
-/// A lookup in fixed columns, which the circuit as data names by their index.
+/// A table of fixed columns on the current row names them by their index. Any other stays a list of expressions.
 fn lookup(
-    index: u32,
     lookup: wit::Lookup,
     expressions: &[ir::Expression],
     fixed_queries: &[ir::Query],
-) -> Result<ir::Lookup, Error> {
+) -> ir::Lookup {
     let at = |index: u32| usize::try_from(index).unwrap_or(usize::MAX);
     let fixed_column = |node: u32| match expressions.get(at(node)) {
         Some(ir::Expression::Fixed(query)) => fixed_queries
@@ -96,15 +107,15 @@ fn lookup(
             .map(|query| query.column),
         _ => None,
     };
-    let table: Option<Vec<u32>> = lookup.table.into_iter().map(fixed_column).collect();
-    match table {
-        Some(table) => Ok(ir::Lookup {
-            inputs: lookup.inputs,
-            table,
-        }),
-        None => Err(unsupported(format!(
-            "the table of lookup {index} is computed, and only fixed columns on the current row may be tables"
-        ))),
+    let table: Option<Vec<u32>> = lookup.table.iter().copied().map(fixed_column).collect();
+    let (table, computed_table) = match table {
+        Some(columns) => (columns, Vec::new()),
+        None => (Vec::new(), lookup.table),
+    };
+    ir::Lookup {
+        inputs: lookup.inputs,
+        table,
+        computed_table,
     }
 }
 
@@ -120,7 +131,7 @@ fn take_tables(
     let constraints = constraints.map(|constraint| constraint.expression);
     let inputs = lookups
         .iter()
-        .flat_map(|lookup| lookup.inputs.iter().copied());
+        .flat_map(|lookup| lookup.inputs.iter().chain(&lookup.computed_table).copied());
     let used: BTreeSet<u32> = constraints.chain(inputs).collect();
     // Operands are earlier nodes, so none refers to the last one.
     while let Ok(last) = u32::try_from(expressions.len().wrapping_sub(1))
@@ -215,6 +226,7 @@ mod tests {
         let lookup = ir::Lookup {
             inputs: vec![0],
             table: vec![0],
+            computed_table: Vec::new(),
         };
         assert_eq!(system.lookups, [lookup]);
     }

@@ -1,0 +1,161 @@
+//! A folder of large circuits' proving keys, which several processes may share.
+//!
+//! A file ends with the SHA-256 of its name and its content. A file that fails this check is made again, so writes
+//! need no fsync. The check finds damage. A forged key can only give proofs that the verifier refuses.
+
+use std::{
+    fs::{self, File},
+    io::{self, BufReader, BufWriter, Read, Seek as _, Write},
+    path::{Path, PathBuf},
+    time::SystemTime,
+};
+
+use aureole_ir::CheckedCircuit;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use crate::key_cells;
+
+/// A part of each file's name, so that a build reads only its own layout. The number rises when a key's columns change.
+const FORMAT: &str = concat!("aureole proving key 1, ", env!("CARGO_PKG_VERSION"));
+
+const CHECKSUM_BYTES: u64 = 32;
+
+/// The extensions of a whole file, and of one that is being written.
+const WHOLE: &str = "key";
+const UNFINISHED: &str = "part";
+
+/// Where proving keys are kept. The default keeps none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyFiles {
+    /// The folder. It is created with the first file.
+    pub dir: PathBuf,
+    /// Most bytes of all files. They never take more than they leave free on their disk.
+    pub bytes_max: u64,
+    /// A circuit with fewer [`key_cells`] gets no file.
+    pub cells_min: u64,
+}
+
+/// The file of one key. The default stands for a key that gets no file.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct KeyFile<'a>(Option<(&'a KeyFiles, [u8; 32])>);
+
+/// Hashes the bytes on their way to a writer.
+struct Hashing<W>(W, Sha256);
+
+// === impl KeyFiles ===
+
+impl KeyFiles {
+    /// The file for a circuit's key. `params` identifies the public parameters, if the circuit leaves a choice.
+    #[must_use]
+    pub fn of(&self, circuit: &CheckedCircuit, params: &[u8]) -> KeyFile<'_> {
+        let is_kept = self.bytes_max > 0 && key_cells(circuit.shape()) >= self.cells_min;
+        let name =
+            || Sha256::digest([FORMAT.as_bytes(), &circuit.digest().0, params].concat()).into();
+        KeyFile(is_kept.then(|| (self, name())))
+    }
+
+    fn path(&self, name: &[u8; 32]) -> PathBuf {
+        self.dir.join(hex::encode(name)).with_extension(WHOLE)
+    }
+
+    /// Removes the least recently used files until so many more bytes fit.
+    fn make_room(&self, bytes: u64) -> io::Result<()> {
+        fs::create_dir_all(&self.dir)?;
+        let files = fs::read_dir(&self.dir)?.filter_map(|entry| {
+            let path = entry.ok()?.path();
+            path.extension()
+                .filter(|it| *it == WHOLE || *it == UNFINISHED)?;
+            let file = path.metadata().ok()?;
+            Some((file.modified().ok()?, file.len(), path))
+        });
+        let mut files: Vec<_> = files.collect();
+        files.sort();
+        let mut kept: u64 = files.iter().map(|(_, bytes, _)| bytes).sum();
+        let disk = rustix::fs::statvfs(&self.dir)?;
+        let room = disk
+            .f_bavail
+            .saturating_mul(disk.f_frsize)
+            .saturating_add(kept)
+            / 2;
+        let left = room
+            .min(self.bytes_max)
+            .checked_sub(bytes)
+            .ok_or(io::ErrorKind::StorageFull)?;
+        for (_, bytes, path) in files {
+            if kept > left {
+                fs::remove_file(path)?;
+                kept -= bytes;
+            }
+        }
+        Ok(())
+    }
+}
+
+// === impl KeyFile ===
+
+impl KeyFile<'_> {
+    /// Checks the file, and then parses it. `None` if it is missing or damaged.
+    pub fn read<T>(self, parse: impl FnOnce(&mut dyn Read) -> io::Result<T>) -> Option<T> {
+        let (files, name) = self.0?;
+        let file = open_checked(&files.path(&name), &name).ok()?;
+        // Without this mark, the file is only removed sooner.
+        let _ = file.set_modified(SystemTime::now());
+        parse(&mut BufReader::new(file)).ok()
+    }
+
+    /// Writes a key of so many bytes. After a failure, the next process makes the key again.
+    pub fn write(self, bytes: u64, content: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
+        let Some((files, name)) = self.0 else {
+            return;
+        };
+        let path = files.path(&name);
+        let unfinished = path.with_extension(format!("{}.{UNFINISHED}", std::process::id()));
+        let written = files.make_room(bytes + CHECKSUM_BYTES).and_then(|()| {
+            let mut hashing = Hashing(
+                BufWriter::new(File::create(&unfinished)?),
+                Sha256::new_with_prefix(name),
+            );
+            content(&mut hashing)?;
+            let Hashing(mut file, checksum) = hashing;
+            file.write_all(&checksum.finalize())?;
+            file.flush()?;
+            fs::rename(&unfinished, &path)
+        });
+        if let Err(error) = written {
+            tracing::warn!(%error, bytes, "a proving key is kept only in memory");
+            let _ = fs::remove_file(unfinished);
+        }
+    }
+}
+
+fn open_checked(path: &Path, name: &[u8; 32]) -> io::Result<File> {
+    let mut file = File::open(path)?;
+    let content = file.metadata()?.len().saturating_sub(CHECKSUM_BYTES);
+    let mut hashing = Hashing(io::sink(), Sha256::new_with_prefix(name));
+    io::copy(
+        &mut BufReader::with_capacity(1 << 18, (&file).take(content)),
+        &mut hashing,
+    )?;
+    let mut checksum = [0; CHECKSUM_BYTES as usize];
+    file.read_exact(&mut checksum)?;
+    if hashing.1.finalize()[..] != checksum {
+        return Err(io::ErrorKind::InvalidData.into());
+    }
+    file.rewind()?;
+    Ok(file)
+}
+
+// === impl Hashing ===
+
+impl<W: Write> Write for Hashing<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write_all(bytes)?;
+        self.1.update(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}

@@ -1,0 +1,76 @@
+//! Downloads a public file, and continues an interrupted download. No API key is sent.
+
+use std::io;
+use std::time::Duration;
+
+use reqwest::StatusCode;
+use reqwest::header::{CONTENT_RANGE, RANGE};
+use tokio::fs::File;
+use tokio::io::AsyncWriteExt as _;
+
+use crate::{is_loopback, trust::tls};
+
+/// How long a server may send nothing.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+
+/// Appends what `file` lacks of the file at `url`, which may have `max` bytes. `file` must be open for
+/// appending. `progress` gets the bytes so far and in all.
+///
+/// # Errors
+/// If the server refuses or stops, or the file cannot be written. The bytes that arrived are kept.
+pub async fn resume(
+    url: &str,
+    file: &mut File,
+    max: u64,
+    mut progress: impl FnMut(u64, u64),
+) -> io::Result<()> {
+    // A mirror's address may contain a password.
+    let failed = |error: reqwest::Error| io::Error::other(error.without_url());
+    let mut client = reqwest::Client::builder()
+        .connect_timeout(SILENCE_MAX)
+        .read_timeout(SILENCE_MAX)
+        .tls_backend_preconfigured(tls(true, None).map_err(io::Error::other)?)
+        .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));
+    if is_loopback(url) {
+        client = client.no_proxy();
+    }
+    let mut done = file.metadata().await?.len();
+    let request = client
+        .build()
+        .map_err(failed)?
+        .get(url)
+        .header(RANGE, format!("bytes={done}-"));
+    let mut response = request.send().await.map_err(failed)?;
+    let range = response.headers().get(CONTENT_RANGE);
+    let continues = range.is_some_and(|range| {
+        range
+            .as_bytes()
+            .starts_with(format!("bytes {done}-").as_bytes())
+    });
+    match response.status() {
+        StatusCode::PARTIAL_CONTENT if continues => {}
+        // The file is complete already.
+        StatusCode::RANGE_NOT_SATISFIABLE if done > 0 => return Ok(()),
+        // The server ignores ranges.
+        StatusCode::OK => {
+            file.set_len(0).await?;
+            done = 0;
+        }
+        status => return Err(io::Error::other(format!("the server answered {status}"))),
+    }
+    let total = response
+        .content_length()
+        .map_or(max, |rest| done.saturating_add(rest));
+    while let Some(bytes) = response.chunk().await.map_err(failed)? {
+        done += bytes.len() as u64;
+        if done.max(total) > max {
+            return Err(io::Error::other(format!(
+                "the server sends more than {max} bytes"
+            )));
+        }
+        file.write_all(&bytes).await?;
+        file.flush().await?;
+        progress(done, total);
+    }
+    Ok(())
+}

@@ -1,0 +1,80 @@
+//! Ceremonies: records their parameters, and admits circuits that name one.
+
+use aureole_api::{Problem, ceremony, codes, internal::CEREMONIES};
+use aureole_ledger::{CeremonyParams, PluginRecord, State, commands};
+use aureole_verbs::{Caller, Gateway, KeepCeremony, Target};
+use serde_json::Value;
+
+use super::{Desk, Handle};
+
+// === impl Desk ===
+
+impl Handle<KeepCeremony, Gateway> for Desk {
+    async fn handle(
+        &self,
+        _: &Gateway,
+        KeepCeremony { name, params }: KeepCeremony,
+    ) -> Result<(), Problem> {
+        let now = self.coordinator.now();
+        self.propose(commands::KeepCeremony { name, params, now })
+            .await
+            .map(drop)
+    }
+}
+
+impl Desk {
+    /// Refuses parameters with a ceremony while a process of an earlier build could ignore it.
+    pub(super) fn admit_ceremony(&self, params: &Value) -> Result<(), Problem> {
+        if params.get(ceremony::MEMBER).is_none() {
+            return Ok(());
+        }
+        let mut workers = self.coordinator.workers().into_iter();
+        let process = match workers.find(|it| !it.draining && !it.backends.contains(CEREMONIES)) {
+            Some(worker) => format!("worker {}", worker.id),
+            None if self.coordinator.read(State::level) < CeremonyParams::LEVEL => {
+                "a coordinator".to_owned()
+            }
+            None => return Ok(()),
+        };
+        let detail = format!(
+            "{process} runs an earlier version, in which a circuit cannot name its ceremony"
+        );
+        Err(Problem::new(codes::node::UPGRADING, detail))
+    }
+
+    /// A plugin's default parameters, if its inspection lacked the ceremony's file for their circuit. That
+    /// circuit is then registered at its first use.
+    pub(super) async fn deferred_params(
+        &self,
+        record: &PluginRecord,
+    ) -> Result<Option<Value>, Problem> {
+        let Some(facts) = record
+            .facts
+            .as_ref()
+            .filter(|facts| facts.default_circuit.is_none())
+        else {
+            return Ok(None);
+        };
+        let description = self.documents.get(&facts.description).await?;
+        Ok(description
+            .get("default_params")
+            .filter(|params| !params.is_null())
+            .cloned())
+    }
+
+    /// Gives a target without parameters the [deferred ones](Self::deferred_params).
+    pub(super) async fn with_deferred_params(
+        &self,
+        caller: &Caller,
+        mut target: Target,
+    ) -> Result<Target, Problem> {
+        if let Target::Plugin { plugin, params } = &mut target
+            && params.is_none()
+        {
+            *params = self
+                .deferred_params(&self.plugin_record(caller, plugin)?)
+                .await?;
+        }
+        Ok(target)
+    }
+}

@@ -1,0 +1,141 @@
+//! The ceremonies that are accepted without a user's word: five states of Perpetual Powers of Tau.
+//!
+//! Each contribution changes the secret, so each state gives other keys. All files of a state have the
+//! same point of the secret in the second group. Its SHA-256 is the state's fingerprint.
+
+use std::{fmt, str::FromStr};
+
+use super::published;
+use crate::Error;
+
+/// A ceremony that is accepted by its fingerprint.
+#[derive(Debug, PartialEq, Eq)]
+pub struct KnownCeremony {
+    /// What circuits call it.
+    pub name: &'static str,
+    /// What it is.
+    pub title: &'static str,
+    /// The name of its files, with `K` in the place of k.
+    pub files: &'static str,
+    /// SHA-256 of the secret's point in the second group, as the files have it.
+    pub fingerprint: &'static str,
+    /// Whether no published hash confirms the file that the fingerprint was taken from.
+    pub provenance_only: bool,
+    /// How the fingerprint is known.
+    pub known_by: &'static str,
+}
+
+/// The known ceremonies. The first is the default.
+pub static CEREMONIES: [KnownCeremony; 5] = [
+    KnownCeremony {
+        name: "hermez",
+        title: published::NAME,
+        files: "powersOfTau28_hez_final_K.ptau",
+        fingerprint: "f9f0416d47fc9128e4fcac130f1ea9a0cd0c015dfe9c53a6b81476099b080979",
+        provenance_only: false,
+        known_by: "the hashes that snarkjs publishes",
+    },
+    KnownCeremony {
+        name: "pse-halo2",
+        title: "Perpetual Powers of Tau (PSE's files for halo2, which EZKL uses)",
+        files: "perpetual-powers-of-tau-raw-K",
+        fingerprint: "674be8f6c3ffd4f1acaf773a62b36ad81810523532f5e54fda766ddbdf469a6d",
+        provenance_only: false,
+        known_by: "two files whose hashes EZKL publishes",
+    },
+    KnownCeremony {
+        name: "pse-80",
+        title: "Perpetual Powers of Tau (80 contributions, PSE)",
+        files: "ppot_0080_K.ptau",
+        fingerprint: "30835852301900ac5360320cc74ca72434e57e486ce7fd3012113bfe7dc6a49f",
+        provenance_only: false,
+        known_by: "a file whose hash Nightfall 4 publishes",
+    },
+    KnownCeremony {
+        name: "axiom-78",
+        title: "Perpetual Powers of Tau (challenge 78, Axiom)",
+        files: "challenge_0078/kzg_bn254_K.srs",
+        fingerprint: "d02002724099cd254dfc0b233815db6914edb23a017bf9f074163ef6f46870f2",
+        provenance_only: true,
+        known_by: "provenance only: files in Axiom's repository halo2-browser",
+    },
+    KnownCeremony {
+        name: "axiom-85",
+        title: "Perpetual Powers of Tau (challenge 85, Axiom)",
+        files: "challenge_0085/kzg_bn254_K.srs",
+        fingerprint: "c1d4347b4ac6f45ff3f8739e865cad3446b4b3766acb0e79161de3a5c20c1e2f",
+        provenance_only: true,
+        known_by: "provenance only: a file in Axiom's repository halo2-browser",
+    },
+];
+
+/// A ceremony. As text it is a known ceremony's name, or else its fingerprint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct CeremonyName(pub(super) [u8; 32]);
+
+// === impl CeremonyName ===
+
+impl CeremonyName {
+    /// The ceremony with this fingerprint of 64 hex digits, known or not.
+    #[must_use]
+    pub fn from_fingerprint(digits: &str) -> Option<Self> {
+        let mut fingerprint = [0; 32];
+        hex::decode_to_slice(digits, &mut fingerprint).ok()?;
+        Some(Self(fingerprint))
+    }
+
+    /// Its entry among the [`CEREMONIES`].
+    #[must_use]
+    pub fn known(self) -> Option<&'static KnownCeremony> {
+        let fingerprint = hex::encode(self.0);
+        CEREMONIES
+            .iter()
+            .find(|known| known.fingerprint == fingerprint)
+    }
+
+    /// Whether circuits that name no ceremony use it.
+    #[must_use]
+    pub fn is_default(self) -> bool {
+        self.known() == CEREMONIES.first()
+    }
+
+    /// The ceremony of a circuit with this name, or with none.
+    pub(super) fn or_default(name: Option<&str>) -> Result<Self, Error> {
+        name.unwrap_or(CEREMONIES[0].name).parse()
+    }
+
+    /// Names its smallest file with at least 2^k rows.
+    pub(super) fn file(self, k: u32) -> String {
+        match self.known() {
+            Some(_) if self.is_default() => published::file(k),
+            Some(known) if known.files.ends_with(".ptau") => {
+                known.files.replace('K', &format!("{k:02}"))
+            }
+            Some(known) => known.files.replace('K', &k.to_string()),
+            None => format!("a file with the fingerprint {self}"),
+        }
+    }
+}
+
+impl FromStr for CeremonyName {
+    type Err = Error;
+
+    /// Each ceremony has one spelling, because its name is part of a circuit's digest.
+    fn from_str(name: &str) -> Result<Self, Error> {
+        let known = CEREMONIES.iter().find(|known| known.name == name);
+        Self::from_fingerprint(known.map_or(name, |known| known.fingerprint))
+            .filter(|ceremony| ceremony.to_string() == name)
+            .ok_or_else(|| Error::NoCeremony {
+                name: name.chars().take(64).collect(),
+            })
+    }
+}
+
+impl fmt::Display for CeremonyName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.known() {
+            Some(known) => f.pad(known.name),
+            None => f.pad(&hex::encode(self.0)),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! A verifying key as a few kilobytes, from which a verifier works without the circuit's parameters.
+//!
+//! | bytes | what |
+//! |---|---|
+//! | 32 | the digest of the parameters |
+//! | 128 | the secret's point in G2 |
+//! | 64 each | the commitments to the fixed columns, then to the permutation's |
+//!
+//! The bytes need no trust: the point must be that of the circuit's ceremony, and the key's digest covers the rest.
+
+use std::sync::Arc;
+
+use aureole_backend::StoredKey;
+use aureole_ir::CheckedCircuit;
+use aureole_kernels::Affine;
+use aureole_plonk::{KeyCommitments, Selectors};
+use halo2_axiom::{
+    SerdeFormat,
+    halo2curves::{
+        bn256::{Bn256, Fr, G1Affine},
+        serde::SerdeObject as _,
+    },
+    plonk::VerifyingKey,
+    poly::kzg::commitment::ParamsKZG,
+};
+
+use crate::{
+    Error, Origin, ParamsDigest, ParamsSource, VerifyingKeys, halo2,
+    keys::compresses_selectors,
+    own,
+    rebuild::{Description, Rebuilt, guard},
+};
+
+const G1_BYTES: usize = 64;
+const G2_BYTES: usize = 128;
+
+const MALFORMED: Error = Error::StoredKey {
+    fault: "is malformed",
+};
+
+impl<O: Origin> VerifyingKeys<O> {
+    pub(crate) fn export(&self) -> Vec<u8> {
+        let mut bytes = self.params.digest().0.to_vec();
+        bytes.extend(self.params.halo2().s_g2().to_raw_bytes());
+        let points = self
+            .key
+            .fixed_commitments()
+            .iter()
+            .chain(self.key.permutation().commitments());
+        bytes.extend(points.flat_map(G1Affine::to_raw_bytes));
+        bytes
+    }
+
+    pub(crate) fn import(
+        circuit: &CheckedCircuit,
+        stored: &StoredKey,
+        source: &impl ParamsSource<Origin = O>,
+    ) -> Result<Self, Error> {
+        let (digest, rest) = stored.bytes.split_first_chunk().ok_or(MALFORMED)?;
+        let (secret, points) = rest.split_at_checked(G2_BYTES).ok_or(MALFORMED)?;
+        let smallest = source.get_of(circuit.circuit().ceremony.as_deref(), 1)?;
+        if smallest.halo2().s_g2().to_raw_bytes() != secret {
+            return Err(Error::StoredKey {
+                fault: "was made with the parameters of another ceremony",
+            });
+        }
+        let params = smallest.for_verifying(circuit.shape().k, ParamsDigest(*digest));
+        let keys = Self {
+            key: Arc::new(read(circuit, params.halo2(), points)?),
+            circuit: Arc::new(circuit.clone()),
+            params: Arc::new(params),
+        };
+        match keys.digest() == stored.digest.0 {
+            true => Ok(keys),
+            false => Err(Error::StoredKey {
+                fault: "does not have the circuit's key digest",
+            }),
+        }
+    }
+}
+
+/// Has stock halo2-axiom read the circuit's key with these commitments.
+fn read(
+    circuit: &CheckedCircuit,
+    params: &ParamsKZG<Bn256>,
+    points: &[u8],
+) -> Result<VerifyingKey<G1Affine>, Error> {
+    let shape = circuit.shape();
+    let fixed_columns = shape.fixed_columns as usize + Selectors::new(circuit).columns();
+    if points.len() != G1_BYTES * (fixed_columns + shape.permutation_columns as usize) {
+        return Err(MALFORMED);
+    }
+    let points = points.chunks(G1_BYTES).map(|bytes| {
+        let G1Affine { x, y } = G1Affine::from_raw_bytes(bytes).ok_or(MALFORMED)?;
+        Ok(Some(Affine { x, y }))
+    });
+    let mut fixed = points.collect::<Result<Vec<_>, Error>>()?;
+    let permutation = fixed.split_off(fixed_columns);
+    let bytes = own::verifying_key_bytes(
+        circuit,
+        &KeyCommitments { fixed, permutation },
+        compresses_selectors(circuit)?,
+    );
+    let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
+    let read = || {
+        VerifyingKey::read::<_, Rebuilt<Fr>>(
+            &mut &*bytes,
+            SerdeFormat::RawBytesUnchecked,
+            description,
+        )
+    };
+    guard("reading a verifying key", read)?.map_err(|_| MALFORMED)
+}

@@ -1,0 +1,33 @@
+//! Which ceremonies' parameters the cluster holds.
+
+use super::{CeremonyParams, State};
+
+// === impl CeremonyParams ===
+
+impl CeremonyParams {
+    /// The ceremony of circuits that name none.
+    pub const DEFAULT: &str = "hermez";
+
+    /// The level from which a cluster holds several ceremonies, and several sizes of each.
+    pub const LEVEL: u32 = 6;
+
+    /// The largest k that builds of a lower level read.
+    pub const EARLIER_K_MAX: u32 = 18;
+}
+
+// === impl State ===
+
+impl State {
+    /// Returns all parameters with the names of their ceremonies. One may come twice.
+    pub fn ceremonies(&self) -> impl Iterator<Item = (&str, CeremonyParams)> {
+        let named = self.facts.ceremonies.iter().flat_map(|(name, sizes)| {
+            sizes
+                .iter()
+                .map(move |(&k, &digest)| (name.as_str(), CeremonyParams { k, digest }))
+        });
+        named.chain(
+            self.ceremony()
+                .map(|params| (CeremonyParams::DEFAULT, params)),
+        )
+    }
+}

@@ -1,0 +1,155 @@
+//! A proving key as bytes: its commitments, its columns of values, and its columns of coefficients.
+//!
+//! Each list begins with its length. Field elements are little-endian integers, whichever arithmetic computes with
+//! them. The rest of a key is quick to make from its circuit.
+
+use std::{
+    io::{self, Read, Write},
+    sync::{Arc, Mutex, OnceLock, atomic::AtomicBool},
+};
+
+use aureole_backend::KeyFile;
+use aureole_ir::{CheckedCircuit, FieldElement};
+use aureole_kernels::{Affine, Column, Domain, Field, Integer};
+
+use super::{KeyCommitments, ProvingKey};
+use crate::{
+    Generators, Scheme, Selectors, constraints::Programs, openings::Queries, slots::Slots,
+};
+
+/// Bytes of a field element, and of a list's length.
+const ELEMENT: usize = 32;
+const LENGTH: usize = 4;
+
+impl<S: Scheme> ProvingKey<S> {
+    /// Reads the key from its file. Without a whole one, makes the key as [`ProvingKey::new`] does and writes it there.
+    #[must_use]
+    pub fn with_file(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: u64,
+        file: KeyFile<'_>,
+    ) -> (Self, KeyCommitments<S::Curve>) {
+        let read =
+            file.read(|from| Self::read(circuit, Arc::clone(&generators), table_budget, from));
+        read.unwrap_or_else(|| {
+            let (key, commitments) = Self::new(circuit, generators, table_budget);
+            file.write(key.written_bytes(&commitments), |to| {
+                key.write(&commitments, to)
+            });
+            (key, commitments)
+        })
+    }
+
+    fn written_bytes(&self, commitments: &KeyCommitments<S::Curve>) -> u64 {
+        let points = commitments.fixed.len() + commitments.permutation.len();
+        let columns = self.values.iter().chain(&self.coefficients);
+        let columns: usize = columns.map(|column| LENGTH + ELEMENT * column.rows()).sum();
+        (4 * LENGTH + 2 * ELEMENT * points + columns) as u64
+    }
+
+    fn write(&self, commitments: &KeyCommitments<S::Curve>, to: &mut dyn Write) -> io::Result<()> {
+        for points in [&commitments.fixed, &commitments.permutation] {
+            // The point at infinity is written as two zeros.
+            let points = points.iter().map(|point| point.unwrap_or_default());
+            write_integers(
+                to,
+                &Vec::from_iter(points.flat_map(|Affine { x, y }| [x.integer(), y.integer()])),
+            )?;
+        }
+        for columns in [&self.values, &self.coefficients] {
+            to.write_all(&(columns.len() as u32).to_le_bytes())?;
+            for column in columns {
+                write_integers(to, &column.integers())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn read(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: u64,
+        from: &mut dyn Read,
+    ) -> io::Result<(Self, KeyCommitments<S::Curve>)> {
+        let commitments = KeyCommitments {
+            fixed: read_points(from)?,
+            permutation: read_points(from)?,
+        };
+        let mut bytes = Vec::new();
+        let mut columns = || -> io::Result<Vec<_>> {
+            let mut columns = Vec::new();
+            for _ in 0..read_length(from)? {
+                let elements = read_elements(from, &mut bytes)?;
+                let (rows, integer) = (elements.len(), |row: usize| {
+                    FieldElement(elements[row]).to_limbs()
+                });
+                columns.push(Column::from_integers(
+                    generators.arithmetic(),
+                    rows,
+                    rows,
+                    integer,
+                ));
+            }
+            Ok(columns)
+        };
+        let (values, coefficients) = (columns()?, columns()?);
+        let (shape, selectors) = (circuit.shape().clone(), Selectors::new(circuit));
+        let slots = Slots::new(&shape, selectors.columns());
+        let key = Self {
+            phases: circuit.circuit().phases(),
+            queries: Queries::new::<S>(circuit, &slots),
+            domain: Domain::new(generators.arithmetic(), shape.k),
+            programs: Programs::new(circuit, &selectors, &slots),
+            shape,
+            slots,
+            values,
+            coefficients,
+            generators,
+            table_budget,
+            tables: OnceLock::new(),
+            has_proved: AtomicBool::new(false),
+            masks: Mutex::default(),
+        };
+        Ok((key, commitments))
+    }
+}
+
+fn write_integers(to: &mut dyn Write, integers: &[Integer]) -> io::Result<()> {
+    to.write_all(&(integers.len() as u32).to_le_bytes())?;
+    integers
+        .as_flattened()
+        .chunks(1 << 15)
+        .try_for_each(|limbs| {
+            to.write_all(Vec::from_iter(limbs.iter().map(|limb| limb.to_le_bytes())).as_flattened())
+        })
+}
+
+fn read_length(from: &mut dyn Read) -> io::Result<usize> {
+    let mut length = [0; LENGTH];
+    from.read_exact(&mut length)?;
+    Ok(u32::from_le_bytes(length) as usize)
+}
+
+/// Reads a list into the buffer, which grows only with the bytes that arrive.
+fn read_elements<'a>(
+    from: &mut dyn Read,
+    buffer: &'a mut Vec<u8>,
+) -> io::Result<&'a [[u8; ELEMENT]]> {
+    let bytes = ELEMENT * read_length(from)?;
+    buffer.clear();
+    if Read::take(from, bytes as u64).read_to_end(buffer)? < bytes {
+        return Err(io::ErrorKind::UnexpectedEof.into());
+    }
+    Ok(buffer.as_chunks().0)
+}
+
+fn read_points<F: Field>(from: &mut dyn Read) -> io::Result<Vec<Option<Affine<F>>>> {
+    let mut buffer = Vec::new();
+    let pairs = read_elements(from, &mut buffer)?.as_chunks::<2>().0;
+    let points = pairs.iter().map(|pair| {
+        let [x, y] = pair.map(|bytes| F::from_integer(FieldElement(bytes).to_limbs()));
+        Some(Affine { x, y }).filter(|point| *point != Affine::default())
+    });
+    Ok(points.collect())
+}

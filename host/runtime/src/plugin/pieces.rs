@@ -1,0 +1,86 @@
+//! The interface `pieces` of version 0.3.0, which a plugin of version 0.2.0 may export as well.
+//!
+//! Its types are written by hand, because a witness's values [read themselves](super::handover). wasmtime compares
+//! them with the component's.
+#![allow(
+    unreachable_pub,
+    reason = "the derived implementations have types of their own"
+)]
+
+use wasmtime::{
+    Error, Result, Store,
+    component::{ComponentType, Func, Instance, Lift, TypedFunc},
+};
+
+use super::{
+    Host,
+    bindings::{Fill, PIECES_V0_3, PluginError, PublicInput, v0_2},
+    handover::{Answered, Challenges, Pieces},
+};
+
+/// The contract's `recorded-circuit`.
+#[derive(ComponentType, Lift)]
+#[component(record)]
+pub(super) struct Circuit {
+    pub(super) k: u32,
+    #[component(name = "constraint-system")]
+    pub(super) constraint_system: v0_2::ConstraintSystem,
+    #[component(name = "public-inputs")]
+    pub(super) public_inputs: Vec<PublicInput>,
+    pub(super) accumulator: Option<Vec<(u32, u32)>>,
+    #[component(name = "fixed-fills")]
+    pub(super) fixed_fills: Vec<Fill>,
+    #[component(name = "fixed-cells")]
+    pub(super) fixed_cells: Vec<Vec<u8>>,
+    #[component(name = "selector-rows")]
+    pub(super) selector_rows: Vec<Vec<u8>>,
+    pub(super) copies: Vec<Vec<u8>>,
+}
+
+#[derive(ComponentType, Lift)]
+#[component(variant)]
+pub(super) enum CircuitError {
+    #[component(name = "failed")]
+    Failed(PluginError),
+    #[component(name = "unsupported")]
+    Unsupported(String),
+}
+
+type CircuitFunc<'a> = TypedFunc<(&'a str,), (Result<Circuit, CircuitError>,)>;
+type WitnessFunc<'a> = TypedFunc<(&'a str, &'a str, &'a Challenges), (Answered<Pieces>,)>;
+
+/// The interface's functions in an instance.
+pub(super) struct InPieces {
+    circuit: Func,
+    witness: Func,
+}
+
+impl InPieces {
+    /// Finds the functions and checks their types, if the instance exports the interface.
+    pub(super) fn find(store: &mut Store<Host>, instance: &Instance) -> Result<Option<Self>> {
+        let Some(interface) = instance.get_export_index(&mut *store, None, PIECES_V0_3) else {
+            return Ok(None);
+        };
+        let mut function = |name| {
+            let index = instance.get_export_index(&mut *store, Some(&interface), name);
+            index
+                .and_then(|index| instance.get_func(&mut *store, index))
+                .ok_or_else(|| Error::msg(format!("{PIECES_V0_3} has no function `{name}`")))
+        };
+        let found = Self {
+            circuit: function("circuit")?,
+            witness: function("witness")?,
+        };
+        found.circuit(store)?;
+        found.witness(store)?;
+        Ok(Some(found))
+    }
+
+    pub(super) fn circuit<'a>(&self, store: &Store<Host>) -> Result<CircuitFunc<'a>> {
+        self.circuit.typed(store)
+    }
+
+    pub(super) fn witness<'a>(&self, store: &Store<Host>) -> Result<WitnessFunc<'a>> {
+        self.witness.typed(store)
+    }
+}

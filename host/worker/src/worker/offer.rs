@@ -1,0 +1,80 @@
+//! The ceremonies' parameters that come with a lease. A worker fetches only the file that its circuit needs.
+
+use std::sync::{Mutex, PoisonError};
+
+use aureole_api::{ceremony, internal::v1};
+use aureole_ir::{Backend, Circuit};
+use aureole_ledger::CeremonyParams;
+use aureole_ledger::codes::CEREMONY_MISSING;
+use aureole_store::Digest;
+
+use crate::{Error, Provers, together};
+
+/// The files that the cluster has for one attempt.
+#[derive(Debug)]
+pub(super) struct Offer {
+    files: Vec<v1::CeremonyFile>,
+    /// Why a fetch failed. It matters only if this machine has no other file that will do.
+    failure: Mutex<Option<Error>>,
+}
+
+// === impl Offer ===
+
+impl Offer {
+    pub(super) fn of(lease: &v1::Lease) -> Self {
+        let mut files = lease.ceremony_files.clone();
+        // A leader of an earlier build names one file, without its size.
+        if files.is_empty() && !lease.ceremony.is_empty() {
+            files.push(v1::CeremonyFile {
+                ceremony: CeremonyParams::DEFAULT.to_owned(),
+                k: CeremonyParams::EARLIER_K_MAX,
+                digest: lease.ceremony.clone(),
+            });
+        }
+        Self {
+            files,
+            failure: Mutex::default(),
+        }
+    }
+
+    /// Fetches the file for a circuit that was just recorded with these parameters.
+    pub(super) async fn fetch_for(&self, provers: &Provers, params: &[u8], circuit: &[u8]) {
+        if let Ok((Backend::Halo2Kzg { .. }, k)) = Circuit::decode_head(together::split(circuit).1)
+        {
+            self.fetch(provers, params, k).await;
+        }
+    }
+
+    /// Fetches the smallest file with at least 2^k rows of the ceremony that the parameters name.
+    pub(super) async fn fetch(&self, provers: &Provers, params: &[u8], k: u32) {
+        if !aureole_prover::USES_CEREMONY || self.files.is_empty() {
+            return;
+        }
+        let params = serde_json::from_slice(params).unwrap_or_default();
+        let name = ceremony::named(&params).unwrap_or(CeremonyParams::DEFAULT);
+        let file = self
+            .files
+            .iter()
+            .filter(|file| file.ceremony == name && file.k >= k)
+            .min_by_key(|file| file.k);
+        if let Some(digest) = file.and_then(|file| Digest::from_slice(&file.digest)) {
+            let fetched = provers.fetch_ceremony(name, &digest).await;
+            *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = fetched.err();
+        }
+    }
+
+    /// Parameters that are missing after a failed fetch are this worker's fault, not the circuit's.
+    pub(super) fn blame(&self, error: Error) -> Error {
+        let failure = self
+            .failure
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take();
+        failure.filter(|_| is_missing(&error)).unwrap_or(error)
+    }
+}
+
+/// Whether work was refused for lack of a ceremony's parameters.
+pub(super) fn is_missing(error: &Error) -> bool {
+    matches!(error, Error::Refused(problem) if problem.code == CEREMONY_MISSING)
+}

@@ -1,0 +1,193 @@
+//! What large circuits get: stored keys and larger sandboxes. Low limits make small circuits large here.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
+
+use aureole_ir::{Backend, Circuit, Field, Phases};
+use aureole_prover::Verdict;
+use aureole_store::{Digest, Secret};
+use aureole_worker::{Proved, Provers, ProversConfig, Sandboxes, Setup};
+
+use crate::fixture::{Fixture, component_with};
+
+/// New processes, for which every circuit is large.
+fn provers(fixture: &Fixture, change: impl FnOnce(&mut ProversConfig)) -> Provers {
+    let mut config = fixture.provers_config();
+    config.limits.large_key_cells = 0;
+    config.setup = Setup::Unsafe;
+    (config.keys_dir, config.key_files_bytes) = (fixture.path().join("keys"), 1 << 20);
+    change(&mut config);
+    Provers::new(config, fixture.depot.clone().into())
+}
+
+fn for_pasta() -> Circuit {
+    aureole_handmade::multiply().0
+}
+
+fn for_ethereum(compress_selectors: bool) -> Circuit {
+    Circuit {
+        field: Field::Bn254Scalar,
+        backend: Backend::Halo2Kzg {
+            compress_selectors,
+            phases: Phases::ONE,
+        },
+        ..for_pasta()
+    }
+}
+
+async fn prove(provers: &Provers, circuit: &Digest) -> Proved {
+    let witness = Secret::new(aureole_handmade::multiply().1.encode());
+    provers
+        .prove(circuit, &witness, |_| {})
+        .await
+        .unwrap()
+        .unwrap()
+}
+
+fn key_files(fixture: &Fixture) -> Vec<PathBuf> {
+    let files = fs::read_dir(fixture.path().join("keys"))
+        .into_iter()
+        .flatten();
+    files.map(|file| file.unwrap().path()).collect()
+}
+
+#[tokio::test]
+async fn a_new_process_proves_from_the_key_file_and_replaces_a_damaged_one() {
+    for circuit in [for_pasta(), for_ethereum(true)]
+        .iter()
+        .take(aureole_prover::BACKENDS.len())
+    {
+        let fixture = Fixture::new("key-file");
+        let circuit = fixture.depot.put(circuit.encode()).await.unwrap();
+        let proves_anew = async || {
+            let provers = provers(&fixture, |_| {});
+            let proved = prove(&provers, &circuit).await;
+            let verified = provers
+                .verify(&circuit, &proved.public_inputs, &proved.proof)
+                .await;
+            assert_eq!(verified.unwrap().0, Verdict::Valid);
+        };
+        proves_anew().await;
+        let [file] = key_files(&fixture).try_into().unwrap();
+        let (whole, inode) = (fs::read(&file).unwrap(), file.metadata().unwrap().ino());
+        proves_anew().await;
+        assert_eq!(file.metadata().unwrap().ino(), inode, "it was made again");
+
+        let mut flipped = whole.clone();
+        flipped[whole.len() / 2] ^= 1;
+        for damaged in [&flipped[..], &whole[..100], &[]] {
+            fs::write(&file, damaged).unwrap();
+            proves_anew().await;
+            assert!(fs::read(&file).unwrap() == whole);
+        }
+    }
+}
+
+#[tokio::test]
+async fn key_files_stay_within_their_budget_and_small_circuits_get_none() {
+    let fixture = Fixture::new("key-budget");
+    let of_k = |k| Circuit { k, ..for_pasta() }.encode();
+    provers(&fixture, |config| config.limits.large_key_cells = 1 << 20)
+        .prepare(&of_k(5))
+        .await
+        .unwrap();
+    assert!(key_files(&fixture).is_empty());
+
+    provers(&fixture, |_| {}).prepare(&of_k(5)).await.unwrap();
+    let [first] = key_files(&fixture).try_into().unwrap();
+    let tight = provers(&fixture, |config| {
+        config.key_files_bytes = first.metadata().unwrap().len()
+    });
+    tight.prepare(&of_k(6)).await.unwrap();
+    assert_eq!(key_files(&fixture), [first.as_path()]);
+    tight.prepare(&of_k(4)).await.unwrap();
+    assert!(key_files(&fixture).len() == 1 && !first.exists());
+}
+
+#[cfg(feature = "evm")]
+#[tokio::test]
+async fn a_verifier_reads_a_stored_key_and_refuses_one_that_was_changed() {
+    for compress_selectors in [false, true] {
+        let fixture = Fixture::new("stored-key");
+        let bytes = for_ethereum(compress_selectors).encode();
+        let prover = provers(&fixture, |_| {});
+        let report = prover.prepare_with(&bytes, 0).await.unwrap().report;
+        let circuit = fixture.depot.put(bytes).await.unwrap();
+        let Proved {
+            mut public_inputs,
+            proof,
+            ..
+        } = prove(&prover, &circuit).await;
+        let verifier = provers(&fixture, |config| config.verifies_only = true);
+        let of_stock = verifier.contract(&circuit).await.unwrap();
+        let store = async |key: &str| {
+            let stored = serde_json::json!({"verifying_key": key}).to_string();
+            let stored = fixture.depot.put(stored.into_bytes()).await.unwrap();
+            verifier.expect_key(circuit, Digest::from_bytes(report.key_digest.0), stored);
+        };
+        let key = report.verifying_key.as_deref().unwrap();
+        let (head, points) = key.split_at(2 * (32 + 128));
+        for (changed, said) in [
+            (
+                [head, &points[128..], &points[..128]].concat(),
+                "key digest",
+            ),
+            (
+                [&head[..64], &"0".repeat(256), points].concat(),
+                "another ceremony",
+            ),
+            ([head, &points[128..]].concat(), "malformed"),
+            ("no digits".to_owned(), "malformed"),
+        ] {
+            store(&changed).await;
+            let error = verifier
+                .verify(&circuit, &public_inputs, &proof)
+                .await
+                .unwrap_err();
+            assert!(error.to_string().contains(said), "{error}");
+        }
+        store(key).await;
+        for is_valid in [true, false] {
+            let verified = verifier.verify(&circuit, &public_inputs, &proof).await;
+            assert_eq!(verified.unwrap().0.is_valid(), is_valid);
+            public_inputs[0] ^= 1;
+        }
+        assert_eq!(verifier.contract(&circuit).await.unwrap(), of_stock);
+    }
+}
+
+#[tokio::test]
+async fn a_plugin_gets_the_memory_that_its_circuit_explains_and_its_worker_has() {
+    let fixture = Fixture::new("large-sandbox");
+    let takes_4_mib = "(func $grow (drop (memory.grow (i32.const 62)))) (start $grow)";
+    let component = component_with(takes_4_mib, "i32.const 1024", "i32.const 1920");
+    let component = fixture.depot.put(component).await.unwrap();
+    let of_worker = |memory_bytes| {
+        let mut config = fixture.sandboxes_config().within(memory_bytes);
+        config.limits.memory_bytes = 1 << 20;
+        Sandboxes::new(config, fixture.depot.clone().into()).unwrap()
+    };
+    let (large, small, input) = (
+        of_worker(24 << 20),
+        of_worker(6 << 20),
+        Secret::new(b"0".to_vec()),
+    );
+
+    large.circuit(&component, b"{}").await.unwrap();
+    large
+        .for_cells(10_000)
+        .witness(&component, b"{}", &input)
+        .await
+        .unwrap();
+    for cells in [32, 5_000] {
+        let error = large
+            .for_cells(cells)
+            .witness(&component, b"{}", &input)
+            .await
+            .unwrap_err();
+        assert_eq!(error.to_problem().0.code, "plugin.memory_limit");
+    }
+    let error = small.circuit(&component, b"{}").await.unwrap_err();
+    assert_eq!(error.needed_memory(), Some(12 << 20), "{error}");
+}

@@ -1,0 +1,54 @@
+//! What a wrapper of another halo2, such as `aureole-axiom`, tells the recorder past `halo2_proofs`.
+
+use std::cell::RefCell;
+use std::fmt;
+
+use aureole_ir as ir;
+
+/// Runs the other halo2's mock prover with k and the instance columns, and returns its failures.
+pub type Mock = Box<dyn FnOnce(u32, Vec<Vec<ir::FieldElement>>) -> Result<(), Vec<String>>>;
+
+/// A constraint system that `halo2_proofs` cannot express.
+pub struct Foreign {
+    /// Recorded in place of the one that `configure` makes, which must have the same columns and permutation.
+    pub system: ir::ConstraintSystem,
+    /// Takes the place of `MockProver` in [`native::mock`](crate::native::mock).
+    pub mock: Option<Mock>,
+}
+
+thread_local! {
+    static DECLARED: RefCell<Option<Foreign>> = const { RefCell::new(None) };
+    static REFUSED: RefCell<Option<String>> = const { RefCell::new(None) };
+}
+
+/// Declares the constraint system of the circuit that is being configured.
+pub fn declare(foreign: Foreign) {
+    DECLARED.set(Some(foreign));
+}
+
+/// Says why the circuit that is being laid out cannot be proved, and returns the error for `synthesize`.
+#[must_use]
+pub fn refuse(reason: String) -> halo2_proofs::plonk::Error {
+    REFUSED.with_borrow_mut(|first| {
+        first.get_or_insert(reason);
+    });
+    halo2_proofs::plonk::Error::Synthesis
+}
+
+/// Runs a circuit's `configure`, and returns the system that it declares.
+pub(crate) fn declared_by<T>(configure: impl FnOnce() -> T) -> (T, Option<Foreign>) {
+    DECLARED.set(None);
+    REFUSED.set(None);
+    (configure(), DECLARED.take())
+}
+
+/// The first reason for a refusal since [`declared_by`].
+pub(crate) fn refusal() -> Option<String> {
+    REFUSED.take()
+}
+
+impl fmt::Debug for Foreign {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Foreign").field(&self.system).finish()
+    }
+}

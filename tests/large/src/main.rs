@@ -1,0 +1,150 @@
+//! Proves large circuits through a node and with stock halo2, and prints a table. See `README.md`.
+
+mod ipa;
+mod kzg;
+mod meter;
+mod node;
+mod setup;
+
+use std::{fs, path::PathBuf};
+
+use anyhow::{Context as _, bail, ensure};
+use large_base::Work;
+
+use crate::meter::Figures;
+
+/// The private input of every proof.
+const SECRET: u32 = 3;
+
+/// Name, k and circuit of each row.
+const ROWS: [(&str, u32, Kind); 10] = [
+    ("base-13", 13, Kind::Base(Work::Chain(3))),
+    ("base-16", 16, Kind::Base(Work::Chain(4))),
+    ("base-19", 19, Kind::Base(Work::Chain(3))),
+    ("base-22", 22, Kind::Base(Work::Chain(4))),
+    ("ecdsa", 18, Kind::Base(Work::Ecdsa(8))),
+    ("pairing", 18, Kind::Base(Work::Pairing)),
+    ("msm", 19, Kind::Base(Work::Msm(100))),
+    ("aggregation", 20, Kind::Aggregation),
+    ("pasta-12", 12, Kind::Pasta),
+    ("pasta-20", 20, Kind::Pasta),
+];
+
+/// Rows of one circuit whose cells differ by a factor of ten.
+const TENFOLD: [[&str; 2]; 2] = [["base-13", "base-16"], ["base-19", "base-22"]];
+
+#[derive(Clone, Copy)]
+enum Kind {
+    Base(Work),
+    Aggregation,
+    Pasta,
+}
+
+/// The settings of one row's run.
+struct Run {
+    /// The program `aureole`.
+    program: PathBuf,
+    /// For the node's data and log, and the bundle.
+    folder: PathBuf,
+    /// For public parameters, which later runs use again.
+    params: PathBuf,
+    k: u32,
+    /// Stock halo2 makes only its verifying key, and no proof.
+    verify_only: bool,
+    /// The node makes two proofs, and the second is timed.
+    twice: bool,
+}
+
+/// The result of a row whose proof stock halo2 has verified.
+struct Measured {
+    /// Advice columns times rows.
+    cells: usize,
+    node: Figures,
+    stock: Option<Figures>,
+}
+
+fn main() -> anyhow::Result<()> {
+    let usage = format!(
+        "use: aureole-large AUREOLE [--verify-only] [--twice] ROW...\nrows: {}",
+        ROWS.map(|row| row.0).join(" ")
+    );
+    let mut words = std::env::args().skip(1);
+    let program = fs::canonicalize(words.next().unwrap_or_default()).context(usage.clone())?;
+    let (mut rows, mut verify_only, mut twice) = (Vec::new(), false, false);
+    for word in words {
+        match ROWS.iter().find(|row| row.0 == word) {
+            Some(row) => rows.push(*row),
+            None if word == "--verify-only" => verify_only = true,
+            None if word == "--twice" => twice = true,
+            None => bail!("there is no row {word}\n{usage}"),
+        }
+    }
+    ensure!(!rows.is_empty(), usage);
+
+    println!(
+        "| node / stock | k | cells | keys, s | proof, s | peak memory, MiB | witness, s |\n|---|---|---|---|---|---|---|"
+    );
+    let runs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("target/runs");
+    let mut done = Vec::new();
+    for &(name, k, kind) in &rows {
+        let run = Run {
+            program: program.clone(),
+            folder: runs.join(name),
+            params: runs.join("params"),
+            k,
+            verify_only,
+            twice,
+        };
+        fs::create_dir_all(&run.params)?;
+        let measured = match kind {
+            Kind::Base(work) => kzg::base(&run, work),
+            Kind::Aggregation => kzg::aggregation(&run),
+            Kind::Pasta => ipa::cubes(&run),
+        };
+        match measured {
+            Ok(measured) => {
+                println!("| {name} | {k} | {} |", measured.columns().join(" | "));
+                done.push((name, measured));
+            }
+            Err(error) => eprintln!("{name} failed: {error:#}\nsee {}", run.folder.display()),
+        }
+    }
+    for pair in TENFOLD {
+        if let [Some((from, small)), Some((to, large))] =
+            pair.map(|name| done.iter().find(|row| row.0 == name))
+        {
+            let n_log_n = |row: &Measured| row.cells as f64 * (row.cells as f64).ln();
+            println!(
+                "\nFrom {from} to {to}, n log n grows {:.1} times, the node's time {:.1} times and its memory {:.1} times.",
+                n_log_n(large) / n_log_n(small),
+                large.node.proof / small.node.proof,
+                large.node.memory / small.node.memory
+            );
+        }
+    }
+    ensure!(
+        done.len() == rows.len(),
+        "{} rows failed",
+        rows.len() - done.len()
+    );
+    Ok(())
+}
+
+impl Measured {
+    fn columns(&self) -> [String; 5] {
+        let both = |figure: fn(&Figures) -> f64, digits: usize| {
+            let node = figure(&self.node);
+            match self.stock.as_ref().map(figure) {
+                Some(stock) => format!("{node:.digits$} / {stock:.digits$} = {:.2}", node / stock),
+                None => format!("{node:.digits$}"),
+            }
+        };
+        [
+            self.cells.to_string(),
+            both(|it| it.keys, 1),
+            both(|it| it.proof, 1),
+            both(|it| it.memory, 0),
+            both(|it| it.witness, 3),
+        ]
+    }
+}
