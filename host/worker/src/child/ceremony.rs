@@ -30,7 +30,7 @@ pub(super) fn put(circuit: &mut Circuit, name: Option<Value>) -> Result<(), Prob
     };
     Err(clean_problem_at(
         "params.invalid",
-        format!("{MEMBER} {detail}"),
+        detail,
         Some(&format!("/{MEMBER}")),
     ))
 }
