@@ -385,14 +385,14 @@ pub(crate) fn check_contract(
     public_inputs: u64,
 ) -> Answer<()> {
     /// Bytes of code for each public input, in the smallest form of a contract.
-    const INPUT_BYTES: u64 = 110;
+    const INPUT_BYTES: u64 = 100;
 
     if code_bytes <= code_bytes_max {
         return Ok(());
     }
     let advice = match public_inputs * INPUT_BYTES >= code_bytes_max / 4 {
         true => format!(
-            "its {public_inputs} public inputs take at least {INPUT_BYTES} bytes each; hash them in the \
+            "its {public_inputs} public inputs take about {INPUT_BYTES} bytes each; hash them in the \
              circuit, and make only the hash public"
         ),
         false => "give the circuit fewer columns, lookups or constraints".to_owned(),

@@ -21,6 +21,9 @@ pub(crate) const FOLLOW: Duration = Duration::from_secs(24 * 60 * 60);
 /// How often a log repeats the stage of a long task, with the time left.
 const LOG_EVERY: Duration = Duration::from_secs(30);
 
+/// For a shorter task, the time left is only noise.
+const LONG_TASK: Duration = Duration::from_secs(10);
+
 /// Runs the verb.
 pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCode> {
     let client = context.client()?;
@@ -88,11 +91,13 @@ pub(crate) async fn follow(context: &Context, id: &str) -> anyhow::Result<View> 
     let spinner = progress::spinner(context.output, "queued");
     let client = context.client()?;
     let mut watch = pin!(client.watch(id, FOLLOW));
-    let (mut shown, mut logged_at) = (String::new(), Instant::now());
+    let start = Instant::now();
+    let is_long = |left: &u64| start.elapsed() + Duration::from_millis(*left) >= LONG_TASK;
+    let (mut shown, mut logged_at) = (String::new(), start);
     while let Some(event) = watch.next().await {
         let event = event?;
         let stage = stage(&event);
-        let message = match event.ends_in_ms {
+        let message = match event.ends_in_ms.filter(is_long) {
             Some(millis) => format!("{stage}, {}", progress::time_left(millis)),
             None => stage.clone(),
         };
