@@ -15,7 +15,10 @@ const SLOWEST_TRANSFER: u64 = 4 << 20;
 /// What a blob's size adds to the timeout of one transfer. Small blobs add nothing.
 #[must_use]
 pub const fn transfer_time(bytes: u64) -> std::time::Duration {
-    std::time::Duration::from_secs(bytes.saturating_sub(SMALL_BLOB_BYTES_MAX) / SLOWEST_TRANSFER)
+    match bytes > SMALL_BLOB_BYTES_MAX {
+        true => std::time::Duration::from_secs(bytes / SLOWEST_TRANSFER),
+        false => std::time::Duration::ZERO,
+    }
 }
 
 /// How much of a blob's file is read at a time: as much as one message between nodes carries.
