@@ -3,6 +3,8 @@
 // bounds-checked, and there is no recursion.
 
 const MAGIC = "aureole circuit1";
+// Comes before the proof system if computed tables, an accumulator and a ceremony follow at the end.
+const EXTENDED = 128;
 
 // The moduli of the fields: Pallas' base field, and BN254's scalar field.
 const MODULI = [undefined,
@@ -88,7 +90,7 @@ const system = (r) => ({
     name: each.text(),
     constraints: each.list(8, (inner) => ({ name: inner.text(), expression: inner.u32() })),
   })),
-  lookups: r.list(8, (each) => ({ inputs: each.list(4, word), table: each.list(4, word) })),
+  lookups: r.list(8, (each) => ({ inputs: each.list(4, word), table: each.list(4, word), computed: [] })),
   permutation: r.list(5, (each) => ({ kind: COLUMNS[each.tag()], index: each.u32() })),
   constants: r.list(4, word),
   minimumDegree: r.tag() === 1 ? r.u32() : undefined,
@@ -102,7 +104,8 @@ export const decode = (bytes) => {
   const magic = r.take(16);
   if (new TextDecoder().decode(bytes.subarray(magic, magic + 16)) !== MAGIC)
     throw new Error(`the bytes do not begin with "${MAGIC}"`);
-  const backend = r.tag();
+  const first = r.tag();
+  const backend = first === EXTENDED ? r.tag() : first;
   // A circuit with challenges: the phases of its columns, and those of its challenges.
   if (backend === 4 || backend === 5) for (let list = 0; list < 2; list += 1) r.take(r.u32());
   const field = r.tag();
@@ -117,6 +120,12 @@ export const decode = (bytes) => {
     copies: r.records(16, 4),
     publicInputs: r.list(12, (each) => ({ name: each.text(), column: each.u32(), rows: each.u32() })),
   };
+  if (first === EXTENDED) {
+    for (const lookup of circuit.lookups) lookup.computed = r.list(4, word);
+    // The accumulator's twelve cells, and the ceremony's name.
+    if (r.tag() === 1) r.take(12 * 8);
+    if (r.tag() === 1) r.text();
+  }
   if (r.at !== bytes.length) throw new Error("there are more bytes after the circuit");
   return circuit;
 };

@@ -112,7 +112,7 @@ export const polynomial = (circuit, root) => {
 };
 
 // A lookup: on each row, the tuple of inputs must be a row of the table.
-export const lookup = (circuit, { inputs, table }) => ({
+export const lookup = (circuit, { inputs, table, computed }) => ({
   inputs: inputs.map((root) => text(form(circuit, root))),
-  table: table.map((column) => `f${column}`),
+  table: [...table.map((column) => `f${column}`), ...computed.map((root) => text(form(circuit, root)))],
 });

@@ -99,7 +99,7 @@ const make = (circuit) => {
 const drawReads = (circuit, picture) => {
   const on = rowsOf(circuit);
   const users = [...circuit.gates.map((gate) => gate.constraints.map((each) => each.expression)),
-    ...circuit.lookups.map((each) => each.inputs)];
+    ...circuit.lookups.map((each) => [...each.inputs, ...each.computed])];
   let left = picture.rows * circuit.advice > TOUCHES_MAX ? 0 : TOUCHES_MAX;
   const seen = picture.kinds.advice.map(() => new Uint8Array(left > 0 ? picture.rows : 0));
   users.forEach((roots, tone) => {

@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use aureole_draw::Formulas;
-use aureole_ir::Circuit;
+use aureole_ir::{Accumulator, Circuit};
 use aureole_receipts::{
     Checkpoint, Digest, Head, Leaf, Log, SignerKey, TaskId, Tile, TileBytes, Writer,
 };
@@ -151,7 +151,16 @@ async fn the_consoles_mathematics_is_that_of_the_log_and_of_the_circuits() -> an
         let params = json!({"circuit": name});
         made.push(node.circuit("circuits", params).await?);
     }
-    let mut circuits = Vec::new();
+    // The longer encoding, of a circuit with two phases.
+    let mut extended = Circuit::decode(&client.circuit_ir(&made[0].id).await?)?;
+    extended.accumulator = Some(Accumulator::at(0, 0));
+    extended.ceremony = Some("other".to_owned());
+    extended.constraint_system.lookups.push(aureole_ir::Lookup {
+        inputs: vec![1],
+        table: Vec::new(),
+        computed_table: vec![2],
+    });
+    let mut circuits = vec![formulas(&extended.encode())?];
     for circuit in made {
         circuits.push(formulas(&client.circuit_ir(&circuit.id).await?)?);
     }
