@@ -328,12 +328,12 @@ fn a_foreign_or_damaged_state_is_refused() {
     foreign[0] ^= 1;
     assert!(matches!(decode(&foreign), StateError::Header { .. }));
     let mut newer = bytes.clone();
-    newer[9] = 13;
+    newer[9] = 14;
     assert_eq!(
         decode(&newer),
         StateError::Version {
-            found: 13,
-            known: 12
+            found: 14,
+            known: 13
         }
     );
     assert!(decode(&newer).is_newer());
@@ -342,7 +342,7 @@ fn a_foreign_or_damaged_state_is_refused() {
         decode(&newer),
         StateError::Version {
             found: 1,
-            known: 12
+            known: 13
         }
     );
     assert!(!decode(&newer).is_newer());
