@@ -27,8 +27,9 @@ use crate::{
     wait::PATIENCE,
 };
 
-/// How long an inspection or preparation may take while other tests use the processors.
-const REQUEST_WAIT: Duration = Duration::from_secs(240);
+/// How long an inspection or preparation may take while other tests use the processors. A compilation has the
+/// lowest priority, and the node itself allows it eight minutes.
+const REQUEST_WAIT: Duration = Duration::from_secs(600);
 
 /// What follows the testkit's key in the same section when callers may ask as often as they like.
 const UNLIMITED: &str = "key_rate = 0\ntenant_rate = 0\n";
