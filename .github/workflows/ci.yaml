@@ -19,7 +19,7 @@ jobs:
   test:
     name: Lint, build and test
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -30,7 +30,7 @@ jobs:
         run: cargo install --locked --version 0.5.2 mdbook
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
       - name: Lint and test
-        run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run
+        run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --all
       - name: Upgrade from the released program, and simulate more clusters
         # The settings of .ci/run, so that this build is not compiled again.
         env:

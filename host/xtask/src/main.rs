@@ -41,7 +41,7 @@ struct Arguments {
 enum Verb {
     /// Build a node, start it, make a proof and verify it
     Demo(demo::Options),
-    /// Build what the tests need, and run all tests
+    /// Build what the tests need, and run them
     Test(test::Options),
     /// Check format, lints and types of all languages, and the house rules
     Lint(lint::Options),

@@ -2,6 +2,7 @@
 //! tests.
 
 mod all;
+mod long;
 mod quick;
 pub(crate) mod runner;
 mod skips;
@@ -17,6 +18,10 @@ use runner::Runner;
 /// How many tests run at a time, unless the caller's environment says it.
 const THREADS: &str = "RUST_TEST_THREADS";
 
+/// With this program, proc-macro2 is built as for the whole workspace. Without it, cargo builds that crate with
+/// other settings, and then nearly every dependency a second time.
+const SAME_BUILD: &str = "--bin=aureole-codegen";
+
 /// What to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -24,6 +29,9 @@ pub(crate) struct Options {
     /// one proof. It reuses the demo's build
     #[arg(long, conflicts_with = "arguments")]
     quick: bool,
+    /// Also the long tests, which tests/long.txt lists
+    #[arg(long, conflicts_with_all = ["quick", "arguments"])]
+    all: bool,
     /// Fail if a test is skipped because this machine lacks a tool or a right
     #[arg(long)]
     no_skips: bool,
@@ -38,8 +46,9 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         return quick::run(workspace);
     }
     let runs_all = options.arguments.is_empty();
+    let without_long = runs_all && !options.all;
     // Which tools the chosen tests need shows when they run, so the runner installs those.
-    let runner = Runner::new(!runs_all)?;
+    let runner = Runner::new(!runs_all, without_long)?;
     // Tools are fetched while the processors compile.
     std::thread::scope(|scope| {
         if runs_all {
@@ -64,13 +73,20 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         test
     };
     let tested = if runs_all {
-        let programs = all::run(workspace, with_runner);
+        let programs = all::run(workspace, without_long, with_runner);
         // Under a runner, rustdoc would run all examples of a crate in one process.
         programs.and(shell::run(cargo_test().arg("--doc")))
     } else {
         shell::step("running the tests");
-        shell::run(with_runner().args(&options.arguments))
+        let mut test = with_runner();
+        if !options.names_a_package() && options.arguments.iter().any(|word| word == "--test") {
+            test.arg(SAME_BUILD);
+        }
+        shell::run(test.args(&options.arguments))
     };
+    if without_long {
+        eprintln!("{}", long::NOTE);
+    }
     let skipped = skips::conclude(&runner.skips()?, options.no_skips);
     tested.and(skipped)
 }

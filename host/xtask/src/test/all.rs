@@ -48,20 +48,29 @@ struct Stages {
 }
 
 /// Runs all test programs with commands from `cargo_test`. A failure does not stop the tests after it.
-pub(super) fn run(workspace: &Path, cargo_test: impl Fn() -> Command) -> anyhow::Result<()> {
+pub(super) fn run(
+    workspace: &Path,
+    without_long: bool,
+    cargo_test: impl Fn() -> Command,
+) -> anyhow::Result<()> {
     let mut metadata = shell::cargo(workspace);
     metadata.args(["metadata", "--no-deps", "--format-version", "1"]);
-    let others = other_targets(&serde_json::from_str(&shell::output(&mut metadata)?)?)?;
+    let mut others = other_targets(&serde_json::from_str(&shell::output(&mut metadata)?)?)?;
+    let runs = |name: &str| !(without_long && super::long::has_program(name));
+    others.retain(|target| target.strip_prefix("--test=").is_none_or(runs));
     let programs = |names: &[&str]| {
         let mut test = cargo_test();
-        test.args(names.iter().map(|name| format!("--test={name}")));
+        test.args(
+            names
+                .iter()
+                .filter(|name| runs(name))
+                .map(|name| format!("--test={name}")),
+        );
         test
     };
     let (mut waiting, mut computing) = (programs(&WAITING), programs(&COMPUTING));
-    // With this program, syn is built as for the whole workspace. Without it, cargo builds syn with other
-    // settings, and then nearly every dependency a second time.
-    waiting.arg("--bin=aureole-codegen");
-    computing.arg("--bin=aureole-codegen");
+    waiting.arg(super::SAME_BUILD);
+    computing.arg(super::SAME_BUILD);
     // A node's children have a low priority too, and must not be crowded out.
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     computing.env(super::THREADS, processors.to_string());

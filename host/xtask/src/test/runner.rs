@@ -35,6 +35,9 @@ pub(crate) struct Options {
     /// Install the tools that tests lack, and run those tests again
     #[arg(long)]
     install: bool,
+    /// Leave out the program's long tests
+    #[arg(long)]
+    without_long: bool,
     program: PathBuf,
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<OsString>,
@@ -44,18 +47,23 @@ pub(crate) struct Options {
 pub(super) struct Runner {
     folder: TempDir,
     install: bool,
+    without_long: bool,
 }
 
 // === impl Runner ===
 
 impl Runner {
     /// Copies this program, because cargo replaces it while the tests run.
-    pub(super) fn new(install: bool) -> anyhow::Result<Self> {
+    pub(super) fn new(install: bool, without_long: bool) -> anyhow::Result<Self> {
         let program = std::env::current_exe()?;
         let folder = tempfile::tempdir_in(program.with_file_name(""))?;
         fs::copy(program, folder.path().join("runner"))?;
         fs::write(folder.path().join("skips"), "")?;
-        Ok(Self { folder, install })
+        Ok(Self {
+            folder,
+            install,
+            without_long,
+        })
     }
 
     /// The value for cargo's `--config`.
@@ -64,6 +72,7 @@ impl Runner {
         let (runner, skips) = (file("runner"), file("skips"));
         let mut words = vec![&runner, "run-test-program", "--skips", &skips];
         words.extend(self.install.then_some("--install"));
+        words.extend(self.without_long.then_some("--without-long"));
         words.push("--");
         format!("target.'cfg(all())'.runner={}", json!(words))
     }
@@ -78,7 +87,11 @@ impl Runner {
 /// Runs a test program, and fails if a test failed for another reason than a missing need.
 pub(crate) fn run(options: &Options) -> anyhow::Result<()> {
     let program = || Command::new(&options.program);
-    let (mut passed, mut skips) = run_once(program().args(&options.arguments))?;
+    let mut first = program();
+    if options.without_long {
+        first.args(super::long::skips(&options.program));
+    }
+    let (mut passed, mut skips) = run_once(first.args(&options.arguments))?;
     let mut tried = BTreeSet::new();
     // A test names only the first thing that it lacks.
     while let Some(need) = untried(&skips, &tried).filter(|_| options.install) {
