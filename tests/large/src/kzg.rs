@@ -6,6 +6,7 @@ use anyhow::{Context as _, anyhow, ensure};
 use halo2_base::{
     gates::circuit::{BaseCircuitParams, builder::BaseCircuitBuilder},
     halo2_proofs::{
+        SerdeFormat::RawBytes,
         circuit::Layouter,
         halo2curves::bn256::{Bn256, Fr, G1Affine},
         plonk::{
@@ -22,6 +23,7 @@ use halo2_base::{
 use large_aggregation::{InnerProof, Input};
 use large_base::Work;
 use rand_core::OsRng;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use snark_verifier::{loader::native::NativeLoader, system::halo2::transcript::evm::EvmTranscript};
 use snark_verifier_sdk::{CircuitExt as _, halo2::gen_snark_shplonk};
@@ -38,26 +40,31 @@ type Scheme = KZGCommitmentScheme<Bn256>;
 type Transcript<S> = EvmTranscript<G1Affine, NativeLoader, S, Vec<u8>>;
 
 /// What stock halo2-axiom makes of a circuit, without any code of ours.
+#[derive(Serialize, Deserialize)]
 struct Stock {
-    key: VerifyingKey<G1Affine>,
+    columns: BaseCircuitParams,
+    verifying_key: Vec<u8>,
     instance: Vec<Fr>,
     figures: Option<Figures>,
 }
 
 pub fn base(run: &Run, work: Work) -> anyhow::Result<Measured> {
-    let mut params = large_base::Params {
-        work,
-        k: run.k,
-        pinning: None,
-    };
-    let stock = Stock::new(
-        run,
-        timed(|| params.circuit(None)),
-        &mut |columns, break_points| {
-            params.pinning = Some((columns, break_points));
-            Ok(params.circuit(Some(SECRET)))
-        },
-    )?;
+    let (stock, params) = run.stock(|| {
+        let mut params = large_base::Params {
+            work,
+            k: run.k,
+            pinning: None,
+        };
+        let stock = Stock::new(
+            run,
+            timed(|| params.circuit(None)),
+            &mut |columns, break_points| {
+                params.pinning = Some((columns, break_points));
+                Ok(params.circuit(Some(SECRET)))
+            },
+        )?;
+        Ok((stock, params))
+    })?;
     stock.compare(
         run,
         &Node::start(run, "base", &json!(params))?,
@@ -67,6 +74,30 @@ pub fn base(run: &Run, work: Work) -> anyhow::Result<Measured> {
 
 /// Also checks that the node refuses a false inner proof, and writes the contract.
 pub fn aggregation(run: &Run) -> anyhow::Result<Measured> {
+    let (stock, params, mut input) = run.stock(|| aggregate(run))?;
+    let node = Node::start(run, "aggregation", &json!(params))?;
+    let measured = stock.compare(run, &node, &json!(input))?;
+
+    input.proofs[1].instances[0][0] += Fr::one();
+    let refusal = node
+        .prove(&json!(input))
+        .err()
+        .context("the node aggregated a false proof")?;
+    ensure!(
+        refusal.to_string().contains("its pairing check fails"),
+        refusal
+    );
+    let line = "circuit contract large-aggregation --params params.json --foundry app --proof proof --nullifier inner";
+    let contract = node.command(line.split(' '))?;
+    eprintln!(
+        "the aggregation's contract: {} bytes, about {} gas",
+        contract["code_bytes"], contract["gas"]
+    );
+    Ok(measured)
+}
+
+/// Makes two inner proofs, and aggregates them with stock halo2-axiom.
+fn aggregate(run: &Run) -> anyhow::Result<(Stock, large_aggregation::Params, Input)> {
     let inner = large_base::Params {
         work: Work::Chain(1),
         k: 10,
@@ -76,7 +107,7 @@ pub fn aggregation(run: &Run) -> anyhow::Result<Measured> {
     let key = keygen_pk2(&setup, &inner.circuit(None), false)?;
     let [sample, snarks @ ..] = [2, 3, 4]
         .map(|secret| gen_snark_shplonk(&setup, &key, inner.circuit(Some(secret)), None::<&str>));
-    let mut input = Input {
+    let input = Input {
         proofs: snarks.map(|snark| InnerProof {
             instances: snark.instances,
             proof: snark.proof,
@@ -99,25 +130,7 @@ pub fn aggregation(run: &Run) -> anyhow::Result<Measured> {
             Ok(params.circuit(Some(input.clone())).builder)
         },
     )?;
-    let node = Node::start(run, "aggregation", &json!(params))?;
-    let measured = stock.compare(run, &node, &json!(input))?;
-
-    input.proofs[1].instances[0][0] += Fr::one();
-    let refusal = node
-        .prove(&json!(input))
-        .err()
-        .context("the node aggregated a false proof")?;
-    ensure!(
-        refusal.to_string().contains("its pairing check fails"),
-        refusal
-    );
-    let line = "circuit contract large-aggregation --params params.json --foundry app --proof proof --nullifier inner";
-    let contract = node.command(line.split(' '))?;
-    eprintln!(
-        "the aggregation's contract: {} bytes, about {} gas",
-        contract["code_bytes"], contract["gas"]
-    );
-    Ok(measured)
+    Ok((stock, params, input))
 }
 
 impl Stock {
@@ -136,7 +149,8 @@ impl Stock {
                 .instances()
                 .concat();
             return Ok(Self {
-                key,
+                columns: shape.params(),
+                verifying_key: key.to_bytes(RawBytes),
                 instance,
                 figures: None,
             });
@@ -144,7 +158,7 @@ impl Stock {
         let (key, keys) = timed(|| keygen_pk2(&setup, &shape, false));
         let (key, columns, break_points) = (key?, shape.params(), shape.break_points());
         drop(shape);
-        let (circuit, building) = timed(|| witness(columns, break_points));
+        let (circuit, building) = timed(|| witness(columns.clone(), break_points));
         let circuit = Timed::new(circuit?);
         let instance = circuit.circuit.instances().concat();
         let mut transcript = Transcript::new(Vec::new());
@@ -166,7 +180,8 @@ impl Stock {
             memory: meter::peak(),
         });
         Ok(Self {
-            key: key.get_vk().clone(),
+            columns,
+            verifying_key: key.get_vk().to_bytes(RawBytes),
             instance,
             figures,
         })
@@ -175,17 +190,18 @@ impl Stock {
     /// Has the node prove, and verifies that proof with this key and these public inputs.
     fn compare(self, run: &Run, node: &Node<'_>, input: &Value) -> anyhow::Result<Measured> {
         let (proof, node) = node.measure(input)?;
+        let key = VerifyingKey::from_bytes::<Builder>(&self.verifying_key, RawBytes, self.columns)?;
         let setup = setup::forgeable(&run.params, run.k)?;
         verify_proof::<Scheme, VerifierSHPLONK<_>, _, _, _>(
             &setup,
-            &self.key,
+            &key,
             SingleStrategy::new(&setup),
             &[&[&self.instance]],
             &mut Transcript::new(&proof[..]),
         )
         .context("stock halo2-axiom refuses the node's proof")?;
         Ok(Measured {
-            cells: self.key.cs().num_advice_columns() << run.k,
+            cells: key.cs().num_advice_columns() << run.k,
             node,
             stock: self.figures,
         })

@@ -10,6 +10,7 @@ use std::{fs, path::PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 use large_base::Work;
+use serde::{Serialize, de::DeserializeOwned};
 
 use crate::meter::Figures;
 
@@ -53,6 +54,24 @@ struct Run {
     verify_only: bool,
     /// The node makes two proofs, and the second is timed.
     twice: bool,
+    /// Stock halo2-axiom's results are those of the row's last run.
+    reuse_stock: bool,
+}
+
+impl Run {
+    /// Runs stock halo2's side of the row, and keeps its results for `--reuse-stock`.
+    fn stock<T: Serialize + DeserializeOwned>(
+        &self,
+        work: impl FnOnce() -> anyhow::Result<T>,
+    ) -> anyhow::Result<T> {
+        let path = self.folder.with_extension("stock.json");
+        if self.reuse_stock && path.exists() {
+            return Ok(serde_json::from_slice(&fs::read(path)?)?);
+        }
+        let results = work()?;
+        fs::write(path, serde_json::to_vec(&results)?)?;
+        Ok(results)
+    }
 }
 
 /// The result of a row whose proof stock halo2 has verified.
@@ -65,17 +84,18 @@ struct Measured {
 
 fn main() -> anyhow::Result<()> {
     let usage = format!(
-        "use: aureole-large AUREOLE [--verify-only] [--twice] ROW...\nrows: {}",
+        "use: aureole-large AUREOLE [--verify-only] [--twice] [--reuse-stock] ROW...\nrows: {}",
         ROWS.map(|row| row.0).join(" ")
     );
     let mut words = std::env::args().skip(1);
     let program = fs::canonicalize(words.next().unwrap_or_default()).context(usage.clone())?;
-    let (mut rows, mut verify_only, mut twice) = (Vec::new(), false, false);
+    let (mut rows, mut verify_only, mut twice, mut reuse_stock) = (Vec::new(), false, false, false);
     for word in words {
         match ROWS.iter().find(|row| row.0 == word) {
             Some(row) => rows.push(*row),
             None if word == "--verify-only" => verify_only = true,
             None if word == "--twice" => twice = true,
+            None if word == "--reuse-stock" => reuse_stock = true,
             None => bail!("there is no row {word}\n{usage}"),
         }
     }
@@ -94,6 +114,7 @@ fn main() -> anyhow::Result<()> {
             k,
             verify_only,
             twice,
+            reuse_stock,
         };
         fs::create_dir_all(&run.params)?;
         let measured = match kind {

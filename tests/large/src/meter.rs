@@ -2,7 +2,10 @@
 
 use std::{cell::Cell, fs, io, time::Instant};
 
+use serde::{Deserialize, Serialize};
+
 /// Seconds and MiB of one side.
+#[derive(Serialize, Deserialize)]
 pub struct Figures {
     pub keys: f64,
     /// From the input to the proof, with the witness.
