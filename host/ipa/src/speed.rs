@@ -20,8 +20,11 @@ const MEASURED_K_MAX: u32 = 12;
 /// Runs of which the fastest counts: another process may take a core at any moment.
 const RUNS: usize = 3;
 
-/// Multiexponentiations that the opening argument is worth.
-const OPENING: u64 = 6;
+/// Multiexponentiations that the opening argument is worth. Its rounds follow one another, so cores wait.
+const OPENING: u64 = 10;
+
+/// The work of one of its rounds, however few generators are left: doublings and inversions.
+const ROUND: u64 = 400;
 
 /// The measured multiexponentiation has no table, and takes so many times as long as one with a table.
 const WITHOUT_TABLE: f64 = 1.38;
@@ -114,5 +117,7 @@ pub fn proof_work(shape: &Shape) -> u64 {
 
 /// The same for a proof of so many witnesses.
 pub(crate) fn work(shape: &Shape, witnesses: u32) -> u64 {
-    Footprint::of(shape, witnesses).proof_work + OPENING * Footprint::commitment_work(shape.k)
+    Footprint::of(shape, witnesses).proof_work
+        + OPENING * Footprint::commitment_work(shape.k)
+        + ROUND * u64::from(shape.k)
 }

@@ -25,6 +25,9 @@ const KEYGEN_ELEMENTS: u64 = 5;
 /// Multiexponentiations of the opening argument.
 const OPENING: u64 = 2;
 
+/// Work is counted in Pasta's arithmetic, whose primes have many zero bits. BN254's takes so many percent of its time.
+const ARITHMETIC_PERCENT: u64 = 130;
+
 /// Stock halo2-axiom takes about so many times as long as our prover.
 const STOCK_SLOWER: u64 = 3;
 
@@ -62,9 +65,9 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
             PROCESS_BYTES,
         ]),
         work: mul(
-            slower,
+            slower * ARITHMETIC_PERCENT,
             footprint.proof_work + OPENING * Footprint::commitment_work(shape.k),
-        ),
+        ) / 100,
     }
 }
 
