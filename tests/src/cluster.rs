@@ -86,6 +86,8 @@ pub struct Layout {
     pub own_ceremony: bool,
     /// Whether workers prove with stock halo2, for stories that need a proof to take seconds.
     pub slow_prover: bool,
+    /// Whether provers make tables of fixed bases.
+    pub tables: bool,
     /// Entries of the Raft log between snapshots; the program's default unless given.
     pub snapshot_entries: Option<u32>,
 }
@@ -127,6 +129,7 @@ impl Default for Layout {
             lasting: false,
             own_ceremony: false,
             slow_prover: false,
+            tables: true,
             snapshot_entries: None,
         }
     }

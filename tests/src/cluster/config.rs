@@ -52,8 +52,13 @@ pub(super) fn servers(
     } else {
         ""
     };
+    let tables = if layout.tables {
+        ""
+    } else {
+        "table_bytes = 0\n"
+    };
     let worker = format!(
-        "[worker]\nslots = {}\nthreads = {}\nlease_ms = {}\ndrain_ms = {}\n{prover}",
+        "[worker]\nslots = {}\nthreads = {}\nlease_ms = {}\ndrain_ms = {}\n{tables}{prover}",
         layout.slots, layout.threads, layout.lease_ms, layout.drain_ms
     );
     let made = folder.join("cluster");

@@ -164,6 +164,7 @@ async fn worker(subject: &Subject, proofs: u32) -> anyhow::Result<Worker> {
         coordinators: 1,
         workers: 1,
         threads,
+        tables: false,
         log: "warn",
         ..Layout::default()
     };
