@@ -3,23 +3,33 @@
 mod bases;
 mod batch;
 mod fold;
+mod lagrange;
 mod multiexp;
+mod products;
 mod runs;
 
 use std::{fmt::Debug, ops::Add};
 
-pub use self::bases::{Bases, TablePlan};
+pub use self::{
+    bases::{Bases, TablePlan},
+    lagrange::lagrange_basis,
+};
 use crate::{
     Field, ScalarField,
     field::{bit_length, bits_from},
 };
 
-/// A curve's two fields. The formulas do not need b.
+/// A curve's two fields and its endomorphism. The formulas do not need b.
 pub trait Curve: Copy + Debug + Send + Sync + 'static {
     /// The field of coordinates.
     type Base: Field;
     /// The field of multipliers.
     type Scalar: ScalarField;
+
+    /// A cube root of one. Multiplying a point's x by it multiplies the point by a scalar, lambda.
+    const CUBE_ROOT: Self::Base;
+    /// Lambda as a fraction `a / b`, where `a^2 + a b + b^2` is the curve's order.
+    const EIGENVALUE: [u128; 2];
 }
 
 /// The curve whose scalars are the base field of Pallas.
@@ -29,6 +39,12 @@ pub struct Vesta;
 impl Curve for Vesta {
     type Base = pasta_curves::Fq;
     type Scalar = pasta_curves::Fp;
+
+    const CUBE_ROOT: Self::Base = <Self::Base as ff::WithSmallOrderMulGroup<3>>::ZETA;
+    const EIGENVALUE: [u128; 2] = [
+        0x49e6_9d16_40f0_4915_7fca_e1c7_0000_0000,
+        0x49e6_9d16_40a8_9953_8cb1_2793_0000_0001,
+    ];
 }
 
 /// The first group of BN254.
@@ -40,6 +56,13 @@ pub struct Bn254;
 impl Curve for Bn254 {
     type Base = halo2curves_axiom::bn256::Fq;
     type Scalar = halo2curves_axiom::bn256::Fr;
+
+    const CUBE_ROOT: Self::Base =
+        <Self::Base as halo2curves_axiom::ff::WithSmallOrderMulGroup<3>>::ZETA;
+    const EIGENVALUE: [u128; 2] = [
+        0x6f4d_8248_eeb8_59fc_8211_bbeb_7d4f_1128,
+        0x89d3_2568_94d2_13e3,
+    ];
 }
 
 /// A point other than the identity.

@@ -17,7 +17,7 @@ mod program;
 mod wiped;
 
 pub use column::Column;
-pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta};
+pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta, lagrange_basis};
 pub use fft::{Coset, Domain};
 pub use field::{Field, Integer, ScalarField, integer_from_bytes, powers};
 pub use lanes::Arithmetic;

@@ -4,7 +4,7 @@
 
 use aureole_kernels::{
     Affine, Arithmetic, Bases, Column, Curve, Domain, Field, Jacobian, ProgramBuilder, ScalarField,
-    Vesta, powers,
+    Vesta, lagrange_basis, powers,
 };
 
 type Operation<F> = fn((&F, &F)) -> F;
@@ -186,12 +186,39 @@ fn multiexps_and_folds_agree_with_the_library<C: Curve>(
     }
 }
 
+fn points_are_interpolated_as_their_logarithms_are<C: Curve>(
+    arithmetic: Arithmetic,
+    multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>>,
+) {
+    for k in [0, 1, 3, 6] {
+        let logarithms = values::<C::Scalar>(7, 1 << k);
+        let points: Vec<_> = logarithms
+            .iter()
+            .map(|logarithm| multiple(*logarithm).unwrap())
+            .collect();
+        let scale = C::Scalar::from(1 << k).inverse().unwrap();
+        let expected = powers(C::Scalar::root_of_unity(k).inverse().unwrap())
+            .take(1 << k)
+            .map(|root| multiple(value_at(&logarithms, root) * scale).unwrap());
+        assert_eq!(
+            lagrange_basis::<C>(arithmetic, &points),
+            Some(expected.collect()),
+            "k = {k}"
+        );
+    }
+    let point = multiple(C::Scalar::ONE).unwrap();
+    for count in [0, 3, 4] {
+        assert_eq!(lagrange_basis::<C>(arithmetic, &vec![point; count]), None);
+    }
+}
+
 fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>>) {
     for arithmetic in Arithmetic::all() {
         transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);
         columns_divide_accumulate_and_combine::<C::Scalar>(arithmetic);
         programs_compute_their_expressions::<C::Scalar>(arithmetic);
         multiexps_and_folds_agree_with_the_library::<C>(arithmetic, &multiple);
+        points_are_interpolated_as_their_logarithms_are::<C>(arithmetic, &multiple);
     }
 }
 

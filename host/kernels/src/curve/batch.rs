@@ -17,7 +17,7 @@ pub(super) struct Point {
 /// Eight points, none of which is the identity.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Points {
-    x: Vector,
+    pub(super) x: Vector,
     pub(super) y: Vector,
 }
 
