@@ -81,7 +81,7 @@ impl ParamsDir {
 
     /// The parameters for 2^k rows: from memory, else from disk, else generated and written.
     ///
-    /// Reading takes about 0.4 s at k = 14, generating 3 s on two cores.
+    /// Reading takes about 0.4 s at k = 14: stock halo2 computes a square root for each point, on one thread.
     ///
     /// # Errors
     /// [`Error::K`], [`Error::ParamsFile`] or [`Error::ParamsDigest`].
@@ -111,12 +111,16 @@ impl ParamsDir {
         let read = points::read(self.arithmetic, bytes, &known);
         let (generators, ordinates) =
             read.ok_or_else(|| io::Error::other("a point is not on the curve"))?;
-        if ordinates != known
-            && let Err(error) = self.write(&path, &ordinates)
-        {
-            tracing::debug!(k, %error, "could not store the points' y coordinates");
+        if ordinates != known {
+            self.store_ordinates(k, &ordinates);
         }
         Ok(generators)
+    }
+
+    fn store_ordinates(&self, k: u32, ordinates: &[u8]) {
+        if let Err(error) = self.write(&self.ordinates(k), ordinates) {
+            tracing::debug!(k, %error, "could not store the points' y coordinates");
+        }
     }
 
     fn load<T>(
@@ -140,8 +144,8 @@ impl ParamsDir {
         let bytes = match self.verified_bytes(k)? {
             Some(bytes) => bytes,
             None => {
-                let bytes = self.generate(k)?;
-                if let Err(error) = self.store(k, &bytes) {
+                let (bytes, ordinates) = self.generate(k)?;
+                if let Err(error) = self.store(k, &bytes, &ordinates) {
                     tracing::warn!(k, %error, "public parameters are kept only in memory");
                 }
                 bytes
@@ -199,8 +203,8 @@ impl ParamsDir {
             } else {
                 progress(k);
                 generated = generated.saturating_add(1);
-                let bytes = self.generate(k)?;
-                self.store(k, &bytes)?;
+                let (bytes, ordinates) = self.generate(k)?;
+                self.store(k, &bytes, &ordinates)?;
                 bytes
             };
             if !self.has_ordinates(k) {
@@ -242,23 +246,28 @@ impl ParamsDir {
         Ok(Some(bytes))
     }
 
-    /// Returns the file's bytes.
-    fn generate(&self, k: u32) -> Result<Vec<u8>, Error> {
+    /// Returns the file's bytes, and the y coordinates of its points.
+    fn generate(&self, k: u32) -> Result<(Vec<u8>, Vec<u8>), Error> {
         tracing::info!(k, "generating public parameters");
-        let bytes = rebuild::guard("generating public parameters", || points::file(k))?;
+        let generate = || points::generate(self.arithmetic, k);
+        let (bytes, ordinates) = rebuild::guard("generating public parameters", generate)?
+            .ok_or_else(|| io::Error::other("this machine computed an invalid point"))
+            .map_err(at("create", &self.path(k)))?;
         if let Some(expected) = known_digest(k) {
             same(k, expected, &hex::encode(Sha256::digest(&bytes)))?;
         }
-        Ok(bytes)
+        Ok((bytes, ordinates))
     }
 
     /// Writes generated parameters, with their digest if this program does not know it.
-    fn store(&self, k: u32, bytes: &[u8]) -> Result<(), Error> {
+    fn store(&self, k: u32, bytes: &[u8], ordinates: &[u8]) -> Result<(), Error> {
         if known_digest(k).is_none() {
             let digest = hex::encode(Sha256::digest(bytes));
             self.write(&self.sidecar(k), digest.as_bytes())?;
         }
-        self.write(&self.path(k), bytes)
+        self.write(&self.path(k), bytes)?;
+        self.store_ordinates(k, ordinates);
+        Ok(())
     }
 
     /// Writes a file whole or not at all, and on disk when it returns.
@@ -355,6 +364,19 @@ mod tests {
             text.contains("k = 5") && text.contains("ab") && text.contains("cd"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn every_arithmetic_generates_the_file_of_stock_halo2_and_its_ordinates() {
+        for arithmetic in Arithmetic::all() {
+            // The transform has several jobs at k = 12, and some of them multiply nothing.
+            for k in [3, 4, 7, 12] {
+                let (file, ordinates) = points::generate(arithmetic, k).unwrap();
+                let digest = hex::encode(Sha256::digest(&file));
+                assert_eq!(Some(digest.as_str()), known_digest(k), "k = {k}");
+                assert_eq!(points::read(arithmetic, &file, &[]).unwrap().1, ordinates);
+            }
+        }
     }
 
     #[test]

@@ -2,12 +2,12 @@
 //!
 //! The file has k, the generators for coefficients, those for values, W and U, as `Params::write` writes them.
 
-use aureole_kernels::{Affine, Arithmetic, Field, ScalarField as _, Vesta, powers};
+use aureole_kernels::{Affine, Arithmetic, Field, Vesta, lagrange_basis};
 use aureole_plonk::Generators;
 use ff::PrimeField as _;
-use group::{Group as _, GroupEncoding as _};
+use group::GroupEncoding as _;
 use pasta_curves::{
-    Eq, EqAffine, Fp, Fq,
+    Eq, EqAffine, Fq,
     arithmetic::{CurveAffine as _, CurveExt as _},
 };
 use rayon::prelude::*;
@@ -15,63 +15,54 @@ use rayon::prelude::*;
 /// Points that one thread takes at a time.
 const JOB: usize = 256;
 
-/// The file that `Params::new` would write. Multiplying many points by one twiddle makes it several times faster.
-pub(super) fn file(k: u32) -> Vec<u8> {
-    let rows = 1_usize << k;
+/// The file that `Params::new` would write, and the y coordinates of its points.
+///
+/// Returns `None` only if the machine computes wrongly: hashes have no relation.
+pub(super) fn generate(arithmetic: Arithmetic, k: u32) -> Option<(Vec<u8>, Vec<u8>)> {
     let hasher = || Eq::hash_to_curve("Halo2-Parameters");
-    let generators = (0..1_u32 << k)
-        .into_par_iter()
-        .map_init(hasher, |hash, index| {
-            let [a, b, c, d] = index.to_le_bytes();
+    let mut for_coefficients = vec![Affine::default(); 1 << k];
+    let jobs = for_coefficients.par_chunks_mut(JOB).enumerate();
+    jobs.try_for_each(|(job, out)| {
+        let hash = hasher();
+        let hashes = (job * JOB..).take(out.len()).map(|index| {
+            let [a, b, c, d] = (index as u32).to_le_bytes();
             hash(&[0, a, b, c, d])
         });
-    let generators: Vec<Eq> = generators.collect();
+        out.copy_from_slice(&affine(&hashes.collect::<Vec<_>>())?);
+        Some(())
+    })?;
+    let for_values = lagrange_basis::<Vesta>(arithmetic, &for_coefficients)?;
+    let further = affine(&[1, 2].map(|tag| hasher()(&[tag])))?;
 
-    // The inverse FFT of the generators, by Cooley and Tukey. Its result is in bit-reversed order.
-    let reversed = |index: usize, bits: u32| index.reverse_bits().unbounded_shr(usize::BITS - bits);
-    let twiddles: Vec<Fp> = powers(Fp::root_of_unity(k).power(rows - 1))
-        .take(rows / 2)
-        .collect();
-    let mut points = times(&generators, Fp::TWO_INV.power(k as usize));
-    for level in 0..k {
-        points
-            .par_chunks_mut(rows >> level)
-            .enumerate()
-            .for_each(|(block, points)| {
-                let (low, high) = points.split_at_mut(points.len() / 2);
-                let twiddled = if block == 0 {
-                    high.to_vec()
-                } else {
-                    times(high, twiddles[reversed(block, k - 1)])
-                };
-                for ((low, high), twiddled) in low.iter_mut().zip(high).zip(twiddled) {
-                    (*low, *high) = (*low + twiddled, *low - twiddled);
-                }
-            });
-    }
-    let for_values = (0..rows).map(|row| points[reversed(row, k)]);
-    let all: Vec<Eq> = generators
+    let bytes = 32 * ((2 << k) + further.len());
+    let (mut file, mut ordinates) = (Vec::with_capacity(4 + bytes), Vec::with_capacity(bytes));
+    file.extend(k.to_le_bytes());
+    for point in [for_coefficients, for_values, further]
         .into_iter()
-        .chain(for_values)
-        .chain([1, 2].map(|tag| hasher()(&[tag])))
-        .collect();
-    let encoded = affine(&all).into_iter().flat_map(|point| point.to_bytes());
-    k.to_le_bytes().into_iter().chain(encoded).collect()
+        .flatten()
+    {
+        file.extend(
+            EqAffine::from_xy(point.x, point.y)
+                .into_option()?
+                .to_bytes(),
+        );
+        ordinates.extend(point.y.to_repr());
+    }
+    Some((file, ordinates))
 }
 
-fn affine(points: &[Eq]) -> Vec<EqAffine> {
+fn affine(points: &[Eq]) -> Option<Vec<Affine<Fq>>> {
     let mut affine = vec![EqAffine::default(); points.len()];
     Eq::batch_normalize_vartime(points, &mut affine);
-    affine
+    affine.iter().map(coordinates).collect()
 }
 
-fn times(points: &[Eq], scalar: Fp) -> Vec<Eq> {
-    let mut products = vec![Eq::identity(); points.len()];
-    let jobs = products.par_chunks_mut(JOB).zip(points.par_chunks(JOB));
-    jobs.for_each(|(products, points)| {
-        Eq::batch_mul_same_scalar_vartime(&affine(points), &scalar, products)
-    });
-    products
+fn coordinates(point: &EqAffine) -> Option<Affine<Fq>> {
+    let point = point.coordinates().into_option()?;
+    Some(Affine {
+        x: *point.x(),
+        y: *point.y(),
+    })
 }
 
 /// Reads a file's points, and returns them with all their y coordinates, 32 bytes each.
@@ -91,16 +82,7 @@ pub(super) fn read(
             let known = ordinates
                 .get(index)
                 .and_then(|ordinate| with_ordinate(*encoded, ordinate));
-            known.or_else(|| {
-                let point = EqAffine::from_bytes(encoded)
-                    .into_option()?
-                    .coordinates()
-                    .into_option()?;
-                Some(Affine {
-                    x: *point.x(),
-                    y: *point.y(),
-                })
-            })
+            known.or_else(|| coordinates(&EqAffine::from_bytes(encoded).into_option()?))
         });
     let points: Vec<Affine<Fq>> = points.collect::<Option<_>>()?;
     let (rows, further) = points.split_last_chunk::<2>()?;

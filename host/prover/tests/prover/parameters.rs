@@ -105,9 +105,9 @@ fn parameters_for_proving_are_the_same_whatever_stands_beside_them() {
     };
     let stock = ParamsDir::open(dir.path()).unwrap().get(5).unwrap().get_g();
     let beside = dir.path().join("halo2-ipa-vesta-k5.ordinates");
-    assert!(!beside.exists(), "whoever verifies does not need them");
-    assert_eq!(proving(), stock);
     let good = fs::read(&beside).unwrap();
+    assert_eq!(proving(), stock);
+    fs::remove_file(&beside).unwrap();
     assert_eq!(proving(), stock);
     let mut flipped = good.clone();
     flipped[100] ^= 1;
