@@ -18,9 +18,8 @@ use crate::{
     trust::tls,
 };
 
-/// Bytes of one answer. The largest are circuits; a node's limit on the k of a circuit keeps them
-/// below a quarter of this.
-pub(crate) const ANSWER_MAX: u64 = 256 * 1024 * 1024;
+/// Bytes of one answer. The largest are circuits, and a plugin may return no more than this.
+pub(crate) const ANSWER_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 /// The time for establishing a connection.
 const CONNECT_MAX: Duration = Duration::from_secs(5);

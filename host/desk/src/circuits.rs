@@ -5,11 +5,12 @@ use aureole_ledger::commands::RegisterCircuit;
 use aureole_ledger::{
     CircuitId, CircuitRecord, CircuitState, Digest, Outcome, PluginFacts, PluginRecord, PluginState,
 };
+use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
 use aureole_worker::together;
 use serde_json::Value;
 
-use super::{Desk, Handle, api_problem, intake::Incoming, plugins::sees, storage};
+use super::{Desk, Handle, api_problem, blocking, intake::Incoming, plugins::sees, storage};
 use crate::ids;
 
 /// Parameters are a few numbers and choices.
@@ -41,15 +42,27 @@ impl Handle<DownloadCircuit> for Desk {
     async fn handle(
         &self,
         caller: &Caller,
-        DownloadCircuit { circuit }: DownloadCircuit,
+        DownloadCircuit { circuit, part }: DownloadCircuit,
     ) -> Result<Blob, Problem> {
         let digest = self.ready_facts(caller, &circuit)?.circuit_digest;
-        let bytes = self
-            .depot
-            .get(&digest, CIRCUIT_BYTES_MAX)
-            .await
-            .map_err(|error| storage(&error, "the circuit cannot be read"))?;
-        Ok(Blob { digest, bytes })
+        let (offset, length) = part.map_or((0, CIRCUIT_BYTES_MAX), |part| {
+            let length = DownloadCircuit::PART_BYTES;
+            (u64::from(part) * length, length)
+        });
+        let bytes = match self.depot.get(&digest, length).await {
+            // Unlike a file, this needs no room on the disk if another member has to send it.
+            Ok(bytes) if offset == 0 => return Ok(Blob { digest, bytes }),
+            Ok(_) | Err(DepotError::TooLarge { .. }) => {
+                self.depot.part(&digest, offset, length).await
+            }
+            Err(error) => Err(error),
+        };
+        let bytes = bytes.map_err(|error| storage(&error, "the circuit cannot be read"))?;
+        blocking(move || Blob {
+            digest: Digest::of(&bytes),
+            bytes,
+        })
+        .await
     }
 }
 

@@ -137,7 +137,12 @@ fn written(document: &impl Serialize) -> Result<Vec<u8>, Problem> {
 
 /// A binary response with its digest as the ETag; `304` if the client's copy is current.
 pub(crate) fn blob(blob: Blob, request: &HeaderMap) -> Response {
-    let tag = entity_tag(&blob.digest);
+    binary(&blob.digest, blob.bytes.into(), request)
+}
+
+/// As [`blob`], with a body that may be a stream.
+pub(crate) fn binary(digest: &Digest, body: Body, request: &HeaderMap) -> Response {
+    let tag = entity_tag(digest);
     let headers = [
         (header::ETAG, tag.clone()),
         (header::CACHE_CONTROL, "private, no-cache".into()),
@@ -146,7 +151,7 @@ pub(crate) fn blob(blob: Blob, request: &HeaderMap) -> Response {
         return (StatusCode::NOT_MODIFIED, headers).into_response();
     }
     let kind = [(header::CONTENT_TYPE, "application/octet-stream")];
-    (headers, kind, blob.bytes).into_response()
+    (headers, kind, body).into_response()
 }
 
 /// Whether a header lists this ETag, or `*`.

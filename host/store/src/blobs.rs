@@ -53,6 +53,14 @@ pub trait Blobs: Send + Sync + fmt::Debug + 'static {
     /// As [`Blobs::get`], and as [`Depot::put`] if the blob must be fetched and this disk refuses it.
     async fn file(&self, digest: &Digest) -> Result<BlobFile, DepotError>;
 
+    /// A part of a blob, which is shorter than `length` at its end. A store may check the blob only for offset 0.
+    ///
+    /// # Errors
+    /// As [`Blobs::file`].
+    async fn part(&self, digest: &Digest, offset: u64, length: u64) -> Result<Bytes, DepotError> {
+        self.file(digest).await?.part(digest, offset, length).await
+    }
+
     /// Whether a blob of this digest can be had; its bytes are not checked.
     ///
     /// # Errors

@@ -39,6 +39,15 @@ pub struct GetCircuit {
 pub struct DownloadCircuit {
     /// The circuit.
     pub circuit: CircuitId,
+    /// Asks only for the part with this index. A leader of an earlier build returns all bytes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part: Option<u32>,
+}
+
+impl DownloadCircuit {
+    /// The length of every part but the last, which is shorter and may be empty. It must never change, because a
+    /// cluster runs two builds during an upgrade.
+    pub const PART_BYTES: u64 = 4 << 20;
 }
 
 /// Returns the contract that verifies a ready circuit's proofs on Ethereum.

@@ -128,7 +128,10 @@ async fn check(
             .check(&ready.id, &CheckRequest { input, reveal })
             .await?;
         // Formulas are a courtesy: the report stands without them.
-        let bytes = client.circuit_ir(&ready.id).await.ok();
+        let bytes = match report.satisfied {
+            true => None,
+            false => client.circuit_ir(&ready.id).await.ok(),
+        };
         (
             report,
             bytes.and_then(|bytes| {

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from ._settings import Address, Settings
 from .errors import AureoleError, BadResponse, ConnectionFailed, TimedOut
 
-RESPONSE_MAX = 256 * 1024 * 1024
+RESPONSE_MAX = 2 * 1024 * 1024 * 1024
 EVENT_MAX = 1024 * 1024
 
 # The timeout applies to each block of a body, so a slow transfer goes on as long as it moves.

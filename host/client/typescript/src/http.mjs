@@ -4,7 +4,7 @@ import { parsed, text, written } from "./encode.mjs";
 import { AureoleError, BadResponse, ConnectionFailed, isTransient, refusal, TimedOut } from "./errors.mjs";
 import { isHeaderValue, settings } from "./settings.mjs";
 
-const RESPONSE_MAX = 256 * 1024 * 1024;
+const RESPONSE_MAX = 2 * 1024 * 1024 * 1024;
 /** The longest wait of one request, because proxies close connections after a minute. Longer waits take several. */
 const WAIT_MAX = 50_000;
 /** The longest pause that a call sleeps through before a retry. A longer `Retry-After` goes to the caller. */

@@ -225,6 +225,16 @@ impl Blobs for Replicated {
         self.fetch_up_to(digest, BLOB_BYTES_MAX).await
     }
 
+    async fn part(&self, digest: &Digest, offset: u64, length: u64) -> Result<Bytes, DepotError> {
+        // Opening the file hashes it, which is too slow for every part.
+        if offset > 0
+            && let Ok((_, part)) = self.local().range(digest, offset, length).await
+        {
+            return Ok(part);
+        }
+        self.file(digest).await?.part(digest, offset, length).await
+    }
+
     async fn contains(&self, digest: &Digest) -> Result<bool, DepotError> {
         if self.local().contains(digest).await? {
             return Ok(true);

@@ -229,3 +229,18 @@ async fn the_key_of_a_live_task_that_nobody_has_is_missing() {
 fn secret() -> aureole_store::Secret {
     aureole_store::Secret::new(b"a private input".to_vec())
 }
+
+#[tokio::test]
+async fn a_member_without_a_blob_serves_any_part_of_it() {
+    let town = BlobCluster::of(3).await;
+    let put = town
+        .member(1)
+        .replicated
+        .local()
+        .put(b"precious bytes".to_vec());
+    let digest = put.await.unwrap();
+    for (offset, expected) in [(7, "s bytes"), (0, "preciou"), (9, "bytes"), (14, "")] {
+        let part = town.member(2).replicated.part(&digest, offset, 7).await;
+        assert_eq!(part.unwrap(), expected);
+    }
+}

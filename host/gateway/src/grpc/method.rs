@@ -7,9 +7,13 @@
 //! The fields that the path names go into the path. `wait`, and every other field of a `GET`, goes into the query.
 //! `idempotency_key` becomes the header, and the rest the body.
 
-use std::{convert::Infallible, iter, sync::Arc};
+use std::{convert::Infallible, mem, sync::Arc};
 
-use aureole_api::{Problem, codes::request, rest::SIGNATURE_HEADER};
+use aureole_api::{
+    Problem,
+    codes::{node, request},
+    rest::SIGNATURE_HEADER,
+};
 use axum::{
     body::{Body, to_bytes},
     extract::{Request, State},
@@ -287,16 +291,24 @@ impl Rpc {
         let kind = self.descriptor.output();
         let unfit = || convert::internal(kind.full_name());
         let (parts, body) = response.into_parts();
-        let body = to_bytes(body, usize::MAX).await.map_err(|_| unfit())?;
         let of = |name| {
             parts
                 .headers
                 .get(name)
                 .and_then(|value| value.to_str().ok())
         };
-        if of(header::CONTENT_TYPE) == Some("application/octet-stream") {
-            let digest = of(header::ETAG).unwrap_or_default().trim_matches('"');
-            return Ok(self.bytes(digest.to_owned(), body));
+        let is_binary = of(header::CONTENT_TYPE) == Some("application/octet-stream");
+        let digest = of(header::ETAG)
+            .unwrap_or_default()
+            .trim_matches('"')
+            .to_owned();
+        if is_binary && self.descriptor.is_server_streaming() {
+            return Ok(in_parts(kind.clone(), digest, body));
+        }
+        let body = to_bytes(body, usize::MAX).await.map_err(|_| unfit())?;
+        if is_binary {
+            let message = convert::bytes(&kind, digest, body)?;
+            return Ok(stream::iter([Ok(message)]).boxed());
         }
         let mut fields = kind.fields();
         let message = match (fields.next(), fields.next()) {
@@ -321,26 +333,29 @@ impl Rpc {
         };
         Ok(stream::iter([Ok(message)]).boxed())
     }
+}
 
-    /// Sends the bytes in one message, or in parts if the method streams. The first part has the
-    /// digest.
-    fn bytes(&self, digest: String, mut bytes: Bytes) -> Messages {
-        let kind = self.descriptor.output();
-        let part_max = match self.descriptor.is_server_streaming() {
-            true => limits::PART_BYTES as usize,
-            false => usize::MAX,
-        };
-        let mut digest = Some(digest);
-        let parts = iter::from_fn(move || {
-            if bytes.is_empty() && digest.is_none() {
-                return None;
+/// Sends a body in parts, as it arrives. The first part has the digest.
+fn in_parts(kind: MessageDescriptor, mut digest: String, body: Body) -> Messages {
+    let parts = body.into_data_stream().flat_map(|chunk| {
+        stream::iter(match chunk {
+            Ok(bytes) => {
+                let parts = bytes.chunks(limits::PART_BYTES as usize);
+                parts
+                    .map(|part| Ok(bytes.slice_ref(part)))
+                    .collect::<Vec<_>>()
             }
-            let part = bytes.split_to(bytes.len().min(part_max));
-            let part = convert::bytes(&kind, digest.take().unwrap_or_default(), part);
-            Some(part.map_err(|problem| status::of(&problem)))
-        });
-        stream::iter(parts).boxed()
-    }
+            Err(error) => {
+                let detail = format!("the download broke off: {error}");
+                vec![Err(Problem::new(node::NO_LEADER, detail))]
+            }
+        })
+    });
+    let message = move |part: Result<Bytes, Problem>| {
+        part.and_then(|part| convert::bytes(&kind, mem::take(&mut digest), part))
+            .map_err(|problem| status::of(&problem))
+    };
+    parts.map(message).boxed()
 }
 
 /// The next part of an upload, which must be the field `name`.

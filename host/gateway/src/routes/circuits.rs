@@ -5,13 +5,19 @@ use std::time::Duration;
 use aureole_api::rest::{
     CheckRequest, Circuit, CircuitRequest, CircuitState, TogetherCircuitRequest, together_count,
 };
-use aureole_verbs::{CheckInput, DownloadCircuit, GetCircuit, PutCircuit, PutTogetherCircuit};
+use aureole_api::{Problem, codes::node};
+use aureole_ledger::Digest;
+use aureole_verbs::{
+    Blob, CheckInput, DownloadCircuit, GetCircuit, PutCircuit, PutTogetherCircuit,
+};
 use axum::{
     Extension, Json,
+    body::Body,
     extract::{Request, State},
     http::{HeaderMap, StatusCode, header},
     response::IntoResponse as _,
 };
+use futures::{StreamExt as _, stream};
 
 use super::plugins::rejected;
 use crate::{
@@ -92,6 +98,8 @@ pub(super) async fn show(
     answer::document(&circuit.await?, &headers)
 }
 
+/// Sends a circuit's bytes. It asks the leader for each part of a large one when the client is ready for it, so a
+/// download holds little memory and outlasts a change of leaders.
 pub(super) async fn ir(
     State(shared): State<Shared>,
     caller: Caller,
@@ -100,8 +108,43 @@ pub(super) async fn ir(
     headers: HeaderMap,
 ) -> Answer {
     let circuit = segment.circuit()?;
-    let blob = shared.perform(&caller, DownloadCircuit { circuit });
-    Ok(answer::blob(blob.await?, &headers))
+    let download = move |part| DownloadCircuit {
+        circuit,
+        part: Some(part),
+    };
+    let first = shared.perform(&caller, download(0)).await?;
+    if !is_full(&first) {
+        return Ok(answer::blob(first, &headers));
+    }
+    let wait = Duration::ZERO;
+    let view = shared
+        .perform(&caller, GetCircuit { circuit, wait })
+        .await?;
+    let whole = view.circuit_digest.and_then(|it| it.parse::<Digest>().ok());
+    let whole = whole.ok_or_else(|| Problem::new(node::INTERNAL, "the circuit has no digest"))?;
+    let second = (first.digest != whole).then_some(1_u32);
+    let rest = stream::try_unfold(second, move |next| {
+        let (shared, caller) = (shared.clone(), caller.clone());
+        async move {
+            let Some(index) = next else {
+                return Ok(None);
+            };
+            let part = shared.perform(&caller, download(index)).await?;
+            if part.digest == whole {
+                let detail = "the new leader runs an earlier build: download the circuit again";
+                return Err(Problem::new(node::UPGRADING, detail));
+            }
+            let next = is_full(&part).then_some(index + 1);
+            Ok(Some((part.bytes, next)))
+        }
+    });
+    let body = Body::from_stream(stream::iter([Ok(first.bytes)]).chain(rest));
+    Ok(answer::binary(&whole, body, &headers))
+}
+
+/// Whether another part of a circuit may follow this one.
+fn is_full(part: &Blob) -> bool {
+    part.bytes.len() as u64 == DownloadCircuit::PART_BYTES
 }
 
 /// Checks an input. The status is 200 whether or not it satisfies the circuit; the report says

@@ -248,6 +248,36 @@ async fn a_component_is_uploaded_in_parts_and_known_afterwards() {
 }
 
 #[tokio::test]
+async fn a_large_circuit_is_joined_from_the_leaders_parts_over_rest_and_grpc() {
+    let server = server().await;
+    let mut circuits = CircuitsClient::new(channel(&server).await);
+    let part = aureole_verbs::DownloadCircuit::PART_BYTES as usize;
+    // The last part is empty in the first case.
+    for rest in [0, 5] {
+        let whole = [vec![1_u8; part], vec![2; part], vec![3; rest]].concat();
+        server.house.change(|facts| {
+            facts.circuit_bytes = Some(whole.clone().into());
+            facts.sends_parts = true;
+        });
+        assert!(server.client.circuit_ir(CIRCUIT).await.unwrap() == whole);
+
+        let download = v1::DownloadCircuitRequest {
+            circuit: CIRCUIT.to_owned(),
+        };
+        let mut parts = circuits
+            .download_circuit(download)
+            .await
+            .unwrap()
+            .into_inner();
+        let mut bytes = Vec::new();
+        while let Some(part) = parts.next().await {
+            bytes.extend_from_slice(&part.unwrap().bytes);
+        }
+        assert!(bytes == whole);
+    }
+}
+
+#[tokio::test]
 async fn a_circuit_is_registered_downloaded_and_checked_against() {
     let server = server().await;
     let mut circuits = CircuitsClient::new(channel(&server).await);

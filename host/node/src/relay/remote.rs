@@ -25,7 +25,7 @@ pub(super) const MESSAGE_BYTES_MAX: usize = 64 << 20;
 /// Bytes in one part of a stream; gRPC carries it in frames of 16 KiB.
 pub(super) const PART_BYTES: usize = 64 << 10;
 
-/// Largest blob that a verb answers with: a circuit of the largest k.
+/// Largest blob that a verb answers with: a whole circuit, from a leader whose build sends no parts.
 const BLOB_BYTES_MAX: usize = 512 << 20;
 
 /// The ping interval on a silent connection to a desk, and the ping's timeout. Within their sum the

@@ -74,7 +74,20 @@ impl BlobFile {
     /// # Errors
     /// [`DepotError::Unreadable`].
     pub async fn whole(&self, digest: &Digest) -> Result<Bytes, DepotError> {
-        let read = self.read(0, self.bytes).await;
+        self.part(digest, 0, self.bytes).await
+    }
+
+    /// As [`BlobFile::read`]. `digest` names the blob in an error.
+    ///
+    /// # Errors
+    /// [`DepotError::Unreadable`].
+    pub async fn part(
+        &self,
+        digest: &Digest,
+        offset: u64,
+        length: u64,
+    ) -> Result<Bytes, DepotError> {
+        let read = self.read(offset, length).await;
         read.map_err(|source| DepotError::Unreadable {
             digest: *digest,
             source,

@@ -72,8 +72,19 @@ fn verbs_of_plugins_and_circuits_keep_the_form_that_other_builds_of_a_cluster_kn
     };
     let expected = json!({"circuit": {"circuit": circuit, "wait_ms": 1500}});
     is_written_as(&get, &expected);
-    let download = DownloadCircuit { circuit: CIRCUIT };
+    let download = DownloadCircuit {
+        circuit: CIRCUIT,
+        part: None,
+    };
     is_written_as(&download, &json!({"circuit_ir": {"circuit": circuit}}));
+    let download = DownloadCircuit {
+        circuit: CIRCUIT,
+        part: Some(1),
+    };
+    is_written_as(
+        &download,
+        &json!({"circuit_ir": {"circuit": circuit, "part": 1}}),
+    );
     let check = CheckInput {
         circuit: CIRCUIT,
         input: json!({"value": 7}),
