@@ -12,6 +12,9 @@ pub(crate) const BLOBS_MAX: u32 = 2 * VERIFY_BATCH_MAX;
 /// Bytes of a whole message: all that a plugin's memory can hold. The runtime sets each call a lower limit.
 pub(crate) const MESSAGE_BYTES_MAX: u64 = SANDBOX_BYTES_MAX;
 
+/// A longer circuit goes from the depot to a prover process in parts of this length.
+pub(crate) const CIRCUIT_PART_BYTES: u64 = 4 << 20;
+
 /// The most memory of a plugin: the address space of wasm32.
 pub(crate) const SANDBOX_BYTES_MAX: u64 = 4 << 30;
 

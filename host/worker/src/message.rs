@@ -51,6 +51,11 @@ pub(crate) enum Request {
     /// Prover child: check and keep a circuit, before any other request for it. Blobs: none, or the circuit's
     /// canonical bytes. Reply: [`Reply::Measured`].
     Measure { circuit: Key },
+    /// Prover child: the next part of a circuit of `total` bytes, whose last part comes with [`Request::Measure`].
+    /// Blobs: the part. Reply: [`Reply::Done`].
+    CircuitPart { total: u64 },
+    /// Prover child: name the code that verifies a circuit's proofs. Reply: [`Reply::Crates`].
+    Crates { circuit: Key, setup: Setup },
     /// Prover child: read the circuit's verifying key instead of making it. Blobs: the key. Reply: [`Reply::Done`].
     ImportKey { circuit: Key, digest: Key },
     /// Prover child: keys of a circuit, and the facts about it. Replies: [`Reply::Usage`], [`Reply::Prepared`].
@@ -137,6 +142,11 @@ pub(crate) enum Reply {
     Lent { loan: Loan, micros: u64 },
     /// The circuit is loaded.
     Measured(Size),
+    /// The crates of a circuit's proof system, and the ceremony that the circuit names.
+    Crates {
+        crates: String,
+        ceremony: Option<String>,
+    },
     /// Keys are warm.
     Prepared(Box<Prepared>),
     /// Blobs: proof, public inputs.

@@ -4,8 +4,9 @@ use std::ops::Deref;
 
 use aureole_ir::{CheckedCircuit, Limits, Phases};
 
+use crate::frame::Blobs;
 use crate::limits::TOGETHER_PROOF_BYTES_MAX;
-use crate::message::{Key, Reply};
+use crate::message::{Key, Reply, Setup};
 use crate::problem::Problem;
 
 pub(super) struct Loaded {
@@ -19,6 +20,15 @@ pub(super) struct Loaded {
 }
 
 impl Loaded {
+    /// Names the code that verifies the circuit's proofs.
+    pub(super) fn crates(&self, setup: Setup) -> Reply {
+        let circuit = self.circuit.circuit();
+        Reply::Crates {
+            crates: aureole_prover::crates(&circuit.backend, setup),
+            ceremony: circuit.ceremony.clone(),
+        }
+    }
+
     /// The witnesses of each proof.
     pub(super) fn witnesses(&self) -> u32 {
         self.inputs.unwrap_or(1)
@@ -68,4 +78,31 @@ impl Deref for Loaded {
 
 fn refused(detail: String) -> Reply {
     Reply::Refused(Problem::new("circuit.together", detail))
+}
+
+/// The parts of a circuit that have arrived so far.
+#[derive(Default)]
+pub(super) struct Arriving(Vec<u8>);
+
+impl Arriving {
+    /// Appends parts of a circuit of `total` bytes.
+    pub(super) fn add(&mut self, parts: &[Vec<u8>], total: u64) -> Reply {
+        let total = usize::try_from(total).unwrap_or(0);
+        self.0.reserve_exact(total.saturating_sub(self.0.len()));
+        for part in parts {
+            self.0.extend_from_slice(part);
+        }
+        Reply::Done
+    }
+
+    /// Returns the circuit that ends with the blob. Without a blob, it drops the parts of an abandoned transfer.
+    pub(super) fn finish(&mut self, mut blobs: Blobs) -> Option<Vec<u8>> {
+        let mut bytes = std::mem::take(&mut self.0);
+        let last = blobs.pop()?;
+        if bytes.is_empty() {
+            return Some(last);
+        }
+        bytes.extend_from_slice(&last);
+        Some(bytes)
+    }
 }

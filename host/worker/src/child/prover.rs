@@ -19,7 +19,7 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
 use super::key_makers::KeyMakers;
-use super::loaded::Loaded;
+use super::loaded::{Arriving, Loaded};
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
 use super::recent::Recent;
 use super::witness::{both_phases, judge, receive, receive_all, unsatisfied_reply};
@@ -37,6 +37,7 @@ pub(super) struct Prover {
     backends: Arc<Backends>,
     settings: Settings,
     circuits: Recent<Arc<Loaded>>,
+    arriving: Arriving,
     /// The threads of the last request. There is no global pool: with a process for each core, idle
     /// threads would grow with the square of the cores.
     pool: Option<Arc<ThreadPool>>,
@@ -74,6 +75,7 @@ impl Prover {
             backends: Arc::new(backends),
             settings,
             circuits: Recent::new(LOADED_CIRCUITS_MAX, circuit_bytes),
+            arriving: Arriving::default(),
             pool: None,
             key_makers: KeyMakers::default(),
             proved: None,
@@ -191,6 +193,8 @@ impl Prover {
                 self.require_key(&circuit)?;
                 self.contract(&circuit)
             }
+            Request::CircuitPart { total } => Ok(plain(self.arriving.add(&blobs, total))),
+            Request::Crates { circuit, setup } => Ok(plain(self.circuit(circuit)?.crates(setup))),
             Request::GenerateParams { k_min, k_max } => {
                 self.backends
                     .generated_params()
@@ -252,9 +256,9 @@ impl Prover {
     }
 
     /// Loads a circuit if the request has its bytes, and estimates it.
-    fn measure(&mut self, key: Key, blobs: &Blobs) -> Result<Size, Reply> {
-        let circuit = match blobs.first() {
-            Some(bytes) => self.load(key, bytes)?,
+    fn measure(&mut self, key: Key, blobs: Blobs) -> Result<Size, Reply> {
+        let circuit = match self.arriving.finish(blobs) {
+            Some(bytes) => self.load(key, &bytes)?,
             None => self.circuit(key)?,
         };
         let (cost, shape) = (self.cost(&circuit)?, circuit.shape());
@@ -501,7 +505,7 @@ impl Service for Prover {
         // It needs no threads, so the pool stays as the last proof had it.
         if let Request::Measure { circuit } = request {
             return plain(
-                self.measure(circuit, &blobs)
+                self.measure(circuit, blobs)
                     .map_or_else(|refusal| refusal, Reply::Measured),
             );
         }

@@ -4,12 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_prover::{Contract, Values};
-use aureole_store::{BLOB_BYTES_MAX, Digest, Secret};
+use aureole_store::{DepotError, Digest, Secret};
+use bytes::Bytes;
 
 use super::{Inner, Proved, VERIFICATION, Verdicts};
 use crate::child::Kind;
 use crate::error::Error;
 use crate::frame::Blobs;
+use crate::limits::CIRCUIT_PART_BYTES;
 use crate::message::{Key, Prepared, Reply, Request, Size, Stage};
 use crate::phase::SecondPhase;
 use crate::pool::Lease;
@@ -100,8 +102,8 @@ impl Session {
             (Reply::NeedCircuit, Some(bytes)) => self.load(&request, &[bytes]).await?,
             (Reply::NeedCircuit, None) => {
                 self.lease.lacks(circuit);
-                let bytes = self.inner.depot.get(&self.circuit, BLOB_BYTES_MAX).await?;
-                self.load(&request, &[&bytes]).await?
+                let last = self.send_first_parts().await?;
+                self.load(&request, &[&last]).await?
             }
             (reply, _) => reply,
         };
@@ -117,6 +119,34 @@ impl Session {
         }
         self.lease.has(circuit);
         Ok(*self.size.insert(size))
+    }
+
+    /// Sends the circuit from the depot to the process, except for the last part, which it returns.
+    async fn send_first_parts(&mut self) -> Result<Bytes, Error> {
+        let (depot, circuit) = (&self.inner.depot, self.circuit);
+        let file = match depot.get(&circuit, CIRCUIT_PART_BYTES).await {
+            Err(DepotError::TooLarge { .. }) => depot.file(&circuit).await?,
+            whole => return Ok(whole?),
+        };
+        let (total, mut offset) = (file.bytes(), 0);
+        loop {
+            let part = file.part(&circuit, offset, CIRCUIT_PART_BYTES).await?;
+            offset += CIRCUIT_PART_BYTES;
+            if offset >= total {
+                return Ok(part);
+            }
+            self.load(&Request::CircuitPart { total }, &[&part]).await?;
+        }
+    }
+
+    /// Returns the crates of the circuit's proof system, and the ceremony that the circuit names.
+    pub(super) async fn crates(&mut self) -> Result<(String, Option<String>), Error> {
+        self.size().await?;
+        let (circuit, setup) = (self.key(), self.inner.config.setup);
+        match self.load(&Request::Crates { circuit, setup }, &[]).await? {
+            Reply::Crates { crates, ceremony } => Ok((crates, ceremony)),
+            _ => Err(self.lease.unexpected(LOADING)),
+        }
     }
 
     async fn load(&mut self, request: &Request, blobs: &[&[u8]]) -> Result<Reply, Error> {

@@ -85,6 +85,19 @@ async fn a_new_process_proves_from_the_key_file_and_replaces_a_damaged_one() {
 }
 
 #[tokio::test]
+async fn a_circuit_of_several_parts_reaches_the_verifier_from_the_depot() {
+    let fixture = Fixture::new("circuit-parts");
+    let mut circuit = for_pasta();
+    circuit.layout.copies = vec![circuit.layout.copies[0]; 600_000];
+    let bytes = circuit.encode();
+    assert!(bytes.len() > 8 << 20);
+    let digest = fixture.depot.put(bytes).await.unwrap();
+    // The process answers only for bytes that have this digest.
+    let crates = fixture.provers().crates(&digest).await.unwrap();
+    assert_eq!(crates, aureole_prover::CRATES);
+}
+
+#[tokio::test]
 async fn key_files_stay_within_their_budget_and_small_circuits_get_none() {
     let fixture = Fixture::new("key-budget");
     let of_k = |k| Circuit { k, ..for_pasta() }.encode();
