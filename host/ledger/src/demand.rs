@@ -116,8 +116,9 @@ pub fn has_second_worker(
     workers: &[WorkerView],
     backends: &PluginBackends,
 ) -> bool {
-    let demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
+    let mut demand = Demand::of_kind(state, &task.kind, state.need_of(task), backends);
     let mut refusals = setbacks(task);
+    demand.admit_second(state, task, worker, workers);
     refusals.retain(|it| it.worker != worker && it.code != codes::CEREMONY_MISSING);
     demand.able(state, workers).iter().any(|view| {
         view.id != *worker && view.takes_tasks() && outdoes_refusers(view, &refusals, workers)
@@ -162,6 +163,12 @@ impl<'a> Demand<'a> {
         let Some(last) = setbacks.last() else {
             return demand;
         };
+        if let Some(first) = setbacks
+            .iter()
+            .rfind(|it| it.code == codes::KEY_UNCONFIRMED)
+        {
+            demand.admit_second(state, task, first.worker, workers);
+        }
         let mut left = demand.able(state, workers);
         left.retain(|view| !setbacks.iter().any(|it| it.bars(view, &task.kind, now)));
         // A better worker is worth waiting for even while it restarts.
@@ -174,6 +181,27 @@ impl<'a> Demand<'a> {
         });
         demand.among = Some(left.into_iter().map(|view| &view.id).collect());
         demand
+    }
+
+    /// Lets the largest other worker try to confirm the key that `first` made, whatever need `first` has reported.
+    /// The need counts in full once another worker has reported it last.
+    fn admit_second(
+        &mut self,
+        state: &State,
+        task: &TaskRecord,
+        first: &WorkerId,
+        workers: &[WorkerView],
+    ) {
+        let mut newest_first = task.attempts.iter().rev();
+        let last = newest_first.find_map(|it| Some((&it.worker, it.problem.as_ref()?)));
+        if last.is_some_and(|(worker, it)| worker != first && it.code == codes::WORKER_TOO_SMALL) {
+            return;
+        }
+        let reported = std::mem::take(&mut self.memory.least);
+        let able = self.able(state, workers).into_iter();
+        let others = able.filter(|view| view.id != *first && view.takes_tasks());
+        let largest = others.map(|view| view.memory_bytes).max();
+        self.memory.least = reported.min(largest.unwrap_or(reported));
     }
 
     /// Says whether the task may go to a worker that has nothing else to do.

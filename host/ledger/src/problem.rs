@@ -30,6 +30,10 @@ pub mod codes {
     /// No worker that is joined has the memory for the circuit that an inspection or a preparation
     /// made.
     pub const CIRCUIT_TOO_LARGE: &str = "circuit.too_large_for_workers";
+    /// The task needs more memory than the worker has set aside.
+    pub const WORKER_TOO_SMALL: &str = "task.worker_too_small";
+    /// The worker made a verifying key, which a second worker has to confirm.
+    pub const KEY_UNCONFIRMED: &str = "task.key_unconfirmed";
     /// The plugin was retired before its inspection ended.
     pub const PLUGIN_RETIRED: &str = "plugin.retired";
     /// The plugin's name and version belong to another component.

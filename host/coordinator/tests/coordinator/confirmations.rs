@@ -6,7 +6,7 @@ use aureole_api::internal::v1;
 use aureole_ledger::commands::RegisterCircuit;
 use aureole_ledger::{Digest, TaskPhase, TenantId};
 
-use crate::kit::{Node, Worker, attempt_of, facts, task_id};
+use crate::kit::{MEMORY, Node, Worker, attempt_of, facts, task_id};
 
 const TASK: u8 = 5;
 
@@ -83,6 +83,38 @@ async fn a_third_worker_decides_between_two_keys() {
         );
         node.clock.pass(Duration::from_secs(1));
         assert_eq!(makes(&node, &mut c, b"key").await, None);
+        assert_eq!(node.task(TASK).phase(), TaskPhase::Done);
+    }
+}
+
+#[tokio::test]
+async fn only_its_own_word_makes_the_second_worker_too_small() {
+    for is_true in [false, true] {
+        let node = Node::ready().await;
+        let request = v1::JoinRequest {
+            worker_id: "large".to_owned(),
+            cores: 2,
+            memory_bytes: 100 * MEMORY,
+            slots: 1,
+            ..v1::JoinRequest::default()
+        };
+        let mut large = Worker::join_as(node.client(), request).await;
+        register(&node).await;
+        let held = attempt_of(&large.lease().await);
+        let mut small = node.join("small").await;
+        large.outgrown(held, 50 * MEMORY).await;
+        assert_eq!(makes(&node, &mut large, b"key").await, None);
+        assert_ne!(node.task(TASK).phase(), TaskPhase::Done);
+
+        let last = if is_true {
+            let held = attempt_of(&small.lease().await);
+            small.outgrown(held, 50 * MEMORY).await;
+            node.clock.pass(Duration::from_secs(1));
+            &mut large
+        } else {
+            &mut small
+        };
+        assert_eq!(makes(&node, last, b"key").await, None);
         assert_eq!(node.task(TASK).phase(), TaskPhase::Done);
     }
 }
