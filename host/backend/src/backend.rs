@@ -54,6 +54,14 @@ pub trait Backend: WarmKeys + fmt::Debug + Send + Sync {
     /// From now on, keeps the proving keys of large circuits as files too.
     fn keep_keys_in(&mut self, files: KeyFiles);
 
+    /// Decides the accumulator in one witness's public inputs, if the circuit declares one. It needs no key.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] with `witness.unsatisfied`, or if the circuit's ceremony is missing.
+    fn decide(&self, _circuit: &CheckedCircuit, _public_inputs: &[u8]) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Makes one proof of all the job's witnesses. They are not checked for satisfaction first, and the
     /// proof is not verified afterwards.
     ///

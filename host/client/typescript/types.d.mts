@@ -400,7 +400,7 @@ export interface Failure {
   constraint?: number;
   /** The author's name for it. */
   constraint_name?: string;
-  /** `constraint`, `unusable_row`, `lookup`, `copy` or `malformed`. */
+  /** `constraint`, `unusable_row`, `lookup`, `copy`, `accumulator` or `malformed`. */
   fault: string;
   /** Index of the gate. */
   gate?: number;

@@ -140,6 +140,11 @@ impl Handle<CheckInput> for Desk {
                 more: 0,
             }),
             Ok(Err(unsatisfied)) => Ok(report(&unsatisfied)),
+            Err(aureole_worker::Error::Refused(problem))
+                if problem.code == "witness.unsatisfied" =>
+            {
+                Ok(rest::CheckReport::of_accumulator(problem.detail))
+            }
             Err(error) => Err(super::api_problem(&error.to_problem().0)),
         }
     }

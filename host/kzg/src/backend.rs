@@ -187,6 +187,15 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         self.files = files;
     }
 
+    fn decide(&self, circuit: &CheckedCircuit, public_inputs: &[u8]) -> Result<(), Error> {
+        let circuit = circuit.circuit();
+        if circuit.accumulator.is_some() {
+            let smallest = self.params.get_of(circuit.ceremony.as_deref(), 1)?;
+            crate::accumulator::decide(circuit, smallest.halo2(), public_inputs)?;
+        }
+        Ok(())
+    }
+
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
         crate::supports(circuit)?;
         witness_count(circuit, job.witnesses.len())?;

@@ -21,6 +21,19 @@ async fn a_bad_accumulator_gets_no_proof_and_its_proof_from_elsewhere_is_invalid
         "{refusal}"
     );
 
+    fs::write(folder.join("memory.wasm"), fixture("memory")?)?;
+    for plugin in ["memory", "memory.wasm"] {
+        let ran = run(&format!(
+            "circuit check {plugin} --params declared.json --input input.json"
+        ))?;
+        assert!(
+            ran.stdout.contains("accumulator") && ran.code == Some(1),
+            "{plugin}: {}{}",
+            ran.stdout,
+            ran.stderr
+        );
+    }
+
     // halo2 has the same key without the declaration, so it accepts this proof for both circuits.
     run("prove memory --input input.json -o proof")?.text()?;
     let declared = run("circuit show memory --params declared.json --output json")?.json()?;

@@ -36,11 +36,37 @@ pub struct CheckReport {
     pub more: u64,
 }
 
+impl CheckReport {
+    /// The report on an input that meets every constraint, but whose accumulator is invalid.
+    #[must_use]
+    pub fn of_accumulator(message: String) -> Self {
+        let failure = Failure {
+            fault: "accumulator".to_owned(),
+            message,
+            gate: None,
+            gate_name: None,
+            constraint: None,
+            constraint_name: None,
+            lookup: None,
+            row: 0,
+            rows: 1,
+            region: None,
+            cells: Vec::new(),
+        };
+        Self {
+            satisfied: false,
+            code: Some("witness.unsatisfied".to_owned()),
+            failures: vec![failure],
+            more: 0,
+        }
+    }
+}
+
 /// A constraint, lookup or copy that fails on one or more rows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct Failure {
-    /// `constraint`, `unusable_row`, `lookup`, `copy` or `malformed`.
+    /// `constraint`, `unusable_row`, `lookup`, `copy`, `accumulator` or `malformed`.
     pub fault: String,
     /// The failure in one sentence, without values.
     pub message: String,

@@ -120,7 +120,10 @@ async fn check(
         };
         let circuit = &recorded.recording.circuit;
         let result = explain(circuit, &recorded.annotations().await?, &witness, values);
-        (local_report(result.err()), Some(circuit.circuit().clone()))
+        let report = local_report(result.err());
+        #[cfg(feature = "evm")]
+        let report = super::evm::with_accumulator(report, circuit, &witness.public_inputs)?;
+        (report, Some(circuit.circuit().clone()))
     } else {
         let ready = ready(context, circuit, params).await?;
         let client = context.client()?;

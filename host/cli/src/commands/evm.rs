@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
+use aureole_client::rest::CheckReport;
 use aureole_ir::CheckedCircuit;
 use aureole_kzg::{
-    Error, Params, ParamsDir, ParamsSource as _, ProofFormat, VerifyingKeys, supports,
+    Error, Halo2Kzg, Params, ParamsDir, ParamsSource as _, ProofFormat, VerifyingKeys, supports,
 };
+use aureole_prover::Backend as _;
 
 use crate::bundle::{Chain, Kzg};
 use crate::workbench::imported_dir;
@@ -28,6 +30,24 @@ fn params_for(circuit: &CheckedCircuit) -> anyhow::Result<Arc<Params>> {
             found.context("import parameters first, with `aureole params import FILE`")
         }
         found => Ok(found?),
+    }
+}
+
+/// Completes the check of an input by deciding its accumulator, if the circuit declares one.
+pub(super) fn with_accumulator(
+    report: CheckReport,
+    circuit: &CheckedCircuit,
+    public_inputs: &[u8],
+) -> anyhow::Result<CheckReport> {
+    if !report.satisfied || circuit.circuit().accumulator.is_none() {
+        return Ok(report);
+    }
+    match Halo2Kzg::new(imported()?, 0).decide(circuit, public_inputs) {
+        Ok(()) => Ok(report),
+        Err(aureole_prover::Error::Refused(refusal)) => {
+            Ok(CheckReport::of_accumulator(refusal.to_string()))
+        }
+        Err(error) => Err(error).context("could not check the accumulator"),
     }
 }
 

@@ -22,6 +22,9 @@ pub(crate) fn refusal(output: Output, broken: Unsatisfied, circuit: &Circuit) ->
 pub(crate) fn print(failures: &[Failure], more: u64, circuit: Option<&Circuit>) {
     for failure in failures {
         print::line(format_args!("  {}", failure.message));
+        if failure.fault == "accumulator" {
+            continue;
+        }
         let row = match &failure.region {
             Some(region) => format!("row {} ({} +{})", failure.row, region.name, region.offset),
             None => format!("row {}", failure.row),

@@ -408,7 +408,7 @@ class Failure(Document):
     constraint_name: str | None
     """The author's name for it."""
     fault: str
-    """`constraint`, `unusable_row`, `lookup`, `copy` or `malformed`."""
+    """`constraint`, `unusable_row`, `lookup`, `copy`, `accumulator` or `malformed`."""
     gate: int | None
     """Index of the gate."""
     gate_name: str | None

@@ -159,7 +159,11 @@ impl Prover {
             Request::Check { circuit, ref lent } => {
                 let circuit = self.circuit(circuit)?;
                 let witness = receive(&circuit, lent.as_ref(), blobs)?;
-                judge(&circuit, witness, parent, check)
+                let backend = self.backend(&circuit)?;
+                let decided = backend.decide(&circuit, &witness.public_inputs);
+                let checked = judge(&circuit, witness, parent, check)?;
+                decided.map_err(|error| refusal(&error, During::Proof))?;
+                Ok(checked)
             }
             Request::Diagnose {
                 circuit,
