@@ -344,7 +344,7 @@ pub(crate) struct Verify {
     /// Folders written by `aureole prove -o` or `aureole task bundle -o`
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
-    /// Accept only this verifying key: 64 hex digits
+    /// Accept only this verifying key: 64 hex digits. A large circuit's is then read from the bundle
     #[arg(long, value_name = "DIGEST")]
     pub(crate) key: Option<String>,
     /// Verify on the node

@@ -7,9 +7,10 @@
 //! | `circuit-params.json` | the plugin's parameters, by which a node finds the circuit; optional |
 //! | `proof.bin` | the proof |
 //! | `calldata.hex` | of proofs for Ethereum: what to call the contract with |
+//! | `verifying-key.hex` | of large circuits for Ethereum: the key that the node has stored; optional |
 //!
 //! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests and
-//! the calldata are calculated again.
+//! the calldata are calculated again. The stored key is read only if the user names its digest.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -34,6 +35,8 @@ use crate::print;
 pub(crate) const CALLDATA: &str = "calldata.hex";
 /// The file with the plugin's parameters. Released programs refuse unknown fields in `bundle.json`.
 const PARAMS: &str = "circuit-params.json";
+/// The file with a large circuit's verifying key.
+pub(crate) const VERIFYING_KEY: &str = "verifying-key.hex";
 /// Names the format; a reader refuses any other.
 const FORMAT: &str = "aureole-bundle/1";
 /// The most that a plugin may return; a larger file is no bundle of ours.
@@ -95,6 +98,8 @@ pub(crate) struct Bundle {
     pub(crate) calldata: Option<String>,
     /// The parameters that the bundle's maker gave the plugin. Only a node can check them.
     pub(crate) params: Option<Value>,
+    /// The verifying key in hex. Its maker may have taken it from another circuit.
+    pub(crate) verifying_key: Option<Vec<u8>>,
 }
 
 // === impl Chain ===
@@ -233,6 +238,7 @@ impl Bundle {
             // Without a line end, which ethers and viem refuse.
             (CALLDATA, self.calldata.as_deref().map(str::as_bytes)),
             (PARAMS, params.as_deref().map(str::as_bytes)),
+            (VERIFYING_KEY, self.verifying_key.as_deref()),
             ("bundle.json", Some(manifest.as_slice())),
             ("circuit.bin", Some(self.circuit.as_slice())),
             ("proof.bin", Some(self.proof.as_slice())),
@@ -303,6 +309,7 @@ impl Bundle {
             circuit: read_bounded(&folder.join("circuit.bin"), CIRCUIT_BYTES_MAX)?,
             proof: read_bounded(&folder.join("proof.bin"), PROOF_BYTES_MAX)?,
             calldata: calldata.map(|hex| String::from_utf8_lossy(&hex).trim().to_owned()),
+            verifying_key: read_optional(&folder.join(VERIFYING_KEY))?,
             params: params.with_context(|| format!("{PARAMS} cannot be read as JSON"))?,
         })
     }

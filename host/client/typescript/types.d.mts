@@ -169,6 +169,8 @@ export interface Circuit {
   shape?: Shape;
   /** Its state. */
   state: CircuitState;
+  /** A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it. */
+  verifying_key?: string;
   [key: string]: unknown;
 }
 

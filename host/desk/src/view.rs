@@ -126,6 +126,7 @@ impl Desk {
             registered_at: rest::Timestamp::from_millis(record.registered_at),
             circuit_digest: None,
             key_digest: None,
+            verifying_key: None,
             proof_bytes: None,
             shape: None,
             gates: Vec::new(),
@@ -148,6 +149,7 @@ impl Desk {
                 view.circuit_digest = Some(facts.circuit_digest.to_string());
                 view.key_digest = Some(facts.key_digest.to_string());
                 view.proof_bytes = Some(facts.proof_bytes.into());
+                view.verifying_key = part(&report, "verifying_key")?;
                 view.shape = part(&report, "shape")?;
                 view.gates = part(&report, "gates")?.unwrap_or_default();
                 view.public_inputs = part(&report, "public_inputs")?.unwrap_or_default();

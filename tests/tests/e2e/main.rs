@@ -39,6 +39,7 @@ mod repeats;
 mod see;
 mod services;
 mod shutdown;
+mod stored_key;
 mod strangers;
 mod tenants;
 mod together;

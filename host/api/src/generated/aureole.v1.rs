@@ -222,6 +222,9 @@ pub struct Circuit {
     /// The number of inputs that each proof covers, if they are proved together.
     #[prost(uint32, optional, tag = "18")]
     pub inputs: ::core::option::Option<u32>,
+    /// A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it.
+    #[prost(string, optional, tag = "19")]
+    pub verifying_key: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Nested message and enum types in `Circuit`.
 pub mod circuit {

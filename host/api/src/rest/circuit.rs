@@ -64,6 +64,9 @@ pub struct Circuit {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
     pub key_digest: Option<String>,
+    /// A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verifying_key: Option<String>,
     /// The exact size of its proofs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub proof_bytes: Option<u64>,

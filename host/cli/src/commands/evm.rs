@@ -8,9 +8,9 @@ use aureole_ir::CheckedCircuit;
 use aureole_kzg::{
     Error, Halo2Kzg, Params, ParamsDir, ParamsSource as _, ProofFormat, VerifyingKeys, supports,
 };
-use aureole_prover::Backend as _;
+use aureole_prover::{Backend as _, KeyDigest, StoredKey, Verdict};
 
-use crate::bundle::{Chain, Kzg};
+use crate::bundle::{Bundle, Chain, Kzg, VERIFYING_KEY};
 use crate::workbench::imported_dir;
 
 /// The largest forgeable parameters that are made only to explain a refusal. Larger ones take minutes.
@@ -89,4 +89,32 @@ pub(super) fn verify(
         }
         Err(error) => bail!(error),
     }
+}
+
+/// As [`verify`], with the bundle's stored key. It must have the bundle's key digest, which the caller trusts.
+pub(super) fn verify_stored(
+    circuit: &CheckedCircuit,
+    bundle: &Bundle,
+    key: &[u8],
+    public_inputs: &[u8],
+) -> anyhow::Result<Option<String>> {
+    let unusable = || {
+        format!(
+            "{VERIFYING_KEY} cannot be used; without the file, the key is made from the circuit"
+        )
+    };
+    let mut digest = KeyDigest([0; 32]);
+    hex::decode_to_slice(&bundle.manifest.key_digest, &mut digest.0)
+        .context("--key must have 64 hex digits")?;
+    let bytes = hex::decode(key.trim_ascii()).with_context(unusable)?;
+    let backend = Halo2Kzg::new(imported()?, 0);
+    backend.import_key(circuit, StoredKey { digest, bytes });
+    super::verify::check_memory(backend.verifying_bytes(circuit))?;
+    let (witnesses, proof) = (bundle.inputs().unwrap_or(1), bundle.proof.as_slice());
+    let verdicts = backend.verify_proofs(circuit, witnesses, &[(public_inputs, proof)]);
+    let verdict = verdicts.with_context(unusable)?.pop();
+    Ok(match verdict.context("the verifier gave no verdict")? {
+        Verdict::Valid => None,
+        Verdict::Invalid { reason } => Some(reason.to_string()),
+    })
 }

@@ -128,6 +128,7 @@ pub(crate) async fn run(
             circuit: recording.bytes.clone(),
             proof: proved.proof,
             calldata,
+            verifying_key: None,
             params: Some(recording.params.clone()),
         }
         .write(folder)?;

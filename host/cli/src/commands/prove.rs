@@ -142,9 +142,10 @@ pub(super) async fn download(
     });
     let bundle = Bundle {
         manifest,
-        circuit: downloaded.circuit_bytes.to_vec(),
+        circuit: downloaded.circuit_bytes.into(),
         proof: downloaded.proof.to_vec(),
         calldata: downloaded.task.proof.and_then(|proof| proof.calldata),
+        verifying_key: downloaded.circuit.verifying_key.map(String::into_bytes),
         params: Some(downloaded.circuit.params),
     };
     bundle.write(folder)

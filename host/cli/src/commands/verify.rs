@@ -148,6 +148,35 @@ fn check_key(key: &str, wanted: Option<&str>) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Refuses a verifying key that this machine cannot hold.
+pub(super) fn check_memory(needed: u64) -> anyhow::Result<()> {
+    let there = aureole_worker::memory_bytes();
+    ensure!(
+        needed <= there,
+        "the circuit's verifying key needs about {needed} bytes of memory, this machine has {there}: use --on-node"
+    );
+    Ok(())
+}
+
+/// Checks that this machine can make the verifying key, and says if that takes long.
+fn announce_keygen(circuit: &CheckedCircuit, bundle: &Bundle) -> anyhow::Result<()> {
+    let needed = verifying_bytes(circuit.shape());
+    check_memory(needed)?;
+    if key_cells(circuit.shape()) >= LARGE_KEY_CELLS {
+        let faster = match bundle.verifying_key {
+            Some(_) => "--key with a digest that you trust, or --on-node,",
+            None => "--on-node",
+        };
+        print::remark(format_args!(
+            "the bundle's circuit has 2^{} rows: making its verifying key takes up to {} MiB and may take minutes, or \
+             hours if its parameters have to be computed first; {faster} is faster",
+            circuit.shape().k,
+            needed >> 20
+        ));
+    }
+    Ok(())
+}
+
 /// Verifies on this machine.
 fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Result<BundleVerdict> {
     let circuit = bundle.decode()?;
@@ -156,14 +185,6 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
     let circuit = circuit
         .check(&circuit_limits(K_MAX))
         .context("the bundle's circuit is refused")?;
-    let (needed, there) = (
-        verifying_bytes(circuit.shape()),
-        aureole_worker::memory_bytes(),
-    );
-    ensure!(
-        needed <= there,
-        "the circuit's verifying key needs about {needed} bytes of memory, this machine has {there}: use --on-node"
-    );
     let manifest = &bundle.manifest;
     let digest = Digest::of(&bundle.circuit).to_string();
     ensure!(
@@ -182,19 +203,23 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
         );
         check_key(key, wanted)
     };
-    if key_cells(circuit.shape()) >= LARGE_KEY_CELLS {
-        print::remark(format_args!(
-            "the bundle's circuit has 2^{} rows: making its verifying key takes up to {} MiB and may take minutes, or \
-             hours if its parameters have to be computed first; --on-node is faster",
-            circuit.shape().k,
-            needed >> 20
-        ));
+    // The bundle's maker could have stored any key, so it counts only if the user names its digest.
+    let may_read = wanted.is_some() && manifest.kzg.is_some();
+    let stored = bundle.verifying_key.as_deref().filter(|_| may_read);
+    if stored.is_none() {
+        announce_keygen(&circuit, &bundle)?;
     }
     let spinner = progress::spinner(context.output, "rebuilding the verifying key");
-    let fault = match &manifest.kzg {
-        None => with_ipa(&circuit, witnesses, &public_inputs, &bundle.proof, accept)?,
+    let fault = match (&manifest.kzg, stored) {
+        (None, _) => with_ipa(&circuit, witnesses, &public_inputs, &bundle.proof, accept)?,
         #[cfg(feature = "evm")]
-        Some(kzg) => evm::verify(
+        (Some(_), Some(key)) => {
+            check_key(&manifest.key_digest, wanted)?;
+            spinner.set_message("reading the verifying key");
+            evm::verify_stored(&circuit, &bundle, key, &public_inputs)?
+        }
+        #[cfg(feature = "evm")]
+        (Some(kzg), None) => evm::verify(
             &circuit,
             witnesses,
             kzg,
@@ -203,7 +228,7 @@ fn here(context: &Context, bundle: Bundle, wanted: Option<&str>) -> anyhow::Resu
             accept,
         )?,
         #[cfg(not(feature = "evm"))]
-        Some(_) => anyhow::bail!(
+        (Some(_), _) => anyhow::bail!(
             "the bundle has a proof for Ethereum, which this program cannot verify: build it with \
              the feature `evm`"
         ),

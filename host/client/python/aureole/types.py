@@ -198,6 +198,8 @@ class Circuit(Document):
     """k, columns, degree, rows."""
     state: CircuitState
     """Its state."""
+    verifying_key: str | None
+    """A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it."""
 
 
 class CircuitKey(Document):

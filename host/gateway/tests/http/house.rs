@@ -192,6 +192,7 @@ fn circuit() -> Circuit {
         registered_at: Timestamp::from_millis(0),
         circuit_digest: Some(Digest::of(CIRCUIT_BYTES).to_string()),
         key_digest: None,
+        verifying_key: None,
         proof_bytes: Some(PROOF.len() as u64),
         shape: None,
         gates: Vec::new(),
