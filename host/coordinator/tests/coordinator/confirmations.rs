@@ -23,6 +23,16 @@ async fn register(node: &Node) {
 
 /// Completes the worker's next lease with a stored key, and returns the code of the refusal.
 async fn makes(node: &Node, worker: &mut Worker, key: &[u8]) -> Option<String> {
+    let held = attempt_of(&worker.lease().await);
+    completes(node, worker, held, key).await
+}
+
+async fn completes(
+    node: &Node,
+    worker: &mut Worker,
+    held: v1::AttemptId,
+    key: &[u8],
+) -> Option<String> {
     let store = async |bytes: &[u8]| {
         node.depot
             .put(bytes.to_vec())
@@ -39,7 +49,6 @@ async fn makes(node: &Node, worker: &mut Worker, key: &[u8]) -> Option<String> {
         proof_bytes: facts().proof_bytes,
         ..v1::CircuitPrepared::default()
     };
-    let held = attempt_of(&worker.lease().await);
     let refused = worker
         .complete(
             held,
@@ -117,4 +126,20 @@ async fn only_its_own_word_makes_the_second_worker_too_small() {
         assert_eq!(makes(&node, last, b"key").await, None);
         assert_eq!(node.task(TASK).phase(), TaskPhase::Done);
     }
+}
+
+#[tokio::test]
+async fn a_running_preparation_completes_under_the_next_leader_in_the_same_attempt() {
+    let node = Node::ready().await;
+    let (mut first, mut second) = (node.join("a").await, node.join("b").await);
+    register(&node).await;
+    assert_eq!(makes(&node, &mut first, b"key").await, None);
+    let held = attempt_of(&second.lease().await);
+    drop((first, second));
+
+    let node = node.restart().await;
+    let mut second = Worker::join(node.client(), "b", std::slice::from_ref(&held)).await;
+    assert_eq!(completes(&node, &mut second, held, b"key").await, None);
+    let task = node.task(TASK);
+    assert_eq!((task.phase(), task.attempts.len()), (TaskPhase::Done, 2));
 }

@@ -239,3 +239,24 @@ fn what_a_task_needs_is_a_part_of_the_state_until_it_has_ended() {
     let bytes = ledger.state.encode().unwrap();
     assert_eq!(bytes.last(), Some(&0), "the last map is empty");
 }
+
+#[test]
+fn one_tenants_large_plugins_leave_a_slot_to_another_tenants_proof() {
+    let mut ledger = Ledger::with_plugin("component");
+    let short = ledger.add_circuit("short", GIB / 16, 1000);
+    let workers = [view("w", 3, 2, 16 * GIB)];
+    for (name, task) in [("first", 11), ("second", 12), ("third", 13)] {
+        let _ = ledger.register_plugin(name, task);
+    }
+    let measuring = ledger.run(&workers);
+    assert_eq!(measuring.len(), 3);
+    for lease in measuring {
+        let command = outgrow(&ledger, lease.attempt, "w", 2 * GIB);
+        assert!(requeued(&ledger.apply(&command)));
+    }
+    assert_eq!(ledger.run(&workers).len(), 2);
+
+    ledger.submit_as("small", short, task_id(9));
+    let leased = Vec::from_iter(ledger.run(&workers).iter().map(|lease| lease.attempt.task));
+    assert_eq!(leased, [task_id(9)]);
+}

@@ -6,7 +6,7 @@ use aureole_api::internal::v1::complete_request::Result as Outcome;
 use aureole_api::internal::v1::{self, lease::Work};
 
 use crate::coordinators::{Coordinators, Said};
-use crate::fixture::{Fixture, eventually};
+use crate::fixture::{Fixture, component_with, eventually};
 use crate::scene::{Scene, attempt, start_worker};
 
 #[tokio::test]
@@ -38,13 +38,35 @@ async fn a_result_goes_to_the_new_leader_once_under_the_same_lease() {
 }
 
 #[tokio::test]
-async fn a_new_leader_hears_the_stage_of_a_long_attempt() {
+async fn a_long_proof_goes_on_in_its_process_and_the_new_leader_hears_its_stage() {
     let mut scene = Scene::new("stage", 1).await;
-    let (new, mut heard, at) = Coordinators::start().await;
     scene.prove(1, "spin").await;
-    scene.heard.stage(v1::Stage::Witness).await;
+    outlasts_its_leader(scene, v1::Stage::Witness).await;
+}
+
+#[tokio::test]
+async fn a_long_inspection_goes_on_in_its_process_and_the_new_leader_hears_its_stage() {
+    let mut scene = Scene::new("long-inspection", 1).await;
+    // This starts the sandbox's process.
+    scene.inspect().await;
+    let spins = component_with("", "(loop $l (br $l)) i32.const 1024", "i32.const 1920");
+    let component = scene.fixture.depot.put(spins).await.unwrap();
+    let work = Work::InspectPlugin(v1::InspectPlugin {
+        allowance: None,
+        component: component.as_bytes().to_vec(),
+    });
+    scene.coordinators.lease(attempt(1), work).await;
+    outlasts_its_leader(scene, v1::Stage::Inspect).await;
+}
+
+/// Changes the leader while attempt 1 loops in its sandbox. An attempt that began again would have a new process.
+async fn outlasts_its_leader(mut scene: Scene, stage: v1::Stage) {
+    let (new, mut heard, at) = Coordinators::start().await;
+    scene.heard.stage(stage).await;
+    let busy = scene.fixture.busy("sandbox").await;
     scene.coordinators.abdicate(Some(at), &[at]);
-    heard.stage(v1::Stage::Witness).await;
+    heard.stage(stage).await;
+    assert_eq!(scene.fixture.busy("sandbox").await, busy);
     new.cancel(attempt(1)).await;
     eventually(|| scene.worker.running() == 0).await;
 }
