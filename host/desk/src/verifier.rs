@@ -1,6 +1,6 @@
 //! Verifies proofs in child processes that never prove, so that no process checks its own proof.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
@@ -14,10 +14,16 @@ const PROGRAM: &str = concat!("aureole ", env!("CARGO_PKG_VERSION"));
 /// Circuits whose build is remembered, at about 150 bytes each. A full cache is cleared.
 const BUILDS_MAX: usize = 4096;
 
+/// From this k on, loading a circuit or verifying a proof over Pasta may hold a process for seconds.
+const LARGE_K: u32 = 18;
+
 /// Verifies in child processes of its own.
 #[derive(Debug)]
 pub struct ChildVerifier {
     provers: Provers,
+    large_provers: Provers,
+    /// The ledger limits the number of circuits.
+    large_circuits: Mutex<BTreeSet<Digest>>,
     builds: Mutex<BTreeMap<Digest, String>>,
 }
 
@@ -27,8 +33,30 @@ impl ChildVerifier {
     /// `provers` must not be shared with a worker.
     pub fn new(provers: Provers) -> Self {
         Self {
+            large_provers: provers.clone(),
+            large_circuits: Mutex::default(),
             provers,
             builds: Mutex::default(),
+        }
+    }
+
+    /// Gives large circuits to other processes, so that proofs of small ones never wait behind them.
+    #[must_use]
+    pub fn with_large(mut self, provers: Provers) -> Self {
+        self.large_provers = provers;
+        self
+    }
+
+    fn large_circuits(&self) -> MutexGuard<'_, BTreeSet<Digest>> {
+        self.large_circuits
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn provers(&self, circuit: &Digest) -> &Provers {
+        match self.large_circuits().contains(circuit) {
+            true => &self.large_provers,
+            false => &self.provers,
         }
     }
 
@@ -38,7 +66,7 @@ impl ChildVerifier {
 
     /// Writes the contract that verifies a circuit's proofs on Ethereum.
     pub(crate) async fn contract(&self, circuit: Digest) -> Result<Contract, VerifyError> {
-        let written = self.provers.contract(&circuit).await;
+        let written = self.provers(&circuit).contract(&circuit).await;
         written.map_err(|error| VerifyError {
             reason: error.to_string(),
         })
@@ -64,7 +92,7 @@ impl Verifier for ChildVerifier {
         if let Some(build) = self.builds().get(&circuit) {
             return Ok(build.clone());
         }
-        let crates = self.provers.crates(&circuit).await;
+        let crates = self.provers(&circuit).crates(&circuit).await;
         let crates = crates.map_err(|error| VerifyError {
             reason: error.to_string(),
         })?;
@@ -78,14 +106,20 @@ impl Verifier for ChildVerifier {
     }
 
     fn expect_key(&self, facts: &CircuitFacts) {
-        self.provers
-            .expect_key(facts.circuit_digest, facts.key_digest, facts.report);
+        if facts.k >= LARGE_K {
+            self.large_circuits().insert(facts.circuit_digest);
+        }
+        self.provers(&facts.circuit_digest).expect_key(
+            facts.circuit_digest,
+            facts.key_digest,
+            facts.report,
+        );
     }
 
     async fn key(&self, circuit: Digest) -> Result<CircuitKey, VerifyError> {
         let failed = |reason: String| VerifyError { reason };
         let key = self
-            .provers
+            .provers(&circuit)
             .verifying_key(&circuit)
             .await
             .map_err(|error| failed(error.to_string()))?;
@@ -104,10 +138,49 @@ impl Verifier for ChildVerifier {
         let claims: Vec<(&[u8], &[u8])> = claims
             .map(|claim| (claim.public_inputs.as_slice(), claim.proof.as_slice()))
             .collect();
-        let verdicts = self.provers.verify_batch(&circuit, &claims).await;
+        let verdicts = self.provers(&circuit).verify_batch(&circuit, &claims).await;
         let verdicts = verdicts.map_err(|error| VerifyError {
             reason: error.to_string(),
         })?;
         Ok(verdicts.verdicts.into_iter().map(verdict).collect())
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "tests")]
+mod tests {
+    use aureole_store::Depot;
+    use aureole_worker::{ChildCommand, ProversConfig};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_large_circuit_goes_to_another_process_than_a_small_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let depot = Depot::open(&folder.path().join("depot")).unwrap();
+        // The programs are missing, so each error names the one that was chosen.
+        let provers = |name: &str| {
+            let command = ChildCommand {
+                program: folder.path().join(name),
+                args: Vec::new(),
+            };
+            let config = ProversConfig::new(command, folder.path().to_owned(), 1);
+            Provers::new(config, depot.clone().into())
+        };
+        let verifier = ChildVerifier::new(provers("for-small")).with_large(provers("for-large"));
+        for (k, name) in [(LARGE_K, "for-large"), (LARGE_K - 1, "for-small")] {
+            let digest = Digest::of(name.as_bytes());
+            verifier.expect_key(&CircuitFacts {
+                circuit_digest: digest,
+                key_digest: digest,
+                report: digest,
+                k,
+                proof_bytes: 0,
+                memory_bytes: 0,
+                work: 0,
+            });
+            let error = verifier.key(digest).await.unwrap_err();
+            assert!(error.reason.contains(name), "{error}");
+        }
     }
 }

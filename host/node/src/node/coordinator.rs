@@ -111,7 +111,10 @@ impl Member {
             key_cache_bytes: verifier_config.key_cache_bytes / CALLER_CACHE_DIVISOR,
             ..verifier_config.clone()
         };
-        let child = |config| ChildVerifier::new(Provers::new(config, blobs.clone()));
+        let child = |config: ProversConfig| {
+            let provers = || Provers::new(config.clone(), blobs.clone());
+            ChildVerifier::new(provers()).with_large(provers())
+        };
         let verifications = Verifications::new(child(callers_config));
         let verifier = Arc::new(child(verifier_config));
         let mut member = member_config(config, transport)?;
