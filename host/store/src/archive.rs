@@ -7,6 +7,7 @@
 //! again changes nothing, because finished tasks never change. Pages are ordered by the time of
 //! submission, and their cursor stays valid while tasks are added and removed.
 
+#[cfg(feature = "services")]
 mod postgres;
 mod retention;
 mod rows;
@@ -23,7 +24,8 @@ use async_trait::async_trait;
 use aureole_ledger::{ArchiveMark, Digest, TaskId};
 use serde_json::Value;
 
-pub use postgres::{PostgresArchive, PostgresConfig};
+#[cfg(feature = "services")]
+pub use postgres::PostgresArchive;
 pub use retention::{Expiry, Retention};
 pub use schema::{SchemaStep, migrate, schema_steps};
 pub use sqlite::SqliteArchive;
@@ -86,6 +88,16 @@ pub enum ArchivePlace {
     File(PathBuf),
     /// A PostgreSQL database.
     Postgres(PostgresConfig),
+}
+
+/// How to reach the database. Its `Debug` and `Display` forms leave the password out.
+#[derive(Clone, PartialEq, Eq)]
+pub struct PostgresConfig {
+    /// `postgres://USER@HOST:PORT/DATABASE`, with `?sslmode=verify-full&sslrootcert=FILE` where the
+    /// server is not on this machine.
+    pub url: String,
+    /// The password, if it is not in the address.
+    pub password: Option<String>,
 }
 
 /// A finished task.
@@ -209,6 +221,12 @@ pub enum ArchiveError {
     /// a password.
     #[error("the archive's address must have the form postgres://USER@HOST:PORT/DATABASE")]
     Address,
+    /// This build lacks the feature `services`.
+    #[error(
+        "archive.url is set, but this program was built without PostgreSQL: build it with its \
+         default features"
+    )]
+    NotBuilt,
     /// The schema could not be brought up to date.
     #[error("the archive's schema could not be updated")]
     Migrate(#[source] sqlx::migrate::MigrateError),
@@ -272,8 +290,42 @@ pub enum ArchiveError {
 pub async fn open_archive(place: &ArchivePlace) -> Result<SharedArchive, ArchiveError> {
     Ok(match place {
         ArchivePlace::File(path) => Arc::new(SqliteArchive::open(path).await?),
+        #[cfg(not(feature = "services"))]
+        ArchivePlace::Postgres(_) => return Err(ArchiveError::NotBuilt),
+        #[cfg(feature = "services")]
         ArchivePlace::Postgres(config) => Arc::new(PostgresArchive::open(config).await?),
     })
+}
+
+// === impl ArchivePlace ===
+
+impl fmt::Display for ArchivePlace {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(path) => write!(f, "{}", path.display()),
+            Self::Postgres(config) => write!(f, "{config}"),
+        }
+    }
+}
+
+// === impl PostgresConfig ===
+
+impl fmt::Display for PostgresConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        #[cfg(feature = "services")]
+        if let Ok(options) = postgres::options(self) {
+            let (host, port) = (options.get_host(), options.get_port());
+            let database = options.get_database().unwrap_or_default();
+            return write!(f, "{host}:{port}/{database}");
+        }
+        f.write_str("an unreadable address")
+    }
+}
+
+impl fmt::Debug for PostgresConfig {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "PostgresConfig({self})")
+    }
 }
 
 // === impl ArchiveError ===
@@ -287,6 +339,7 @@ impl ArchiveError {
             Self::Open { source, .. } | Self::Query { source, .. } => is_outage(source),
             Self::Migrate(error) => schema::is_outage(error),
             Self::Address
+            | Self::NotBuilt
             | Self::BadRow { .. }
             | Self::Nameless
             | Self::BadTime { .. }

@@ -8,6 +8,10 @@
 //! [`TileLog`] keeps the log of accepted proofs as tiles, and the checkpoints that were signed of it.
 //!
 //! This crate only stores data. The ledger decides which tasks exist and what state they are in.
+#![cfg_attr(
+    not(feature = "services"),
+    allow(dead_code, reason = "the services' limits and migrations stay")
+)]
 
 mod archive;
 mod blobs;
@@ -20,10 +24,12 @@ mod secret;
 mod tiles;
 mod vault;
 
+#[cfg(feature = "services")]
+pub use archive::PostgresArchive;
 pub use archive::{
     ActFilter, Archive, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask, Cursor, Expiry,
-    Order, Page, PostgresArchive, PostgresConfig, Retention, SchemaStep, SharedArchive,
-    SqliteArchive, TaskFilter, migrate, open_archive, schema_steps,
+    Order, Page, PostgresConfig, Retention, SchemaStep, SharedArchive, SqliteArchive, TaskFilter,
+    migrate, open_archive, schema_steps,
 };
 pub use aureole_ledger::{Digest, TaskId};
 pub use blobs::{BlobSource, Blobs, SharedBlobs};

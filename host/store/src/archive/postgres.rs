@@ -24,7 +24,7 @@ use tokio::time::timeout;
 use super::rows::{self, COLUMNS, stored_text, stored_time};
 use super::{
     ActFilter, Archive, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask, Expiry, Page,
-    TaskFilter, schema,
+    PostgresConfig, TaskFilter, schema,
 };
 use crate::limits::{
     POSTGRES_BREAKER_CALLS, POSTGRES_BREAKER_WAIT, POSTGRES_CONNECTIONS, POSTGRES_PATIENCE,
@@ -42,16 +42,6 @@ static BEGIN: LazyLock<String> = LazyLock::new(|| {
         2 * patience
     )
 });
-
-/// How to reach the database. Its `Debug` and `Display` forms leave the password out.
-#[derive(Clone, PartialEq, Eq)]
-pub struct PostgresConfig {
-    /// `postgres://USER@HOST:PORT/DATABASE`, with `?sslmode=verify-full&sslrootcert=FILE` where the
-    /// server is not on this machine.
-    pub url: String,
-    /// The password, if it is not in the address.
-    pub password: Option<String>,
-}
 
 /// A handle to the database; clones share its connections.
 #[derive(Clone)]
@@ -346,40 +336,6 @@ fn read_mark(row: &PgRow) -> Result<ArchiveMark, ArchiveError> {
 impl fmt::Debug for PostgresArchive {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "PostgresArchive({})", self.place)
-    }
-}
-
-// === impl PostgresConfig ===
-
-impl fmt::Display for PostgresConfig {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match options(self) {
-            Ok(options) => write!(
-                f,
-                "{}:{}/{}",
-                options.get_host(),
-                options.get_port(),
-                options.get_database().unwrap_or_default()
-            ),
-            Err(_) => f.write_str("an unreadable address"),
-        }
-    }
-}
-
-impl fmt::Debug for PostgresConfig {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "PostgresConfig({self})")
-    }
-}
-
-// === impl ArchivePlace ===
-
-impl fmt::Display for ArchivePlace {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::File(path) => write!(f, "{}", path.display()),
-            Self::Postgres(config) => config.fmt(f),
-        }
     }
 }
 

@@ -3,9 +3,9 @@
 use std::sync::LazyLock;
 
 use sqlx::migrate::{MigrateError, Migration, MigrationType, Migrator};
-use sqlx::{ConnectOptions as _, Connection as _, PgConnection, SqlStr};
+use sqlx::{ConnectOptions as _, Connection as _, SqlStr};
 
-use super::{ArchiveError, ArchivePlace, postgres, sqlite};
+use super::{ArchiveError, ArchivePlace, sqlite};
 
 pub(super) static SQLITE: LazyLock<Migrator> = LazyLock::new(|| migrator(SQLITE_FILES));
 static POSTGRES: LazyLock<Migrator> = LazyLock::new(|| {
@@ -92,8 +92,11 @@ pub async fn schema_steps(place: &ArchivePlace) -> Result<Vec<SchemaStep>, Archi
             connection.close().await.map_err(failed)?;
             steps(&SQLITE, &applied)
         }
+        #[cfg(not(feature = "services"))]
+        ArchivePlace::Postgres(_) => Err(ArchiveError::NotBuilt),
+        #[cfg(feature = "services")]
         ArchivePlace::Postgres(config) => {
-            let options = postgres::options(config)?;
+            let options = super::postgres::options(config)?;
             let mut connection = options
                 .connect()
                 .await
@@ -122,8 +125,11 @@ pub async fn migrate(place: &ArchivePlace) -> Result<(), ArchiveError> {
             migrated.map_err(ArchiveError::Migrate)?;
             close(connection.close().await)
         }
+        #[cfg(not(feature = "services"))]
+        ArchivePlace::Postgres(_) => Err(ArchiveError::NotBuilt),
+        #[cfg(feature = "services")]
         ArchivePlace::Postgres(config) => {
-            let options = postgres::options(config)?;
+            let options = super::postgres::options(config)?;
             let mut connection = options
                 .connect()
                 .await
@@ -137,7 +143,8 @@ pub async fn migrate(place: &ArchivePlace) -> Result<(), ArchiveError> {
 
 /// Runs the missing steps in one transaction. A current schema needs neither a lock nor a write, so
 /// a standby can be opened too.
-async fn migrate_postgres(connection: &mut PgConnection) -> Result<(), MigrateError> {
+#[cfg(feature = "services")]
+async fn migrate_postgres(connection: &mut sqlx::PgConnection) -> Result<(), MigrateError> {
     let known = POSTGRES.iter();
     let known: Vec<_> = known
         .map(|step| (step.version, step.checksum.to_vec()))
@@ -151,7 +158,10 @@ async fn migrate_postgres(connection: &mut PgConnection) -> Result<(), MigrateEr
 }
 
 /// Returns the number and the checksum of each step that a PostgreSQL database has.
-async fn applied_in(connection: &mut PgConnection) -> Result<Vec<(i64, Vec<u8>)>, sqlx::Error> {
+#[cfg(feature = "services")]
+async fn applied_in(
+    connection: &mut sqlx::PgConnection,
+) -> Result<Vec<(i64, Vec<u8>)>, sqlx::Error> {
     // A pooler keeps one server connection for a transaction.
     let mut transaction = connection.begin().await?;
     let there = sqlx::query_scalar("SELECT to_regclass('_sqlx_migrations') IS NOT NULL");

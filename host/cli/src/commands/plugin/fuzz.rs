@@ -8,8 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::bail;
-use aureole_audit::freedom;
-use aureole_draw::column_name;
 use aureole_ir::Witness;
 use aureole_prover::{Effort, Finding, FindingKind, FoundCell, Probed, Unsatisfied, probe};
 use clap::Args;
@@ -154,13 +152,24 @@ async fn watched(
     Ok(probed)
 }
 
+#[cfg(not(feature = "audit"))]
+async fn count(_: &Recorded, _: Witness, _: u64) -> anyhow::Result<Freedom> {
+    bail!("this program was built without `--free`: build it with its default features")
+}
+
+#[cfg(feature = "audit")]
 async fn count(recorded: &Recorded, witness: Witness, expected: u64) -> anyhow::Result<Freedom> {
     let circuit = recorded.recording.circuit.clone();
     let counted =
-        tokio::task::spawn_blocking(move || freedom(circuit.circuit(), &witness)).await??;
+        tokio::task::spawn_blocking(move || aureole_audit::freedom(circuit.circuit(), &witness))
+            .await??;
     let regions = &recorded.annotations().await?.regions;
     let cells = counted.free_cells.iter().map(|cell| {
-        let name = format!("{} row {}", column_name(cell.column), cell.row);
+        let name = format!(
+            "{} row {}",
+            aureole_draw::column_name(cell.column),
+            cell.row
+        );
         let around = regions.iter().find(|region| {
             let rows = region.first_row..region.first_row.saturating_add(region.rows);
             rows.contains(&cell.row) && region.columns.contains(&cell.column)

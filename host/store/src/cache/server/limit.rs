@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use redis::Script;
 
-use super::{Cache, CacheError};
+use crate::cache::{Admission, Cache, CacheError, RateLimit};
 
 /// One time a name, in microseconds of the server's clock. It goes when the bucket is full.
 ///
@@ -40,24 +40,6 @@ static TAKE: LazyLock<Script> = LazyLock::new(|| {
         ",
     )
 });
-
-/// How much of something is allowed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RateLimit {
-    /// How many in a second, in the long run; 1 or more.
-    pub per_second: u32,
-    /// How many at once after a pause; 1 or more.
-    pub burst: u32,
-}
-
-/// What came of asking.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Admission {
-    /// It counts, and there was room.
-    Admitted,
-    /// It does not count; there is room after this time.
-    Later(Duration),
-}
 
 // === impl Cache ===
 
