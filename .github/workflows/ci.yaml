@@ -32,10 +32,6 @@ jobs:
       - name: Lint and test
         run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --all
       - name: Upgrade from the released program, and simulate more clusters
-        # The settings of .ci/run, so that this build is not compiled again.
-        env:
-          CARGO_INCREMENTAL: "0"
-          CARGO_PROFILE_DEV_CODEGEN_UNITS: "4"
         run: |
           as_root() { sudo --preserve-env env PATH="$PATH" HOME="$HOME" "$@"; }
           as_root cargo xtask test --no-skips --test cluster -- --ignored an_upgrade_from_the_released_program

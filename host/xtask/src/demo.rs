@@ -20,13 +20,12 @@ use crate::shell;
 /// The request that the README shows.
 const REQUEST: &str = r#"{"leaves":["0x1234567890abcdef1234567890abcdef1234567890abcdef1234567890abcdef","0xfedcba0987654321fedcba0987654321fedcba0987654321fedcba0987654321"],"leaf_index":0}"#;
 
-/// Settings for a node that is built once, to make a few proofs. They shorten the first build. A build after a
-/// change, and simulations of clusters, would be slower with them.
-const ONE_BUILD: [&str; 4] = [
-    "profile.dev.codegen-units=4",
-    "profile.dev.package.aureole-ledger.opt-level=0",
-    "profile.dev.package.libsqlite3-sys.opt-level=0",
-    "profile.dev.package.ring.opt-level=0",
+/// The demo's packages: the program without what it need not show, and with the dependencies' features that tests
+/// will need.
+pub(crate) const PACKAGES: [&str; 3] = [
+    "--package=aureole-cli",
+    "--package=aureole-features",
+    "--no-default-features",
 ];
 
 /// How long a proof may take on a slow machine.
@@ -122,22 +121,10 @@ fn await_plugin(api: &Api) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A command of cargo with the demo's package, features and profile, so that it shares the demo's build.
-pub(crate) fn cargo(workspace: &Path, verb: &str) -> Command {
-    let mut cargo = shell::cargo(workspace);
-    // Without the dashboard for terminals: it would take half a minute more.
-    cargo.args([verb, "--package", "aureole-cli", "--no-default-features"]);
-    cargo.env("CARGO_INCREMENTAL", "0");
-    for setting in ONE_BUILD {
-        cargo.args(["--config", setting]);
-    }
-    cargo
-}
-
 /// Builds the program and says where it is.
 fn build_node(workspace: &Path) -> anyhow::Result<PathBuf> {
     shell::step("building the node (several minutes the first time)");
-    shell::run(&mut cargo(workspace, "build"))?;
+    shell::run(shell::cargo(workspace).arg("build").args(PACKAGES))?;
     Ok(workspace.join("target/debug/aureole"))
 }
 

@@ -30,7 +30,7 @@ pub(crate) struct Options {
     no_clippy: bool,
 }
 
-/// Runs the lints, the fast ones first, and stops at the first that fails.
+/// Runs the lints, the fast ones first. The scripts' linters are fetched and run while clippy compiles.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     format(workspace)?;
     shell::step("checking the house rules and the manual's links");
@@ -38,16 +38,18 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let unlinted = std::fs::read_to_string(workspace.join(UNLINTED))?;
     let mut files = tidy::tracked(workspace)?;
     files.retain(|file| workspace.join(file).is_file());
-    python(workspace, &scripts(&files, &unlinted, &["py"]))?;
-    let endings = ["js", "mjs", "cjs", "ts", "mts"];
-    javascript(workspace, &scripts(&files, &unlinted, &endings))?;
+    let lint_scripts = || {
+        python(workspace, &scripts(&files, &unlinted, &["py"]))?;
+        let endings = ["js", "mjs", "cjs", "ts", "mts"];
+        javascript(workspace, &scripts(&files, &unlinted, &endings))
+    };
     if options.no_clippy {
-        return Ok(());
+        return lint_scripts();
     }
     shell::step("linting Rust");
     let mut clippy = shell::cargo(workspace);
     clippy.args(["clippy", "--workspace", "--all-targets"]);
-    shell::run(clippy.args(["--", "--deny", "warnings"]))
+    shell::run_beside(clippy.args(["--", "--deny", "warnings"]), lint_scripts)
 }
 
 pub(crate) fn format(workspace: &Path) -> anyhow::Result<()> {

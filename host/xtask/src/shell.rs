@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 
 /// The cargo that runs this task, in the workspace.
 pub(crate) fn cargo(workspace: &Path) -> Command {
@@ -36,6 +36,18 @@ pub(crate) fn run(command: &mut Command) -> anyhow::Result<()> {
         bail!("`{shown}` ended with {status}");
     }
     Ok(())
+}
+
+/// Runs a command while `work` is done, waits for both, and fails unless both succeed.
+pub(crate) fn run_beside(
+    command: &mut Command,
+    work: impl FnOnce() -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    std::thread::scope(|scope| {
+        let running = scope.spawn(|| run(command));
+        let done = work();
+        done.and(running.join().map_err(|_| anyhow!("a thread panicked"))?)
+    })
 }
 
 /// Runs a command and returns what it prints; fails with what it says unless it succeeds.
@@ -72,4 +84,19 @@ fn shown(command: &Command) -> String {
         .chain(arguments)
         .collect::<Vec<_>>()
         .join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_commands_side_by_side_fail_if_either_does() {
+        let both = |first: &str, second: &str| {
+            run_beside(&mut Command::new(first), || run(&mut Command::new(second))).is_ok()
+        };
+        assert!(both("true", "true"));
+        assert!(!both("false", "true"));
+        assert!(!both("true", "false"));
+    }
 }

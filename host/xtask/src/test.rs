@@ -18,9 +18,8 @@ use runner::Runner;
 /// How many tests run at a time, unless the caller's environment says it.
 const THREADS: &str = "RUST_TEST_THREADS";
 
-/// With this program, proc-macro2 is built as for the whole workspace. Without it, cargo builds that crate with
-/// other settings, and then nearly every dependency a second time.
-const SAME_BUILD: &str = "--bin=aureole-codegen";
+/// For a run with the long tests, whose simulations spend minutes in the ledger.
+const FAST_LEDGER: &str = "--config=profile.dev.package.aureole-ledger.opt-level=1";
 
 /// What to run.
 #[derive(Debug, clap::Args)]
@@ -49,16 +48,20 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let without_long = runs_all && !options.all;
     // Which tools the chosen tests need shows when they run, so the runner installs those.
     let runner = Runner::new(!runs_all, without_long)?;
+    let cargo = |verb: &str| {
+        let mut cargo = shell::cargo(workspace);
+        cargo.arg(verb).args(options.all.then_some(FAST_LEDGER));
+        cargo
+    };
     // Tools are fetched while the processors compile.
     std::thread::scope(|scope| {
         if runs_all {
             scope.spawn(|| tools::install(&Need::ALL));
         }
-        build(workspace)
+        build(workspace, || cargo("build"))
     })?;
     let cargo_test = || {
-        let mut test = shell::cargo(workspace);
-        test.arg("test");
+        let mut test = cargo("test");
         if std::env::var_os(THREADS).is_none() {
             test.env(THREADS, threads());
         }
@@ -78,11 +81,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         programs.and(shell::run(cargo_test().arg("--doc")))
     } else {
         shell::step("running the tests");
-        let mut test = with_runner();
-        if !options.names_a_package() && options.arguments.iter().any(|word| word == "--test") {
-            test.arg(SAME_BUILD);
-        }
-        shell::run(test.args(&options.arguments))
+        shell::run(with_runner().args(&options.arguments))
     };
     if without_long {
         eprintln!("{}", long::NOTE);
@@ -97,15 +96,17 @@ fn threads() -> String {
     processors.saturating_mul(4).to_string()
 }
 
-/// Builds what tests start.
-fn build(workspace: &Path) -> anyhow::Result<()> {
-    shell::step("building the node that the tests start");
-    shell::run(shell::cargo(workspace).args(["build", "--workspace", "--bins"]))?;
-    // The builder of plugins is one of those programs. `cargo run` would build it again, with other features.
-    let builder = std::env::current_exe()?.with_file_name("aureole-build");
-    let mut plugins = Command::new(builder);
+/// Builds what tests start. The node and the plugins are built side by side, because each build has stretches
+/// in which it uses one processor.
+fn build(workspace: &Path, cargo_build: impl Fn() -> Command) -> anyhow::Result<()> {
+    shell::step("building the node and the plugins that the tests start");
+    let mut plugins = Command::new(std::env::current_exe()?.with_file_name("aureole-build"));
     plugins.current_dir(workspace);
-    shell::run(plugins.args(["first-party", "fixtures"]))
+    // `cargo run` would build it with other features.
+    shell::run(cargo_build().args(["--workspace", "--bin=aureole-build"]))?;
+    shell::run_beside(plugins.args(["first-party", "fixtures"]), || {
+        shell::run(cargo_build().args(["--workspace", "--bins"]))
+    })
 }
 
 /// Builds plugins of this repository: the `first-party` ones into `target/plugins`, the `fixtures` that only

@@ -41,7 +41,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 36] = [
+const ARROWS: [(&str, &[&str]); 37] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -53,6 +53,7 @@ const ARROWS: [(&str, &[&str]); 36] = [
     ("plugins/preimage-evm", &["sdk"]),
     ("plugins/audit", &["ir", "sdk"]),
     ("host/build", &[]),
+    ("host/features", &[]),
     ("host/ledger", &["receipts"]),
     ("host/receipts", &[]),
     ("host/api", &[]),

@@ -26,7 +26,7 @@ struct Author<'a> {
 /// Runs the author's commands, then calls the contract.
 pub(super) fn run(workspace: &Path) -> anyhow::Result<()> {
     shell::step("building the program (several minutes the first time)");
-    shell::run(shell::cargo(workspace).args(["build", "--package", "aureole-cli"]))?;
+    shell::run(shell::cargo(workspace).args(["build", "--workspace", "--bin=aureole"]))?;
     let folder = emptied(workspace.join("target/demo-chain"))?;
     fs::create_dir_all(&folder)?;
     fs::write(folder.join("input.json"), INPUT)?;

@@ -68,9 +68,7 @@ pub(super) fn run(
         );
         test
     };
-    let (mut waiting, mut computing) = (programs(&WAITING), programs(&COMPUTING));
-    waiting.arg(super::SAME_BUILD);
-    computing.arg(super::SAME_BUILD);
+    let (waiting, mut computing) = (programs(&WAITING), programs(&COMPUTING));
     // A node's children have a low priority too, and must not be crowded out.
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     computing.env(super::THREADS, processors.to_string());

@@ -16,9 +16,8 @@ pub(super) fn run(workspace: &Path) -> anyhow::Result<()> {
     tidy::run(workspace)?;
     demo::prove_once(workspace)?;
     shell::step("running the tests that need no node");
-    // With the program's own tests cargo keeps the demo's build. Without them it builds the macros with other
-    // settings, and then a hundred dependencies again.
-    let mut test = demo::cargo(workspace, "test");
+    let mut test = shell::cargo(workspace);
+    test.arg("test").args(demo::PACKAGES);
     test.args(CRATES.map(|name| format!("--package=aureole-{name}")));
     test.args(PROGRAMS.map(|name| format!("--test={name}")));
     shell::run(test.args(["--lib", "--bin=aureole", "--no-fail-fast"]))

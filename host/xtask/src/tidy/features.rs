@@ -1,4 +1,4 @@
-//! Checks that dependencies have the same features in the node and in tests.
+//! Checks that dependencies have the same features in the demo, in the node and in tests.
 //!
 //! `cargo xtask test` builds the node and then the tests. A feature of a dependency that only a
 //! `dev-dependencies` asks for has the second build make that dependency anew, and all that stands on
@@ -9,19 +9,24 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 
-use crate::shell;
+use crate::{demo, shell};
+
+/// Beginnings of the packages whose further features are too costly for the demo.
+const SMALLER_IN_DEMO: [&str; 3] = ["aureole-", "prost-reflect ", "sqlx "];
 
 /// Names every package that the tests would have built a second time.
 pub(super) fn check(workspace: &Path) -> anyhow::Result<Vec<String>> {
-    let node = packages(workspace, "normal,build")?;
-    let tests = packages(workspace, "normal,build,dev")?;
-    Ok(breaches(&node, &tests))
+    let demo = packages(workspace, &demo::PACKAGES, "normal,build")?;
+    let node = packages(workspace, &["--workspace"], "normal,build")?;
+    let tests = packages(workspace, &["--workspace"], "normal,build,dev")?;
+    Ok([after_demo(&demo, &node), breaches(&node, &tests)].concat())
 }
 
-/// Each package with its version and features, as these kinds of dependencies make them.
-fn packages(workspace: &Path, kinds: &str) -> anyhow::Result<BTreeSet<String>> {
+/// Each package with its version and features, as this selection and these kinds of dependencies make them.
+fn packages(workspace: &Path, selection: &[&str], kinds: &str) -> anyhow::Result<BTreeSet<String>> {
     let listing = shell::cargo(workspace)
-        .args(["tree", "--locked", "--workspace", "--prefix", "none"])
+        .args(["tree", "--locked", "--prefix", "none"])
+        .args(selection)
         .args(["--format", "{p} [{f}]", "--edges", kinds])
         .output()
         .context("could not start cargo tree")?;
@@ -36,6 +41,18 @@ fn packages(workspace: &Path, kinds: &str) -> anyhow::Result<BTreeSet<String>> {
     Ok(packages
         .map(|line| line.trim_end_matches(" (*)").to_owned())
         .collect())
+}
+
+fn after_demo(demo: &BTreeSet<String>, node: &BTreeSet<String>) -> Vec<String> {
+    demo.difference(node)
+        .filter(|package| !SMALLER_IN_DEMO.iter().any(|name| package.starts_with(name)))
+        .map(|package| {
+            format!(
+                "{package}: the workspace uses it with more features than the demo, so it is built \
+                 twice; add those features to host/features/Cargo.toml"
+            )
+        })
+        .collect()
 }
 
 fn breaches(node: &BTreeSet<String>, tests: &BTreeSet<String>) -> Vec<String> {
@@ -53,7 +70,15 @@ fn breaches(node: &BTreeSet<String>, tests: &BTreeSet<String>) -> Vec<String> {
 mod tests {
     //! A feature that only tests ask for is named; a package that only tests use is not.
 
-    use super::{BTreeSet, breaches};
+    use super::{BTreeSet, after_demo, breaches};
+
+    #[test]
+    fn a_dependency_with_fewer_features_in_the_demo_is_named_and_a_crate_of_ours_is_not() {
+        let demo = ["aureole-cli v1 []", "hex v1 []"].map(str::to_owned);
+        let node = ["aureole-cli v1 [evm]", "hex v1 [std]"].map(str::to_owned);
+        let named = after_demo(&demo.into(), &node.into());
+        assert!(matches!(&named[..], [only] if only.starts_with("hex v1 []: ")));
+    }
 
     #[test]
     fn a_package_with_other_features_in_tests_is_named() {

@@ -7,7 +7,10 @@ use anyhow::Context as _;
 /// Dependency, and the crates that may import it outside tests.
 const OWNERS: [(&str, &[&str]); 25] = [
     ("wasmtime", &["host/runtime"]),
-    ("wasmparser", &["host/build", "host/runtime"]),
+    (
+        "wasmparser",
+        &["host/build", "host/features", "host/runtime"],
+    ),
     ("wit-bindgen", &["plugins/sdk"]),
     ("halo2-axiom", &["host/kzg", "plugins/axiom"]),
     ("snark-verifier", &["host/kzg", "tests/large"]),
