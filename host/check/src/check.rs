@@ -14,7 +14,7 @@ mod tables;
 
 use std::collections::BTreeMap;
 
-use aureole_backend::OsRandomness;
+use aureole_backend::{JobWitness, OsRandomness};
 use aureole_ir::{
     Annotations, CheckedCircuit, Circuit, ColumnKind, Expression, FieldElement, Gate, Lookup,
     NodeIndex, Selector, Witness,
@@ -127,6 +127,17 @@ pub fn explain<V: AsRef<[u8]>>(
     witness: &Witness<V>,
     values: Values,
 ) -> Result<(), Unsatisfied> {
+    explain_borrowed(circuit, annotations, &JobWitness::borrowed(witness), values)
+}
+
+/// Not generic, so the check is compiled once, in this crate and with its optimisation.
+fn explain_borrowed(
+    circuit: &CheckedCircuit,
+    annotations: &Annotations,
+    witness: &JobWitness<'_>,
+    values: Values,
+) -> Result<(), Unsatisfied> {
+    let witness = witness.get();
     if let Err(refusal) = circuit.check_witness(witness) {
         return Err(malformed(refusal.code, refusal.to_string()));
     }
