@@ -3,7 +3,7 @@
 //! Only shapes are checked here: a byte list must be a whole number of entries. `aureole_ir`
 //! validates the numbers. It does not check regions, so their names are sanitised here.
 
-use aureole_ir as ir;
+use aureole_ir::{self as ir, flat};
 
 use super::{
     bindings as wit,
@@ -46,13 +46,8 @@ pub(super) fn annotations(annotations: wit::Annotations) -> ir::Annotations {
 pub(super) fn witness(witness: wit::Witness) -> Result<ir::Witness, Error> {
     whole::<32>("advice-values", &witness.advice_values)?;
     whole::<32>("public-inputs", &witness.public_inputs)?;
-    let denominators = whole::<40>("denominators", &witness.denominators)?
-        .iter()
-        .map(|entry| {
-            let (column, row, value) = cell(entry);
-            ir::Denominator { column, row, value }
-        })
-        .collect();
+    let denominators = flat::denominators(&witness.denominators)
+        .map_err(|_| ragged("denominators", &witness.denominators, flat::CELL_BYTES))?;
     Ok(ir::Witness {
         advice_rows: witness.advice_rows,
         advice_values: witness.advice_values,
@@ -138,28 +133,11 @@ fn layout_in_pieces(
         from_row: fill.from_row,
         value: element(fill.value),
     };
-    let fixed_cell = |entry: &[u8; 40]| {
-        let (column, row, value) = cell(entry);
-        ir::FixedCell { column, row, value }
-    };
-    let selector_row = |entry: &[u8; 8]| {
-        let [selector, row] = numbers(entry);
-        ir::SelectorRow { selector, row }
-    };
-    let copy = |entry: &[u8; 16]| {
-        let [left_column, left_row, right_column, right_row] = numbers(entry);
-        ir::Copy {
-            left_column,
-            left_row,
-            right_column,
-            right_row,
-        }
-    };
     Ok(ir::Layout {
         fixed_fills: fills.into_iter().map(fill).collect(),
-        fixed_cells: entries("fixed-cells", fixed_cells, fixed_cell)?,
-        selector_rows: entries("selector-rows", selector_rows, selector_row)?,
-        copies: entries("copies", copies, copy)?,
+        fixed_cells: entries::<40, _>("fixed-cells", fixed_cells, flat::fixed_cells)?,
+        selector_rows: entries::<8, _>("selector-rows", selector_rows, flat::selector_rows)?,
+        copies: entries::<16, _>("copies", copies, flat::copies)?,
     })
 }
 
@@ -167,11 +145,11 @@ fn layout_in_pieces(
 fn entries<const N: usize, T>(
     item: &'static str,
     pieces: Vec<Vec<u8>>,
-    read: impl Fn(&[u8; N]) -> T,
+    read: fn(&[u8]) -> Result<Vec<T>, ir::DecodeError>,
 ) -> Result<Vec<T>, Error> {
     let mut entries = Vec::with_capacity(pieces.iter().map(|piece| piece.len() / N).sum());
     for piece in pieces {
-        entries.extend(whole(item, &piece)?.iter().map(&read));
+        entries.append(&mut read(&piece).map_err(|_| ragged(item, &piece, N))?);
     }
     Ok(entries)
 }
@@ -206,37 +184,18 @@ fn element((first, second, third, fourth): (u64, u64, u64, u64)) -> ir::FieldEle
     ir::FieldElement::from_limbs([first, second, third, fourth])
 }
 
-/// A list as whole entries, or what is wrong with its length.
-fn whole<'a, const N: usize>(item: &'static str, bytes: &'a [u8]) -> Result<&'a [[u8; N]], Error> {
-    let (entries, rest) = bytes.as_chunks::<N>();
-    if rest.is_empty() {
-        return Ok(entries);
+/// Refuses a list that is not a whole number of entries.
+fn whole<const N: usize>(item: &'static str, bytes: &[u8]) -> Result<(), Error> {
+    match bytes.len().is_multiple_of(N) {
+        true => Ok(()),
+        false => Err(ragged(item, bytes, N)),
     }
-    let length = |bytes: usize| u64::try_from(bytes).unwrap_or(u64::MAX);
-    Err(Error::OutputMalformed {
+}
+
+fn ragged(item: &'static str, bytes: &[u8], unit: usize) -> Error {
+    Error::OutputMalformed {
         item,
-        bytes: length(bytes.len()),
-        unit: length(N),
-    })
-}
-
-/// Column, row and value.
-fn cell(entry: &[u8; 40]) -> (u32, u32, ir::FieldElement) {
-    let mut value = [0; 32];
-    let mut place = [0; 8];
-    let (head, tail) = entry.split_at(8);
-    place.copy_from_slice(head);
-    value.copy_from_slice(tail);
-    let [column, row] = numbers(&place);
-    (column, row, ir::FieldElement(value))
-}
-
-/// Little-endian numbers of four bytes.
-fn numbers<const BYTES: usize, const N: usize>(entry: &[u8; BYTES]) -> [u32; N] {
-    const { assert!(BYTES == 4 * N, "an entry is a whole number of u32") }
-    let mut numbers = [0; N];
-    for (number, bytes) in numbers.iter_mut().zip(entry.as_chunks::<4>().0) {
-        *number = u32::from_le_bytes(*bytes);
+        bytes: bytes.len() as u64,
+        unit: unit as u64,
     }
-    numbers
 }

@@ -54,7 +54,7 @@ pub(super) struct Answer<V> {
     advice_rows: Vec<u32>,
     #[component(name = "advice-values")]
     advice_values: V,
-    denominators: Vec<u8>,
+    denominators: Copied,
     #[component(name = "public-inputs")]
     public_inputs: Vec<u8>,
 }
@@ -69,6 +69,9 @@ pub(super) struct Values<L> {
 
 /// Where a `list<u8>` is in the plugin's memory.
 pub(super) struct Piece(Range<usize>);
+
+/// A `list<u8>` that was copied at once. wasmtime fills a `Vec<u8>` byte by byte unless it is optimised.
+pub(super) struct Copied(pub(super) Vec<u8>);
 
 /// A `list<list<u8>>`.
 pub(super) type Pieces = Vec<Piece>;
@@ -115,7 +118,7 @@ fn parts<L>((answered,): (Answered<L>,)) -> Result<(Witness, Option<usize>), Plu
     let witness = Witness {
         advice_rows: answer.advice_rows,
         advice_values: answer.advice_values.copied,
-        denominators: answer.denominators,
+        denominators: answer.denominators.0,
         public_inputs: answer.public_inputs,
     };
     Ok((witness, answer.advice_values.taken))
@@ -165,6 +168,46 @@ unsafe impl Lift for Piece {
 
 fn out_of_bounds() -> Error {
     Error::msg("list pointer/length out of bounds of memory")
+}
+
+// === impl Copied ===
+
+impl Copied {
+    fn new(piece: Piece, memory: &[u8]) -> Result<Self> {
+        Ok(Self(
+            memory.get(piece.0).ok_or_else(out_of_bounds)?.to_vec(),
+        ))
+    }
+}
+
+// SAFETY: in the plugin's memory it has the form of a `Piece`.
+unsafe impl ComponentType for Copied {
+    type Lower = <Piece as ComponentType>::Lower;
+
+    const ABI: CanonicalAbiInfo = Piece::ABI;
+
+    fn typecheck(ty: &InterfaceType, types: &InstanceType<'_>) -> Result<()> {
+        Piece::typecheck(ty, types)
+    }
+}
+
+// SAFETY: `Piece` does the reading, and the copy checks its bounds.
+unsafe impl Lift for Copied {
+    fn linear_lift_from_flat(
+        cx: &mut LiftContext<'_>,
+        ty: InterfaceType,
+        src: &Self::Lower,
+    ) -> Result<Self> {
+        Self::new(Piece::linear_lift_from_flat(cx, ty, src)?, cx.memory())
+    }
+
+    fn linear_lift_from_memory(
+        cx: &mut LiftContext<'_>,
+        ty: InterfaceType,
+        bytes: &[u8],
+    ) -> Result<Self> {
+        Self::new(Piece::linear_lift_from_memory(cx, ty, bytes)?, cx.memory())
+    }
 }
 
 // === impl Values ===

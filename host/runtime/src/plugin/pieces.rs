@@ -15,7 +15,7 @@ use wasmtime::{
 use super::{
     Host,
     bindings::{Fill, PIECES_V0_3, PluginError, PublicInput, v0_2},
-    handover::{Answered, Challenges, Pieces},
+    handover::{Answered, Challenges, Copied, Pieces},
 };
 
 /// The contract's `recorded-circuit`.
@@ -31,10 +31,10 @@ pub(super) struct Circuit {
     #[component(name = "fixed-fills")]
     pub(super) fixed_fills: Vec<Fill>,
     #[component(name = "fixed-cells")]
-    pub(super) fixed_cells: Vec<Vec<u8>>,
+    pub(super) fixed_cells: Vec<Copied>,
     #[component(name = "selector-rows")]
-    pub(super) selector_rows: Vec<Vec<u8>>,
-    pub(super) copies: Vec<Vec<u8>>,
+    pub(super) selector_rows: Vec<Copied>,
+    pub(super) copies: Vec<Copied>,
 }
 
 #[derive(ComponentType, Lift)]

@@ -20,7 +20,8 @@ pub(super) fn circuit(
             copies: Vec::new(),
         },
     };
-    let lists = [circuit.fixed_cells, circuit.selector_rows, circuit.copies];
+    let lists = [circuit.fixed_cells, circuit.selector_rows, circuit.copies]
+        .map(|pieces| pieces.into_iter().map(|piece| piece.0).collect());
     Ok(ir::Circuit {
         layout: layout_in_pieces(circuit.fixed_fills, lists)?,
         accumulator: circuit
