@@ -25,6 +25,10 @@ pub(crate) const SANDBOX_BYTES_PER_CELL: u64 = 600;
 /// meanwhile, or make keys, and so leave free the memory that is set aside for their proofs.
 pub(crate) const LARGE_SANDBOXES_PART: u64 = 3;
 
+/// How long a worker keeps a circuit that it has recorded, while the task waits for a lease with more memory. A busy
+/// worker first has to finish its proofs.
+pub(crate) const RECORDING_KEPT: Duration = Duration::from_secs(600);
+
 /// The estimated work of a proof up to which timeouts hold as they are configured: about a second of one core.
 /// Above it they grow in proportion. The margin is for public parameters, which the first key of a size waits for.
 pub(crate) const TIMEOUT_WORK: u64 = 500_000;

@@ -99,6 +99,7 @@ struct Context {
     caller: Arc<Caller>,
     /// Locked from the start of a Join until its answer is stored in `route`.
     joining: Mutex<()>,
+    recording: admission::KeptRecording,
 }
 
 /// A read-only view of a worker's current state. Cheap to clone.
@@ -190,6 +191,7 @@ impl Worker {
             route,
             caller,
             joining: Mutex::default(),
+            recording: admission::KeptRecording::default(),
         });
         let attempts = TaskTracker::new();
         let joined = tokio::spawn(join::join_loop(

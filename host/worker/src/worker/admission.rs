@@ -1,19 +1,35 @@
 //! Records a new circuit, and decides from its estimate whether this attempt may make its keys.
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
 use aureole_api::codes::circuit::COST;
 use aureole_api::internal::v1::Allowance;
 use aureole_store::Digest;
 
 use super::Context;
+use super::running::AttemptKey;
 use crate::error::Error;
+use crate::limits::RECORDING_KEPT;
 use crate::message::Size;
 use crate::problem::Problem;
 use crate::sandboxes::Timed;
 use crate::together;
 
+/// The last recording whose attempt had too little memory set aside. Its task usually returns to this worker.
+#[derive(Clone, Debug, Default)]
+pub(super) struct KeptRecording(Arc<Mutex<Option<Recording>>>);
+
+#[derive(Debug)]
+struct Recording {
+    attempt: AttemptKey,
+    circuit: Timed<Vec<u8>>,
+    size: Size,
+}
+
 /// Returns the bytes and the estimate of the circuit for `params`, which may have the marker of several inputs.
 pub(super) async fn record(
     context: &Context,
+    key: &AttemptKey,
     component: &Digest,
     params: &[u8],
     allowance: Option<Allowance>,
@@ -22,9 +38,19 @@ pub(super) async fn record(
     let allowed = allowance.and_then(|it| it.tenant_bytes).unwrap_or(u64::MAX);
     let (inputs, params) = together::split(params);
     let sandboxes = context.sandboxes.up_to(allowed);
-    let first = sandboxes.circuit(component, params).await?;
-    let value = together::mark(inputs, first.value.clone());
-    let size = context.provers.load(&value).await?.size().await?;
+    let kept = context
+        .recording
+        .lock()
+        .take_if(|kept| kept.attempt.task == key.task);
+    let (mut circuit, size) = match kept {
+        Some(kept) => (kept.circuit, kept.size),
+        None => {
+            let Timed { value, took } = sandboxes.circuit(component, params).await?;
+            let value = together::mark(inputs, value);
+            let size = context.provers.load(&value).await?.size().await?;
+            (Timed { value, took }, size)
+        }
+    };
     let needed = size.preparing_bytes;
     let need = format!(
         "parameters, keys and a proof of this circuit would need about {needed} bytes of memory"
@@ -50,8 +76,39 @@ pub(super) async fn record(
     if needed > reserved {
         let there = context.config.memory_bytes;
         let detail = format!("{need}, this worker has {there} and had set aside {reserved}");
+        if needed <= there {
+            context.recording.keep(Recording {
+                attempt: *key,
+                circuit,
+                size,
+            });
+        }
         return Err(Error::TooSmall { detail, needed });
     }
-    let took = sandboxes.confirmed(first, component, params).await?.took;
-    Ok((Timed { value, took }, size))
+    // A large circuit takes up to minutes to record, and a sandbox has no clock or randomness that could change it.
+    if !size.is_large {
+        let first = Timed {
+            value: together::split(&circuit.value).1.to_vec(),
+            took: circuit.took,
+        };
+        circuit.took = sandboxes.confirmed(first, component, params).await?.took;
+    }
+    Ok((circuit, size))
+}
+
+// === impl KeptRecording ===
+
+impl KeptRecording {
+    fn keep(&self, recording: Recording) {
+        let (attempt, shared) = (recording.attempt, self.clone());
+        *self.lock() = Some(recording);
+        tokio::spawn(async move {
+            tokio::time::sleep(RECORDING_KEPT).await;
+            shared.lock().take_if(|kept| kept.attempt == attempt);
+        });
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Recording>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }

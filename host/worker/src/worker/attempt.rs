@@ -86,7 +86,7 @@ async fn inspect(
     };
     if let Some(params) = &description.default_params {
         let params = to_json(params)?;
-        let circuit = admission::record(context, &component, &params, work.allowance);
+        let circuit = admission::record(context, key, &component, &params, work.allowance);
         let (circuit, size) = circuit.instrument(inspecting).await?;
         patience = size.patience();
         inspect_time += circuit.took;
@@ -135,7 +135,7 @@ async fn prepare(
         .await?;
     context.reporter.stage(key, Stage::Inspect);
     let attempt = Span::current();
-    let circuit = admission::record(context, &component, &params, work.allowance);
+    let circuit = admission::record(context, key, &component, &params, work.allowance);
     let circuit = circuit.instrument(spans::stage(&attempt, Stage::Inspect));
     let (circuit, size) = circuit.await?;
     context.reporter.stage(key, Stage::Keygen);

@@ -6,6 +6,7 @@ use aureole_api::internal::v1::complete_request::Result as Outcome;
 use aureole_api::internal::v1::{self, lease::Work};
 use aureole_prover::Verdict;
 use aureole_store::Digest;
+use aureole_worker::together;
 
 use crate::coordinators::{Coordinators, Said};
 use crate::fixture::{component_with, eventually};
@@ -58,6 +59,43 @@ async fn a_circuit_is_prepared_for_parameters() {
             .iter()
             .any(|timing| timing.stage() == v1::Stage::Keygen)
     );
+}
+
+#[tokio::test]
+async fn a_recording_that_outgrew_its_lease_serves_only_its_own_task() {
+    let mut scene = Scene::new("outgrown", 3).await;
+    let (depot, component) = (scene.fixture.depot.clone(), scene.component);
+    let work = async |inputs: Option<u32>, reserved_bytes: u64| {
+        let params = depot.put(together::mark(inputs, b"{}".to_vec())).await;
+        Work::PrepareCircuit(v1::PrepareCircuit {
+            allowance: Some(v1::Allowance {
+                reserved_bytes,
+                ..v1::Allowance::default()
+            }),
+            component: component.as_bytes().to_vec(),
+            params: params.unwrap().as_bytes().to_vec(),
+        })
+    };
+    scene
+        .coordinators
+        .lease(attempt(1), work(Some(2), 1).await)
+        .await;
+    let needed = scene.heard.failure().await.needed_memory_bytes;
+    let again = v1::AttemptId {
+        attempt: 2,
+        ..attempt(1)
+    };
+    for (attempt, inputs) in [(attempt(2), None), (again, Some(2))] {
+        scene
+            .coordinators
+            .lease(attempt, work(inputs, needed).await)
+            .await;
+        let Some(Outcome::CircuitPrepared(prepared)) = scene.heard.completion().await.result else {
+            panic!("no circuit was prepared");
+        };
+        let circuit = scene.fixture.blob(&prepared.circuit).await;
+        assert_eq!(together::split(&circuit).0, inputs);
+    }
 }
 
 #[tokio::test]
