@@ -60,6 +60,10 @@ pub(crate) enum Progress {
 /// environment, and stops at 5 without it.
 const DEGREE_MAX: [(&str, &str); 1] = [("MAX_DEGREE", "129")];
 
+/// Has mimalloc return a block of more than 64 MiB to the system when it is freed. It returns other memory only
+/// during later allocations, so an idle child would keep the gigabytes that a large circuit has passed through.
+const LARGE_BLOCKS: [(&str, &str); 1] = [("MIMALLOC_ARENA_MAX_OBJECT_SIZE", "64MiB")];
+
 // === impl ChildCommand ===
 
 impl ChildCommand {
@@ -95,6 +99,7 @@ impl Process {
             // The child must not see the node's environment, above all its credentials.
             .env_clear()
             .envs(DEGREE_MAX)
+            .envs(LARGE_BLOCKS)
             // Ctrl-C at a terminal goes to the whole process group, but only the node decides when
             // to drain.
             .process_group(0)
