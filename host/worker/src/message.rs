@@ -41,6 +41,8 @@ pub(crate) enum Request {
     Witness {
         component: Key,
         place: Option<SharedFile>,
+        /// Bytes of shared memory to allocate in advance, if this process has seen no witness of the plugin.
+        expected_bytes: u64,
     },
     /// Sandbox child: the second phase of a witness. Blobs: parameters, input, challenges. Reply:
     /// [`Reply::Made`].

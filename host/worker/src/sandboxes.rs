@@ -320,6 +320,7 @@ impl Sandboxes {
         let request = Request::Witness {
             component: Key(*component.as_bytes()),
             place: None,
+            expected_bytes: 0,
         };
         let blobs = [params, input.expose()];
         let made = self.make(component, &request, &blobs, WITNESS).await?;
@@ -347,6 +348,7 @@ impl Sandboxes {
         let request = Request::Witness {
             component: Key(*component.as_bytes()),
             place: memory.as_ref().map(Memory::place),
+            expected_bytes: self.room.witness_bytes,
         };
         let blobs = [params, input.expose()];
         let (mut called, reply, blobs) = self.call(component, &request, &blobs, WITNESS).await?;

@@ -139,13 +139,20 @@ impl Plugins {
                 })?;
                 Ok(made(&call, regions, Privacy::Public))
             }
-            Request::Witness { component, place } => {
+            Request::Witness {
+                component,
+                place,
+                expected_bytes,
+            } => {
                 let [params, input] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
                 // Allocate the witness's pages while the plugin computes it.
                 let reserving = match (place, self.loaded.get(*component)) {
                     (Some(place), Some(loaded)) if loaded.lent > 0 => {
                         Some(Reserving::new(place.clone(), loaded.lent as u64))
+                    }
+                    (Some(place), _) if *expected_bytes > 0 => {
+                        Some(Reserving::new(place.clone(), *expected_bytes))
                     }
                     _ => None,
                 };

@@ -23,6 +23,8 @@ pub(super) struct Room {
     /// The most that may be wanted.
     ceiling: u64,
     pub(super) timeout: Duration,
+    /// The size of a full witness, for a call in a process of its own. Otherwise 0.
+    pub(super) witness_bytes: u64,
 }
 
 /// Whether a call might succeed with larger limits.
@@ -43,6 +45,7 @@ impl Room {
             wanted: config.limits.memory_bytes,
             ceiling: SANDBOX_BYTES_MAX,
             timeout: config.call_timeout,
+            witness_bytes: 0,
         }
     }
 
@@ -78,7 +81,11 @@ impl Sandboxes {
     /// The sandboxes for the witnesses and names of a circuit with so many advice cells.
     #[must_use]
     pub fn for_cells(&self, advice_cells: u64) -> Self {
-        self.with_memory(advice_cells.saturating_mul(SANDBOX_BYTES_PER_CELL))
+        let mut raised = self.with_memory(advice_cells.saturating_mul(SANDBOX_BYTES_PER_CELL));
+        if raised.room.bytes > self.room.bytes {
+            raised.room.witness_bytes = advice_cells.saturating_mul(32).min(raised.room.bytes / 2);
+        }
+        raised
     }
 
     /// The same sandboxes, whose memory is raised to so many bytes at most.
