@@ -3,15 +3,16 @@
 use std::{sync::Arc, time::Instant};
 
 use aureole_backend::{
-    Backend, Contract, ContractCost, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
-    KeyFiles, Options, Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict,
-    WarmKeys, within, witness_count,
+    Backend, Contract, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts, KeyFiles, Options,
+    Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict, WarmKeys, within,
+    witness_count,
 };
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape, Witness};
 
 use crate::{
-    CONTRACT_ABI, CONTRACT_BYTES_MAX, Origin, ParamsSource, ProofFormat, ProvingKeys,
-    SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost, limits::STORED_KEYS_BYTES,
+    ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys, cost,
+    limits::STORED_KEYS_BYTES,
+    warm::{WarmKey, contract, facts},
 };
 
 /// KZG over BN254, for contracts on Ethereum. Our prover makes the proofs, and stock halo2-axiom verifies.
@@ -24,7 +25,7 @@ pub struct Halo2Kzg<S: ParamsSource> {
     files: KeyFiles,
     stored: KeyCache<StoredKey>,
     verifying: KeyCache<VerifyingKeys<S::Origin>>,
-    proving: KeyCache<ProvingKeys<S::Origin>>,
+    proving: KeyCache<WarmKey<S::Origin>>,
 }
 
 // === impl Halo2Kzg ===
@@ -80,7 +81,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
             _ => self.proving(circuit)?,
         };
         let keys_took = start.elapsed();
-        let mut proof = keys.prove_all(witnesses, second, ProofFormat::Evm, None)?;
+        let mut proof = keys.prove(circuit, witnesses, second)?;
         proof.timings.keys = keys_took;
         Ok(proof)
     }
@@ -89,7 +90,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         &self,
         circuit: &CheckedCircuit,
         prover: ProverKind,
-    ) -> Result<ProvingKeys<S::Origin>, crate::Error> {
+    ) -> Result<WarmKey<S::Origin>, crate::Error> {
         crate::supports(circuit)?;
         let params = self.params.of(circuit)?;
         let file = self.files.of(circuit, &params.digest().0);
@@ -102,6 +103,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
             },
             file,
         )
+        .map(WarmKey::new)
     }
 
     fn verifying(
@@ -122,10 +124,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         Ok(self.verifying.put(digest, keys, bytes))
     }
 
-    fn proving(
-        &self,
-        circuit: &CheckedCircuit,
-    ) -> Result<Arc<ProvingKeys<S::Origin>>, crate::Error> {
+    fn proving(&self, circuit: &CheckedCircuit) -> Result<Arc<WarmKey<S::Origin>>, crate::Error> {
         let digest = circuit.digest();
         if let Some(keys) = self.proving.get(&digest) {
             return Ok(keys);
@@ -146,7 +145,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
-        Ok(facts(&self.proving(circuit)?.verifying))
+        Ok(self.proving(circuit)?.facts)
     }
 
     fn verifying_key(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
@@ -206,7 +205,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn prepare(&self, circuit: &CheckedCircuit, pool: Option<&ThreadPool>) -> Result<(), Error> {
-        Ok(within(pool, || self.proving(circuit)?.prepare())?)
+        Ok(within(pool, || self.proving(circuit)?.key.prepare())?)
     }
 
     fn verify_proofs(
@@ -227,24 +226,9 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         witnesses: u32,
     ) -> Result<Option<Contract>, Error> {
         witness_count(circuit, witnesses as usize)?;
-        let keys = match self.proving.get(&circuit.digest()) {
-            Some(warm) => Arc::new(warm.verifying()),
-            None => self.verifying(circuit)?,
-        };
-        let contract = keys.contract_for(witnesses)?;
-        Ok(Some(Contract {
-            solidity: contract.source,
-            abi: CONTRACT_ABI.to_owned(),
-            solc_version: SOLC_VERSION.to_owned(),
-            solc_settings: SOLC_SETTINGS.to_owned(),
-            cost: ContractCost {
-                code_bytes: contract.code_bytes,
-                code_bytes_max: CONTRACT_BYTES_MAX,
-                calldata_bytes: contract.calldata_bytes,
-                gas: contract.gas,
-                params_digest: keys.params().digest().to_string(),
-                forgeable: S::Origin::FORGEABLE,
-            },
+        Ok(Some(match self.proving.get(&circuit.digest()) {
+            Some(warm) => warm.contract(circuit, witnesses)?,
+            None => contract(&*self.verifying(circuit)?, witnesses)?,
         }))
     }
 }
@@ -260,19 +244,6 @@ impl<S: ParamsSource> WarmKeys for Halo2Kzg<S> {
 
     fn warm_bytes(&self) -> u64 {
         self.proving.bytes()
-    }
-}
-
-fn facts<O: Origin>(keys: &VerifyingKeys<O>) -> KeyFacts {
-    let shape = keys.circuit().shape();
-    KeyFacts {
-        key_digest: KeyDigest(keys.digest()),
-        pinned_sha256: keys.pinned_sha256(),
-        proof_bytes: keys.proof_bytes(ProofFormat::Evm),
-        witness_bytes: keys.proof_bytes_of(2, ProofFormat::Evm)
-            - keys.proof_bytes(ProofFormat::Evm),
-        memory_bytes: cost::key_bytes(shape),
-        verifying_bytes: cost::verifying_key_bytes(shape),
     }
 }
 

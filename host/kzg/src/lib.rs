@@ -18,6 +18,7 @@ mod rebuild;
 mod shplonk;
 mod stored;
 mod values;
+mod warm;
 
 pub use aureole_backend::SecondPhase;
 pub use backend::Halo2Kzg;

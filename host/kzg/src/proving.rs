@@ -9,7 +9,11 @@ use std::{
 use aureole_backend::{JobWitness, KeyFile, Options, Proof, ProverKind, Timings};
 use aureole_ir::{CheckedCircuit, Witness};
 use aureole_plonk::{OsRandomness, Randomness};
-use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::ProvingKey};
+use halo2_axiom::{
+    halo2curves::bn256::{Bn256, G1Affine},
+    plonk::ProvingKey,
+    poly::kzg::commitment::ParamsKZG,
+};
 
 use crate::{
     Ceremony, Error, Origin, Params, ProofFormat, SecondPhase, VerifyingKeys, halo2,
@@ -20,10 +24,10 @@ use crate::{
 /// A proving key with its verifying key, circuit and parameters.
 pub struct ProvingKeys<O = Ceremony> {
     pub(crate) verifying: VerifyingKeys<O>,
-    key: Key,
+    pub(crate) key: Key,
 }
 
-enum Key {
+pub(crate) enum Key {
     Own(Box<own::Key>),
     Stock(Box<ProvingKey<G1Affine>>),
 }
@@ -126,57 +130,16 @@ impl<O: Origin> ProvingKeys<O> {
         format: ProofFormat,
         randomness: Option<&mut dyn Randomness>,
     ) -> Result<Proof, Error> {
-        let (start, circuit, count) = (Instant::now(), self.verifying.circuit(), witnesses.len());
-        // A bad accumulator is the input's fault. In a finished proof it would count against the worker.
-        for witness in &witnesses {
-            crate::accumulator::decide(
-                circuit.circuit(),
-                self.verifying.params().halo2(),
-                &witness.get().public_inputs,
-            )?;
-        }
-        let (values, bytes) = match &self.key {
-            Key::Own(key) => {
-                let (witnesses, mut system) = (key.assign(circuit, witnesses)?, OsRandomness);
-                let randomness =
-                    randomness.map_or(&mut system as &mut dyn Randomness, |given| given);
-                (
-                    start.elapsed(),
-                    key.prove(circuit, witnesses, second, format, randomness)?,
-                )
-            }
-            Key::Stock(key) => {
-                let columns = witnesses
-                    .into_iter()
-                    .map(|witness| columns(circuit, witness.get()));
-                let columns = columns.collect::<Result<_, _>>()?;
-                let prover = halo2::Prover {
-                    circuit,
-                    params: self.verifying.params().halo2(),
-                    key,
-                };
-                (start.elapsed(), prover.prove(columns, second, format)?)
-            }
-        };
-        check_length(
-            &bytes,
-            self.verifying
-                .proof_bytes_of(u32::try_from(count).unwrap_or(u32::MAX), format),
-        )?;
-        let timings = Timings {
-            keys: Duration::ZERO,
-            values,
-            prove: start.elapsed().saturating_sub(values),
-        };
-        Ok(Proof { bytes, timings })
-    }
-
-    /// Makes the tables, and the mask of the next proof.
-    pub(crate) fn prepare(&self) -> Result<(), Error> {
-        match &self.key {
-            Key::Own(key) => key.prepare(),
-            Key::Stock(_) => Ok(()),
-        }
+        let (keys, count) = (
+            &self.verifying,
+            u32::try_from(witnesses.len()).unwrap_or(u32::MAX),
+        );
+        let (circuit, params) = (keys.circuit(), keys.params().halo2());
+        let proof = self
+            .key
+            .prove(circuit, params, witnesses, second, format, randomness)?;
+        check_length(&proof.bytes, keys.proof_bytes_of(count, format))?;
+        Ok(proof)
     }
 
     /// Identity of the key; the verifying key's is the same.
@@ -197,6 +160,62 @@ impl<O: Origin> ProvingKeys<O> {
             circuit: Arc::clone(circuit),
             params: Arc::clone(params),
             key: Arc::clone(key),
+        }
+    }
+}
+
+impl Key {
+    /// See [`ProvingKeys::prove_all`]. Our prover reads only the parameters' two points of the second group.
+    pub(crate) fn prove(
+        &self,
+        circuit: &CheckedCircuit,
+        params: &ParamsKZG<Bn256>,
+        witnesses: Vec<JobWitness<'_>>,
+        second: SecondPhase<'_>,
+        format: ProofFormat,
+        randomness: Option<&mut dyn Randomness>,
+    ) -> Result<Proof, Error> {
+        let start = Instant::now();
+        // A bad accumulator is the input's fault. In a finished proof it would count against the worker.
+        for witness in &witnesses {
+            crate::accumulator::decide(circuit.circuit(), params, &witness.get().public_inputs)?;
+        }
+        let (values, bytes) = match self {
+            Self::Own(key) => {
+                let (witnesses, mut system) = (key.assign(circuit, witnesses)?, OsRandomness);
+                let randomness =
+                    randomness.map_or(&mut system as &mut dyn Randomness, |given| given);
+                (
+                    start.elapsed(),
+                    key.prove(circuit, witnesses, second, format, randomness)?,
+                )
+            }
+            Self::Stock(key) => {
+                let columns = witnesses
+                    .into_iter()
+                    .map(|witness| columns(circuit, witness.get()));
+                let columns = columns.collect::<Result<_, _>>()?;
+                let prover = halo2::Prover {
+                    circuit,
+                    params,
+                    key,
+                };
+                (start.elapsed(), prover.prove(columns, second, format)?)
+            }
+        };
+        let timings = Timings {
+            keys: Duration::ZERO,
+            values,
+            prove: start.elapsed().saturating_sub(values),
+        };
+        Ok(Proof { bytes, timings })
+    }
+
+    /// Makes the tables, and the mask of the next proof.
+    pub(crate) fn prepare(&self) -> Result<(), Error> {
+        match self {
+            Self::Own(key) => key.prepare(),
+            Self::Stock(_) => Ok(()),
         }
     }
 }

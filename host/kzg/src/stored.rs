@@ -25,7 +25,7 @@ use halo2_axiom::{
 };
 
 use crate::{
-    Error, Origin, ParamsDigest, ParamsSource, VerifyingKeys, halo2,
+    Error, Origin, Params, ParamsDigest, ParamsSource, VerifyingKeys, halo2,
     keys::compresses_selectors,
     own,
     rebuild::{Description, Rebuilt, guard},
@@ -42,13 +42,29 @@ impl<O: Origin> VerifyingKeys<O> {
     pub(crate) fn export(&self) -> Vec<u8> {
         let mut bytes = self.params.digest().0.to_vec();
         bytes.extend(self.params.halo2().s_g2().to_raw_bytes());
+        bytes.extend(self.commitments());
+        bytes
+    }
+
+    pub(crate) fn commitments(&self) -> Vec<u8> {
         let points = self
             .key
             .fixed_commitments()
             .iter()
             .chain(self.key.permutation().commitments());
-        bytes.extend(points.flat_map(G1Affine::to_raw_bytes));
-        bytes
+        points.flat_map(G1Affine::to_raw_bytes).collect()
+    }
+
+    pub(crate) fn from_commitments(
+        circuit: &CheckedCircuit,
+        params: Arc<Params<O>>,
+        points: &[u8],
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            key: Arc::new(read(circuit, params.halo2(), points)?),
+            circuit: Arc::new(circuit.clone()),
+            params,
+        })
     }
 
     pub(crate) fn import(
@@ -65,11 +81,7 @@ impl<O: Origin> VerifyingKeys<O> {
             });
         }
         let params = smallest.for_verifying(circuit.shape().k, ParamsDigest(*digest));
-        let keys = Self {
-            key: Arc::new(read(circuit, params.halo2(), points)?),
-            circuit: Arc::new(circuit.clone()),
-            params: Arc::new(params),
-        };
+        let keys = Self::from_commitments(circuit, Arc::new(params), points)?;
         match keys.digest() == stored.digest.0 {
             true => Ok(keys),
             false => Err(Error::StoredKey {

@@ -1,0 +1,114 @@
+//! A proving key as a backend keeps it between proofs, and what nodes are told about keys.
+//!
+//! Our prover needs neither halo2-axiom's verifying key with its twiddles, nor its parameters, nor a copy of the
+//! circuit. At k = 22 those take over 2 GiB, so only the key's commitments stay.
+
+use std::{
+    fmt,
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use aureole_backend::{Contract, ContractCost, JobWitness, KeyDigest, KeyFacts, Proof};
+use aureole_ir::CheckedCircuit;
+
+use crate::{
+    CONTRACT_ABI, CONTRACT_BYTES_MAX, Error, Origin, Params, ProofFormat, ProvingKeys,
+    SOLC_SETTINGS, SOLC_VERSION, SecondPhase, VerifyingKeys, cost, keys::check_length,
+    proving::Key,
+};
+
+pub(crate) struct WarmKey<O> {
+    pub(crate) key: Key,
+    pub(crate) facts: KeyFacts,
+    params: Arc<Params<O>>,
+    commitments: Vec<u8>,
+    /// The last contract, with its number of witnesses. A worker asks for it before each proof.
+    contract: Mutex<Option<(u32, Contract)>>,
+}
+
+impl<O: Origin> WarmKey<O> {
+    pub(crate) fn new(ProvingKeys { verifying, key }: ProvingKeys<O>) -> Self {
+        let whole = &verifying.params;
+        Self {
+            params: match key {
+                Key::Own(_) => Arc::new(whole.for_verifying(whole.k(), whole.digest())),
+                Key::Stock(_) => Arc::clone(whole),
+            },
+            key,
+            facts: facts(&verifying),
+            commitments: verifying.commitments(),
+            contract: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn prove(
+        &self,
+        circuit: &CheckedCircuit,
+        witnesses: Vec<JobWitness<'_>>,
+        second: SecondPhase<'_>,
+    ) -> Result<Proof, Error> {
+        let count = u32::try_from(witnesses.len()).unwrap_or(u32::MAX);
+        let params = self.params.halo2();
+        let proof = self
+            .key
+            .prove(circuit, params, witnesses, second, ProofFormat::Evm, None)?;
+        check_length(&proof.bytes, self.facts.proof_bytes_of(count))?;
+        Ok(proof)
+    }
+
+    pub(crate) fn contract(
+        &self,
+        circuit: &CheckedCircuit,
+        witnesses: u32,
+    ) -> Result<Contract, Error> {
+        let last = || self.contract.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, kept)) = last().as_ref().filter(|(count, _)| *count == witnesses) {
+            return Ok(kept.clone());
+        }
+        let keys =
+            VerifyingKeys::from_commitments(circuit, Arc::clone(&self.params), &self.commitments)?;
+        let written = contract(&keys, witnesses)?;
+        *last() = Some((witnesses, written.clone()));
+        Ok(written)
+    }
+}
+
+impl<O> fmt::Debug for WarmKey<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("WarmKey").field(&self.facts).finish()
+    }
+}
+
+pub(crate) fn facts<O: Origin>(keys: &VerifyingKeys<O>) -> KeyFacts {
+    let shape = keys.circuit().shape();
+    KeyFacts {
+        key_digest: KeyDigest(keys.digest()),
+        pinned_sha256: keys.pinned_sha256(),
+        proof_bytes: keys.proof_bytes(ProofFormat::Evm),
+        witness_bytes: keys.proof_bytes_of(2, ProofFormat::Evm)
+            - keys.proof_bytes(ProofFormat::Evm),
+        memory_bytes: cost::key_bytes(shape),
+        verifying_bytes: cost::verifying_key_bytes(shape),
+    }
+}
+
+pub(crate) fn contract<O: Origin>(
+    keys: &VerifyingKeys<O>,
+    witnesses: u32,
+) -> Result<Contract, Error> {
+    let contract = keys.contract_for(witnesses)?;
+    Ok(Contract {
+        solidity: contract.source,
+        abi: CONTRACT_ABI.to_owned(),
+        solc_version: SOLC_VERSION.to_owned(),
+        solc_settings: SOLC_SETTINGS.to_owned(),
+        cost: ContractCost {
+            code_bytes: contract.code_bytes,
+            code_bytes_max: CONTRACT_BYTES_MAX,
+            calldata_bytes: contract.calldata_bytes,
+            gas: contract.gas,
+            params_digest: keys.params().digest().to_string(),
+            forgeable: O::FORGEABLE,
+        },
+    })
+}
