@@ -20,6 +20,11 @@ use super::{CeremonyName, FixedRng, Powers, from_parts};
 /// Points that share the inversion which makes them affine.
 const JOB: usize = 1024;
 
+const SCALAR_BITS: usize = 254;
+
+/// Seventeen such windows cover a scalar, with a table of 34 MiB.
+const WINDOW_BITS_MAX: u32 = 15;
+
 /// The secret's fingerprint.
 pub(super) fn fingerprint() -> CeremonyName {
     let point: G2Affine = (G2Affine::generator() * <Fr as ff::Field>::random(FixedRng)).into();
@@ -40,23 +45,24 @@ pub(super) fn params(k: u32) -> ParamsKZG<Bn256> {
         .zip(roots())
         .for_each(|(value, root)| *value *= root * vanishing);
 
-    // Each byte of a scalar picks one point of its row.
+    // Each window of a scalar picks one point of its row. More points repay a larger table.
+    let bits = k.saturating_sub(2).clamp(1, WINDOW_BITS_MAX) as usize;
     let (mut table, mut unit) = (Vec::new(), G1::generator());
-    for _ in 0..32 {
+    for _ in 0..SCALAR_BITS.div_ceil(bits) {
         let row: Vec<G1> = std::iter::successors(Some(G1::identity()), |point| Some(point + unit))
-            .take(257)
+            .take((1 << bits) + 1)
             .collect();
-        unit = row[256];
+        unit = row[1 << bits];
         table.push(affine(&row));
     }
     let multiple = |scalar: &Fr| {
-        scalar
-            .to_bytes()
-            .iter()
-            .zip(&table)
-            .fold(G1::identity(), |sum, (byte, row)| {
-                sum + row[usize::from(*byte)]
-            })
+        let bytes = scalar.to_bytes();
+        let windows = table.iter().zip((0_usize..).step_by(bits));
+        windows.fold(G1::identity(), |sum, (row, first)| {
+            let around = bytes[first / 8..].iter().take(3);
+            let word = around.rfold(0_usize, |word, byte| word << 8 | usize::from(*byte));
+            sum + row[(word >> (first % 8)) & ((1_usize << bits) - 1)]
+        })
     };
     let multiples = |scalars: &[Fr]| -> Vec<G1Affine> {
         scalars
