@@ -35,6 +35,11 @@ pub(crate) fn chain(
 ) -> AssignedValue<Fr> {
     // Doubling these would waste half of the sandbox's 4 GiB.
     ctx.advice.reserve_exact(cells);
+    let lookups = &range.lookup_manager()[0].cells_to_lookup;
+    lookups
+        .lock()
+        .expect("no thread has panicked")
+        .insert(ctx.tag(), Vec::with_capacity(cells / 5));
     if !ctx.witness_gen_only() {
         let mut copies = ctx.copy_manager.lock().expect("no thread has panicked");
         copies.assigned_advices.reserve(cells);
