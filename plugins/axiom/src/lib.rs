@@ -17,14 +17,15 @@
 //! circuit: with plain `keygen_vk` if the plugin sets `COMBINE_SELECTORS` to `false`.
 
 mod foreign;
+mod leaked;
 mod randomness;
 mod rows;
 mod system;
 
 use std::any::Any;
 use std::cell::RefCell;
-use std::fmt;
 use std::rc::{Rc, Weak};
+use std::{fmt, io};
 
 use aureole_sdk::bn254::Fr;
 use aureole_sdk::ff::PrimeField as _;
@@ -147,8 +148,34 @@ pub fn to_axiom(value: Fr) -> AxiomFr {
 /// The same element for the SDK.
 #[must_use]
 pub fn from_axiom(value: AxiomFr) -> Fr {
-    // Both keep the same Montgomery form, which fills these bytes exactly.
+    Fr::from_montgomery(&montgomery(&value)).unwrap_or_default()
+}
+
+/// The Montgomery form, which both fields keep.
+fn montgomery(value: &AxiomFr) -> [u8; 32] {
     let mut bytes = [0; 32];
-    let _ = value.write_raw(&mut bytes.as_mut_slice());
-    Fr::from_montgomery(&bytes).unwrap_or_default()
+    let _ = value.write_raw(&mut Limbs(bytes.as_chunks_mut().0.iter_mut()));
+    bytes
+}
+
+/// Takes eight bytes at a time. A slice's writer copies any length, for which a sandbox calls its host.
+struct Limbs<'a>(std::slice::IterMut<'a, [u8; 8]>);
+
+impl io::Write for Limbs<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.write_all(bytes).map(|()| bytes.len())
+    }
+
+    #[inline]
+    fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let (Some(limb), Ok(bytes)) = (self.0.next(), <[u8; 8]>::try_from(bytes)) else {
+            return Err(io::ErrorKind::InvalidInput.into());
+        };
+        *limb = bytes;
+        Ok(())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }

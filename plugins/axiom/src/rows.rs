@@ -19,6 +19,7 @@ use halo2_axiom::circuit::Value as AxiomValue;
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
+use crate::leaked::Leaked;
 use crate::system::Columns;
 use crate::{from_axiom, to_axiom};
 
@@ -75,6 +76,7 @@ pub(crate) struct Forward<'a> {
     region: u32,
     /// Whether the region may read the values of the cells that it assigns.
     reads_back: bool,
+    leaked: Leaked,
     /// By column, the advice cells that were assigned, while there is no witness.
     taken: Vec<Vec<Taken>>,
 }
@@ -232,6 +234,7 @@ impl<'a> Forward<'a> {
             wrong: None,
             region: 0,
             reads_back: true,
+            leaked: Leaked::new(),
             taken: vec![Vec::new(); columns.advice.len()],
         }
     }
@@ -345,10 +348,7 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         };
         self.note(written);
         match &value {
-            // halo2-axiom lets the reference outlive everything here. A sandbox's memory ends with the call.
-            Some(value) if self.reads_back => {
-                return AxiomValue::known(Box::leak(Box::new(*value)));
-            }
+            Some(value) if self.reads_back => return AxiomValue::known(self.leaked.get(value)),
             None if self.wrong.is_none() => self.take(column.index(), row),
             _ => {}
         }
