@@ -24,6 +24,8 @@ pub struct Halo2Kzg<S: ParamsSource> {
     options: Options,
     files: KeyFiles,
     stored: KeyCache<StoredKey>,
+    /// The commitments of exported keys, which our prover need not compute again.
+    exported: KeyCache<Vec<u8>>,
     verifying: KeyCache<VerifyingKeys<S::Origin>>,
     proving: KeyCache<WarmKey<S::Origin>>,
 }
@@ -45,6 +47,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
             options,
             files: KeyFiles::default(),
             stored: KeyCache::new(STORED_KEYS_BYTES),
+            exported: KeyCache::new(STORED_KEYS_BYTES),
             verifying: KeyCache::new(options.verifying_cache_bytes),
             proving: KeyCache::new(options.key_cache_bytes),
         }
@@ -94,6 +97,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         crate::supports(circuit)?;
         let params = self.params.of(circuit)?;
         let file = self.files.of(circuit, &params.digest().0);
+        let known = self.exported.get(&circuit.digest());
         ProvingKeys::with_file(
             Arc::new(circuit.clone()),
             params,
@@ -102,6 +106,7 @@ impl<S: ParamsSource> Halo2Kzg<S> {
                 ..self.options
             },
             file,
+            known.as_deref().map(Vec::as_slice),
         )
         .map(WarmKey::new)
     }
@@ -160,6 +165,9 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         let keys = self.verifying(circuit)?;
         // A prover has no further use for it, and needs the memory.
         self.verifying.remove(&circuit.digest());
+        let commitments = keys.commitments();
+        let bytes = commitments.len() as u64;
+        self.exported.put(circuit.digest(), commitments, bytes);
         Ok(Some(StoredKey {
             digest: KeyDigest(keys.digest()),
             bytes: keys.export(),

@@ -27,6 +27,7 @@ use crate::{
     keys::compresses_selectors,
     rebuild::{Description, Rebuilt, guard},
     shplonk::{Shplonk, Transcript},
+    stored,
 };
 
 /// Bytes of k, and of a point, where halo2-axiom writes parameters.
@@ -70,11 +71,16 @@ impl Key {
         generators: Arc<Generators<Bn254>>,
         table_bytes: u64,
         file: KeyFile<'_>,
+        known: Option<&[u8]>,
     ) -> Result<(Self, VerifyingKey<G1Affine>), Error> {
         let compress = compresses_selectors(circuit)?;
         let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
+        let known = known
+            .map(|points| stored::parse(circuit, points))
+            .transpose()?;
         guard("keygen_pk", || {
-            let (key, commitments) = ProvingKey::with_file(circuit, generators, table_bytes, file);
+            let (key, commitments) =
+                ProvingKey::with_commitments(circuit, generators, table_bytes, file, known);
             let bytes = verifying_key_bytes(circuit, &commitments, compress);
             let verifying = VerifyingKey::read::<_, Rebuilt<Fr>>(
                 &mut &*bytes,

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use aureole_backend::StoredKey;
 use aureole_ir::CheckedCircuit;
-use aureole_kernels::Affine;
+use aureole_kernels::{Affine, Bn254};
 use aureole_plonk::{KeyCommitments, Selectors};
 use halo2_axiom::{
     SerdeFormat,
@@ -97,20 +97,9 @@ fn read(
     params: &ParamsKZG<Bn256>,
     points: &[u8],
 ) -> Result<VerifyingKey<G1Affine>, Error> {
-    let shape = circuit.shape();
-    let fixed_columns = shape.fixed_columns as usize + Selectors::new(circuit).columns();
-    if points.len() != G1_BYTES * (fixed_columns + shape.permutation_columns as usize) {
-        return Err(MALFORMED);
-    }
-    let points = points.chunks(G1_BYTES).map(|bytes| {
-        let G1Affine { x, y } = G1Affine::from_raw_bytes(bytes).ok_or(MALFORMED)?;
-        Ok(Some(Affine { x, y }))
-    });
-    let mut fixed = points.collect::<Result<Vec<_>, Error>>()?;
-    let permutation = fixed.split_off(fixed_columns);
     let bytes = own::verifying_key_bytes(
         circuit,
-        &KeyCommitments { fixed, permutation },
+        &parse(circuit, points)?,
         compresses_selectors(circuit)?,
     );
     let description = halo2::checked(circuit, params, Description::without_layout(circuit)?)?;
@@ -122,4 +111,23 @@ fn read(
         )
     };
     guard("reading a verifying key", read)?.map_err(|_| MALFORMED)
+}
+
+/// Reads the bytes of [`VerifyingKeys::commitments`].
+pub(crate) fn parse(
+    circuit: &CheckedCircuit,
+    points: &[u8],
+) -> Result<KeyCommitments<Bn254>, Error> {
+    let shape = circuit.shape();
+    let fixed_columns = shape.fixed_columns as usize + Selectors::new(circuit).columns();
+    if points.len() != G1_BYTES * (fixed_columns + shape.permutation_columns as usize) {
+        return Err(MALFORMED);
+    }
+    let points = points.chunks(G1_BYTES).map(|bytes| {
+        let G1Affine { x, y } = G1Affine::from_raw_bytes(bytes).ok_or(MALFORMED)?;
+        Ok(Some(Affine { x, y }))
+    });
+    let mut fixed = points.collect::<Result<Vec<_>, Error>>()?;
+    let permutation = fixed.split_off(fixed_columns);
+    Ok(KeyCommitments { fixed, permutation })
 }

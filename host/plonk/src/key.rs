@@ -69,13 +69,22 @@ impl<S: Scheme> ProvingKey<S> {
         generators: Arc<Generators<S::Curve>>,
         table_budget: u64,
     ) -> (Self, KeyCommitments<S::Curve>) {
+        Self::make(circuit, generators, table_budget, None)
+    }
+
+    fn make(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: u64,
+        known: Option<KeyCommitments<S::Curve>>,
+    ) -> (Self, KeyCommitments<S::Curve>) {
         let (shape, selectors) = (circuit.shape().clone(), Selectors::new(circuit));
         let slots = Slots::new(&shape, selectors.columns());
         let domain = Domain::new(generators.arithmetic(), shape.k);
         let programs = Programs::new(circuit, &selectors, &slots);
 
         let (mut values, commitments) =
-            committed_columns::<S>(circuit, &selectors, &domain, &generators);
+            committed_columns::<S>(circuit, &selectors, &domain, &generators, known);
         let (rows, usable) = (domain.rows(), shape.rows_usable as usize);
         for ones in [0..1, usable..usable + 1, 0..usable] {
             let indicator = |row| [u64::from(ones.contains(&row)), 0, 0, 0];
@@ -207,23 +216,28 @@ impl<S: Scheme> ProvingKey<S> {
     }
 }
 
-/// The values of the fixed and the permutation's columns, and their commitments.
+/// The values of the fixed and the permutation's columns, and their commitments, which are computed unless known.
 fn committed_columns<S: Scheme>(
     circuit: &CheckedCircuit,
     selectors: &Selectors,
     domain: &Domain<Scalar<S>>,
     generators: &Generators<S::Curve>,
+    known: Option<KeyCommitments<S::Curve>>,
 ) -> (Vec<Column<Scalar<S>>>, KeyCommitments<S::Curve>) {
     let (arithmetic, rows, committer) = (
         domain.arithmetic(),
         domain.rows(),
         Committer::<S>::new(generators, None),
     );
+    let is_known = known.is_some();
     let columns = 0..circuit.shape().fixed_columns as usize + selectors.columns();
     let (mut values, fixed): (Vec<_>, Vec<_>) = (columns.into_par_iter())
         .map(|column| {
             let integers = fixed_column(circuit, selectors, column);
             let values = Column::from_integers(arithmetic, rows, rows, |row| integers[row]);
+            if is_known {
+                return (values, None);
+            }
             let commitment = committer.values(&values, Field::ONE);
             (values, commitment.affine())
         })
@@ -242,6 +256,9 @@ fn committed_columns<S: Scheme>(
                 .map(|cell| deltas[cell / rows] * omegas[cell % rows])
                 .collect();
             let sigma = Column::from_elements(arithmetic, rows, &labels);
+            if is_known {
+                return (sigma, None);
+            }
             // A cell without a copy keeps its own label, so sigma less delta^c * X is zero there.
             let identity = Column::geometric(arithmetic, rows, *delta, domain.omega());
             let moved =
@@ -252,7 +269,10 @@ fn committed_columns<S: Scheme>(
         })
         .unzip();
     values.extend(sigmas);
-    (values, KeyCommitments { fixed, permutation })
+    (
+        values,
+        known.unwrap_or(KeyCommitments { fixed, permutation }),
+    )
 }
 
 /// One of the circuit's fixed columns, or after those one that selectors became.

@@ -30,10 +30,22 @@ impl<S: Scheme> ProvingKey<S> {
         table_budget: u64,
         file: KeyFile<'_>,
     ) -> (Self, KeyCommitments<S::Curve>) {
+        Self::with_commitments(circuit, generators, table_budget, file, None)
+    }
+
+    /// As [`ProvingKey::with_file`]. Commitments that the caller knows spare most of the time for a new key.
+    #[must_use]
+    pub fn with_commitments(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: u64,
+        file: KeyFile<'_>,
+        known: Option<KeyCommitments<S::Curve>>,
+    ) -> (Self, KeyCommitments<S::Curve>) {
         let read =
             file.read(|from| Self::read(circuit, Arc::clone(&generators), table_budget, from));
         read.unwrap_or_else(|| {
-            let (key, commitments) = Self::new(circuit, generators, table_budget);
+            let (key, commitments) = Self::make(circuit, generators, table_budget, known);
             file.write(key.written_bytes(&commitments), |to| {
                 key.write(&commitments, to)
             });
