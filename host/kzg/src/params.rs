@@ -24,7 +24,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use aureole_kernels::Bn254;
+use aureole_kernels::{Affine, Arithmetic, Bn254, lagrange_basis};
 use aureole_plonk::Generators;
 use halo2_axiom::{
     halo2curves::bn256::{Bn256, G1Affine, G2Affine},
@@ -237,6 +237,12 @@ fn from_powers(powers: Powers) -> ParamsKZG<Bn256> {
 fn from_parts(powers: Powers, evaluations: Option<Vec<G1Affine>>) -> ParamsKZG<Bn256> {
     let k = powers.g1.len().ilog2();
     let [g2, s_g2] = powers.g2;
+    // halo2-axiom's slower transform remains for points that ours cannot take.
+    let evaluations = evaluations.or_else(|| {
+        let g1 = Vec::from_iter(powers.g1.iter().map(|&G1Affine { x, y }| Affine { x, y }));
+        let basis = lagrange_basis::<Bn254>(Arithmetic::fastest(), &g1)?.into_iter();
+        Some(basis.map(|Affine { x, y }| G1Affine { x, y }).collect())
+    });
     ParamsKZG::setup(1, OsRng).from_parts(k, powers.g1, evaluations, g2, s_g2)
 }
 
