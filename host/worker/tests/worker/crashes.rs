@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 
 use crate::fixture::{Fixture, circuit, secret_witness, upload};
 
-/// Work of many seconds: parameters for k = 15, in a folder that has none.
+/// Work of many seconds: parameters for k = 18, in a folder that has none.
 fn slow(fixture: &Fixture, timeout: Duration) -> Provers {
     let mut config = fixture.provers_config();
     config.params_dir = fixture.path().join("params");
@@ -21,7 +21,7 @@ fn slow(fixture: &Fixture, timeout: Duration) -> Provers {
 }
 
 const LONG: Duration = Duration::from_secs(60);
-const K: u32 = 15;
+const K: u32 = 18;
 
 #[tokio::test]
 async fn a_killed_child_is_a_typed_error_and_the_next_call_works() {
@@ -195,8 +195,8 @@ fn a_child_without_a_parent_ends_soon_even_while_it_works() {
         ),
     );
     assert_eq!(receive(&mut child), r#""ready""#);
-    send(&mut child, r#"{"generate_params":{"k_min":15,"k_max":15}}"#);
-    assert_eq!(receive(&mut child), r#"{"params":{"k":15}}"#);
+    send(&mut child, r#"{"generate_params":{"k_min":18,"k_max":18}}"#);
+    assert_eq!(receive(&mut child), r#"{"params":{"k":18}}"#);
     let start = Instant::now();
     drop(child.stdin.take());
     child.wait().unwrap();
