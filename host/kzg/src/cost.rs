@@ -35,29 +35,37 @@ const STOCK_SLOWER: u64 = 3;
 pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
     let (footprint, n) = (Footprint::of(shape, witnesses), u64::from(shape.rows));
     let (stock_params, lookups) = (mul(2 * POINT, n), u64::from(shape.lookups));
-    // halo2-axiom keeps more of each lookup and of each coset, and has the quotient on the extended domain.
-    let (slower, more_elements) = match prover {
-        ProverKind::Aureole => (1, 0),
-        ProverKind::Stock => (
-            STOCK_SLOWER,
-            sum(&[
+    let mut memory = Estimate {
+        params_bytes: footprint.generator_bytes,
+        key_bytes: sum(&[footprint.key_bytes, circuit_bytes(shape)]),
+        prove_bytes: sum(&[
+            footprint.proof_bytes,
+            expression_bytes(shape),
+            PROCESS_BYTES,
+        ]),
+    };
+    let slower = match prover {
+        // It has halo2-axiom's parameters and verifying key only while it makes its own key.
+        ProverKind::Aureole => {
+            let making = sum(&[stock_params, verifying_key_bytes(shape), PROCESS_BYTES]);
+            memory.prove_bytes = memory.prove_bytes.max(making);
+            1
+        }
+        // halo2-axiom keeps more of each lookup and of each coset, and has the quotient on the extended domain.
+        ProverKind::Stock => {
+            let more = sum(&[
                 mul(4 * lookups + key_columns(shape), n),
                 mul(3, extended_rows(shape)),
-            ]),
-        ),
+            ]);
+            memory.params_bytes += stock_params;
+            memory.key_bytes = key_bytes(shape);
+            memory.prove_bytes = sum(&[memory.prove_bytes, mul(ELEMENT, more)]);
+            STOCK_SLOWER
+        }
     };
     let keygen = mul(KEYGEN_ELEMENTS * key_columns(shape) + 12, n);
     Cost {
-        memory: Estimate {
-            params_bytes: stock_params + footprint.generator_bytes,
-            key_bytes: key_bytes(shape),
-            prove_bytes: sum(&[
-                footprint.proof_bytes,
-                mul(ELEMENT, more_elements),
-                expression_bytes(shape),
-                PROCESS_BYTES,
-            ]),
-        },
+        memory,
         verifying_bytes: sum(&[
             stock_params,
             mul(ELEMENT, keygen),
@@ -85,7 +93,7 @@ pub(crate) fn importing_bytes(shape: &Shape) -> u64 {
     ])
 }
 
-/// Bytes that a proving key keeps, with its verifying key.
+/// Bytes that a proving key keeps at most: with its verifying key.
 pub(crate) fn key_bytes(shape: &Shape) -> u64 {
     sum(&[
         Footprint::of(shape, 1).key_bytes,
@@ -100,7 +108,13 @@ pub(crate) fn verifying_key_bytes(shape: &Shape) -> u64 {
         mul(4 * ELEMENT, extended_rows(shape)),
         mul(shape.selectors.into(), shape.rows.into()),
         expression_bytes(shape),
-        // The recorded circuit.
+        circuit_bytes(shape),
+    ])
+}
+
+/// Bytes of the recorded circuit.
+fn circuit_bytes(shape: &Shape) -> u64 {
+    sum(&[
         mul(
             size_of::<aureole_ir::FixedCell>() as u64,
             shape.fixed_cells.into(),
