@@ -11,6 +11,9 @@ use serde_json::Value;
 const PAGE: &str = "docs/benchmarks.md";
 const CHART: &str = "docs/benchmarks.svg";
 
+/// The page's last section has the figures of `tests/large`, which runs apart from this bench.
+const LARGE: &str = "\n## Large circuits\n";
+
 /// Each prover's key in a row, its name, and its colour.
 const PROVERS: [(&str, &str, &str); 3] = [
     ("Aureole", "Aureole", "#2563a8"),
@@ -252,7 +255,9 @@ pub(super) fn write(workspace: &Path, line: &Value) -> anyhow::Result<()> {
     let rows = line["rows"]
         .as_array()
         .context("the bench's result has no rows")?;
-    for (path, text) in [(PAGE, page(line, rows)), (CHART, chart(rows))] {
+    let old = fs::read_to_string(workspace.join(PAGE)).unwrap_or_default();
+    let large = old.find(LARGE).map_or("", |at| &old[at..]);
+    for (path, text) in [(PAGE, page(line, rows) + large), (CHART, chart(rows))] {
         fs::write(workspace.join(path), text).with_context(|| format!("could not write {path}"))?;
     }
     Ok(())
