@@ -12,7 +12,8 @@ use crate::bundle::Chain;
 
 mod admin;
 mod cluster;
-#[cfg(test)]
+// The manual has commands that only these features bring.
+#[cfg(all(test, feature = "evm", feature = "top"))]
 mod handbook;
 mod plugin;
 mod receipts;
