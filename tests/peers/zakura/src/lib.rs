@@ -20,6 +20,7 @@ mod product {
 mod sdk {
     pub(crate) mod phases;
     pub(crate) mod record;
+    pub(crate) mod wrapper;
 }
 
 #[path = "../../../../plugins/merkle/src"]
@@ -43,7 +44,7 @@ use pasta_curves::{EqAffine, Fp};
 use crate::{
     merkle::{limits, tree},
     product::rebuild::{Description, FixedLayout, Job, Rebuilt, run},
-    sdk::phases,
+    sdk::{phases, wrapper},
 };
 
 /// What the SDK's recorder needs of the rest of the SDK.
