@@ -64,6 +64,19 @@ jobs:
           FLAGS: ${{ matrix.flags }}
         run: cargo run --locked --package aureole-cli ${FLAGS:+"$FLAGS"} -- --version
 
+  benches:
+    name: Compile the benches that have workspaces of their own
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Check
+        run: |
+          cargo check --locked --manifest-path tests/peers/Cargo.toml
+          cargo check --locked --manifest-path tests/large/Cargo.toml
+
   deployments:
     name: Validate deployments
     runs-on: ubuntu-24.04
