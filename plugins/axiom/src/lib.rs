@@ -16,6 +16,7 @@
 //! are forwarded call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped
 //! circuit: with plain `keygen_vk` if the plugin sets `COMBINE_SELECTORS` to `false`.
 
+mod compare;
 mod foreign;
 mod leaked;
 mod randomness;

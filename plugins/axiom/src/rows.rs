@@ -119,9 +119,9 @@ impl FloorPlanner for Planner {
 // === impl Writer ===
 
 /// A value as the assignment's field, which is always [`Fr`].
-fn typed<T: Copy + 'static, U: Copy + 'static>(value: T) -> Result<U> {
+fn typed<T: Copy + 'static, U: Copy + 'static>(value: T) -> Option<U> {
     let value: &dyn AnyType = &value;
-    value.downcast_ref().copied().ok_or(Error::Synthesis)
+    value.downcast_ref().copied()
 }
 
 fn converted<F: Field>(value: Given<'_>) -> Value<Assigned<F>> {
@@ -158,10 +158,10 @@ impl<F: Field, CS: Assignment<F>> Rows for Writer<'_, F, CS> {
     }
 
     fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fr>> {
-        let mut known = Ok(Value::unknown());
+        let mut known = Some(Value::unknown());
         let value = self.to.query_instance(column, row)?;
         let _ = value.map(|value| known = typed::<_, Fr>(value).map(Value::known));
-        known
+        known.ok_or(Error::Synthesis)
     }
 
     fn advice(&mut self, column: Column<Advice>, row: usize, value: Given<'_>) -> Result {
