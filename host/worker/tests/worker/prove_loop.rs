@@ -85,10 +85,11 @@ async fn a_recording_that_outgrew_its_lease_serves_only_its_own_task() {
         attempt: 2,
         ..attempt(1)
     };
-    for (attempt, inputs) in [(attempt(2), None), (again, Some(2))] {
+    // A new recording of the second lease would be of three inputs.
+    for (attempt, asked, inputs) in [(attempt(2), None, None), (again, Some(3), Some(2))] {
         scene
             .coordinators
-            .lease(attempt, work(inputs, needed).await)
+            .lease(attempt, work(asked, needed).await)
             .await;
         let Some(Outcome::CircuitPrepared(prepared)) = scene.heard.completion().await.result else {
             panic!("no circuit was prepared");
