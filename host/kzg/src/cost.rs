@@ -8,7 +8,7 @@ use aureole_ir::Shape;
 use aureole_plonk::Footprint;
 
 /// What a process has resident besides what its circuit decides: code, stacks, the allocator's own.
-const PROCESS_BYTES: u64 = 26 << 20;
+const PROCESS_BYTES: u64 = 34 << 20;
 
 /// Bytes of a field element.
 const ELEMENT: u64 = 32;
@@ -26,7 +26,7 @@ const KEYGEN_ELEMENTS: u64 = 5;
 const OPENING: u64 = 2;
 
 /// Work is counted in Pasta's arithmetic, whose primes have many zero bits. BN254's takes so many percent of its time.
-const ARITHMETIC_PERCENT: u64 = 130;
+const ARITHMETIC_PERCENT: u64 = 120;
 
 /// Stock halo2-axiom takes about so many times as long as our prover.
 const STOCK_SLOWER: u64 = 3;
