@@ -70,10 +70,14 @@ export class Browser {
     await this.page.screenshot({ path: path.join(this.pictures, `${name}.png`), fullPage: true });
   }
 
-  // Nothing sticks out to the side, whatever the width.
+  // Nothing sticks out to the side, whatever the width. On a phone no table scrolls.
   async fits(name) {
     const [wide, window] = await this.page.evaluate(() => [document.scrollingElement.scrollWidth, document.documentElement.clientWidth]);
     assert.ok(wide <= window, `${name} is ${wide} wide in a window of ${window}`);
+    if (window > NARROW.width) return;
+    const cut = await this.page.evaluate(() => [...document.querySelectorAll(".scroll:has(table)")]
+      .filter((each) => each.scrollWidth > each.clientWidth).map((each) => each.ariaLabel));
+    assert.deepEqual(cut, [], `${name} has tables that do not fit`);
   }
 
   // Nothing keeps people out, as far as axe can tell.

@@ -2,8 +2,10 @@
 //   node mathematics.mjs VECTORS.json
 // The log's proofs (host/receipts), and circuits' bytes and formulas (plugins/ir, host/draw); that the names in a
 // circuit's picture keep apart, and that spans of time and sizes are written as people write them.
+// Also how public inputs read, and that the programs beside a form send the form's input.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 
@@ -12,7 +14,9 @@ import { bytes, span } from "../../host/gateway/console/format.js";
 import { lookup, polynomial } from "../../host/gateway/console/formula.js";
 import { placed } from "../../host/gateway/console/layout.js";
 import { checkpoint, compared, grew, isSigned, leafHash, rootOf } from "../../host/gateway/console/log.js";
+import { claim, readable } from "../../host/gateway/console/reading.js";
 import { hex, sha256, unbase64, unhex } from "../../host/gateway/console/sha256.js";
+import { snippets } from "../../host/gateway/console/snippets.js";
 
 const vectors = JSON.parse(await readFile(process.argv[2], "utf8"));
 
@@ -29,6 +33,25 @@ for (const [millis, text] of [
   [7_199_000, "2 h 0 min"], [86_399_000, "1 d"],
 ]) assert.equal(span(millis), text, `${millis} ms`);
 assert.deepEqual([1023, 1024 * 1023.6, 1024 * 1000].map(bytes), ["1023 B", "1.0 MiB", "1000 KiB"]);
+
+const element = (value) => `0x${value.toString(16).padStart(64, "0")}`;
+for (const [reading, value, text] of [
+  [undefined, 18n, "18"], [undefined, 2n ** 64n], ["bytes", 18n], ["number", 2n ** 64n, "18446744073709551616"], ["colour", 18n, "18"],
+  ["address", 255n, `0x${"0".repeat(38)}ff`], ["address", 2n ** 160n], ["time", 1_700_000_000n, "2023-11-14T22:13:20Z"], ["time", 2n ** 64n],
+]) assert.deepEqual(readable({ a: element(value) }, { "x-aureole": { public_inputs: { a: reading } } }).get("a"), [text ?? element(value)]);
+const lo = readable({ lo: element(18n) }, null);
+assert.equal(claim(lo, { "x-aureole": { claim: "{lo} in {bits} bits, {constructor} {{" } }, { lo: 9, bits: 64 }), "18 in 64 bits, {constructor} {{");
+for (const schema of [undefined, true, {}, { "x-aureole": null }, { "x-aureole": { claim: 7 } }]) assert.equal(claim(lo, schema, {}), undefined);
+
+const awkward = String.raw`{"text":"it's \"$HOME\" \\ \/ é\nJSON\n[true]","big":18446744073709551615,"__proto__":[true,null,{},[]]}`;
+const programs = snippets("http://localhost", { plugin: "a@1" }, awkward);
+const run = (program, ...words) => execFileSync(program, words, { encoding: "utf8", env: { ...process.env, AUREOLE_KEY: "k" } });
+const literal = (program) => /node\.prove\("a@1", (.*\n\})\)/s.exec(program)[1];
+const sent = run("sh", "-c", `curl() { cat; }\n${programs.curl}`);
+const printed = run("python3", "-c", `import json; print(json.dumps(${literal(programs.Python)}))`);
+assert.deepEqual([JSON.parse(sent).input, JSON.parse(printed)], [JSON.parse(awkward), JSON.parse(awkward)]);
+for (const text of [sent, printed]) assert.match(text, /18446744073709551615/);
+assert.deepEqual(new Function(`return ${literal(programs.TypeScript)}`)(), { ...JSON.parse(awkward), big: 2n ** 64n - 1n });
 
 const leaves = vectors.logs.map((log) => unhex(log.leaf_hash));
 const heads = vectors.logs.map((log) => ({ size: BigInt(log.size), root: unhex(log.root) }));

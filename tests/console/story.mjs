@@ -1,14 +1,15 @@
 // The console's story, told to a running node in a real browser:
-//   node story.mjs URL FOLDER-OF-PICTURES MERKLE.wasm WORKLOAD.wasm FOR-ETHEREUM.wasm
+//   node story.mjs URL FOLDER-OF-PICTURES MERKLE.wasm WORKLOAD.wasm FOR-ETHEREUM.wasm RANGE.wasm
 // with AUREOLE_KEY, AUREOLE_BROWSER (Chromium) and AUREOLE_BROWSER_TOOLS (the packages) in the environment.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 
 import { Browser, NARROW } from "./browser.mjs";
 
-const [url, pictures, merkle, workload, forEthereum] = process.argv.slice(2);
+const [url, pictures, merkle, workload, forEthereum, range] = process.argv.slice(2);
 const { AUREOLE_KEY: key, AUREOLE_BROWSER: executable, AUREOLE_BROWSER_TOOLS: tools } = process.env;
 const HOSTILE = "<img src=x onerror=window.ran=1>";
 
@@ -49,6 +50,19 @@ const logIn = async (with_) => {
   await page.getByRole("heading", { level: 1, name: "Overview" }).waitFor();
 };
 
+// The page on a desk and on a phone, light and dark. Nothing on a phone scrolls sideways.
+const everyWay = async (name) => {
+  const wide = page.viewportSize();
+  for (const size of [NARROW, wide]) {
+    await page.setViewportSize(size);
+    await browser.fits(name);
+    for (const colorScheme of ["dark", "light"]) {
+      await page.emulateMedia({ colorScheme });
+      await browser.picture(`${name}-${size.width}-${colorScheme}`);
+    }
+  }
+};
+
 let done;
 let circuit;
 
@@ -64,6 +78,10 @@ try {
     await page.locator("#schema-Role > summary").click();
     await browser.isOpenToAll("the page of the API");
     await browser.picture("docs");
+    const wide = page.viewportSize();
+    await page.setViewportSize(NARROW);
+    await browser.fits("the page of the API");
+    await page.setViewportSize(wide);
     await browser.isQuiet();
   });
 
@@ -91,6 +109,7 @@ try {
     await page.keyboard.press("Enter");
     assert.equal(await page.evaluate(() => document.activeElement.id), "main");
     assert.ok(!page.url().includes("aur_"));
+    await page.getByText("A proof needs a plugin").waitFor();
   });
 
   await step("a dropped component is inspected, with its verdict", async () => {
@@ -112,6 +131,44 @@ try {
     browser.expect(/status of 4\d\d/);
     await browser.isOpenToAll("plugins");
     await browser.picture("plugins");
+  });
+
+  await step("a first login leads to a first proof, and a refused input stays in its form", async () => {
+    await page.locator("#component").setInputFiles(range);
+    await page.locator(".upload", { hasText: "range.wasm" }).getByText("inspected", { exact: true }).waitFor();
+    await browser.goto("#/", "Overview");
+    const start = page.getByRole("region", { name: "Make your first proof" }).getByRole("link", { name: /^range/ });
+    await start.waitFor();
+    await everyWay("first");
+    await start.click();
+    const box = (name) => page.getByRole("textbox", { name, exact: true });
+    await button("Fill with an example").click();
+    for (const [name, value] of [["lo", "18"], ["hi", "99"], ["value", "17"]]) await box(name).fill(value);
+    for (const [name, label] of [["value", "private"], ["lo", "public"]])
+      assert.equal(await page.locator(".field", { has: box(name) }).locator(".badge").textContent(), label);
+    const blinding = await box("blinding").inputValue();
+    await button("Prove").click();
+    await page.getByText("must be between lo and hi").first().waitFor();
+    browser.allow(/status of 422/);
+    // On a slow machine the task's page tells of the refusal.
+    if (await box("blinding").count() === 0) await page.goBack();
+    assert.equal(await box("blinding").inputValue(), blinding);
+    await box("value").fill("42");
+    await browser.isOpenToAll("form");
+    await everyWay("form");
+    const curl = await page.locator("#request").textContent();
+    assert.ok(!curl.includes(key), "the request shows the key");
+    assert.equal(JSON.parse(execFileSync("sh", ["-c", curl], { encoding: "utf8" })).state, "done");
+    await button("Prove").click();
+    await page.getByRole("region", { name: "What was proved" }).getByRole("cell", { name: "18", exact: true }).waitFor();
+    await page.locator(".claim", { hasText: /committed value lies between/ }).waitFor();
+    await everyWay("answer");
+    await browser.goto("#/", "Overview");
+    const tile = (name) => page.locator(".tile", { hasText: name }).locator(".tile-value").textContent();
+    assert.equal(await tile("Failed, last hour"), "0");
+    assert.notEqual(await tile("Refused, last hour"), "0");
+    assert.equal(await page.getByText("Make your first proof").count(), 0);
+    await browser.goto("#/plugins", "Plugins");
   });
 
   await step("a circuit shows its shape, gates, layout and key", async () => {
@@ -168,9 +225,9 @@ try {
   await step("a task that fails shows the constraint that does not hold", async () => {
     await browser.goto("#/plugins", "Plugins");
     await page.getByRole("table", { name: "Plugins by name and version" }).getByRole("link", { name: "workload", exact: true }).click();
-    await page.getByRole("row", { name: /default parameters/ }).getByRole("link").click();
     await page.getByLabel("start").fill("3");
     await page.getByLabel("mode").selectOption({ label: "unsatisfied" });
+    await page.getByText("Options", { exact: true }).click();
     await page.getByLabel("Show cell values").check();
     await button("Check").click();
     await page.getByText("The input does not satisfy the circuit.").waitFor();
@@ -184,7 +241,9 @@ try {
     // Whether it had failed when its submission was answered is a matter of milliseconds.
     browser.allow(/status of 422/);
     await browser.isOpenToAll("failure");
-    await browser.picture("failure");
+    await everyWay("failure");
+    await page.getByRole("link", { name: "Back to the form" }).click();
+    assert.equal(await page.getByLabel("start").inputValue(), "3");
     await browser.goto("#/tasks?state=failed", "Tasks");
     await page.getByRole("row", { name: /witness.unsatisfied/ }).first().waitFor();
     await browser.isOpenToAll("tasks");
@@ -207,6 +266,8 @@ try {
     await button("Prove").click();
     await state("done").waitFor();
     assert.match(String(await downloaded("Download the calldata")), /^0x[0-9a-f]+$/);
+    await page.getByRole("region", { name: "On Ethereum" }).getByText("Gas of a call").waitFor();
+    await everyWay("ethereum");
     await page.getByText("anybody can forge such proofs").waitFor();
     await button("Verify here").click();
     await page.getByText("anybody can forge this proof").waitFor();

@@ -40,6 +40,8 @@ const PAGES = [
 
 const main = document.getElementById("main");
 let me;
+// The values in the forms of circuits. They are private, so they stay in memory and go with the login.
+const drafts = new Map();
 let ending = new AbortController();
 
 // The path and the query in the URL's fragment.
@@ -65,6 +67,7 @@ const showNav = (current) => {
 // What each page gets: its path and query, the logged-in user, and a timer that stops with the page.
 const contextOf = (at, signal) => ({
   me,
+  drafts,
   signal,
   parts: at.parts.slice(1),
   query: at.query,
@@ -118,6 +121,7 @@ const showPage = async (isFirst) => {
 
 const showLogin = (problem) => {
   dismiss();
+  drafts.clear();
   put(document.getElementById("nav"));
   put(document.getElementById("who"));
   document.title = "Log in · Aureole";

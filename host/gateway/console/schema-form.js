@@ -5,7 +5,7 @@
 // checks the input and names the wrong field. Numbers are sent as the typed digits, so they lose no precision.
 
 import { fresh, h, put } from "./dom.js";
-import { button, choice, field } from "./ui.js";
+import { badge, button, choice, field } from "./ui.js";
 
 const DEPTH_MAX = 8;
 const PROPERTIES_MAX = 64;
@@ -48,7 +48,7 @@ const hints = (schema) => [
   schema.description,
   schema.minimum !== undefined && schema.maximum !== undefined && `${schema.minimum} to ${schema.maximum}.`,
   schema.minimum !== undefined && schema.maximum === undefined && `At least ${schema.minimum}.`,
-  schema.pattern && `Form: ${schema.pattern.slice(0, 120)}`,
+  !schema.description && typeof schema.pattern === "string" && `Form: ${schema.pattern.slice(0, 120)}`,
 ].filter(Boolean).join(" ");
 
 // An example string for a pattern. It supports field elements and hexadecimal strings, which circuits usually take.
@@ -137,7 +137,10 @@ const listed = (name, schema, given, context) => {
 // In an optional object no field is required, and the object is left out while all fields are empty.
 const grouped = (name, schema, given, needed, context) => {
   const required = new Set(needed ? schema.required ?? [] : []);
-  const parts = Object.entries(schema.properties ?? {}).slice(0, PROPERTIES_MAX).map(([key, inner]) => [
+  // The node sorts properties by the alphabet. The list of required ones keeps the author's order.
+  const order = Array.isArray(schema.required) ? schema.required : [];
+  const rank = ([key]) => (order.includes(key) ? order.indexOf(key) : order.length);
+  const parts = Object.entries(schema.properties ?? {}).slice(0, PROPERTIES_MAX).sort((a, b) => rank(a) - rank(b)).map(([key, inner]) => [
     key, node(key, inner, given?.[key], required.has(key), context),
   ]);
   const text = () => {
@@ -145,6 +148,11 @@ const grouped = (name, schema, given, needed, context) => {
     if (!needed && said.every(([, value]) => value === "false" || value === "[]")) return undefined;
     return `{${said.map(([key, value]) => `${JSON.stringify(key)}:${value}`).join(",")}}`;
   };
+  for (const [key, part] of context.depth === 0 ? parts : []) {
+    const label = context.labels?.(key);
+    const title = part.element.querySelector(":scope > :is(label, legend)");
+    if (label) title?.[title.localName === "legend" ? "append" : "after"](" ", badge(label));
+  }
   const inside = parts.map(([, part]) => part.element);
   const element = context.depth === 0 ? h("div", {}, inside)
     : h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, schema.description), inside);
@@ -155,19 +163,37 @@ const grouped = (name, schema, given, needed, context) => {
   return { element, text, at, example: () => parts.forEach(([, part]) => part.example?.()) };
 };
 
+// A whole number that may also be a string, as large ones must be. One field takes both.
+const whole = (name, schema, given, required) => {
+  const made = typed(name, schema, given, required, true);
+  const text = () => {
+    const said = made.text();
+    return /^\d+$/.test(said) && BigInt(said) >= 2n ** 64n ? JSON.stringify(said) : said;
+  };
+  return { ...made, text };
+};
+
+const isWhole = (options, root) => options.map((option) => resolve(option, root).type).sort().join() === "integer,string";
+
+// Whether a variant has the type and the required fields of a value.
+const suits = (option, value) => [option.type].flat().includes(Array.isArray(value) ? "array" : Number.isInteger(value) ? "integer" : typeof value)
+  && (option.type !== "object" || (option.required ?? []).every((key) => value?.[key] !== undefined));
+
 // One of several variants, which the user selects.
 const varied = (name, schema, given, required, context) => {
   const options = schema.oneOf ?? schema.anyOf;
   const place = h("div", {});
   let current;
   const names = options.map((option, index) => [String(index), resolve(option, context.root).title ?? option?.description ?? `form ${index + 1}`]);
-  const control = choice(names, "0", () => show());
-  const show = () => {
-    current = node(name, options[Number(control.value)], undefined, required, { ...context, depth: context.depth + 1 });
+  const first = Math.max(0, options.findIndex((option) => suits(resolve(option, context.root), given)));
+  const control = choice(names, String(first), () => show());
+  const show = (value) => {
+    current = node(name, options[Number(control.value)], value, required, { ...context, depth: context.depth + 1 });
     put(place, current.element);
   };
-  show();
-  return { element: h("fieldset", {}, h("legend", {}, name), field("Variant", control), place), text: () => current.text(), example: () => current.example?.() };
+  show(given);
+  const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, schema.description), field("Variant", control), place);
+  return { element, text: () => current.text(), example: () => current.example?.() };
 };
 
 const node = (name, written, given, required, context) => {
@@ -184,14 +210,15 @@ const node = (name, written, given, required, context) => {
   if (schema.type === "string") return typed(label, schema, given, needed, false);
   if (schema.type === "array") return listed(name, schema, given, deeper);
   if (schema.type === "object" && schema.properties) return grouped(label, schema, given, needed, context.depth === 0 && context.top ? { ...context, top: false } : deeper);
-  if (Array.isArray(schema.oneOf ?? schema.anyOf)) return varied(name, schema, given, needed, context);
+  const variants = schema.oneOf ?? schema.anyOf;
+  if (Array.isArray(variants)) return isWhole(variants, context.root) ? whole(label, schema, given, needed) : varied(name, schema, given, needed, context);
   return raw(label, schema, given);
 };
 
 // Builds the form for a schema. `text` returns its JSON, `example` fills the empty fields, and `mark`
-// highlights the field at an error's JSON pointer.
-export const schemaForm = (schema, given) => {
-  const made = node("input", schema ?? {}, given, true, { root: schema ?? {}, depth: 0, top: true });
+// highlights the field at an error's JSON pointer. `labels` names a badge for each field at the top.
+export const schemaForm = (schema, given, labels) => {
+  const made = node("input", schema ?? {}, given, true, { root: schema ?? {}, depth: 0, top: true, labels });
   const mark = (pointer) => {
     const parts = (pointer ?? "").split("/").slice(1).map((part) => part.replaceAll("~1", "/").replaceAll("~0", "~"));
     const found = made.at?.(parts);

@@ -6,7 +6,7 @@ import { fresh, h, put } from "./dom.js";
 // The colour of each state. A badge always shows the state's name too.
 const TONES = {
   done: "good", ready: "good", ok: "good", current: "good", joined: "good", satisfied: "good", valid: "good", delivered: "good", leader: "good",
-  running: "busy", inspecting: "busy", preparing: "busy", queued: "wait", draining: "wait", superseded: "wait", pending: "wait", learner: "wait",
+  running: "busy", inspecting: "busy", preparing: "busy", queued: "wait", public: "wait", draining: "wait", superseded: "wait", pending: "wait", learner: "wait",
   failed: "bad", rejected: "bad", revoked: "bad", quarantined: "bad", "set aside": "bad", missing: "bad", suspended: "bad", invalid: "bad", dead: "bad",
 };
 
@@ -18,14 +18,18 @@ export const say = (text) => { document.getElementById("said").textContent = tex
 // A text for screen readers only.
 export const unseen = (text) => h("span", { class: "hidden-text" }, text);
 
-// A table that scrolls within itself when it is wider than the window.
+// A table that scrolls within itself when it is wider than the window. On a phone, each row of a table with
+// many columns or long texts becomes a block.
 // Columns are `[title, row => cell, class]`.
 export const table = (caption, columns, rows, nothing = "Nothing here yet.") => {
   if (rows.length === 0) return h("p", { class: "quiet" }, nothing);
   const head = h("tr", {}, columns.map(([title, , kind]) => h("th", { scope: "col", class: kind }, title)));
-  const body = rows.map((row) => h("tr", {}, columns.map(([, cell, kind]) => h("td", { class: kind }, cell(row)))));
+  const body = rows.map((row) => h("tr", {}, columns.map(([title, cell, kind]) =>
+    h("td", { class: kind, "data-title": typeof title === "string" && title }, cell(row)))));
+  const stacks = columns.length > 3 || columns.some(([, , kind]) => kind === "wide");
+  const hasBars = columns.some(([, , kind]) => kind === "bars");
   return h("div", { class: "scroll", role: "region", tabindex: "0", "aria-label": `${caption}: the table` },
-    h("table", {}, h("caption", { class: "hidden-text" }, caption), h("thead", {}, head), h("tbody", {}, body)));
+    h("table", { class: stacks && !hasBars && "stacks" }, h("caption", { class: "hidden-text" }, caption), h("thead", {}, head), h("tbody", {}, body)));
 };
 
 // Names and values in two columns; values that are absent are left out.

@@ -47,6 +47,7 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
         .arg(plugin_path("merkle")?)
         .arg(fixture_path("workload")?)
         .arg(plugin_path("preimage-evm")?)
+        .arg(plugin_path("range")?)
         .env("AUREOLE_KEY", KEY)
         .env("AUREOLE_BROWSER", program)
         .env("AUREOLE_BROWSER_TOOLS", Need::Browser.folder())

@@ -83,16 +83,15 @@ const cost = (circuit, tasks) => {
   ], rows, "No proofs yet.")];
 };
 
-const onChain = (circuit, context) => {
-  const { code_bytes: size, code_bytes_max: most, calldata_bytes: call, gas, params_digest: params, forgeable } = circuit.contract;
+export const onChain = (circuit, context, ...buttons) => {
+  const { code_bytes: size, code_bytes_max: most, calldata_bytes: call, gas, params_digest: params } = circuit.contract;
   const told = h("div", {});
   const download = button("Download the contract", () => doing(download, told, async () =>
-    save("Verifier.sol", (await get(`circuits/${circuit.id}/contract`, context.signal)).solidity, "text/plain")), "main", { id: "download-contract" });
+    save("Verifier.sol", (await get(`circuits/${circuit.id}/contract`, context.signal)).solidity, "text/plain")), undefined, { id: "download-contract" });
   return [
-    forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this node was started with --unsafe-setup, and anybody can forge its proofs.")),
     facts(["Code", `about ${number(size)} of ${number(most)} bytes`], ["Gas of a call", `about ${number(gas)}`],
       ["Calldata", `${number(call)} bytes`], ["Public parameters", h("code", {}, params)]),
-    h("div", { class: "buttons" }, download), told];
+    h("div", { class: "buttons" }, buttons, download), told];
 };
 
 const publish = (circuit, context, again) => dialog("Publish the verifying key", (close) => {
@@ -141,6 +140,7 @@ const keySection = (circuit, context) => {
 };
 
 const ready = (circuit, plugin, tasks, context) => [
+  context.may("admin", "author", "submitter") && section("Make a proof", trial(circuit, plugin, context)),
   section("Shape", shapeTiles(circuit), circuit.lints?.length > 0 && lints(circuit.lints),
     table("Public inputs", [
       ["Public input", (each) => h("code", {}, each.name)],
@@ -148,10 +148,11 @@ const ready = (circuit, plugin, tasks, context) => [
       ["Column", (each) => `i${each.column}`],
       ["Elements", (each) => number(each.rows), "right"],
     ], circuit.public_inputs ?? [], "No public inputs.")),
-  context.may("admin", "author", "submitter") && section("Try it", trial(circuit, plugin, context)),
   section("Gates and layout", reading(circuit, context.signal)),
   section("Cost", cost(circuit, tasks)),
-  circuit.contract && section("Contract on Ethereum", onChain(circuit, context)),
+  circuit.contract && section("Contract on Ethereum",
+    circuit.contract.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this node was started with --unsafe-setup, and anybody can forge its proofs.")),
+    onChain(circuit, context)),
   section("Verifying key", keySection(circuit, context)),
 ];
 

@@ -1,4 +1,4 @@
-// The overview: queue, workers, throughput, latency and failures, live.
+// The overview: the way to a first proof, and queue, workers, throughput, latency and failures, live.
 
 import { get, health } from "../api.js";
 import { bars } from "../charts.js";
@@ -11,12 +11,31 @@ import { usage } from "./tenant.js";
 const HOUR = 3_600_000;
 const MINUTE = 60_000;
 const REFRESH = 2_500;
+// The plugins that are offered for a first proof.
+const STARTS_MAX = 9;
 export const STAGES = ["queue", "compile", "inspect", "keygen", "witness", "check", "prove", "verify"];
+
+// A task that failed with a client error, such as a wrong input. That is no failure of the platform.
+export const isRefused = (task) => task.state === "failed" && task.error?.status < 500;
+const isFailure = (task) => task.state === "failed" && !isRefused(task);
+
+// The plugins that a first proof can use.
+const firstProof = (context) => {
+  const place = h("div", {}, h("p", { class: "quiet" }, "Looking for plugins …"));
+  get("plugins", context.signal).then(({ plugins }) => {
+    const usable = plugins.filter((plugin) => plugin.state === "ready" && plugin.default_circuit).slice(0, STARTS_MAX);
+    if (usable.length === 0)
+      return put(place, h("p", {}, "A proof needs a plugin, and this tenant has none that is ready. An author uploads one on the page ", link("Plugins", "plugins"), "."));
+    return put(place, h("p", {}, "Choose a plugin. Its page has a form with an example, and the button Prove."),
+      h("div", { class: "starts" }, usable.map((plugin) => link([h("strong", {}, plugin.name), h("span", {}, plugin.summary)], `plugins/${plugin.digest}`))));
+  }, (problem) => put(place, problemBox(problem)));
+  return section("Make your first proof", place);
+};
 
 const tiles = (recent, workers) => {
   const proofs = recent.ended();
   const done = proofs.filter((task) => task.state === "done");
-  const failed = proofs.filter((task) => task.state === "failed");
+  const failed = proofs.filter(isFailure);
   const totals = done.map((task) => task.timings_ms?.total).filter((value) => value !== undefined && value !== null);
   const oldest = recent.queued[0];
   const joined = workers?.filter((worker) => worker.joined);
@@ -26,6 +45,7 @@ const tiles = (recent, workers) => {
     tile("Proofs, last hour", number(done.length), recent.whole ? undefined : "incomplete: there were more"),
     tile("Median latency", span(quantile(totals, 0.5)), `95th percentile ${span(quantile(totals, 0.95))}`),
     tile("Failed, last hour", number(failed.length), proofs.length > 0 ? `${((100 * failed.length) / proofs.length).toFixed(1)}% of all` : undefined, failed.length > 0 ? "bad" : undefined),
+    tile("Refused, last hour", number(proofs.filter(isRefused).length), "wrong inputs or plugins"),
     workers && tile("Workers", number(joined.length), workers.some((worker) => worker.quarantined_at) ? "some in quarantine" : "none in quarantine", joined.length === 0 ? "bad" : undefined));
 };
 
@@ -35,7 +55,7 @@ const throughput = (recent) => {
   for (const task of recent.ended()) {
     const minute = minutes[Math.floor(new Date(task.finished_at) / MINUTE) - now + 59];
     if (minute && task.state === "done") minute.done += 1;
-    if (minute && task.state === "failed") minute.failed += 1;
+    if (minute && isFailure(task)) minute.failed += 1;
   }
   const [done, failed] = ["done", "failed"].map((state) => minutes.reduce((sum, minute) => sum + minute[state], 0));
   const most = Math.max(...minutes.map((minute) => minute.done + minute.failed));
@@ -61,20 +81,26 @@ const latency = (recent) => {
   ], rows, "No proofs in the last hour.");
 };
 
-const failures = (recent) => {
+const byCode = (tasks, caption, nothing) => {
   const codes = new Map();
-  for (const task of recent.ended().filter((each) => each.state === "failed")) {
+  for (const task of tasks) {
     const code = task.error?.code ?? "unknown";
     const known = codes.get(code);
     if (!known || known.last.finished_at < task.finished_at) codes.set(code, { code, count: (known?.count ?? 0) + 1, last: task });
     else known.count += 1;
   }
   const rows = [...codes.values()].sort((a, b) => b.count - a.count);
-  return table("Failures of the last hour by code", [
+  return table(caption, [
     ["Code", (row) => link(h("code", {}, row.code), `tasks?code=${encodeURIComponent(row.code)}`)],
     ["Tasks", (row) => number(row.count), "right"],
     ["Newest", (row) => [link(short(row.last.id), `tasks/${row.last.id}`), " ", when(row.last.finished_at)]],
-  ], rows, "No failures in the last hour.");
+  ], rows, nothing);
+};
+
+const failures = (recent) => {
+  const refused = recent.ended().filter(isRefused);
+  return [byCode(recent.ended().filter(isFailure), "Failures of the last hour by code", "No failures in the last hour."),
+    refused.length > 0 && [h("h3", {}, "Refused inputs and plugins"), byCode(refused, "Refusals of the last hour by code")]];
 };
 
 export const newest = (tasks) => table("Tasks", [
@@ -99,11 +125,14 @@ export const show = async (context) => {
   const { signal } = context;
   const recent = new Recent(HOUR, signal);
   const [top, chart, times, broken, list, node, own, told] = Array.from({ length: 8 }, () => h("div", {}));
-  await recent.load();
+  const [, { usage: used }] = await Promise.all([recent.load(), get("me", signal)]);
+  const isNew = used.proofs === 0 && context.may("admin", "author", "submitter");
+  const activity = h("div", {}, top, h("div", { class: "columns" }, section("Throughput", chart), section("Latency", times)));
   const refresh = async () => {
     const workers = context.may("admin") ? get("workers", signal).then((all) => all.workers) : undefined;
     const [state, joined] = await Promise.all([health(signal), workers, recent.refresh()]);
     put(told);
+    activity.hidden = isNew && recent.newest.length === 0;
     put(top, tiles(recent, joined));
     put(chart, throughput(recent));
     put(times, latency(recent));
@@ -116,8 +145,7 @@ export const show = async (context) => {
   await refresh();
   setTimeout(() => context.every(REFRESH, refresh, (problem) => put(told, problemBox(problem))), REFRESH);
   return [
-    heading("Overview", h("span", { class: "live" }, "live")), told, top,
-    h("div", { class: "columns" }, section("Throughput", chart), section("Latency", times)),
+    heading("Overview", h("span", { class: "live" }, "live")), told, isNew && firstProof(context), activity,
     h("div", { class: "columns" }, section("Failures", broken), section("Health", node)),
     own,
     section("Newest tasks", list, h("p", {}, link("All tasks", "tasks"))),

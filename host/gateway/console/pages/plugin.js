@@ -1,4 +1,4 @@
-// The page of one plugin: description, versions, circuits and sharing.
+// The page of one plugin: the form that makes a proof, then description, versions, circuits and sharing.
 
 import { call, get, remove, replace, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
@@ -6,6 +6,7 @@ import { bytes, short, when } from "../format.js";
 import { schemaForm } from "../schema-form.js";
 import { ask, badge, button, choice, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
 import { pluginName } from "./plugins.js";
+import { trial } from "./trial.js";
 
 // How many of the newest tasks are searched for circuits.
 const TASKS = 200;
@@ -81,7 +82,9 @@ const acts = (plugin, context, again) => {
 export const show = async (context) => {
   const { signal } = context;
   const plugin = await get(`plugins/${encodeURIComponent(context.parts[0])}`, signal);
-  const [all, circuits] = await Promise.all([get("plugins", signal), circuitsOf(plugin, signal)]);
+  const mayProve = context.may("admin", "author", "submitter");
+  const [all, circuits, standard] = await Promise.all([get("plugins", signal), circuitsOf(plugin, signal),
+    mayProve && plugin.state === "ready" && plugin.default_circuit && get(`circuits/${plugin.default_circuit}`, signal).catch(() => undefined)]);
   context.title(pluginName(plugin));
   const others = all.plugins.filter((each) => each.name && each.name === plugin.name && each.digest !== plugin.digest);
   const place = h("div", {});
@@ -96,13 +99,15 @@ export const show = async (context) => {
     heading(pluginName(shown), badge(shown.state)),
     h("p", {}, shown.summary ?? ""),
     shown.problem && problemBox({ body: shown.problem }),
-    facts(["Digest", h("code", {}, shown.digest)], ["Size", bytes(shown.bytes)], ["Proof system", shown.backend], ["Field", shown.field],
+    shown.state === "ready" && mayProve && section("Make a proof", standard ? trial(standard, shown, context)
+      : [h("p", {}, "Choose the parameters of a circuit first."), register(shown, context)]),
+    section("Component", facts(["Digest", h("code", {}, shown.digest)], ["Size", bytes(shown.bytes)], ["Proof system", shown.backend], ["Field", shown.field],
       ["Uploaded", when(shown.registered_at)], ["Signed by", shown.signer && short(shown.signer, 24)],
       ["Visibility", shown.sharing ? [shown.sharing.visibility, shown.sharing.with && `: ${shown.sharing.with.join(", ")}`] : "shared with you by another tenant"]),
-    acts(shown, context, again),
+    acts(shown, context, again)),
     shown.lints?.length > 0 && section("Warnings", lints(shown.lints)),
     section("Circuits", circuitList(shown, circuits)),
-    shown.state === "ready" && context.may("admin", "author", "submitter") && section("Create another circuit", register(shown, context)),
+    shown.state === "ready" && standard && section("Create another circuit", register(shown, context)),
     section("Other versions", table("The other versions", [
       ["Version", (each) => link(each.version, `plugins/${each.digest}`)],
       ["State", (each) => badge(each.state)],

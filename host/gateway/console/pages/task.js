@@ -1,16 +1,20 @@
-// The page of one task: its stages live, why it waits or failed, and its proof and receipt.
+// The page of one task: first what it proved or why it failed, then its stages live and why it waits.
 
 import { blob, events, get, remove } from "../api.js";
 import { h, put } from "../dom.js";
 import { bytes, number, short, span, when, words } from "../format.js";
+import { claim, readable } from "../reading.js";
 import { ask, badge, button, doing, facts, folded, heading, link, problemBox, save, say, section, table, unseen } from "../ui.js";
+import { onChain } from "./circuit.js";
 import { failures } from "./failures.js";
-import { STAGES } from "./overview.js";
+import { isRefused, STAGES } from "./overview.js";
 import { verification } from "./verification.js";
 
 const isFinal = (task) => ["done", "failed", "cancelled"].includes(task.state);
 const TICK = 250;
 const AGAIN = 1_500;
+// The elements of one public input that the table shows.
+const VALUES_MAX = 64;
 
 // When each stage of a running task began, as seen by this page.
 class Clock {
@@ -69,20 +73,29 @@ const attempts = (task) => table("Attempts at the task", [
   ["Error", (each) => (each.problem ? [h("code", {}, each.problem.code), " ", each.problem.detail ?? ""] : ""), "wide"],
 ], task.attempts ?? [], "None yet.");
 
-const inputsTable = (entries) => table("Public inputs", [
-  ["Public input", ([name]) => h("code", {}, name)],
-  ["Elements", ([, elements]) => [elements].flat().slice(0, 64).map((each) => h("div", {}, h("code", { class: "formula" }, each))), "wide"],
-], entries, "No public inputs.");
+// The task's circuit and plugin. An archived task may outlive both.
+const sourcesOf = async (task, signal) => {
+  const circuit = task.circuit ? await get(`circuits/${task.circuit}`, signal).catch(() => undefined) : undefined;
+  const plugin = circuit && await get(`plugins/${circuit.component}`, signal).catch(() => undefined);
+  return { circuit, plugin };
+};
 
-// The task has its public inputs by the alphabet, and the circuit knows their order. An archived task may outlive it.
-const publicInputs = (task, context) => {
-  const entries = Object.entries(task.public_inputs ?? {});
-  const shown = h("div", {}, inputsTable(entries));
-  if (entries.length > 1) get(`circuits/${task.circuit}`, context.signal).then((circuit) => {
-    const place = ([name]) => circuit.public_inputs.findIndex((input) => input.name === name);
-    put(shown, inputsTable(entries.sort((a, b) => place(a) - place(b))));
-  }).catch(() => {});
-  return shown;
+// The claim for each input, and the public inputs. The task has them by the alphabet, and the circuit knows their order.
+const statement = (task, { circuit, plugin }) => {
+  const schema = plugin?.params_schema;
+  const claims = (task.together?.length > 0 ? task.together : [task])
+    .map((each) => claim(readable(each.public_inputs ?? {}, schema), schema, circuit?.params)).filter(Boolean);
+  const place = ([name]) => circuit?.public_inputs?.findIndex((input) => input.name === name) ?? 0;
+  const rows = [...readable(task.public_inputs ?? {}, schema)].sort((a, b) => place(a) - place(b));
+  const said = claims.length > 0 ? claims : [plugin?.summary].filter(Boolean);
+  return [said.map((text) => h("p", { class: "claim" }, text)),
+    said.length > 0 && h("p", { class: "quiet" }, "In the words of the plugin ", link(task.plugin, `plugins/${plugin.digest}`), "."),
+    table("Public inputs", [
+      ["Public input", ([name]) => h("code", {}, name)],
+      ["Value", ([, values]) => [values.slice(0, VALUES_MAX).map((each) => h("div", {}, h("code", { class: "formula" }, each))),
+        values.length > VALUES_MAX && `and ${number(values.length - VALUES_MAX)} more`], "wide"],
+      ["Meaning", ([name]) => plugin?.public_inputs?.find((each) => each.name === name)?.summary ?? "", "wide"],
+    ], rows, "No public inputs.")];
 };
 
 const downloads = (task, context) => {
@@ -91,19 +104,27 @@ const downloads = (task, context) => {
     save(`${task.id}.proof`, await blob(`tasks/${task.id}/proof`, context.signal))), "main", { id: "download-proof" });
   const receipt = task.receipt && button("Download the receipt", () => doing(receipt, told, async () =>
     save(`${task.id}.receipt.json`, `${JSON.stringify(await get(`tasks/${task.id}/receipt`, context.signal), null, 2)}\n`, "application/json")), undefined, { id: "download-receipt" });
-  const calldata = task.proof.calldata && button("Download the calldata", () =>
-    save(`${task.id}.calldata.hex`, task.proof.calldata, "text/plain"), undefined, { id: "download-calldata" });
-  return [h("div", { class: "buttons" }, proof, receipt, calldata), told];
+  return [h("div", { class: "buttons" }, proof, receipt), told];
 };
 
-const proofSection = (task, context) => section("Proof",
-  task.proof.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this proof was made with --unsafe-setup, and anybody can forge such proofs.")),
-  facts(["Size", bytes(task.proof.bytes)], ["SHA-256", h("code", {}, task.proof.digest)],
-    ["In the log", task.receipt ? [`leaf ${number(task.receipt.leaf)}, `, link("the log", "receipts")] : "not yet"]),
-  downloads(task, context), verification(task, context), h("h3", {}, "Public inputs"), publicInputs(task, context));
+const ethereum = (task, circuit, context) => {
+  const calldata = button("Download the calldata", () => save(`${task.id}.calldata.hex`, task.proof.calldata, "text/plain"), undefined, { id: "download-calldata" });
+  return section("On Ethereum", circuit?.contract ? onChain(circuit, context, calldata) : h("div", { class: "buttons" }, calldata));
+};
 
-const failureSection = (task) => section("Why it failed", problemBox({ body: task.error }),
-  task.error.failures?.length > 0 && failures(task.error.failures));
+const proved = (task, sources, context) => [
+  section("What was proved",
+    task.proof.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this proof was made with --unsafe-setup, and anybody can forge such proofs.")),
+    statement(task, sources)),
+  section("Proof",
+    facts(["Size", bytes(task.proof.bytes)], ["SHA-256", h("code", {}, task.proof.digest)],
+      ["In the log", task.receipt ? [`leaf ${number(task.receipt.leaf)}, `, link("the log", "receipts")] : "not yet"]),
+    downloads(task, context), verification(task, context)),
+  task.proof.calldata && ethereum(task, sources.circuit, context)];
+
+const failureSection = (task, context) => section(isRefused(task) ? "Why it was refused" : "Why it failed", problemBox({ body: task.error }),
+  task.error.failures?.length > 0 && failures(task.error.failures),
+  context.drafts.has(task.circuit) && h("p", {}, link("Back to the form", `circuits/${task.circuit}`), ", which still has your values."));
 
 const acts = (task, context) => !isFinal(task) && context.may("admin", "author", "submitter")
   && button("Cancel", () => ask("Cancel this task?", "The proof is stopped, and the input is deleted. This cannot be undone.", "Cancel the task",
@@ -127,22 +148,23 @@ export const show = async (context) => {
   const id = encodeURIComponent(context.parts[0]);
   let task = await get(`tasks/${id}`, signal);
   const clock = new Clock();
-  const [head, stages, why, rest] = Array.from({ length: 4 }, () => h("div", {}));
-  const title = h("span", { id: "state" });
+  const sources = await sourcesOf(task, signal);
+  const [answer, head, stages, why, rest] = Array.from({ length: 5 }, () => h("div", {}));
+  const [title, cancel] = [h("span", { id: "state" }), h("span", {})];
+  const explained = section("Explanation", why);
   const draw = () => {
+    explained.hidden = task.state === "done";
     clock.see(task);
     put(title, badge(task.state));
+    put(cancel, acts(task, context));
     put(head, facts(["Id", h("code", {}, task.id)], ["Kind", task.kind],
       ["Plugin", task.plugin && link(task.plugin.length > 40 ? short(task.plugin) : task.plugin, `plugins/${encodeURIComponent(task.plugin)}`)],
       ["Circuit", task.circuit && link(h("code", {}, task.circuit), `circuits/${task.circuit}`)],
       ["Tenant", task.tenant], ["Priority", task.priority], ["Submitted", when(task.submitted_at)],
-      ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)]),
-    acts(task, context));
+      ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)]));
     put(stages, timeline(task, clock));
-    if (isFinal(task)) put(rest,
-      task.state === "failed" && task.error && failureSection(task),
-      task.proof && proofSection(task, context), section("Attempts", attempts(task)), folded("Task as JSON", task));
-    else put(rest, section("Attempts", attempts(task)));
+    put(answer, task.state === "failed" && task.error && failureSection(task, context), task.proof && proved(task, sources, context));
+    put(rest, section("Attempts", attempts(task)), isFinal(task) && folded("Task as JSON", task));
   };
   const explain = async () => {
     const told = await get(`tasks/${id}/explain`, signal);
@@ -153,6 +175,8 @@ export const show = async (context) => {
   const changed = async () => {
     if (ended) return true;
     const found = await get(`tasks/${id}`, signal);
+    // A circuit that was still being prepared had no public inputs and no contract.
+    if (found.proof && sources.circuit?.state !== "ready") Object.assign(sources, await sourcesOf(found, signal));
     if (ended) return true;
     task = found;
     ended = isFinal(task);
@@ -168,5 +192,5 @@ export const show = async (context) => {
     follow(id, () => changed().catch(() => false), context);
     context.every(TICK, () => { if (!ended) put(stages, timeline(task, clock)); });
   }
-  return [heading("Task", title), head, section("Stages", stages), section("Explanation", why), rest];
+  return [heading("Task", title, cancel), answer, section("Stages", stages), explained, section("Details", head), rest];
 };

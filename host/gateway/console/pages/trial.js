@@ -1,12 +1,16 @@
-// The form for checking and proving an input, either built from the input's JSON Schema or as JSON text.
+// The form for checking and proving an input, either built from the input's JSON Schema or as JSON text, and the
+// same request as a program.
 
-import { call } from "../api.js";
+import { call, get, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
 import { schemaForm } from "../schema-form.js";
-import { button, choice, doing, field, problemBox } from "../ui.js";
+import { indented, snippets } from "../snippets.js";
+import { button, choice, doing, field, problemBox, say } from "../ui.js";
 import { failures } from "./failures.js";
 
 const PRIORITIES = ["9", "8", "7", "6", "5", "4", "3", "2", "1", "0"];
+// How long the form waits for the plugin to accept the input, in milliseconds. Then the task's page takes over.
+const ACCEPT_WAIT = 3_000;
 
 // Shows the result of a check.
 const report = (found) => found.satisfied
@@ -15,43 +19,111 @@ const report = (found) => found.satisfied
     found.code && h("p", {}, h("code", {}, found.code)), failures(found.failures ?? []),
     found.more > 0 && h("p", { class: "quiet" }, `And ${found.more} more.`)];
 
-export const trial = (circuit, plugin, context) => {
+// Only names link a field to a public input. So `leaf_index` gets no label if `index` is public.
+const privacy = (revealed) => (name) => {
+  if (revealed.includes(name)) return "public";
+  const related = (each) => name.startsWith(each.slice(0, 3)) || name.includes(each) || each.includes(name);
+  return revealed.some(related) ? undefined : "private";
+};
+
+// The fields with their values. They outlive the page, in memory only, so a refusal loses nothing.
+const draftOf = (circuit, plugin) => {
   const schema = plugin?.input_schema;
-  const form = schemaForm(schema ?? {});
+  const labels = privacy((circuit.public_inputs ?? []).map((each) => each.name));
+  // A plugin's examples are for its default parameters.
+  const example = circuit.id === plugin?.default_circuit && Array.isArray(schema?.examples) ? schema.examples[0] : undefined;
   const area = h("textarea", { rows: 10, spellcheck: "false", id: fresh("json"), "aria-label": "Input as JSON" });
-  const asForm = h("div", {}, form.element);
-  const asText = h("div", { hidden: true }, area);
-  const [told, answer] = [h("div", {}), h("div", {})];
-  let isText = !schema;
-  const toggle = button("Write JSON", () => turn(!isText), "small");
-  const turn = (text) => {
-    if (text && !isText) area.value = pretty(form.text());
-    isText = text;
-    asForm.hidden = isText;
-    asText.hidden = !isText;
-    toggle.textContent = isText ? "Use the form" : "Write JSON";
+  const [asForm, asText] = [h("div", {}), h("div", { hidden: true }, area)];
+  const note = h("p", { class: "hint example", hidden: example === undefined }, "The example is public. For a real proof, replace all of its private values.");
+  let form;
+  const build = () => {
+    form = schemaForm(schema ?? {}, example, labels);
+    put(asForm, form.element);
   };
-  const example = button("Fill with an example", () => { turn(false); form.example(); }, "small");
+  const turn = (toText) => {
+    if (toText && schema) area.value = indented(form.text());
+    [asForm.hidden, asText.hidden] = [toText, !toText];
+    toggle.textContent = toText ? "Use the form" : "Write JSON";
+  };
+  const toggle = button("Write JSON", () => turn(asText.hidden), "small");
+  const fill = button("Fill with an example", () => {
+    turn(false);
+    if (example === undefined) form.example();
+    else build();
+  }, "small");
+  build();
+  turn(!schema);
+  return {
+    element: h("div", {}, schema && h("div", { class: "buttons tools" }, fill, toggle), note, asForm, asText),
+    // The input is sent as the original text, so that no number loses digits.
+    text: () => {
+      try {
+        const text = asText.hidden ? form.text() : area.value;
+        JSON.parse(text);
+        return text;
+      } catch (error) {
+        throw new Problem({ code: "console.json", title: "the input is not valid JSON", detail: error.message });
+      }
+    },
+    mark: (pointer) => { if (asText.hidden) form.mark(pointer); },
+    clear: () => form.clear(),
+  };
+};
+
+// The request as a program. It follows the form.
+const programs = (target, draft) => {
+  const code = h("pre", { tabindex: "0", id: "request" });
+  let language = "curl";
+  const draw = () => {
+    for (const tab of tabs) tab.setAttribute("aria-pressed", tab.textContent === language);
+    try {
+      put(code, snippets(location.origin, target, draft.text())[language]);
+    } catch (problem) {
+      put(code, `The input is not valid JSON: ${problem.message}`);
+    }
+  };
+  const tabs = ["curl", "Python", "TypeScript"].map((name) => button(name, () => { language = name; draw(); }, "small"));
+  // Browsers have a clipboard only over HTTPS and on localhost.
+  const copy = navigator.clipboard && button("Copy", () => navigator.clipboard.writeText(code.textContent)
+    .then(() => say("Copied"), () => getSelection().selectAllChildren(code)), "small last");
+  draw();
+  const element = h("div", { role: "group", "aria-label": "The request as a program" }, h("div", { class: "buttons tools" }, tabs, copy), code,
+    h("p", { class: "hint" }, "The same request from a program. Set ", h("code", {}, "AUREOLE_KEY"), " to your API key."));
+  return { element, draw };
+};
+
+// Waits until the plugin has accepted the input. Throws the task's error if it names a field.
+const accepted = async (submitted, signal) => {
+  const until = Date.now() + ACCEPT_WAIT;
+  let task = submitted;
+  while (["queued", "running"].includes(task.state) && !["prove", "verify"].includes(task.stage) && Date.now() < until) {
+    // The task exists, so a failed wait must not look like a refusal.
+    task = await get(`tasks/${task.id}?wait=200ms`, signal).catch(() => ({ id: submitted.id }));
+  }
+  if (task.error?.path) throw new Problem({ ...task.error, task: task.id });
+  return task;
+};
+
+export const trial = (circuit, plugin, context) => {
+  if (plugin && plugin.state !== "ready")
+    return problemBox({ body: { title: `the plugin is ${plugin.state}`, code: "", detail: "It accepts no new tasks." } });
+  const draft = context.drafts.get(circuit.id) ?? draftOf(circuit, plugin);
+  context.drafts.set(circuit.id, draft);
+  const [told, answer] = [h("div", {}), h("div", {})];
   const reveal = h("input", { type: "checkbox", id: fresh("reveal") });
   const priority = choice(PRIORITIES.map((value) => [value, value === "5" ? "5, default" : value]), "5");
-  const input = () => {
-    const text = isText ? area.value : form.text();
-    JSON.parse(text);
-    return text;
-  };
-  // The input is sent as the original text, so that no number loses digits.
-  const ask = async (control, path, more) => doing(control, told, async () => {
-    form.clear();
+  const ask = async (control, path, more, then = (found) => found) => doing(control, told, async () => {
+    draft.clear();
     put(answer);
     try {
-      const fields = Object.entries(more).map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);
-      return await call("POST", path, { text: `{${[...fields, `"input":${input()}`].join(",")}}`, signal: context.signal });
+      const text = `${JSON.stringify(more).slice(0, -1)},"input":${draft.text()}}`;
+      return await then(await call("POST", path, { text, signal: context.signal }), context.signal);
     } catch (problem) {
       const { task, path: place } = problem.body ?? {};
       // The task has already failed, and its page says why. An error with a path is shown in the form
       // instead.
       if (task && !place) return { id: task };
-      if (!isText) form.mark(place);
+      draft.mark(place);
       throw problem;
     }
   });
@@ -60,20 +132,18 @@ export const trial = (circuit, plugin, context) => {
     if (found) put(answer, report(found));
   });
   const prove = h("button", { type: "submit", class: "main" }, "Prove");
-  const whole = h("form", { class: "trial", "aria-label": "Try the circuit" },
-    h("div", { class: "buttons" }, schema && toggle, schema && example), asForm, asText,
-    field("Priority", priority), h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input")),
-    told, h("div", { class: "buttons" }, prove, check), answer);
+  const revealed = (circuit.public_inputs ?? []).map((each) => each.name).join(", ");
+  const whole = h("form", { class: "trial", "aria-label": "Try the circuit" }, draft.element,
+    h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input."),
+    h("details", {}, h("summary", {}, "Options"), field("Priority", priority),
+      h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input"))),
+    told, h("div", { class: "buttons pinned" }, prove, check), answer);
   whole.addEventListener("submit", async (event) => {
     event.preventDefault();
-    const task = await ask(prove, "tasks", { circuit: circuit.id, priority: Number(priority.value) });
-    if (task) context.go(`tasks/${task.id}`);
+    const task = await ask(prove, "tasks", { circuit: circuit.id, priority: Number(priority.value) }, accepted);
+    if (task && !context.signal.aborted) context.go(`tasks/${task.id}`);
   });
-  if (isText) turn(true);
-  if (plugin && plugin.state !== "ready")
-    return problemBox({ body: { title: `the plugin is ${plugin.state}`, code: "", detail: "It accepts no new tasks." } });
-  return whole;
+  const request = programs(circuit.id === plugin?.default_circuit ? { plugin: `${plugin.name}@${plugin.version}` } : { circuit: circuit.id }, draft);
+  for (const name of ["input", "change", "click"]) whole.addEventListener(name, request.draw);
+  return h("div", { class: "columns beside" }, whole, request.element);
 };
-
-// Indents JSON, unless parsing would change one of its numbers.
-const pretty = (text) => (/\d{16}/.test(text) ? text : JSON.stringify(JSON.parse(text), null, 2));

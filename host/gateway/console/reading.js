@@ -1,0 +1,49 @@
+// Writes public inputs and a plugin's claim as people read them. The plugin chooses each reading in the keyword
+// `x-aureole` of its parameters schema. It is not trusted, so a value that does not fit its reading is shown in full.
+// @ts-check
+
+// The first second of the year 10000, which RFC 3339 cannot write.
+const SECONDS_END = 253_402_300_800n;
+// A longer claim is not a sentence.
+const CLAIM_LENGTH_MAX = 1024;
+// The elements of a list that a claim names. The table below it has more.
+const CLAIM_ELEMENTS_MAX = 4;
+
+/** @type {(holder: unknown, name: string) => unknown} */
+const member = (holder, name) =>
+  typeof holder === "object" && holder !== null && Object.hasOwn(holder, name) ? Reflect.get(holder, name) : undefined;
+
+/** @type {(element: string, reading: unknown) => string} */
+const read = (element, reading) => {
+  const value = BigInt(element);
+  if (reading === "bytes") return element;
+  if (reading === "address" && value < 2n ** 160n) return `0x${value.toString(16).padStart(40, "0")}`;
+  if (reading === "time" && value < SECONDS_END) return new Date(Number(value) * 1000).toISOString().replace(".000", "");
+  // The API refuses 64 decimal digits, because they could be hexadecimal.
+  return (reading === "number" || value < 2n ** 64n) && String(value).length !== 64 ? String(value) : element;
+};
+
+/**
+ * A task's public inputs, each as a list of readable values.
+ * @type {(publicInputs: Record<string, string | string[]>, paramsSchema: unknown) => Map<string, string[]>}
+ */
+export const readable = (publicInputs, paramsSchema) => {
+  const readings = member(member(paramsSchema, "x-aureole"), "public_inputs");
+  return new Map(Object.entries(publicInputs).map(([name, elements]) =>
+    [name, [elements].flat().map((element) => read(element, member(readings, name)))]));
+};
+
+/**
+ * The plugin's claim, if it has one. `{name}` stands for a public input, or else for a parameter.
+ * @type {(values: Map<string, string[]>, paramsSchema: unknown, params: unknown) => string | undefined}
+ */
+export const claim = (values, paramsSchema, params) => {
+  const template = member(member(paramsSchema, "x-aureole"), "claim");
+  if (typeof template !== "string" || template.length > CLAIM_LENGTH_MAX) return undefined;
+  return template.replace(/\{([^{}]*)\}/g, (whole, name) => {
+    const list = values.get(name);
+    if (list) return list.slice(0, CLAIM_ELEMENTS_MAX).join(", ") + (list.length > CLAIM_ELEMENTS_MAX ? ", …" : "");
+    const param = member(params, name);
+    return typeof param === "number" || typeof param === "boolean" ? String(param) : whole;
+  });
+};
