@@ -2,7 +2,9 @@
 
 use std::fmt;
 
-use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, bn254::Fr, field_element};
+use aureole_sdk::{
+    ELEMENT_PATTERN, Plugin, Problem, PublicInput, Reading, bn254::Fr, field_element,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -61,6 +63,14 @@ impl Plugin<Fr> for LeanImt {
         ),
         ("leaf", "the leaf"),
     ];
+    const CLAIM: Option<&'static str> =
+        Some("{leaf} is a leaf of the tree with the root {root} and the last index {last_index}.");
+    const READINGS: &'static [(&'static str, Reading)] = &[
+        ("root", Reading::Bytes),
+        ("last_index", Reading::Number),
+        ("leaf", Reading::Bytes),
+    ];
+    const EXAMPLES: &'static [&'static str] = &[include_str!("example.json")];
 
     type Params = Params;
     type Input = Input;

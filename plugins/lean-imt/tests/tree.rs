@@ -182,3 +182,8 @@ fn a_prover_chooses_one_element_for_each_height_and_the_leaf() {
     let witness = native::witness::<Over<LeanImt, Fr>>(r#"{"depth":2}"#, &input(4, 1)).unwrap();
     assert_eq!(freedom(&circuit, &witness).unwrap().directions, 3);
 }
+
+#[test]
+fn the_example_satisfies_the_default_circuit() {
+    assert_eq!(native::mock_examples::<Over<LeanImt, Fr>>(), Ok(()));
+}

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{Plugin, Problem, PublicInput, ir::FieldElement};
+use aureole_sdk::{Plugin, Problem, PublicInput, Reading, ir::FieldElement};
 use pasta_curves::Fp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -68,6 +68,14 @@ impl Plugin for Merkle {
             "position of the leaf, counted from 0 (with public_index)",
         ),
     ];
+    const CLAIM: Option<&'static str> =
+        Some("The prover knows a leaf of the Merkle tree with the root {root}.");
+    const READINGS: &'static [(&'static str, Reading)] = &[
+        ("root", Reading::Bytes),
+        ("leaf", Reading::Bytes),
+        ("index", Reading::Number),
+    ];
+    const EXAMPLES: &'static [&'static str] = &[include_str!("example.json")];
 
     type Params = Params;
     type Input = Input;

@@ -297,3 +297,8 @@ fn the_debug_forms_of_input_and_circuit_show_no_value() {
         format!("MerkleCircuit {{ shape: {shape:?}, .. }}")
     );
 }
+
+#[test]
+fn the_example_satisfies_the_default_circuit() {
+    assert_eq!(native::mock_examples::<Merkle>(), Ok(()));
+}

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use aureole_sdk::{
-    ELEMENT_PATTERN, Plugin, Problem, PublicInput,
+    ELEMENT_PATTERN, Plugin, Problem, PublicInput, Reading,
     bn254::{Fr, poseidon},
     field_element,
 };
@@ -42,6 +42,10 @@ impl Plugin<Fr> for Preimage {
         "Proves knowledge of a preimage of the Poseidon hash that Ethereum contracts compute.";
     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)] =
         &[("hash", "Poseidon hash of the two-element message")];
+    const CLAIM: Option<&'static str> =
+        Some("The prover knows a message with the Poseidon hash {hash}.");
+    const READINGS: &'static [(&'static str, Reading)] = &[("hash", Reading::Bytes)];
+    const EXAMPLES: &'static [&'static str] = &[include_str!("example.json")];
 
     type Params = Params;
     type Input = Input;

@@ -63,3 +63,8 @@ fn a_value_beyond_the_field_is_refused_at_its_place() {
     let expected = format!("must be below the modulus {}", Fr::MODULUS);
     assert_eq!(problem.message, expected);
 }
+
+#[test]
+fn the_example_satisfies_the_default_circuit() {
+    assert_eq!(native::mock_examples::<Over<Preimage, Fr>>(), Ok(()));
+}

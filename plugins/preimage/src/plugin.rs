@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, field_element};
+use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, Reading, field_element};
 use pasta_curves::Fp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -42,6 +42,10 @@ impl Plugin for Preimage {
     const SUMMARY: &'static str = "Proves knowledge of a message with a given Poseidon digest.";
     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)] =
         &[("digest", "Poseidon digest of the two-element message")];
+    const CLAIM: Option<&'static str> =
+        Some("The prover knows a message with the Poseidon digest {digest}.");
+    const READINGS: &'static [(&'static str, Reading)] = &[("digest", Reading::Bytes)];
+    const EXAMPLES: &'static [&'static str] = &[include_str!("example.json")];
 
     type Params = Params;
     type Input = Input;

@@ -151,3 +151,8 @@ fn the_debug_forms_of_input_and_circuit_show_no_value() {
     let circuit = aureole_preimage::PreimageCircuit::new([Fp::from(0x5ec7e7), Fp::from(42)]);
     assert_eq!(format!("{circuit:?}"), "PreimageCircuit { .. }");
 }
+
+#[test]
+fn the_example_satisfies_the_default_circuit() {
+    assert_eq!(native::mock_examples::<Preimage>(), Ok(()));
+}

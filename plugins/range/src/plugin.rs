@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, field_element};
+use aureole_sdk::{ELEMENT_PATTERN, Plugin, Problem, PublicInput, Reading, field_element};
 use ff::PrimeField;
 use pasta_curves::Fp;
 use schemars::JsonSchema;
@@ -74,6 +74,13 @@ impl Plugin for Range {
         ("lo", "lower bound, included"),
         ("hi", "upper bound, included"),
     ];
+    const CLAIM: Option<&'static str> = Some("A committed value lies between {lo} and {hi}.");
+    const READINGS: &'static [(&'static str, Reading)] = &[
+        ("commitment", Reading::Bytes),
+        ("lo", Reading::Number),
+        ("hi", Reading::Number),
+    ];
+    const EXAMPLES: &'static [&'static str] = &[include_str!("example.json")];
 
     type Params = Params;
     type Input = Input;

@@ -223,3 +223,8 @@ fn the_debug_forms_of_input_and_circuit_show_no_value() {
     let circuit = aureole_range::RangeCircuit::new(64).with_opening(opening);
     assert_eq!(format!("{circuit:?}"), "RangeCircuit { bits: 64, .. }");
 }
+
+#[test]
+fn the_example_satisfies_the_default_circuit() {
+    assert_eq!(native::mock_examples::<Range>(), Ok(()));
+}

@@ -41,7 +41,7 @@ pub use aureole_ir::Accumulator;
 pub use aureole_ir::ELEMENT_PATTERN;
 pub use aureole_ir::PublicInput;
 pub use decimal::Decimal;
-pub use describe::Description;
+pub use describe::{Description, Reading};
 pub use ff;
 pub use field::{CircuitField, field_element};
 pub use halo2_proofs;

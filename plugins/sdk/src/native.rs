@@ -41,7 +41,7 @@ pub enum Error {
         /// The author's names of the cell and its region.
         name: String,
     },
-    /// A public input of the circuit is not among [`Plugin::PUBLIC_INPUTS`].
+    /// A public input of the circuit, the claim or the readings is not among [`Plugin::PUBLIC_INPUTS`].
     #[error("the public input `{name}` is not described in `PUBLIC_INPUTS`")]
     UndescribedPublicInput {
         /// Its name.
@@ -80,14 +80,23 @@ pub enum Error {
     /// The description is no JSON.
     #[error("the description cannot be written as JSON")]
     Description(#[source] serde_json::Error),
+    /// An entry of [`Plugin::EXAMPLES`] is malformed.
+    #[error("`EXAMPLES[{index}]` is not JSON")]
+    Example {
+        /// Which entry.
+        index: usize,
+        /// What is wrong with it.
+        source: serde_json::Error,
+    },
 }
 
 /// Describes the plugin.
 ///
 /// # Errors
-/// When the default parameters or a schema cannot be written as JSON.
+/// When the default parameters or a schema cannot be written as JSON, an example is not JSON, or the claim or a
+/// reading names an unknown public input.
 pub fn describe<P: AnyPlugin>() -> Result<Description, Error> {
-    describe::describe::<P::Field, P::Plugin>().map_err(Error::Description)
+    describe::describe::<P::Field, P::Plugin>()
 }
 
 /// Records the circuit for these parameters, twice: under stock halo2 it is laid out anew for the key and
@@ -228,6 +237,22 @@ pub fn mock<P: AnyPlugin>(params_json: &str, input_json: &str) -> Result<(), Vec
         .map_err(|error| lines(&error))?
         .verify()
         .map_err(|failures| failures.iter().map(ToString::to_string).collect())
+}
+
+/// Runs [`mock`] on each of [`Plugin::EXAMPLES`], with the default parameters.
+///
+/// # Errors
+/// What failed in the first bad example, one line each.
+pub fn mock_examples<P: AnyPlugin>() -> Result<(), Vec<String>> {
+    let description = describe::<P>().map_err(|error| vec![error.to_string()])?;
+    let params = description.default_params.as_deref().unwrap_or("{}");
+    for (index, example) in P::Plugin::EXAMPLES.iter().enumerate() {
+        if let Err(lines) = mock::<P>(params, example) {
+            let named = |line| format!("`EXAMPLES[{index}]`: {line}");
+            return Err(lines.iter().map(named).collect());
+        }
+    }
+    Ok(())
 }
 
 /// An author's circuit with its witness.

@@ -8,7 +8,7 @@ use pasta_curves::Fp;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::CircuitField;
+use crate::{CircuitField, Reading};
 
 /// A circuit, its parameters and its witness builder, over [`Fp`] or another [`CircuitField`].
 ///
@@ -111,6 +111,14 @@ pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     const SUMMARY: &'static str;
     /// Name and one-line summary of every public input that a circuit of this plugin may have.
     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)];
+    /// What a proof shows, in one sentence. Verifiers replace `{name}` with the value of that public input, so name
+    /// only public inputs that every circuit of the plugin has.
+    const CLAIM: Option<&'static str> = None;
+    /// How verifiers show public inputs, by name.
+    const READINGS: &'static [(&'static str, Reading)] = &[];
+    /// Inputs as JSON that prove with the default parameters. They are public.
+    /// [`native::mock_examples`](crate::native::mock_examples) tests them.
+    const EXAMPLES: &'static [&'static str] = &[];
     /// Chooses the key of a circuit over BN254. `false` gives that of halo2-axiom's plain `keygen_vk`, which
     /// snark-verifier-sdk's `gen_pk` calls too. `true` gives that of `keygen_vk_custom(.., true)`, whose proofs can
     /// be smaller. Circuits over [`Fp`] always combine selectors.

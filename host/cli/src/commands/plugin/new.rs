@@ -73,8 +73,8 @@ const FILES: [(&str, &str); 9] = [
 /// What a crate for Ethereum has in place of the same text in [`FILES`]: another field, and other commands.
 const FOR_EVM: [(&str, &str); 12] = [
     (
-        "{Fp, K, Plugin, Problem, PublicInput}",
-        "{K, Plugin, Problem, PublicInput, bn254::Fr}",
+        "{Fp, K, Plugin, Problem, PublicInput, Reading}",
+        "{K, Plugin, Problem, PublicInput, Reading, bn254::Fr}",
     ),
     ("{Fp, ff::", "{bn254::Fr, ff::"),
     ("{Fp, native}", "{Over, bn254::Fr, native}"),

@@ -3,7 +3,7 @@
 //! Doc comments and attributes of [`Params`] and [`Input`] become the JSON Schemas that callers
 //! read and that the platform checks inputs against before it runs any of this code.
 
-use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput};
+use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput, Reading};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +37,11 @@ impl Plugin for ProductPlugin {
     const SUMMARY: &'static str = "Proves knowledge of numbers with a given product.";
     const PUBLIC_INPUTS: &'static [(&'static str, &'static str)] =
         &[("product", "the product of the private factors")];
+    // What verifiers tell people: the statement, and how each public input reads.
+    const CLAIM: Option<&'static str> = Some("The prover knows factors of {product}.");
+    const READINGS: &'static [(&'static str, Reading)] = &[("product", Reading::Number)];
+    // Inputs for the default parameters, which callers can try.
+    const EXAMPLES: &'static [&'static str] = &[r#"{"factors": [3, 5, 7]}"#];
 
     type Params = Params;
     type Input = Input;

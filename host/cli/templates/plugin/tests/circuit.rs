@@ -17,6 +17,11 @@ fn factors_pass_under_their_product() {
 }
 
 #[test]
+fn the_examples_satisfy_the_default_circuit() {
+    native::mock_examples::<ProductPlugin>().unwrap();
+}
+
+#[test]
 fn the_circuit_keeps_the_rules_of_the_platform() {
     native::check::<ProductPlugin>(r#"{"factors":3}"#).unwrap();
 }
