@@ -1,10 +1,7 @@
-//! The tree outside a circuit.
-//!
-//! In a LeanIMT a node with two children is their hash. A node with a left child only, which is at
-//! the right edge of the tree, has that child's value: nothing is hashed with zeros, and a tree is
-//! as deep as its leaves require. The tree of one leaf has that leaf as its root.
+//! The tree outside a circuit: the SDK's [`Tree`] with circomlib's Poseidon, and the limits of an input.
 
 use aureole_sdk::bn254::{Fr, poseidon};
+use aureole_sdk::lean_imt::Tree;
 
 /// Deepest tree that a circuit is built for.
 pub const DEPTH_MAX: u32 = 32;
@@ -38,11 +35,7 @@ pub enum TreeError {
 /// The root over these leaves; none without any.
 #[must_use]
 pub fn root(leaves: &[Fr]) -> Option<Fr> {
-    let mut nodes = leaves.to_vec();
-    while nodes.len() > 1 {
-        nodes = parents(&nodes);
-    }
-    nodes.first().copied()
+    Tree::new(leaves.to_vec(), poseidon).root()
 }
 
 /// For each of `depth` heights, from the leaves up, the node beside the one that leads to the leaf at `index`.
@@ -57,27 +50,14 @@ pub fn siblings(leaves: &[Fr], index: u32, depth: u32) -> Result<Vec<Option<Fr>>
     if count > limit {
         return Err(TreeError::TooManyLeaves { count, limit });
     }
-    let mut index = usize::try_from(index).unwrap_or(usize::MAX);
     if count == 0 {
         return Err(TreeError::NoLeaves);
     }
-    if index >= count {
+    if index as usize >= count {
         return Err(TreeError::Index { leaves: count });
     }
-    let mut nodes = leaves.to_vec();
-    let mut siblings = Vec::new();
-    for _ in 0..depth {
-        siblings.push(nodes.get(index ^ 1).copied());
-        nodes = parents(&nodes);
-        index >>= 1;
-    }
-    Ok(siblings)
-}
-
-fn parents(nodes: &[Fr]) -> Vec<Fr> {
-    let parent = |pair: &[Fr]| match pair {
-        [left, right] => Some(poseidon([*left, *right])),
-        _ => pair.first().copied(),
-    };
-    nodes.chunks(2).filter_map(parent).collect()
+    let tree = Tree::new(leaves.to_vec(), poseidon);
+    Ok((0..depth)
+        .map(|height| tree.sibling(index, height))
+        .collect())
 }

@@ -29,6 +29,7 @@ mod field;
 #[doc(hidden)]
 pub mod guest;
 mod json;
+pub mod lean_imt;
 pub mod native;
 mod over;
 pub mod phases;
