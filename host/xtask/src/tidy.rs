@@ -41,7 +41,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 37] = [
+const ARROWS: [(&str, &[&str]); 38] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -51,6 +51,7 @@ const ARROWS: [(&str, &[&str]); 37] = [
     ("plugins/preimage", &["sdk"]),
     ("plugins/lean-imt", &["sdk"]),
     ("plugins/preimage-evm", &["sdk"]),
+    ("plugins/member", &["sdk"]),
     ("plugins/audit", &["ir", "sdk"]),
     ("host/build", &[]),
     ("host/features", &[]),
