@@ -6,8 +6,8 @@
 //! marker. A process that was stopped halfway finds the marker again. Existing nodes never get a
 //! marker, so a retired plugin stays retired.
 //!
-//! The plugins for Ethereum are registered only when a request names them or lists all plugins. That
-//! may be many starts later, so each has its own marker.
+//! `member` and the plugins for Ethereum are registered only when a request names them or lists all
+//! plugins. That may be many starts later, so each has its own marker.
 //!
 //! The node serves requests meanwhile: see `pending`.
 
@@ -48,7 +48,12 @@ const COMPONENTS: [(&str, &[u8]); 3] = [
     ),
 ];
 
-/// The plugins that are registered on demand. A build without `evm` has none.
+const MEMBER: (&str, &[u8]) = (
+    "member",
+    include_bytes!("../../../plugins/bundled/member.wasm"),
+);
+
+/// The plugins that are registered on demand, so that they do not slow a node's start.
 const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker::USES_CEREMONY {
     true => &[
         (
@@ -59,8 +64,13 @@ const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker::USES_CEREMONY {
             "preimage-evm",
             include_bytes!("../../../plugins/bundled/preimage-evm.wasm"),
         ),
+        MEMBER,
+        (
+            "member-evm",
+            include_bytes!("../../../plugins/bundled/member-evm.wasm"),
+        ),
     ],
-    false => &[],
+    false => &[MEMBER],
 };
 
 /// The marker file, in the data folder.

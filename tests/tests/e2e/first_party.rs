@@ -68,7 +68,15 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     let first = ready(&node).await?;
     assert_eq!(
         names(&first),
-        ["lean-imt", "merkle", "preimage", "preimage-evm", "range"]
+        [
+            "lean-imt",
+            "member",
+            "member-evm",
+            "merkle",
+            "preimage",
+            "preimage-evm",
+            "range"
+        ]
     );
     // Its default circuit has 2^11 rows.
     let request = serde_json::from_value(json!({"plugin": "lean-imt"}))?;
@@ -92,7 +100,14 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     let second = ready(&node).await?;
     assert_eq!(
         names(&second),
-        ["lean-imt", "merkle", "preimage", "preimage-evm"]
+        [
+            "lean-imt",
+            "member",
+            "member-evm",
+            "merkle",
+            "preimage",
+            "preimage-evm"
+        ]
     );
     for (before, after) in first.iter().zip(&second) {
         assert_eq!(before.registered_at, after.registered_at);
