@@ -13,7 +13,7 @@ use crate::bundle::Chain;
 mod admin;
 mod cluster;
 // The manual has commands that only these features bring.
-#[cfg(all(test, feature = "evm", feature = "top"))]
+#[cfg(all(test, feature = "apps", feature = "evm", feature = "top"))]
 mod handbook;
 mod plugin;
 mod receipts;
@@ -130,6 +130,10 @@ pub(crate) enum Command {
     /// Send an event to a URL when a task ends, and show the deliveries
     #[command(subcommand)]
     Webhook(Webhook),
+    /// Make secrets, groups and inputs for one vote or claim for each member
+    #[cfg(feature = "apps")]
+    #[command(subcommand)]
+    Member(crate::commands::member::Member),
     /// Print a script that lets a shell complete these commands
     ///
     /// For example: aureole completions bash > /etc/bash_completion.d/aureole

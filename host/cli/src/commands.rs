@@ -10,6 +10,8 @@ mod evm;
 mod health;
 mod local;
 mod me;
+#[cfg(feature = "apps")]
+pub(crate) mod member;
 mod migrate;
 #[cfg(feature = "evm")]
 pub(crate) mod params;
@@ -95,6 +97,8 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::VerifyingKey(verb) => verifying_key::run(&context, verb).await?,
         Command::Worker(verb) => worker::run(&context, verb).await?,
         Command::Webhook(verb) => return webhook::run(&context, verb).await,
+        #[cfg(feature = "apps")]
+        Command::Member(verb) => member::run(&context, verb)?,
         Command::Completions { shell } => shell::completions(shell)?,
         Command::Man { folder } => shell::pages(&folder)?,
         Command::Child(_) => anyhow::bail!(

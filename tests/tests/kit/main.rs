@@ -9,6 +9,7 @@ mod beginning;
 mod digest;
 mod ethereum;
 mod guide;
+mod member;
 mod publishing;
 mod refusals;
 mod released;

@@ -21,7 +21,7 @@ fn words(line: &str) -> Vec<String> {
     let line = line.split(" #").next().unwrap_or_default();
     let mut words = Vec::new();
     for word in line.split_whitespace() {
-        if matches!(word, "|" | ">" | "<" | "&&" | "||" | ";" | "&") {
+        if matches!(word, "|" | ">" | ">>" | "<" | "&&" | "||" | ";" | "&") {
             break;
         }
         words.push(word.trim_matches(['"', '\'']).replace('$', ""));
