@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::author::{Author, ran};
+use crate::author::{Author, checkout, ran};
 
 #[test]
 fn a_plugin_that_begins_in_a_workspace_says_how_the_workspace_goes_on() -> anyhow::Result<()> {
@@ -65,5 +65,22 @@ fn a_program_may_depend_on_two_plugins() -> anyhow::Result<()> {
     let mut cargo = author.program(Path::new("cargo"))?;
     let ended = ran(cargo.arg("generate-lockfile"))?;
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
+    Ok(())
+}
+
+#[test]
+fn a_copy_of_a_first_party_plugin_proves_its_example_under_its_own_name() -> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    let sdk = checkout()?.display().to_string();
+    for original in ["merkle", "range", "member"] {
+        let name = format!("my-{original}");
+        author
+            .run(&["plugin", "new", &name, "--from", original, "--sdk", &sdk])?
+            .text()?;
+        let tested = author.run(&["plugin", "test", &name])?.text()?;
+        assert!(tested.contains("1 of 1 "), "{tested}");
+        let source = fs::read_to_string(author.path().join(&name).join("src/plugin.rs"))?;
+        assert!(source.contains(&format!("\"{name}\"")), "{source}");
+    }
     Ok(())
 }

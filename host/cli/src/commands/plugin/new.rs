@@ -1,6 +1,8 @@
 //! `aureole plugin new`: creates a plugin crate that compiles, passes its tests and proves without
 //! changes.
 
+mod from;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -9,6 +11,7 @@ use aureole_build::Workspace;
 use clap::Args;
 use serde_json::json;
 
+use self::from::Original;
 use super::checkout;
 use crate::bundle::Chain;
 use crate::commands::Context;
@@ -28,6 +31,9 @@ pub(crate) struct New {
     /// Chain whose contracts are to verify the proofs [default: none; nodes verify them]
     #[arg(long = "for", value_name = "CHAIN")]
     chain: Option<Chain>,
+    /// First-party plugin to copy, with the tests of its circuit [default: a small example]
+    #[arg(long, value_name = "PLUGIN", conflicts_with = "chain")]
+    from: Option<Original>,
 }
 
 /// The crate's files; in them `__name__` is the plugin's name and `__ident__` the library's.
@@ -185,6 +191,7 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         folder,
         sdk,
         chain,
+        from,
     } = options;
     check_name(&name)?;
     let checkout = sdk.as_deref().map(checkout::find).transpose()?;
@@ -195,7 +202,12 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         folder.display()
     );
     let around = workspace_around(&folder);
-    write(&folder, &name, chain, checkout.as_deref())?;
+    let files = match (from, chain) {
+        (Some(original), _) => original.files(&FILES),
+        (None, Some(Chain::Evm)) => FILES.map(|(path, text)| (path, for_evm(text))).into(),
+        (None, None) => FILES.map(|(path, text)| (path, text.to_owned())).into(),
+    };
+    write(&folder, &name, &files, checkout.as_deref())?;
     // It has a workspace of its own, which one around it must not claim.
     let claimed_by = around.filter(|root| Workspace::open(root).is_err());
     let sdk = checkout.unwrap_or_else(|| folder.join(checkout::PLACE));
@@ -235,15 +247,11 @@ fn workspace_around(folder: &Path) -> Option<PathBuf> {
 fn write(
     folder: &Path,
     name: &str,
-    chain: Option<Chain>,
+    files: &[(&str, String)],
     checkout: Option<&Path>,
 ) -> anyhow::Result<()> {
     let ident = name.replace('-', "_");
-    for (path, text) in FILES {
-        let text = match chain {
-            Some(Chain::Evm) => for_evm(text),
-            None => text.to_owned(),
-        };
+    for (path, text) in files {
         let text = text.replace("__name__", name).replace("__ident__", &ident);
         put(&folder.join(path), text.as_bytes())?;
     }

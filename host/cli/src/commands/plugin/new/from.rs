@@ -1,0 +1,85 @@
+//! `aureole plugin new --from`: the files of a crate that begins as a copy of a first-party plugin.
+
+use clap::ValueEnum;
+
+/// A first-party plugin to copy.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+pub(super) enum Original {
+    /// A leaf is in a Merkle tree
+    Merkle,
+    /// A committed value lies between two bounds
+    Range,
+    /// A member of a group sends a message; it also builds with `--for evm`
+    Member,
+}
+
+/// A plugin's folder, and those of its files that a copy has.
+macro_rules! sources {
+    ($plugin:literal: $($path:literal),*) => {
+        ($plugin, &[$(($path, include_str!(concat!("../../../../../../plugins/", $plugin, "/", $path)))),*])
+    };
+}
+
+/// What the first-party plugins need beyond the template's dependencies.
+const DEPENDENCIES: &str = r#"[dependencies]
+ff = "0.14"
+halo2_gadgets = { version = "0.6", default-features = false }
+pasta_curves = { version = "0.6", default-features = false, features = ["alloc"] }
+thiserror = "2"
+"#;
+
+/// The template's input and summary, which a copy replaces.
+const TEMPLATE_INPUT: &str = "echo '{\"factors\": [3, 5, 7]}' > input.json";
+const TEMPLATE_SUMMARY: &str =
+    "description = \"Proves knowledge of numbers with a given product.\"\n";
+
+// === impl Original ===
+
+impl Original {
+    /// The crate's files, with the placeholders of the template.
+    pub(super) fn files(self, template: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
+        let (plugin, sources): (&str, &[(&str, &str)]) = match self {
+            Self::Merkle => sources!("merkle": "src/lib.rs", "src/circuit.rs", "src/limits.rs",
+                "src/plugin.rs", "src/tree.rs", "src/example.json", "tests/circuit.rs"),
+            Self::Range => sources!("range": "src/lib.rs", "src/circuit.rs", "src/limits.rs",
+                "src/plugin.rs", "src/example.json", "tests/circuit.rs"),
+            Self::Member => sources!("member": "src/lib.rs", "src/circuit.rs", "src/group.rs",
+                "src/hash.rs", "src/limits.rs", "src/plugin.rs", "src/example.json",
+                "src/example-evm.json", "tests/circuit.rs"),
+        };
+        let mut files = Vec::new();
+        for &(path, text) in template {
+            let text = match path {
+                "Cargo.toml" => self.manifest(text),
+                "README.md" => text.replace(TEMPLATE_INPUT, "cp src/example.json input.json"),
+                ".gitignore" => text.to_owned(),
+                _ => continue,
+            };
+            files.push((path, text));
+        }
+        for &(path, text) in sources {
+            if path == "src/example.json" {
+                let example = format!(
+                    r#"{{"name": "the example", "expect": "proves", "input": {}}}"#,
+                    text.trim()
+                );
+                files.push(("examples/proves.json", example + "\n"));
+            }
+            let text = text
+                .replace(&format!("\"{plugin}\""), "\"__name__\"")
+                .replace(&format!("\"{plugin}-evm\""), "\"__name__-evm\"")
+                .replace(&format!("aureole_{plugin}"), "__ident__");
+            files.push((path, text));
+        }
+        files
+    }
+
+    fn manifest(self, template: &str) -> String {
+        let features = match self {
+            Self::Member => "[features]\n# `--for evm` builds with it.\nevm = []\n\n",
+            Self::Merkle | Self::Range => "",
+        };
+        let manifest = template.replace(TEMPLATE_SUMMARY, "");
+        manifest.replace("[dependencies]\n", &format!("{features}{DEPENDENCIES}"))
+    }
+}
