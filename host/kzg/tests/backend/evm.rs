@@ -31,7 +31,7 @@ pub(crate) fn call(contract: &Contract, calls: &[Vec<u8>]) -> Vec<Option<u64>> {
     gas
 }
 
-/// Whether an estimate is right within 2%. Zeros in a proof cost less gas than other bytes.
+/// Whether an estimate is right within 3%. Zeros cost less gas than other bytes, and a proof has a random number.
 fn is_near(estimate: u64, real: u64) -> bool {
-    estimate.abs_diff(real) <= real / 50
+    estimate.abs_diff(real) <= real * 3 / 100
 }
