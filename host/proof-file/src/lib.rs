@@ -1,0 +1,16 @@
+//! The proof file: one JSON document with all that verification needs.
+//!
+//! This crate reads and writes the file, and knows no proof system. Nothing in a file is trusted:
+//! `aureole-verify` says what it proves. `docs/proof-file.md` describes the format.
+
+mod bytes;
+mod error;
+mod file;
+pub mod limits;
+mod presentation;
+mod text;
+
+pub use bytes::{Bytes, CircuitBytes};
+pub use error::Error;
+pub use file::{FORMAT, ProofFile, PublicInput, Revocation};
+pub use presentation::{Presentation, Reading};

@@ -1,0 +1,16 @@
+//! The limits of this crate, each with its reason.
+
+/// Bytes of a file. A browser holds it several times, and most files have some tens of kilobytes.
+pub const FILE_BYTES_MAX: usize = 32 << 20;
+
+/// Bytes of a circuit after decompression: four times the largest that a node accepts by default.
+pub const CIRCUIT_BYTES_MAX: usize = 256 << 20;
+
+/// Inputs that one proof may cover. No node proves more together.
+pub const INPUTS_MAX: u32 = 64;
+
+/// Bytes of a plugin's claim, which is one sentence.
+pub const CLAIM_BYTES_MAX: usize = 1024;
+
+/// Characters of a file's text that an error repeats.
+pub(crate) const QUOTED_CHARS_MAX: usize = 300;
