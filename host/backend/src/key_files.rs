@@ -72,12 +72,7 @@ impl KeyFiles {
         let mut files: Vec<_> = files.collect();
         files.sort();
         let mut kept: u64 = files.iter().map(|(_, bytes, _)| bytes).sum();
-        let disk = rustix::fs::statvfs(&self.dir)?;
-        let room = disk
-            .f_bavail
-            .saturating_mul(disk.f_frsize)
-            .saturating_add(kept)
-            / 2;
+        let room = free_bytes(&self.dir)?.saturating_add(kept) / 2;
         let left = room
             .min(self.bytes_max)
             .checked_sub(bytes)
@@ -90,6 +85,18 @@ impl KeyFiles {
         }
         Ok(())
     }
+}
+
+#[cfg(unix)]
+fn free_bytes(dir: &Path) -> io::Result<u64> {
+    let disk = rustix::fs::statvfs(dir)?;
+    Ok(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// The verifier in WebAssembly has no disk.
+#[cfg(not(unix))]
+fn free_bytes(_: &Path) -> io::Result<u64> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 // === impl KeyFile ===

@@ -28,7 +28,7 @@ pub use error::Error;
 pub use job::{JobWitness, ProofJob, SecondPhase, WitnessBytes, within, witness_count};
 pub use key_files::{KeyFile, KeyFiles};
 pub use keys::{KeyDigest, KeyFacts, StoredKey, key_cells};
-pub use limits::{LARGE_KEY_CELLS, WITNESSES_MAX};
+pub use limits::{LARGE_KEY_CELLS, WITNESSES_MAX, circuit_limits};
 pub use options::{Options, ProverKind};
 pub use proof::{Proof, Timings};
 pub use randomness::OsRandomness;

@@ -11,17 +11,7 @@ use std::path::{Path, PathBuf};
 use crate::error::Error;
 
 /// Cargo passes rustc and its arguments, among them the pair `--cfg feature="multicore"`.
-const SCRIPT: &str = r#"#!/bin/sh
-# Compiles halo2-axiom without threads, which a plugin's sandbox does not have.
-if [ "$CARGO_PKG_NAME" = halo2-axiom ]; then
-    for argument do
-        shift
-        [ "$argument" = 'feature="multicore"' ] && argument=without_threads
-        set -- "$@" "$argument"
-    done
-fi
-exec "$@"
-"#;
+const SCRIPT: &str = include_str!("without-threads.sh");
 
 /// Writes the script into the target folder, which the caller has locked. Returns the value for `RUSTC_WRAPPER`.
 pub(crate) fn wrapper(target_dir: &Path) -> Result<PathBuf, Error> {

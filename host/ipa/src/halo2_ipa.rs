@@ -8,7 +8,7 @@ use aureole_backend::{
 use aureole_ir::{CheckedCircuit, Witness};
 use rayon::ThreadPool;
 
-use crate::{Error, ParamsDir, ProvingKeys, VerifyingKeys, verify};
+use crate::{Error, ParamsDir, ProvingKeys, VerifyingKeys};
 
 /// halo2 with the inner product argument over Vesta. Our prover makes the proofs, and stock `halo2_proofs` verifies.
 ///
@@ -152,7 +152,7 @@ impl Halo2Ipa {
         proof: &[u8],
     ) -> Result<Verdict, Error> {
         let keys = self.verifying(circuit)?;
-        verify::one(circuit, &keys, public_inputs, proof)
+        keys.verify(circuit, 1, public_inputs, proof)
     }
 
     /// Verifies many proofs of one circuit, sharing the one large multiexponentiation; when a

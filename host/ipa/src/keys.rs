@@ -51,10 +51,10 @@ struct PinnedSink {
 
 impl VerifyingKeys {
     /// Runs stock `keygen_vk` on the rebuilt circuit.
-    pub(crate) fn new(
-        circuit: &CheckedCircuit,
-        params: Arc<Params<EqAffine>>,
-    ) -> Result<Self, Error> {
+    ///
+    /// # Errors
+    /// When the circuit is for another proof system, or halo2 fails.
+    pub fn new(circuit: &CheckedCircuit, params: Arc<Params<EqAffine>>) -> Result<Self, Error> {
         let description = Arc::new(Description::new(circuit.circuit())?);
         let key = verifying_key(circuit, &description, &params)?;
         let facts = facts(circuit, format_args!("{:?}", key.pinned()))?;

@@ -34,7 +34,7 @@ pub use halo2_ipa::Halo2Ipa;
 pub use keys::{CRATES, KEY_DOMAIN, VerifyingKeys};
 pub use limits::{BATCH_MAX, K_MAX};
 pub use mock::mock;
-pub use params::ParamsDir;
+pub use params::{ParamsDir, PastaParams, params_in_memory};
 pub use processor::processor;
 pub use proving::ProvingKeys;
 pub use speed::{Speed, proof_work};

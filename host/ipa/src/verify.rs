@@ -18,16 +18,22 @@ struct Item<'a> {
     proof: &'a [u8],
 }
 
-/// Verifies one proof of one witness.
-pub(crate) fn one(
-    circuit: &CheckedCircuit,
-    keys: &VerifyingKeys,
-    public_inputs: &[u8],
-    proof: &[u8],
-) -> Result<Verdict, Error> {
-    match item(circuit, keys, 1, 0, (public_inputs, proof))? {
-        Ok(item) => verify_one(keys, &item),
-        Err(reason) => Ok(Verdict::Invalid { reason }),
+impl VerifyingKeys {
+    /// Verifies one proof of so many witnesses. The circuit is the one that the key was made of.
+    ///
+    /// # Errors
+    /// When halo2 panics. A bad proof is a verdict.
+    pub fn verify(
+        &self,
+        circuit: &CheckedCircuit,
+        witnesses: u32,
+        public_inputs: &[u8],
+        proof: &[u8],
+    ) -> Result<Verdict, Error> {
+        match item(circuit, self, witnesses, 0, (public_inputs, proof))? {
+            Ok(item) => verify_one(self, &item),
+            Err(reason) => Ok(Verdict::Invalid { reason }),
+        }
     }
 }
 

@@ -115,6 +115,15 @@ impl Params {
         let kzg = read().map_err(in_file(path))?;
         Ok(Self::new(kzg, Ceremony))
     }
+
+    /// As [`Params::for_verifying`], from the secret's point alone. The caller has checked its fingerprint.
+    pub(crate) fn of_secret(secret: G2Affine, k: u32, digest: ParamsDigest) -> Self {
+        let powers = Powers {
+            g1: vec![G1Affine::generator()],
+            g2: [G2Affine::generator(), secret],
+        };
+        Self::new(from_parts(powers, Some(Vec::new())), Ceremony).for_verifying(k, digest)
+    }
 }
 
 impl Params<Forgeable> {

@@ -17,7 +17,7 @@ use aureole_plonk::{KeyCommitments, Selectors};
 use halo2_axiom::{
     SerdeFormat,
     halo2curves::{
-        bn256::{Bn256, Fr, G1Affine},
+        bn256::{Bn256, Fr, G1Affine, G2Affine},
         serde::SerdeObject as _,
     },
     plonk::VerifyingKey,
@@ -25,7 +25,7 @@ use halo2_axiom::{
 };
 
 use crate::{
-    Error, Origin, Params, ParamsDigest, ParamsSource, VerifyingKeys, halo2,
+    CeremonyName, Error, Origin, Params, ParamsDigest, ParamsSource, VerifyingKeys, halo2,
     keys::compresses_selectors,
     own,
     rebuild::{Description, Rebuilt, guard},
@@ -37,6 +37,47 @@ const G2_BYTES: usize = 128;
 const MALFORMED: Error = Error::StoredKey {
     fault: "is malformed",
 };
+
+const OTHER_CEREMONY: Error = Error::StoredKey {
+    fault: "was made with the parameters of another ceremony",
+};
+
+impl CeremonyName {
+    /// The ceremony whose secret a stored key has.
+    ///
+    /// # Errors
+    /// [`Error::StoredKey`].
+    pub fn of_stored_key(stored: &[u8]) -> Result<Self, Error> {
+        Ok(Self::of_secret(split(stored)?.1))
+    }
+}
+
+impl VerifyingKeys {
+    /// Reads a stored key without any parameters. Its secret must be that of the circuit's ceremony.
+    ///
+    /// The caller decides whether it trusts that ceremony. Nothing ties the commitments to the circuit's rows,
+    /// except a [digest](Self::digest) that the caller trusts.
+    ///
+    /// # Errors
+    /// [`Error::StoredKey`], or when halo2-axiom cannot take the circuit.
+    pub fn from_stored(circuit: &CheckedCircuit, stored: &[u8]) -> Result<Self, Error> {
+        let (digest, secret, points) = split(stored)?;
+        let ceremony = CeremonyName::of_secret(secret);
+        if ceremony != CeremonyName::of(circuit.circuit())? || ceremony.is_forgeable() {
+            return Err(OTHER_CEREMONY);
+        }
+        let secret = G2Affine::from_raw_bytes(secret).ok_or(MALFORMED)?;
+        let params = Params::of_secret(secret, circuit.shape().k, digest);
+        Self::from_commitments(circuit, Arc::new(params), points)
+    }
+}
+
+/// The three parts of a stored key.
+fn split(stored: &[u8]) -> Result<(ParamsDigest, &[u8], &[u8]), Error> {
+    let (digest, rest) = stored.split_first_chunk().ok_or(MALFORMED)?;
+    let (secret, points) = rest.split_at_checked(G2_BYTES).ok_or(MALFORMED)?;
+    Ok((ParamsDigest(*digest), secret, points))
+}
 
 impl<O: Origin> VerifyingKeys<O> {
     pub(crate) fn export(&self) -> Vec<u8> {
@@ -72,15 +113,12 @@ impl<O: Origin> VerifyingKeys<O> {
         stored: &StoredKey,
         source: &impl ParamsSource<Origin = O>,
     ) -> Result<Self, Error> {
-        let (digest, rest) = stored.bytes.split_first_chunk().ok_or(MALFORMED)?;
-        let (secret, points) = rest.split_at_checked(G2_BYTES).ok_or(MALFORMED)?;
+        let (digest, secret, points) = split(&stored.bytes)?;
         let smallest = source.get_of(circuit.circuit().ceremony.as_deref(), 1)?;
         if smallest.halo2().s_g2().to_raw_bytes() != secret {
-            return Err(Error::StoredKey {
-                fault: "was made with the parameters of another ceremony",
-            });
+            return Err(OTHER_CEREMONY);
         }
-        let params = smallest.for_verifying(circuit.shape().k, ParamsDigest(*digest));
+        let params = smallest.for_verifying(circuit.shape().k, digest);
         let keys = Self::from_commitments(circuit, Arc::new(params), points)?;
         match keys.digest() == stored.digest.0 {
             true => Ok(keys),

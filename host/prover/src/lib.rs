@@ -9,14 +9,13 @@
 //!      └─────▶ check ┘
 //! ```
 
-mod limits;
 mod registry;
 
 pub use aureole_backend::{
     Backend, CircuitReport, Contract, ContractCost, Cost, Error, Estimate, JobWitness, KeyCache,
     KeyDigest, KeyFacts, KeyFiles, LARGE_KEY_CELLS, Options, Proof, ProofJob, ProverKind, Reason,
     ReportedInput, ReportedLint, SecondPhase, StoredKey, ThreadPool, Timings, Verdict,
-    WITNESSES_MAX, WarmKeys, key_cells, split_public_inputs, witness_count,
+    WITNESSES_MAX, WarmKeys, circuit_limits, key_cells, split_public_inputs, witness_count,
 };
 pub use aureole_check::{
     Cell, CellLocation, CellValue, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, Failure,
@@ -27,7 +26,6 @@ pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
     estimate, mock, processor, proof_work, verifying_bytes,
 };
-pub use limits::circuit_limits;
 pub use registry::{
     BACKENDS, Backends, CeremonyFile, Setup, USES_CEREMONY, ceremony_files, crates,
 };

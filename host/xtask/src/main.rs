@@ -24,6 +24,7 @@ mod shell;
 mod test;
 mod tidy;
 mod tools;
+mod verifier;
 
 /// Developer tasks of Aureole.
 #[derive(Debug, Parser)]
@@ -65,6 +66,12 @@ enum Verb {
         #[arg(long)]
         bundle: bool,
     },
+    /// Build the verifier for browsers and Node into host/verify-page/web
+    Verifier {
+        /// Only check whether the committed module is up to date
+        #[arg(long)]
+        check: bool,
+    },
     /// Generate the protobuf code
     Codegen {
         /// Only check whether the committed code is up to date
@@ -102,6 +109,7 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
             let all = ["bundle", "first-party", "fixtures"];
             test::build_plugins(&workspace()?, if *bundle { &all } else { &all[1..] })
         }
+        Verb::Verifier { check } => verifier::run(&workspace()?, *check),
         Verb::Codegen { check } => {
             let mut write = shell::cargo(&workspace()?);
             write.args(["run", "--package", "aureole-codegen", "--"]);

@@ -41,7 +41,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 38] = [
+const ARROWS: [(&str, &[&str]); 42] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -66,6 +66,13 @@ const ARROWS: [(&str, &[&str]); 38] = [
     ("host/ipa", &["ir", "backend", "kernels", "plonk"]),
     ("host/kzg", &["ir", "backend", "kernels", "plonk"]),
     ("host/prover", &["ir", "backend", "check", "ipa", "kzg"]),
+    ("host/proof-file", &[]),
+    (
+        "host/verify",
+        &["ir", "backend", "ipa", "kzg", "proof-file", "receipts"],
+    ),
+    ("host/verify-wasm", &["ir", "ipa", "proof-file", "verify"]),
+    ("host/verify-page", &[]),
     ("host/draw", &["ir"]),
     ("host/store", &["ledger", "receipts"]),
     (

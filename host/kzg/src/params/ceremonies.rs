@@ -5,6 +5,8 @@
 
 use std::{fmt, str::FromStr};
 
+use sha2::{Digest as _, Sha256};
+
 use super::published;
 use crate::Error;
 
@@ -91,6 +93,25 @@ impl CeremonyName {
         CEREMONIES
             .iter()
             .find(|known| known.fingerprint == fingerprint)
+    }
+
+    /// The ceremony that a circuit's keys are made with.
+    ///
+    /// # Errors
+    /// [`Error::NoCeremony`].
+    pub fn of(circuit: &aureole_ir::Circuit) -> Result<Self, Error> {
+        Self::or_default(circuit.ceremony.as_deref())
+    }
+
+    /// Whether it stands for the parameters of `--unsafe-setup`, whose secret is public.
+    #[must_use]
+    pub fn is_forgeable(self) -> bool {
+        self == super::forgeable::fingerprint()
+    }
+
+    /// The ceremony with this secret's point in the second group.
+    pub(crate) fn of_secret(point: &[u8]) -> Self {
+        Self(Sha256::digest(point).into())
     }
 
     /// Whether circuits that name no ceremony use it.

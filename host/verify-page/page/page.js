@@ -1,0 +1,201 @@
+// @ts-check
+// Verifies a dropped file in a worker, and says what was checked. A file's text only ever becomes text nodes.
+
+/** @import { Answer, Verdict } from "../web/types.js" */
+
+/** The limit of the file's format. */
+const FILE_BYTES_MAX = 32 << 20;
+
+/** Characters that the page shows of one text from a file. */
+const CHARS_MAX = 2000;
+
+const byId = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
+
+/** @type {{ name: string, blob: Blob } | undefined} */
+let chosen;
+/** @type {Worker | undefined} */
+let worker;
+
+/** @param {string} id */
+function embedded(id) {
+  const text = atob(byId(id).textContent ?? "");
+  const bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  return bytes;
+}
+
+const packed = embedded("module");
+const script = URL.createObjectURL(new Blob([embedded("worker")], { type: "text/javascript" }));
+
+/**
+ * Makes an element. Control and direction characters could disguise a text, so they are replaced.
+ * @param {string} name A tag, then its classes after dots.
+ * @param {(Node | string | false | null | undefined)[]} children
+ */
+function element(name, ...children) {
+  const [tag, ...classes] = name.split(".");
+  const made = document.createElement(tag);
+  made.classList.add(...classes);
+  for (const child of children) {
+    if (child) made.append(typeof child === "string" ? child.replace(/[\p{Cc}\p{Cf}]/gu, "\ufffd") : child);
+  }
+  return made;
+}
+
+const short = (/** @type {string} */ text) => (text.length > CHARS_MAX ? `${text.slice(0, CHARS_MAX)}…` : text);
+
+/** @param {string[][]} rows */
+const table = (rows) => element("dl", ...rows.flatMap(([name, value]) => [element("dt", name), element("dd", value)]));
+
+/**
+ * @param {string} title
+ * @param {(string | false | null | undefined)[]} lines
+ */
+const list = (title, lines) => [element("h2", title), element("ul", ...lines.map((line) => line && element("li", line)))];
+
+/** @param {Verdict} verdict */
+function answer({ outcome, reason, trust, first_party }) {
+  const section = `section.answer.${outcome}`;
+  if (outcome === "invalid") {
+    return element(section, element("h2", "Not valid"), element("p", `Do not accept this proof: ${reason?.message}.`));
+  }
+  if (outcome === "unknown_key") {
+    const why = "The proof holds only for a circuit of the sender's choice, which may prove nothing.";
+    const advice = "Get the circuit's key digest from a source that you trust, and name it below.";
+    return element(section, element("h2", "Not verified: unknown key"), element("p", why), element("p", advice));
+  }
+  const key = trust === "named" ? "the key that you named" : `the key of Aureole's own plugin “${first_party?.plugin}”`;
+  const claims = (first_party?.claims ?? []).map((claim) => element("p.claim", claim));
+  return element(section, element("h2", "Verified"), ...claims, element("p", `The proof holds under ${key}.`));
+}
+
+/** @param {Verdict} verdict */
+function values({ outcome, inputs }) {
+  const each = inputs.flatMap((input, index) => [
+    inputs.length > 1 && element("h3", `Input ${index + 1} of ${inputs.length}`),
+    table(input.map(({ name, values }) => [name, values.join(", ")])),
+  ]);
+  return element("section", element("h2", outcome === "verified" ? "Proved values" : "Values in the file, not verified"), ...each);
+}
+
+/** @param {Verdict} verdict */
+function checks({ key_digest, trust, first_party, expected, ceremony, receipt }) {
+  const params = JSON.stringify(first_party?.params);
+  const checked = list("What this page checked", [
+    `The proof fits these values and the key ${key_digest}.`,
+    trust === "named" && "That key is the one that you named.",
+    first_party && `That key belongs to the plugin “${first_party.plugin}”${params === "{}" ? "" : ` with the parameters ${params}`}.`,
+    ...expected.map(({ name, value }) => `${name} is ${value}, as you expected.`),
+    ceremony && `The proof is for Ethereum, and relies on the ${ceremony.known ? "public " : ""}ceremony “${ceremony.name}”.`,
+    receipt?.signed_by && `The log “${receipt.signed_by}” accepted it at ${receipt.accepted_at}, as entry ${receipt.index}.`,
+  ]);
+  const open = list("What it cannot tell", [
+    trust === "none" && "What the circuit proves. The sender chose it, and the names of its values.",
+    "Whether these are the values that matter to you. Compare them with those that were published or agreed.",
+    "Who made the proof, and whether its key has been revoked since.",
+  ]);
+  return [element("section", ...checked), element("section", ...open)];
+}
+
+/** @param {Verdict} verdict */
+function sendersWords({ sender, first_party, receipt, attachment }) {
+  /** @type {string[][]} */
+  const rows = [];
+  if (!first_party) {
+    rows.push(["Plugin", sender.plugin], ...sender.claims.map((claim) => ["Claim", claim]));
+    if (sender.params !== null) rows.push(["Parameters", JSON.stringify(sender.params)]);
+  }
+  if (receipt && !receipt.signed_by) rows.push(["Accepted", receipt.accepted_at]);
+  if (attachment !== null) rows.push(["Attachment", JSON.stringify(attachment)]);
+  const shown = table(rows.map(([name, value]) => [name, short(value)]));
+  return rows.length > 0 && element("section.sender", element("h2", "The sender's words, not checked"), shown);
+}
+
+/**
+ * @param {string} state
+ * @param {(Node | false)[]} parts
+ */
+function show(state, ...parts) {
+  byId("result").replaceChildren(element("div", element("p.quiet", `File: ${chosen?.name}`), ...parts));
+  byId("result").dataset.state = state;
+}
+
+/** @param {Answer} given */
+function report(given) {
+  if ("error" in given) {
+    show("error", element("section.answer.error", element("h2", "Could not be checked"), element("p", short(given.error))));
+    return;
+  }
+  const { verdict } = given;
+  const checked = verdict.outcome === "invalid" ? [] : checks(verdict);
+  show(verdict.outcome, answer(verdict), values(verdict), ...checked, sendersWords(verdict));
+}
+
+/** What the form asks for, or why it cannot be read. */
+function wanted() {
+  const expect = [];
+  for (const line of byId("expect").value.split("\n").filter((line) => line.trim())) {
+    const [, name, value] = /^\s*([^=\s]+)\s*=\s*(\S.*)$/.exec(line) ?? [];
+    if (!name) return `“${line}” is not an expected value: write a name and a value, such as lo=18`;
+    expect.push({ name, value: value.trim() });
+  }
+  const [key, log] = [byId("key").value.trim(), byId("log").value.trim()];
+  return { key: key || null, expect, log_keys: log ? [log] : [] };
+}
+
+async function check() {
+  if (!chosen) return;
+  worker?.terminate();
+  worker = undefined;
+  const recipient = wanted();
+  if (typeof recipient === "string") return report({ error: recipient });
+  show("busy", element("section", element("h2", "Checking…"), "Most proofs take a second. A large circuit can take minutes."));
+  window.scrollTo(0, 0);
+  const own = new Worker(script);
+  worker = own;
+  // The answer about an earlier file must never stand under a later file's name.
+  const finish = (/** @type {Answer} */ given) => {
+    own.terminate();
+    if (worker === own) report(given);
+  };
+  own.onmessage = (event) => finish(event.data);
+  own.onerror = () => finish({ error: "the verifier could not start: use a current browser" });
+  try {
+    const file = new Uint8Array(await chosen.blob.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
+    own.postMessage({ packed, recipient, file });
+  } catch {
+    finish({ error: "the file could not be read: choose it again, and not a folder" });
+  }
+}
+
+/** @param {File | null | undefined} file */
+function choose(file) {
+  if (!file) return;
+  chosen = { name: file.name, blob: file };
+  check();
+}
+
+byId("file").addEventListener("change", () => {
+  choose(byId("file").files?.[0]);
+  // The same file can then be chosen again after a change.
+  byId("file").value = "";
+});
+byId("wanted").addEventListener("submit", (event) => {
+  event.preventDefault();
+  if (chosen) check();
+  else byId("file").click();
+});
+window.addEventListener("dragover", (event) => event.preventDefault());
+window.addEventListener("drop", (event) => {
+  if (!event.dataTransfer?.files.length) return;
+  event.preventDefault();
+  choose(event.dataTransfer.files[0]);
+});
+
+const carried = embedded("proof");
+if (carried.length > 0) {
+  const file = new File([carried], "the proof in this page", { type: "application/json" });
+  byId("save").setAttribute("href", URL.createObjectURL(file));
+  byId("carried").hidden = false;
+  choose(file);
+}

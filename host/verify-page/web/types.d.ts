@@ -1,0 +1,72 @@
+// The types of the package aureole-verify.
+
+type Value = string | number | bigint;
+
+/** What the recipient knows from elsewhere than the file. */
+export interface Options {
+  /** The digest of the one key to accept. */
+  key?: string;
+  /** Values that the public inputs must have, by name. */
+  expect?: Record<string, Value | Value[]>;
+  /** Fingerprints of ceremonies to trust, besides the known ones. */
+  ceremonies?: string[];
+  /** Keys of the log of proofs. With any, the file needs a receipt that one of them signed. */
+  logKeys?: string[];
+  /** Stops the work. A sender can choose a circuit that takes minutes. */
+  signal?: AbortSignal;
+}
+
+/** What a circuit is, and what its proof shows. */
+export interface About {
+  plugin: string;
+  params: unknown;
+  /** The plugin's claim with the values of each input. Empty in an invalid verdict. */
+  claims: string[];
+}
+
+/** One named public input. */
+export interface PublicValue {
+  name: string;
+  /** Its elements as people write them. */
+  values: string[];
+  /** Its elements as `0x` and 64 hex digits. */
+  hex: string[];
+}
+
+/** The result of verifying a file. Its strings may hold the sender's text: show them as text. */
+export interface Verdict {
+  /** Accept only `verified`. With `unknown_key`, the proof holds for a circuit of the sender's choice. */
+  outcome: "verified" | "unknown_key" | "invalid";
+  reason: {
+    code: "proof" | "key_digest" | "other_key" | "expectation" | "revoked" | "forgeable" | "unknown_ceremony" | "receipt";
+    message: string;
+  } | null;
+  /** Why the key was trusted. */
+  trust: "named" | "first_party" | "none";
+  key_digest: string;
+  /** What the verifier's own table says about the circuit. */
+  first_party: About | null;
+  /** What the file says about the circuit. Nothing checks it. */
+  sender: About;
+  /** The public inputs of each input, in the circuit's order. */
+  inputs: PublicValue[][];
+  /** The expectations that were met. */
+  expected: { name: string; value: string }[];
+  ceremony: { name: string; known: boolean } | null;
+  /** Without `signed_by`, time and index are the sender's words. */
+  receipt: { accepted_at: string; index: number; signed_by: string | null } | null;
+  /** An application's data in the file. Nothing checks it. */
+  attachment: unknown;
+}
+
+/** A proof file: its text, its bytes, or its parsed JSON. */
+export type ProofFile = string | ArrayBuffer | ArrayBufferView | Blob | object;
+
+/** Verifies a proof file in a worker. Rejects if the file cannot be checked; a bad proof is a verdict. */
+export function verify(file: ProofFile, options?: Options): Promise<Verdict>;
+
+/** Puts a proof file into the text of a node's page `/verify`. The result verifies itself offline. */
+export function selfVerifyingPage(page: string, file: string | Uint8Array): string;
+
+/** The answer of worker.js. */
+export type Answer = { verdict: Verdict } | { error: string };

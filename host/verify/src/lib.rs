@@ -1,0 +1,29 @@
+//! Verifies a proof file without a node, and says which key it trusted.
+//!
+//! [`verify`] is the entry point. It uses no network, clock or store, and stock halo2 checks the proof.
+//!
+//! The sender chose everything in a file. A key's digest binds the circuit, with its ceremony and the
+//! names of its public inputs. It does not bind the plugin's name, parameters or presentation: a
+//! [`Verdict`] takes those from the verifier's own table, or reports them as the sender's words.
+
+mod check;
+mod error;
+#[cfg(feature = "evm")]
+mod evm;
+mod known;
+mod parameters;
+mod public_inputs;
+mod reading;
+mod receipt;
+mod recipient;
+mod verdict;
+
+pub use aureole_ipa::PastaParams;
+pub use check::verify;
+pub use error::{Cause, Error};
+pub use known::{KnownCircuit, KnownPlugin, known_plugins};
+pub use parameters::{Computed, Parameters};
+pub use recipient::{Expectation, Recipient};
+pub use verdict::{
+    About, CeremonyUsed, Outcome, PublicValue, Reason, ReasonCode, ReceiptFacts, Trust, Verdict,
+};

@@ -1,0 +1,57 @@
+//! Where a verifier gets public parameters. They never come from the proof's file.
+
+use std::sync::Arc;
+
+use aureole_ipa::{PastaParams, params_in_memory};
+use aureole_ir::CheckedCircuit;
+
+use crate::Cause;
+
+/// Largest k that [`Computed`] accepts. A sender chooses k, and each step doubles the work.
+const COMPUTED_K_MAX: u32 = 16;
+
+/// The caller's source of public parameters. One method is called just before the key is made, so
+/// it can also announce the work, or decline it.
+pub trait Parameters {
+    /// The parameters of a circuit over Pasta.
+    ///
+    /// # Errors
+    /// When they cannot be had, or the circuit is too large.
+    fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause>;
+
+    /// The parameters of a circuit's ceremony, for a file without a verifying key.
+    ///
+    /// # Errors
+    /// As [`Parameters::pasta`].
+    #[cfg(feature = "evm")]
+    fn ceremony(&self, _circuit: &CheckedCircuit) -> Result<Arc<aureole_kzg::Params>, Cause> {
+        Err(
+            "this proof for Ethereum has no `verifying_key`: get its file from the node again"
+                .into(),
+        )
+    }
+
+    /// Allows reading the file's verifying key, which needs no parameters.
+    ///
+    /// # Errors
+    /// When the circuit is too large.
+    fn admit_stored_key(&self, _circuit: &CheckedCircuit) -> Result<(), Cause> {
+        Ok(())
+    }
+}
+
+/// Computes the parameters over Pasta for each proof, up to 2^16 rows.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Computed;
+
+impl Parameters for Computed {
+    fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
+        match circuit.shape().k {
+            k @ ..=COMPUTED_K_MAX => Ok(Arc::new(params_in_memory(k, &[])?)),
+            k => Err(format!(
+                "the circuit has 2^{k} rows, and the limit here is 2^{COMPUTED_K_MAX}: use `aureole verify`"
+            )
+            .into()),
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! What a verification found, and on whose word.
+
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::Expectation;
+
+/// The result of verifying a file. Its strings may hold the sender's text: show them as text.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Verdict {
+    /// Whether the recipient can rely on the proof.
+    pub outcome: Outcome,
+    /// Why the proof is invalid.
+    pub reason: Option<Reason>,
+    /// Why the key was trusted.
+    pub trust: Trust,
+    /// The key's digest. In an invalid verdict it may be only what the file says.
+    pub key_digest: String,
+    /// What the verifier's own table says about the circuit.
+    pub first_party: Option<About>,
+    /// What the file says about the circuit. Nothing checks it.
+    pub sender: About,
+    /// The public inputs of each input, in the circuit's order. The key binds their names.
+    pub inputs: Vec<Vec<PublicValue>>,
+    /// The recipient's expectations, if the proof holds and meets them.
+    pub expected: Vec<Expectation>,
+    /// For Ethereum: the ceremony that the proof relies on.
+    pub ceremony: Option<CeremonyUsed>,
+    /// The file's receipt, if it is that of this proof.
+    pub receipt: Option<ReceiptFacts>,
+    /// An application's data in the file. Nothing checks it.
+    pub attachment: Option<Value>,
+}
+
+/// The three answers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Outcome {
+    /// The proof holds under a trusted key.
+    Verified,
+    /// The proof holds for a circuit of the sender's choice, which may prove nothing.
+    UnknownKey,
+    /// The proof must not be accepted.
+    Invalid,
+}
+
+/// Why a key was trusted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Trust {
+    /// The recipient named it.
+    Named,
+    /// It is the key of a bundled plugin.
+    FirstParty,
+    /// It was not trusted.
+    None,
+}
+
+/// Why a proof must not be accepted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Reason {
+    /// For programs.
+    pub code: ReasonCode,
+    /// For people.
+    pub message: String,
+}
+
+/// The kinds of [`Reason`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ReasonCode {
+    /// The proof does not verify, has another length, or its accumulator fails.
+    Proof,
+    /// The file's key digest is not that of its circuit.
+    KeyDigest,
+    /// The key is not the one that the recipient named.
+    OtherKey,
+    /// A public input has another value than the recipient expects.
+    Expectation,
+    /// The file says that its key was revoked.
+    Revoked,
+    /// The secret of the parameters is public.
+    Forgeable,
+    /// The ceremony is neither known nor trusted by the recipient.
+    UnknownCeremony,
+    /// The receipt is of another proof, or lacks the signature that the recipient asks for.
+    Receipt,
+}
+
+/// What a circuit is, and what its proof shows.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct About {
+    /// The plugin's name.
+    pub plugin: String,
+    /// The plugin's parameters.
+    pub params: Option<Value>,
+    /// The plugin's claim with the values of each input. Empty in an invalid verdict.
+    pub claims: Vec<String>,
+}
+
+/// One named public input.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PublicValue {
+    /// Its name in the circuit.
+    pub name: String,
+    /// Its elements as people write them. No reading hides a part of a value.
+    pub values: Vec<String>,
+    /// Its elements as `0x` and 64 hex digits.
+    pub hex: Vec<String>,
+}
+
+/// The ceremony of a proof for Ethereum.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct CeremonyUsed {
+    /// Its name if it is known, and its fingerprint otherwise.
+    pub name: String,
+    /// Whether it is one of the public ceremonies that the verifier knows.
+    pub known: bool,
+}
+
+/// What a receipt says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ReceiptFacts {
+    /// When the node accepted the proof, as RFC 3339.
+    pub accepted_at: String,
+    /// The proof's index in the log.
+    pub index: u64,
+    /// The log, if a key of the recipient signed the receipt. Otherwise time and index are the sender's words.
+    pub signed_by: Option<String>,
+}
+
+impl Verdict {
+    /// Whether the proof holds under its key, trusted or not.
+    #[must_use]
+    pub fn holds(&self) -> bool {
+        self.outcome != Outcome::Invalid
+    }
+
+    /// Says which key was trusted. It has no text of the sender.
+    #[must_use]
+    pub fn trust_sentence(&self) -> String {
+        match (self.trust, &self.first_party) {
+            (Trust::Named, _) => "the key is the one that you named".to_owned(),
+            (Trust::FirstParty, Some(About { plugin, .. })) => {
+                format!("the key is that of Aureole's own plugin `{plugin}`")
+            }
+            _ => "the key is unknown: the proof holds for a circuit of the sender's choice, which may \
+                  prove nothing"
+                .to_owned(),
+        }
+    }
+}
+
+impl Reason {
+    pub(crate) fn new(code: ReasonCode, message: impl Into<String>) -> Self {
+        let message = message.into();
+        Self { code, message }
+    }
+}

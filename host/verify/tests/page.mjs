@@ -1,0 +1,73 @@
+// @ts-check
+// A recipient opens the page from a disk in Chromium, offline, and gives it the vectors.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+
+const [executablePath, tools, pages, vectors, pictures] = process.argv.slice(2);
+const { chromium } = createRequire(`${tools}/package.json`)("playwright-core");
+const args = ["--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update"];
+const browser = await chromium.launch({ executablePath, args });
+const page = await (await browser.newContext({ offline: true })).newPage();
+/** @type {string[]} */
+const complaints = [];
+page.on("pageerror", (/** @type {Error} */ error) => complaints.push(String(error)));
+
+const vector = (/** @type {string} */ name) => JSON.parse(readFileSync(`${vectors}/${name}.json`, "utf8"));
+
+/** Waits for the verdict, and returns its state and text. */
+async function verdict() {
+  const result = page.locator('#result[data-state]:not([data-state="busy"])');
+  return `${await result.getAttribute("data-state")}: ${await result.innerText()}`;
+}
+
+/** @param {unknown} file */
+async function give(file) {
+  await page.setInputFiles("#file", { name: "proof.json", mimeType: "application/json", buffer: Buffer.from(JSON.stringify(file)) });
+  return verdict();
+}
+
+/** @param {string} name */
+async function picture(name) {
+  for (const width of [390, 1280]) {
+    await page.setViewportSize({ width, height: 800 });
+    assert.ok((await page.evaluate("document.scrollingElement.scrollWidth")) <= width, `${name} is too wide`);
+    for (const colorScheme of ["light", "dark"]) {
+      await page.emulateMedia({ colorScheme });
+      await page.screenshot({ path: `${pictures}/${name}-${width}-${colorScheme}.png`, fullPage: true });
+    }
+  }
+}
+
+try {
+  await page.goto(`file://${pages}/carried.html`);
+  assert.match(await verdict(), /^verified: .*plugin “range”.*lo\s+18\s+hi\s+99/s);
+  await picture("verified");
+
+  await page.goto(`file://${pages}/verify.html`);
+  const start = performance.now();
+  assert.match(await give(vector("merkle")), /^verified: /);
+  console.log(`merkle: ${Math.round(performance.now() - start)} ms from choosing the file to the verdict`);
+  assert.match(await give(vector("preimage-evm")), /^verified: .*public ceremony “hermez”/s);
+  assert.match(await give(vector("forgeable")), /^invalid: .*anybody can forge/s);
+  assert.match(await give("hello"), /^error: .*not a proof file/s);
+  for (const file of [vector("range"), vector("preimage-evm")]) {
+    file.public_inputs.at(-1).values[0] = "7";
+    assert.match(await give(file), /^invalid: /);
+  }
+
+  const lookAlike = { ...vector("look-alike"), attachment: '<img src="x">\u202e' };
+  assert.match(await give(lookAlike), /^unknown_key: .*sender's choice.*sender's words.*range.*<img src=.*\ufffd/s);
+  assert.equal(await page.locator("img").count(), 0);
+  await page.getByText("Name a key").click();
+  await picture("unknown");
+  await page.fill("#key", vector("range").key_digest);
+  await page.fill("#expect", "lo=18");
+  await page.getByRole("button", { name: "Check again" }).click();
+  assert.match(await verdict(), /^invalid: .*not the one asked for/s);
+  assert.match(await give(vector("range")), /^verified: .*you named.*lo is 18, as you expected/s);
+  assert.deepEqual(complaints, []);
+} finally {
+  await browser.close();
+}
