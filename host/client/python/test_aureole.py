@@ -27,6 +27,8 @@ ABSENT = {
     "root": "leads people to the console",
     "console": "a page for people",
     "consoleFile": "part of that page",
+    "verifyPage": "a page for people",
+    "verifyFile": "the verifier for browsers",
     "docs": "a page for people",
     "docsStyle": "part of that page",
     "docsScript": "part of that page",

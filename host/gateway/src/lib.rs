@@ -27,6 +27,7 @@ mod shared;
 mod shares;
 mod submission;
 mod tenant_connections;
+mod verify_page;
 mod watch;
 
 pub use access::Access;

@@ -30,6 +30,7 @@ use crate::{
     answer::Refusal,
     console, edge, grpc, openapi,
     shared::Shared,
+    verify_page,
 };
 
 /// One route with one method.
@@ -66,6 +67,8 @@ fn node() -> Vec<Row> {
         get("/", Open, console::root),
         get("/console", Open, console::page),
         get("/console/{*file}", Open, console::file),
+        get("/verify", Open, verify_page::page),
+        get("/verify/{*file}", Open, verify_page::file),
         get("/docs", Open, openapi::page),
         get("/docs/page.js", Open, openapi::script),
         get("/docs/page.css", Open, openapi::style),

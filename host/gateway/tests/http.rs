@@ -56,6 +56,8 @@ mod proofs;
 mod tasks;
 #[path = "http/verbs.rs"]
 mod verbs;
+#[path = "http/verify_page.rs"]
+mod verify_page;
 #[path = "http/webhooks.rs"]
 mod webhooks;
 #[path = "http/wire.rs"]

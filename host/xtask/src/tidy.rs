@@ -95,7 +95,7 @@ const ARROWS: [(&str, &[&str]); 42] = [
     ("host/verbs", &["ledger", "api"]),
     (
         "host/gateway",
-        &["ir", "ledger", "api", "telemetry", "verbs"],
+        &["ir", "ledger", "api", "telemetry", "verbs", "verify-page"],
     ),
     ("host/telemetry", &[]),
     ("host/oidc", &[]),

@@ -66,6 +66,7 @@ pub(super) fn operations() -> Vec<Operation> {
             ),
     ];
     operations.extend(console());
+    operations.extend(verifier());
     operations
 }
 
@@ -113,4 +114,47 @@ fn console() -> [Operation; 3] {
             .replies(304, "", Shape::Empty, ETAG, "Not modified."),
         file.replies(304, "", Shape::Empty, ETAG, "Not modified."),
     ]
+}
+
+/// The page that verifies proof files, and the files of its package.
+fn verifier() -> [Operation; 2] {
+    let get = |id, path| Operation::new(TAG, id, Method::GET, path);
+    let page = get("verifyPage", "/verify")
+        .says(
+            "Shows the verifier",
+            "A web page that verifies a proof file in the browser.",
+        )
+        .replies(
+            200,
+            "text/html; charset=utf-8",
+            Shape::Text,
+            ETAG,
+            "A page.",
+        );
+    let file = get("verifyFile", "/verify/{*file}")
+        .says("Returns a script or the module of the verifier", "")
+        .with(parameters::verifier_file())
+        .replies(
+            200,
+            "text/javascript; charset=utf-8",
+            Shape::Text,
+            ETAG,
+            "A file.",
+        )
+        .replies(
+            200,
+            "application/octet-stream",
+            Shape::Bytes,
+            ETAG,
+            "A file.",
+        );
+    [page, file].map(|operation| {
+        operation.with(parameters::if_none_match()).replies(
+            304,
+            "",
+            Shape::Empty,
+            ETAG,
+            "Not modified.",
+        )
+    })
 }

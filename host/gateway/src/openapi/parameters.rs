@@ -100,6 +100,15 @@ pub(super) fn console_file() -> Parameter {
     }
 }
 
+/// The name of a file of the verifier.
+pub(super) fn verifier_file() -> Parameter {
+    let schema = json!({"type": "string", "enum": ["index.js", "worker.js", "verifier.bin"]});
+    Parameter {
+        example: Some("index.js".into()),
+        ..parameter("path", "file", "The name of a file.", schema)
+    }
+}
+
 /// A number of leaves, or a leaf index.
 pub(super) fn number(name: &'static str, text: &'static str, required: bool) -> Parameter {
     let schema = json!({"type": "integer", "minimum": 0, "maximum": u64::MAX});

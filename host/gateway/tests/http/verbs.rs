@@ -97,11 +97,13 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
 ];
 
 /// The operations without a method, and why.
-const APART: [(&str, &str); 7] = [
+const APART: [(&str, &str); 9] = [
     ("live", "a process that takes a call lives"),
     ("root", "leads a browser to the console"),
     ("console", "a page for a browser"),
     ("consoleFile", "a part of that page"),
+    ("verifyPage", "a page for a browser"),
+    ("verifyFile", "the verifier for a browser"),
     ("docs", "a page for a browser"),
     ("docsScript", "a part of that page"),
     ("docsStyle", "a part of that page"),

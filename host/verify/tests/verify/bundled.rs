@@ -167,7 +167,11 @@ fn prove(
         }
     }
     let stored = backend.export_key(circuit).unwrap();
-    let key = backend.verifying_key(circuit).unwrap().key_digest.to_string();
+    let key = backend
+        .verifying_key(circuit)
+        .unwrap()
+        .key_digest
+        .to_string();
     let bytes = CircuitBytes::plain(circuit.circuit().encode());
     ProofFile {
         inputs: (all.len() > 1).then_some(all.len() as u32),
