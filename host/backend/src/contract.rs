@@ -15,6 +15,8 @@ pub struct Contract {
     pub solc_settings: String,
     /// What it takes on the chain.
     pub cost: ContractCost,
+    /// The verifying key that it contains, as the bytes of a stored key.
+    pub verifying_key: Vec<u8>,
 }
 
 /// What a contract takes on the chain, and what its proofs depend on.

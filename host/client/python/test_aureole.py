@@ -202,6 +202,12 @@ class Proving(unittest.TestCase):
         verdict = self.node.verify(circuit, task["public_inputs"], proof)
         self.assertEqual((verdict["valid"], verdict["revoked"]["reason"]), (False, "a trial"))
 
+    def test_a_proof_comes_as_one_file_with_its_receipt(self):
+        task = self.node.prove("merkle", INPUT)
+        file = json.loads(self.node.proof_file(task))
+        self.assertEqual(file["format"], "aureole-proof/1")
+        self.assertEqual(file["receipt"]["index"], task["receipt"]["leaf"])
+
     def test_a_proof_has_its_receipt_in_the_log(self):
         task = self.node.prove("merkle", INPUT)
         receipt = self.node.receipt(task["id"])

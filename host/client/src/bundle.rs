@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use aureole_api::rest::{Circuit, Revocation, Task};
 use bytes::Bytes;
+use reqwest::Method;
 use sha2::{Digest as _, Sha256};
 
+use crate::client::path;
+use crate::retry::Twice;
 use crate::{Client, Error};
 
 /// A finished task with everything that is needed to verify its proof. A verifier need not trust
@@ -27,6 +30,19 @@ pub struct Bundle {
 // === impl Client ===
 
 impl Client {
+    /// Downloads the proof file of a finished task: JSON with all that verification needs. Save it
+    /// unchanged; `aureole verify` and the verifier page read it.
+    ///
+    /// # Errors
+    /// `bundle.too_large` for a large circuit, which [`Self::bundle`] still downloads; see
+    /// [`Error`] for the rest.
+    pub async fn proof_file(&self, task: &str) -> Result<Bytes, Error> {
+        let segments = path(&["tasks", task, "bundle"]);
+        let request = self.http.request(Method::GET, &segments);
+        let answer = self.http.send(request, Duration::ZERO, Twice::Same);
+        answer.await?.raw()
+    }
+
     /// Downloads the bundle of a finished task and checks the digests.
     ///
     /// # Errors

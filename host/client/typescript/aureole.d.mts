@@ -207,6 +207,8 @@ export class Aureole {
   explain(task: string | Task): Promise<Explanation>;
   /** The proof of a finished task. The client checks its digest. Throws `TaskUnfinished` if the task continues. */
   proof(task: string | Task): Promise<Uint8Array>;
+  /** The proof of a finished task as the text of one JSON file, with all that verification needs. Save it unchanged. */
+  proofFile(task: string | Task): Promise<string>;
   /** Verifies a proof, given as bytes or base64. Test the verdict's `valid`: every object is true in an `if`. */
   verify(
     circuit: string | Circuit,

@@ -200,6 +200,10 @@ export class Aureole {
     return this.#http.json("GET", `/tasks/${quoted(task)}/explain`);
   }
 
+  async proofFile(task) {
+    return text(await this.#http.call("GET", `/tasks/${quoted(task)}/bundle`));
+  }
+
   async proof(task) {
     const found = await this.task(task);
     if (!found.proof && hasEnded(found)) throw new TaskFailed(found);

@@ -195,6 +195,13 @@ test("a key is published and revoked", async () => {
   assert.deepEqual([verdict.valid, verdict.revoked.reason], [false, "a trial"]);
 });
 
+test("a proof comes as one file with its receipt", async () => {
+  const task = await node.prove("merkle", INPUT);
+  const file = JSON.parse(await node.proofFile(task));
+  assert.equal(file.format, "aureole-proof/1");
+  assert.equal(file.receipt.index, task.receipt.leaf);
+});
+
 test("a proof has its receipt in the log", async () => {
   const task = await node.prove("merkle", INPUT);
   assert.ok(await node.receipt(task.id));

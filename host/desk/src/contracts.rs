@@ -30,6 +30,7 @@ impl Handle<GetContract> for Desk {
             solc_version,
             solc_settings,
             cost,
+            ..
         } = written.await?;
         let json = |text: &str| {
             serde_json::from_str(text)

@@ -21,6 +21,7 @@ mod overview;
 mod permits;
 mod plugins;
 pub mod post;
+mod proof_file;
 mod proofs;
 mod receipts;
 mod schema;
@@ -103,6 +104,7 @@ pub struct Parts {
     signers: Signers,
     checker: check::Checker,
     documents: Documents,
+    circuit_parts: proof_file::CircuitParts,
     intake: Arc<intake::Intake>,
     /// Sends webhook events. Unset if webhooks are off.
     courier: OnceLock<Courier>,
@@ -174,6 +176,7 @@ impl Desk {
             signers,
             checker,
             documents,
+            circuit_parts: proof_file::CircuitParts::default(),
             intake: Arc::default(),
             courier: OnceLock::new(),
             submitting: Mutex::default(),

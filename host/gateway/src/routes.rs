@@ -171,6 +171,12 @@ fn work() -> Vec<Row> {
         get("/api/v1/tasks/{task}/proof", of::<GetProof>(), tasks::proof)
             .rpc("/aureole.v1.Tasks/GetProof"),
         get(
+            "/api/v1/tasks/{task}/bundle",
+            of::<GetProofFile>(),
+            proofs::file,
+        )
+        .rpc("/aureole.v1.Tasks/GetProofFile"),
+        get(
             "/api/v1/tasks/{task}/events",
             of::<WatchTask>(),
             events::watch,

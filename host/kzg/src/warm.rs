@@ -98,6 +98,7 @@ pub(crate) fn contract<O: Origin>(
 ) -> Result<Contract, Error> {
     let contract = keys.contract_for(witnesses)?;
     Ok(Contract {
+        verifying_key: keys.export(),
         solidity: contract.source,
         abi: CONTRACT_ABI.to_owned(),
         solc_version: SOLC_VERSION.to_owned(),

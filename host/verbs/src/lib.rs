@@ -33,7 +33,7 @@ pub use keys::{
     GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, RevokeVerifyingKey,
 };
 pub use plugins::{GetPlugin, ListPlugins, ListVersions, PutPlugin, RetirePlugin, SharePlugin};
-pub use proofs::{Claim, GetReceipt, ReadLog, VerifyProof, VerifyProofs};
+pub use proofs::{Claim, GetProofFile, GetReceipt, ReadLog, VerifyProof, VerifyProofs};
 pub use tasks::{
     CancelTask, ExplainTask, GetProof, GetTask, ListTasks, Seen, Sort, SubmitTask, Target,
     WatchTask,
@@ -192,6 +192,7 @@ verbs! {
         CancelTask,
         ExplainTask,
         GetProof,
+        GetProofFile,
         VerifyProof,
         VerifyProofs,
         GetReceipt,

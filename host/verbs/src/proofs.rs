@@ -49,6 +49,13 @@ pub struct GetReceipt {
     pub task: TaskId,
 }
 
+/// Returns a task's proof file, an `aureole-proof/1`: all that verification needs, with the receipt.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct GetProofFile {
+    /// The task.
+    pub task: TaskId,
+}
+
 /// Reads the log of accepted proofs. It shows only leaves that a checkpoint covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -93,6 +100,13 @@ impl Verb for GetReceipt {
     type Answer = Value;
     const NAME: &'static str = "receipt";
     const ROLES: Roles = READERS;
+}
+
+impl Verb for GetProofFile {
+    type Answer = Blob;
+    const NAME: &'static str = "proof_file";
+    const ROLES: Roles = READERS;
+    const TAKES: Duration = LONG;
 }
 
 impl Verb for ReadLog {

@@ -109,6 +109,7 @@ const ARROWS: [(&str, &[&str]); 42] = [
             "coordinator",
             "ir",
             "ledger",
+            "proof-file",
             "prover",
             "receipts",
             "runtime",

@@ -38,10 +38,11 @@ fn refusal(answer: &Answer, asked: &str) -> anyhow::Result<(u16, Value)> {
 }
 
 /// Ways to name a task, a circuit, a plugin, a webhook and a name of keys, with `ID` for its id.
-const OF_TASKS: [&str; 7] = [
+const OF_TASKS: [&str; 8] = [
     "GET /api/v1/tasks/ID",
     "GET /api/v1/tasks/ID?wait=10ms",
     "GET /api/v1/tasks/ID/proof",
+    "GET /api/v1/tasks/ID/bundle",
     "GET /api/v1/tasks/ID/explain",
     "GET /api/v1/tasks/ID/receipt",
     "GET /api/v1/tasks/ID/events",

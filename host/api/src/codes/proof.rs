@@ -19,4 +19,7 @@ codes! {
     PUBLIC_INPUTS_NON_CANONICAL = "public_inputs.field_non_canonical", 422, "a public input is not below the field's modulus",
         "Only the canonical form of an element is accepted.",
         "Reduce the number by the modulus.";
+    FILE_TOO_LARGE = "bundle.too_large", 409, "the proof does not fit one file",
+        "A proof file contains the circuit and the public inputs, and these are too large for it. The detail names the limit.",
+        "Write a folder with `aureole task bundle ID -o DIR`. `aureole verify DIR` verifies it.";
 }

@@ -2320,6 +2320,17 @@ pub struct GetProofRequest {
     pub task: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetProofFileRequest {
+    #[prost(string, tag = "1")]
+    pub task: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProofFile {
+    /// The file as JSON, in the format `aureole-proof/1`. Pass it to a verifier unchanged.
+    #[prost(string, tag = "1")]
+    pub json: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WatchTaskRequest {
     #[prost(string, tag = "1")]
     pub task: ::prost::alloc::string::String,
@@ -2827,6 +2838,28 @@ pub mod tasks_client {
             );
             let mut req = request.into_request();
             req.extensions_mut().insert(GrpcMethod::new("aureole.v1.Tasks", "GetProof"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the proof of a finished task as one file, with all that verification needs.
+        pub async fn get_proof_file(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetProofFileRequest>,
+        ) -> std::result::Result<tonic::Response<super::ProofFile>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Tasks/GetProofFile",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Tasks", "GetProofFile"));
             self.inner.unary(req, path, codec).await
         }
         /// Streams the state of a task: now, and after each change until the task ends.

@@ -110,6 +110,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "explainTask": |client| client.explain(TASK);
     "cancelTask": |client| client.cancel_if(TASK, &tag().await);
     "downloadProof": |client| client.proof(TASK);
+    "downloadBundle": |client| client.proof_file(TASK);
     "downloadReceipt": |client| client.receipt(TASK);
     "verifyProof": |client| client.verify(&verify());
     "verifyProofs": |client| client.verify_batch(&verify_batch());

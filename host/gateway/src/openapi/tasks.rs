@@ -2,7 +2,7 @@
 
 use aureole_api::{
     Problem,
-    codes::{plugin, request, task, verifying_key},
+    codes::{log, plugin, proof::FILE_TOO_LARGE, request, task, verifying_key},
     rest::{
         BatchReport, BatchRequest, Explanation, Task, TaskEvent, TaskPage, TaskRequest,
         TogetherRequest,
@@ -31,6 +31,7 @@ pub(super) fn operations() -> Vec<Operation> {
         cancel(),
         explain(),
         proof(),
+        bundle(),
         events(),
     ]
 }
@@ -68,6 +69,7 @@ fn submit() -> Operation {
         .leads_to("cancelTask", "task", "$response.body#/id")
         .leads_to("explainTask", "task", "$response.body#/id")
         .leads_to("downloadProof", "task", "$response.body#/id")
+        .leads_to("downloadBundle", "task", "$response.body#/id")
         .leads_to("watchTask", "task", "$response.body#/id")
         .leads_to("downloadReceipt", "task", "$response.body#/id")
 }
@@ -248,6 +250,21 @@ fn proof() -> Operation {
     .refuses(families(OF_TASKS))
     .refuses([verifying_key::REVOKED])
     .refuses(node_errors())
+}
+
+fn bundle() -> Operation {
+    let path = "/api/v1/tasks/{task}/bundle";
+    Operation::new(TAG, "downloadBundle", Method::GET, path)
+        .says(
+            "Downloads a proof as one file",
+            "An `aureole-proof/1`: the circuit, the plugin's parameters, the public inputs, the \
+             proof and its receipt. `aureole verify FILE` verifies it without a node.",
+        )
+        .with(parameters::task())
+        .replies(200, "application/json", Shape::Json, &[], "The proof file.")
+        .refuses([FILE_TOO_LARGE, log::UNAVAILABLE, verifying_key::REVOKED])
+        .refuses(families(OF_TASKS))
+        .refuses(node_errors())
 }
 
 /// The schema of one server-sent event.

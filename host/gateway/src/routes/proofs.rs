@@ -1,4 +1,4 @@
-//! `/proofs/verify`: verifies one proof or a batch.
+//! Verifies one proof or a batch, and serves a task's proof file.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,11 @@ use aureole_api::{
 };
 use aureole_ir::{NotationError, parse_element};
 use aureole_ledger::CircuitId;
-use aureole_verbs::{Claim, VerifyProof, VerifyProofs};
+use aureole_verbs::{Claim, GetProofFile, VerifyProof, VerifyProofs};
 use axum::{
     Json,
     extract::{Request, State},
+    http::header,
     response::IntoResponse as _,
 };
 use base64::{Engine as _, prelude::BASE64_STANDARD};
@@ -21,10 +22,26 @@ use crate::{
     Caller,
     answer::Answer,
     body::read_json,
-    extract::{NoParameters, StrictQuery},
+    extract::{NoParameters, Segment, StrictQuery},
     json,
     shared::Shared,
 };
+
+pub(super) async fn file(
+    State(shared): State<Shared>,
+    caller: Caller,
+    segment: Segment,
+    _: StrictQuery<NoParameters>,
+) -> Answer {
+    let task = segment.task()?;
+    let file = shared.perform(&caller, GetProofFile { task }).await?;
+    // The receipt contains the salt, and a key can be revoked, so the file must not be cached.
+    let headers = [
+        (header::CONTENT_TYPE, "application/json"),
+        (header::CACHE_CONTROL, "no-store"),
+    ];
+    Ok((headers, file.bytes).into_response())
+}
 
 /// An invalid proof gives 200 with `valid: false`; a malformed one gives an error.
 pub(super) async fn verify(

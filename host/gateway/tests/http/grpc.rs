@@ -628,6 +628,16 @@ async fn both_wires_take_from_one_bucket() {
 }
 
 #[tokio::test]
+async fn a_proof_file_is_the_text_that_rest_serves() {
+    let server = server().await;
+    let mut tasks = TasksClient::new(channel(&server).await);
+    let task = DONE.to_owned();
+    let file = tasks.get_proof_file(v1::GetProofFileRequest { task }).await;
+    let over_rest = server.client.proof_file(DONE).await.unwrap();
+    assert_eq!(over_rest, file.unwrap().into_inner().json);
+}
+
+#[tokio::test]
 async fn receipts_and_the_log_are_read_as_rest_reads_them() {
     let server = server().await;
     let mut receipts = ReceiptsClient::new(channel(&server).await);

@@ -809,6 +809,20 @@ impl Perform<GetReceipt> for FakePlatform {
 }
 
 #[async_trait]
+impl Perform<GetProofFile> for FakePlatform {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        GetProofFile { task }: GetProofFile,
+    ) -> Result<Blob, Problem> {
+        self.perform(caller, GetTask::now(task)).await?;
+        let bytes = Bytes::from_static(br#"{"format": "aureole-proof/1"}"#);
+        let digest = Digest::of(&bytes);
+        Ok(Blob { digest, bytes })
+    }
+}
+
+#[async_trait]
 impl Perform<ReadLog> for FakePlatform {
     async fn perform(&self, _: &Caller, read: ReadLog) -> Result<Blob, Problem> {
         let proof = |of, size: Option<u64>| {

@@ -75,6 +75,17 @@ async fn a_receipt_is_kept_by_nobody_on_the_way() {
 }
 
 #[tokio::test]
+async fn a_proof_file_arrives_unchanged_and_is_not_cached() {
+    let server = server().await;
+    let path = format!("/api/v1/tasks/{DONE}/bundle");
+    let answer = server.ask("GET", &path).await;
+    assert_eq!(answer.header("cache-control"), Some("no-store"));
+    assert_eq!(answer.header("content-type"), Some("application/json"));
+    let file = server.client.proof_file(DONE).await.unwrap();
+    assert_eq!(file, r#"{"format": "aureole-proof/1"}"#);
+}
+
+#[tokio::test]
 async fn a_key_is_published_shown_and_revoked() {
     let server = server().await;
     let client = &server.client;

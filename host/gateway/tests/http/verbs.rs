@@ -49,6 +49,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("cancelTask", "aureole.v1.Tasks/CancelTask"),
     ("explainTask", "aureole.v1.Tasks/ExplainTask"),
     ("downloadProof", "aureole.v1.Tasks/GetProof"),
+    ("downloadBundle", "aureole.v1.Tasks/GetProofFile"),
     ("watchTask", "aureole.v1.Tasks/WatchTask"),
     ("verifyProof", "aureole.v1.Proofs/VerifyProof"),
     ("verifyProofs", "aureole.v1.Proofs/VerifyProofs"),

@@ -159,6 +159,10 @@ fn verbs_of_tasks_keep_the_form_that_other_builds_of_a_cluster_know() {
         &GetReceipt { task: TASK },
         &json!({"receipt": {"task": task}}),
     );
+    is_written_as(
+        &GetProofFile { task: TASK },
+        &json!({"proof_file": {"task": task}}),
+    );
 }
 
 #[test]

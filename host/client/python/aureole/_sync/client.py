@@ -282,6 +282,11 @@ class Aureole(Requests):
         """Explains why a task waits, with an estimate of the time."""
         return self._json(types.Explanation, "GET", f"/tasks/{segment(task)}/explain")
 
+    def proof_file(self, task: Reference) -> bytes:
+        """The proof of a finished task as one JSON file, with all that verification needs. Save it unchanged;
+        `aureole verify` and the verifier page read it."""
+        return self._call("GET", f"/tasks/{segment(task)}/bundle")
+
     def proof(self, task: Reference) -> bytes:
         """The proof of a finished task. The client checks its digest. Raises `TaskUnfinished` if the task
         has not ended, and `TaskFailed` if it ended without a proof."""

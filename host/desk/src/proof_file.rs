@@ -1,0 +1,172 @@
+//! Puts a task's proof into one file, with all that its verification needs.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use aureole_api::codes::proof::FILE_TOO_LARGE;
+use aureole_api::{Problem, ceremony, codes, rest};
+use aureole_ledger::{CircuitFacts, CircuitId, Digest};
+use aureole_proof_file::limits::CIRCUIT_BYTES_MAX;
+use aureole_proof_file::{Bytes, CircuitBytes, Presentation, ProofFile, PublicInput, Revocation};
+use aureole_store::DepotError;
+use aureole_verbs::{Blob, Caller, GetProof, GetProofFile, GetReceipt, GetTask, Perform};
+use aureole_worker::together;
+
+use super::{Desk, Handle, blocking, contracts::is_forgeable, storage};
+
+/// Size of the cache. An application fetches many files of a few circuits.
+const KEPT_MAX: usize = 8;
+
+/// Largest circuit in the cache, before compression. It bounds the cache at 128 MiB.
+const KEPT_BYTES_MAX: usize = 16 << 20;
+
+/// The members that all files of one circuit share.
+struct CircuitPart {
+    circuit: CircuitBytes,
+    verifying_key: Option<Bytes>,
+}
+
+/// Caches the shared members, by the digests of circuit and key.
+#[derive(Default)]
+pub(crate) struct CircuitParts {
+    kept: Mutex<BTreeMap<(Digest, Digest), Arc<CircuitPart>>>,
+    /// Held while a circuit is compressed, so that only one is in memory at its full size.
+    compressing: Arc<tokio::sync::Mutex<()>>,
+}
+
+impl CircuitParts {
+    fn kept(&self) -> MutexGuard<'_, BTreeMap<(Digest, Digest), Arc<CircuitPart>>> {
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+// === impl Desk ===
+
+impl Handle<GetProofFile> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        GetProofFile { task: id }: GetProofFile,
+    ) -> Result<Blob, Problem> {
+        let proof = self.perform(caller, GetProof { task: id }).await?;
+        let task = self.perform(caller, GetTask::now(id)).await?;
+        let circuit = task.circuit.unwrap_or_default().parse::<CircuitId>();
+        let circuit = circuit.map_err(|error| storage(&error, "a task's record is damaged"))?;
+        let record = self.circuit_record(caller, &circuit)?;
+        let facts = self.ready_facts(caller, &circuit)?;
+        let view = self.circuit_view(&record).await?;
+        let shared = self.circuit_part(caller, &facts, &view).await?;
+
+        let named = task.public_inputs.unwrap_or_default();
+        let public_inputs = view.public_inputs.iter().map(|input| {
+            let values = named.get(&input.name).map(rest::Elements::texts);
+            PublicInput {
+                name: input.name.clone(),
+                values: values.unwrap_or_default().to_vec(),
+            }
+        });
+        let mut file = ProofFile::new(
+            view.plugin.clone().unwrap_or_default(),
+            facts.key_digest.to_string(),
+            shared.circuit.clone(),
+            public_inputs.collect(),
+            proof.bytes.to_vec(),
+        );
+        file.verifying_key.clone_from(&shared.verifying_key);
+        file.inputs = view.inputs;
+        file.forgeable = is_forgeable(&view);
+        file.ceremony = ceremony::named(&view.params).map(str::to_owned);
+        file.params = Some(view.params);
+        file.presentation = self.presentation(&record.plugin).await?;
+        file.revoked = self.revocation_of(&facts.key_digest).map(|it| Revocation {
+            at: it.at.to_string(),
+            reason: it.reason,
+        });
+        file.receipt = match self.perform(caller, GetReceipt { task: id }).await {
+            // The proof is older than the log.
+            Err(problem) if problem.is(codes::task::NO_PROOF) => None,
+            receipt => Some(receipt?),
+        };
+        blocking(move || {
+            let text = file.write();
+            let text = text.map_err(|error| Problem::new(FILE_TOO_LARGE, error.to_string()))?;
+            Ok(Blob {
+                digest: Digest::of(text.as_bytes()),
+                bytes: text.into(),
+            })
+        })
+        .await?
+    }
+}
+
+impl Desk {
+    /// Returns a plugin's claim, and how its public inputs read.
+    async fn presentation(&self, plugin: &Digest) -> Result<Presentation, Problem> {
+        let description = self
+            .coordinator
+            .read(|state| Some(state.plugin(plugin)?.facts.as_ref()?.description));
+        let Some(description) = description else {
+            return Ok(Presentation::default());
+        };
+        let description = self.documents.get(&description).await?;
+        let schema = description.get("params_schema");
+        Ok(schema.map(Presentation::of_schema).unwrap_or_default())
+    }
+
+    async fn circuit_part(
+        &self,
+        caller: &Caller,
+        facts: &CircuitFacts,
+        view: &rest::Circuit,
+    ) -> Result<Arc<CircuitPart>, Problem> {
+        let (parts, digests) = (
+            &self.circuit_parts,
+            (facts.circuit_digest, facts.key_digest),
+        );
+        if let Some(part) = parts.kept().get(&digests) {
+            return Ok(Arc::clone(part));
+        }
+        let turn = Arc::clone(&parts.compressing).lock_owned().await;
+        let limit = CIRCUIT_BYTES_MAX as u64;
+        let bytes = match self.depot.get(&facts.circuit_digest, limit).await {
+            Err(DepotError::TooLarge { .. }) => {
+                let detail = format!(
+                    "circuit {} has more than the {limit} bytes that fit a proof file: write a \
+                     folder with `aureole task bundle ID -o DIR`",
+                    view.id
+                );
+                return Err(Problem::new(FILE_TOO_LARGE, detail));
+            }
+            read => read.map_err(|error| storage(&error, "the circuit cannot be read"))?,
+        };
+        let is_small = bytes.len() <= KEPT_BYTES_MAX;
+        let circuit = blocking(move || {
+            let _turn = turn;
+            CircuitBytes::compressed(together::split(&bytes).1)
+        });
+        let circuit = circuit.await?;
+        let verifying_key = match (&view.verifying_key, &view.contract) {
+            (Some(stored), _) => {
+                let damaged = |error| storage(&error, "the stored verifying key is damaged");
+                Some(hex::decode(stored).map_err(damaged)?)
+            }
+            (None, Some(_)) => {
+                let contract = self.verifications.contract(&caller.tenant, facts).await?;
+                Some(contract.verifying_key)
+            }
+            (None, None) => None,
+        };
+        let part = Arc::new(CircuitPart {
+            circuit,
+            verifying_key: verifying_key.map(Bytes),
+        });
+        if is_small {
+            let mut kept = parts.kept();
+            if kept.len() >= KEPT_MAX {
+                kept.clear();
+            }
+            kept.insert(digests, Arc::clone(&part));
+        }
+        Ok(part)
+    }
+}
