@@ -276,8 +276,8 @@ pub(crate) enum Circuit {
 
 /// Make a proof, on a node or on this machine.
 ///
-/// With `-o DIR`, the proof is written as a verification bundle that `aureole verify DIR` checks
-/// offline.
+/// `-o proof.json` writes one file with all that verification needs, and `-o DIR` writes a folder.
+/// `aureole verify` checks either offline.
 #[derive(Debug, Args)]
 pub(crate) struct Prove {
     /// Plugin as NAME or NAME@VERSION; not with --local
@@ -287,8 +287,11 @@ pub(crate) struct Prove {
     #[arg(long, value_name = "FILE.wasm")]
     pub(crate) local: Option<PathBuf>,
     /// JSON file with the input; `-` reads standard input
-    #[arg(long, value_name = "FILE", required_unless_present = "inputs")]
+    #[arg(long, value_name = "FILE", required_unless_present_any = ["inputs", "example"])]
     pub(crate) input: Option<PathBuf>,
+    /// Prove the plugin's first example, with its default parameters
+    #[arg(long, conflicts_with_all = ["input", "inputs", "params"])]
+    pub(crate) example: bool,
     /// File with up to 64 inputs, one JSON document on each line; `-` reads standard input
     #[arg(
         long,
@@ -303,7 +306,7 @@ pub(crate) struct Prove {
     /// JSON file with the plugin's parameters [default: the plugin's own]
     #[arg(long, value_name = "FILE")]
     pub(crate) params: Option<PathBuf>,
-    /// Folder for the verification bundle
+    /// Folder for the verification bundle, or a name that ends in .json for one file
     #[arg(short = 'o', long = "out", value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
     /// Chain whose contracts are to verify the proof. The plugin must be built for it
@@ -341,17 +344,24 @@ fn deadline(text: &str) -> Result<Deadline, String> {
 
 /// Verify proofs from their bundles: on this machine without a network, or on a node.
 ///
-/// On this machine, the verifying key is rebuilt from the circuit in the bundle and compared with
-/// the bundle's key digest. With --on-node, the node uses its own verifying key, and verifies
-/// proofs of the same circuit together. Exits 0 if all proofs are valid, 1 otherwise.
+/// The verdict says which key it trusted: the one of --key, a first-party one, or none. With none,
+/// the proof holds for a circuit of the sender's choice. With --on-node, the node uses its own
+/// verifying key, and verifies proofs of the same circuit together. Exits 0 if all proofs are
+/// valid, 1 otherwise.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// Folders written by `aureole prove -o` or `aureole task bundle -o`
+    /// Files or folders written by `aureole prove -o` or `aureole task bundle -o`
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
     /// Accept only this verifying key: 64 hex digits. A large circuit's is then read from the bundle
     #[arg(long, value_name = "DIGEST")]
     pub(crate) key: Option<String>,
+    /// Accept only this value of a public input, such as lo=18; may be given several times
+    #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]
+    pub(crate) expect: Vec<aureole_verify::Expectation>,
+    /// Accept only a file whose receipt this log signed: a key as `aureole receipts key` shows it
+    #[arg(long, value_name = "VKEY", conflicts_with = "on_node")]
+    pub(crate) log_key: Vec<String>,
     /// Verify on the node
     #[arg(long)]
     pub(crate) on_node: bool,

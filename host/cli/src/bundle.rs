@@ -1,4 +1,4 @@
-//! A verification bundle: a folder with a proof that can be verified without a node.
+//! A verification bundle: a proof that can be verified without a node. It is one [`file`], or a folder:
 //!
 //! | file | what |
 //! |---|---|
@@ -12,6 +12,8 @@
 //! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests and
 //! the calldata are calculated again. The stored key is read only if the user names its digest.
 
+pub(crate) mod file;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{ErrorKind, Read as _};
@@ -23,6 +25,7 @@ use aureole_client::{
     rest::{Elements, ProvedInput, Revocation},
 };
 use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
+use aureole_proof_file::ProofFile;
 use aureole_worker::together;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
@@ -100,6 +103,8 @@ pub(crate) struct Bundle {
     pub(crate) params: Option<Value>,
     /// The verifying key in hex. Its maker may have taken it from another circuit.
     pub(crate) verifying_key: Option<Vec<u8>>,
+    /// The file that it was read from, with the members that a folder lacks.
+    pub(crate) file: Option<ProofFile>,
 }
 
 // === impl Chain ===
@@ -281,10 +286,10 @@ impl Bundle {
         }))
     }
 
-    /// Reads a bundle; nothing in it is checked yet but the format and the files' sizes.
+    /// Reads a folder or a file; nothing in it is checked yet but the format and the files' sizes.
     pub(crate) fn read(folder: &Path) -> anyhow::Result<Self> {
         if folder.is_file() {
-            bail!(lone_file(folder));
+            return file::read(folder);
         }
         let manifest = read_bounded(&folder.join("bundle.json"), MANIFEST_BYTES_MAX)?;
         let manifest: Manifest =
@@ -311,20 +316,9 @@ impl Bundle {
             calldata: calldata.map(|hex| String::from_utf8_lossy(&hex).trim().to_owned()),
             verifying_key: read_optional(&folder.join(VERIFYING_KEY))?,
             params: params.with_context(|| format!("{PARAMS} cannot be read as JSON"))?,
+            file: None,
         })
     }
-}
-
-/// What to do with a proof that was downloaded alone.
-fn lone_file(file: &Path) -> String {
-    let stem = file.file_stem().and_then(|stem| stem.to_str());
-    let task = stem.filter(|stem| stem.starts_with("tsk_"));
-    format!(
-        "{} is a file, but verification needs a folder with the proof, its circuit and its public \
-         inputs: write one with `aureole task bundle {} -o DIR`, then run `aureole verify DIR`",
-        print::foreign(file.display()),
-        print::foreign(task.unwrap_or("TASK"))
-    )
 }
 
 fn read_optional(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {

@@ -11,6 +11,8 @@ use crate::files;
 /// What one proof covers.
 pub(crate) enum Inputs {
     One(Value),
+    /// The plugin's first example.
+    Example,
     Together(Vec<Value>, Lines),
 }
 
@@ -42,6 +44,14 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<Inputs> {
         anyhow::bail!("{file}: {problem}");
     }
     Ok(Inputs::Together(inputs, Lines { file, numbers }))
+}
+
+/// The first example in a plugin's input schema.
+pub(crate) fn example(plugin: &str, input_schema: &Value) -> anyhow::Result<Value> {
+    match input_schema.pointer("/examples/0") {
+        Some(example) => Ok(example.clone()),
+        None => anyhow::bail!("the input schema of {plugin} has no `examples`: give --input FILE"),
+    }
 }
 
 // === impl Lines ===

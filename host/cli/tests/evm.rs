@@ -128,6 +128,9 @@ fn a_bundle_is_verified_with_the_parameters_that_the_program_brings() {
     let ended = user.run(&["verify", "proof"]);
     assert_eq!(ended.code, Some(0), "{}", ended.output);
     assert!(ended.output.starts_with("valid\n"), "{}", ended.output);
+    for words in ["sender's choice", "--key", "product = 6\n"] {
+        assert!(ended.output.contains(words), "{}", ended.output);
+    }
 
     let changed = |pointer: &str, value: Value| {
         let mut changed = document.clone();

@@ -33,6 +33,7 @@ mod meaning;
 mod metrics;
 mod openapi;
 mod privacy;
+mod proof_file;
 mod receipts;
 mod refusals;
 mod repeats;

@@ -39,7 +39,7 @@ pub(crate) enum Task {
     Bundle {
         /// Task id (tsk_...)
         id: String,
-        /// Folder for the bundle
+        /// Folder for the bundle, or a name that ends in .json for one file
         #[arg(short = 'o', long = "out", value_name = "DIR")]
         out: PathBuf,
     },

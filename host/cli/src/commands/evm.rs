@@ -1,16 +1,15 @@
-//! The parameters that this user has imported for Ethereum, and the verification of bundles with them.
+//! The parameters that this user has imported for Ethereum, and what verification needs of them.
 
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail, ensure};
-use aureole_client::rest::CheckReport;
+use anyhow::{Context as _, ensure};
+use aureole_client::{ceremony, rest::CheckReport};
 use aureole_ir::CheckedCircuit;
-use aureole_kzg::{
-    Error, Halo2Kzg, Params, ParamsDir, ParamsSource as _, ProofFormat, VerifyingKeys, supports,
-};
-use aureole_prover::{Backend as _, KeyDigest, StoredKey, Verdict};
+use aureole_kzg::{Error, Halo2Kzg, Params, ParamsDir, ParamsSource as _, supports};
+use aureole_proof_file::ProofFile;
+use aureole_prover::{Backend as _, KeyDigest, StoredKey};
 
-use crate::bundle::{Bundle, Chain, Kzg, VERIFYING_KEY};
+use crate::bundle::Kzg;
 use crate::workbench::imported_dir;
 
 /// The largest forgeable parameters that are made only to explain a refusal. Larger ones take minutes.
@@ -51,15 +50,11 @@ pub(super) fn with_accumulator(
     }
 }
 
-/// Verifies a bundle's proof and returns why it is invalid, if it is. `accept` checks the key's digest first.
-pub(super) fn verify(
+/// The imported parameters that a folder's proof was made with.
+pub(super) fn params_of_bundle(
     circuit: &CheckedCircuit,
-    witnesses: u32,
     made_with: &Kzg,
-    public_inputs: &[u8],
-    proof: &[u8],
-    accept: impl FnOnce(&str) -> anyhow::Result<()>,
-) -> anyhow::Result<Option<String>> {
+) -> anyhow::Result<Arc<Params>> {
     let params = params_for(circuit);
     let is_known = |params: &Arc<Params>| params.digest().to_string() == made_with.params_digest;
     if !params.as_ref().is_ok_and(is_known) && circuit.shape().k <= FORGEABLE_K_MAX {
@@ -77,44 +72,21 @@ pub(super) fn verify(
         "the proof was made with the parameters {}, but those of the known ceremony are {known}",
         made_with.params_digest.escape_debug()
     );
-    let keys = VerifyingKeys::new(Arc::new(circuit.clone()), params)?;
-    accept(&hex::encode(keys.digest()))?;
-    let Chain::Evm = made_with.proof_for;
-    aureole_prover::witness_count(circuit, witnesses as usize)?;
-    let mut results = keys.verify_batch_of(witnesses, &[(public_inputs, proof)], ProofFormat::Evm);
-    match results.pop().unwrap_or(Err(Error::Invalid)) {
-        Ok(()) => Ok(None),
-        Err(error @ (Error::Invalid | Error::ProofLength { .. } | Error::Refused(_))) => {
-            Ok(Some(error.to_string()))
-        }
-        Err(error) => bail!(error),
-    }
+    Ok(params)
 }
 
-/// As [`verify`], with the bundle's stored key. It must have the bundle's key digest, which the caller trusts.
-pub(super) fn verify_stored(
-    circuit: &CheckedCircuit,
-    bundle: &Bundle,
-    key: &[u8],
-    public_inputs: &[u8],
-) -> anyhow::Result<Option<String>> {
-    let unusable = || {
-        format!(
-            "{VERIFYING_KEY} cannot be used; without the file, the key is made from the circuit"
-        )
-    };
-    let mut digest = KeyDigest([0; 32]);
-    hex::decode_to_slice(&bundle.manifest.key_digest, &mut digest.0)
-        .context("--key must have 64 hex digits")?;
-    let bytes = hex::decode(key.trim_ascii()).with_context(unusable)?;
+/// The fingerprint that a proof names, if this user has imported that ceremony and so trusts it.
+pub(super) fn trusted_ceremonies(file: &ProofFile) -> Vec<String> {
+    let named = file.params.as_ref().and_then(ceremony::trusted);
+    let is_imported = |name: &String| imported().is_ok_and(|dir| dir.get_of(Some(name), 1).is_ok());
+    Vec::from_iter(named.filter(is_imported))
+}
+
+/// The memory that reading a circuit's stored key takes.
+pub(super) fn stored_key_bytes(circuit: &CheckedCircuit) -> anyhow::Result<u64> {
+    // The estimate depends on the circuit alone, so an empty key is enough.
+    let (digest, bytes) = (KeyDigest([0; 32]), Vec::new());
     let backend = Halo2Kzg::new(imported()?, 0);
     backend.import_key(circuit, StoredKey { digest, bytes });
-    super::verify::check_memory(backend.verifying_bytes(circuit))?;
-    let (witnesses, proof) = (bundle.inputs().unwrap_or(1), bundle.proof.as_slice());
-    let verdicts = backend.verify_proofs(circuit, witnesses, &[(public_inputs, proof)]);
-    let verdict = verdicts.with_context(unusable)?.pop();
-    Ok(match verdict.context("the verifier gave no verdict")? {
-        Verdict::Valid => None,
-        Verdict::Invalid { reason } => Some(reason.to_string()),
-    })
+    Ok(backend.verifying_bytes(circuit))
 }

@@ -5,14 +5,16 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::bail;
+use aureole_client::ceremony;
+use aureole_proof_file::{Bytes, Presentation};
 use aureole_worker::Stage;
 use serde_json::{Value, json};
 
 use super::recorded::Recorded;
 use super::{Context, unsatisfied};
-use crate::bundle::{Bundle, Chain, Kzg, Manifest, named_public_inputs, of_each_input};
+use crate::bundle::{Bundle, Chain, Kzg, Manifest, file, named_public_inputs, of_each_input};
 use crate::host::{Verified, check_contract, failure};
-use crate::inputs::{Inputs, Lines};
+use crate::inputs::{Inputs, Lines, example};
 use crate::order::InputOrder;
 use crate::workbench::Purpose;
 use crate::{print, progress};
@@ -27,11 +29,15 @@ pub(crate) async fn run(
     input: Inputs,
     out: Option<&Path>,
 ) -> anyhow::Result<()> {
+    let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
     let (count, inputs, lines) = match input {
         Inputs::One(input) => (None, vec![input], Lines::default()),
+        Inputs::Example => {
+            let input = example(&recorded.label(), &recorded.description().input_schema)?;
+            (None, vec![input], Lines::default())
+        }
         Inputs::Together(inputs, lines) => (Some(u32::try_from(inputs.len())?), inputs, lines),
     };
-    let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
     let recorded = recorded.together(count).await?;
     let (plugin, host, recording) = (recorded.label(), &recorded.host, &recorded.recording);
     let circuit = recording.circuit.circuit();
@@ -100,7 +106,7 @@ pub(crate) async fn run(
     if count.is_some() {
         document["together"] = json!(of_each_input(&manifest.public_inputs, count));
     }
-    let trusted = aureole_client::ceremony::trusted(&recording.params);
+    let trusted = ceremony::trusted(&recording.params);
     if let Some(fingerprint) = &trusted {
         document["trusted_ceremony"] = json!(fingerprint);
     }
@@ -123,15 +129,19 @@ pub(crate) async fn run(
         });
     }
     if let Some(folder) = out {
-        Bundle {
+        let bundle = Bundle {
             manifest,
             circuit: recording.bytes.clone(),
             proof: proved.proof,
             calldata,
             verifying_key: None,
             params: Some(recording.params.clone()),
+            file: None,
+        };
+        match file::is_file(folder) {
+            true => write_file(&recorded, bundle, folder).await?,
+            false => bundle.write(folder)?,
         }
-        .write(folder)?;
     }
     print::result(context.output, &document, |document| {
         if let Some(warning) = trusted.as_deref().map(print::trusted_ceremony) {
@@ -140,7 +150,7 @@ pub(crate) async fn run(
         print::line(order.pretty(document).unwrap_or_default());
         if let Some(folder) = out {
             print::written(folder);
-            if contract.is_some() {
+            if contract.is_some() && !file::is_file(folder) {
                 print::call(folder);
             }
         }
@@ -152,4 +162,18 @@ pub(crate) async fn run(
         print::remark(format_args!("warning: {}", problem.detail));
     }
     Ok(())
+}
+
+/// Writes a bundle as one file, with the plugin's claim and, for Ethereum, the verifying key.
+async fn write_file(recorded: &Recorded, bundle: Bundle, out: &Path) -> anyhow::Result<()> {
+    let (recording, is_for_evm) = (&recorded.recording, bundle.manifest.kzg.is_some());
+    let mut whole = bundle.into_file();
+    whole.presentation = Presentation::of_schema(&recorded.description().params_schema);
+    whole.ceremony = ceremony::named(&recording.params).map(str::to_owned);
+    if is_for_evm {
+        let verifier = &recorded.host.bench.verifier;
+        let contract = verifier.contract(&recording.digest).await?;
+        whole.verifying_key = Some(Bytes(contract.verifying_key));
+    }
+    file::write(out, whole.write()?.as_bytes())
 }

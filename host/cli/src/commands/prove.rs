@@ -1,25 +1,29 @@
 //! `aureole prove`: gets a proof from a node and writes it as a bundle.
 
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
-use aureole_client::Problem;
 use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
+use aureole_client::{Problem, codes};
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Prove};
-use crate::bundle::{Bundle, Chain, Kzg, Manifest};
+use crate::bundle::{Bundle, Chain, Kzg, Manifest, file};
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
 use crate::print;
+
+/// How long `--example` waits for a plugin that is still being inspected.
+const EXAMPLE_WAIT: Duration = Duration::from_secs(30);
 
 /// Submits, follows, downloads.
 pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()> {
     let input = match (&options.input, &options.inputs) {
         (Some(file), _) => Inputs::One(read_json(file)?),
         (None, Some(file)) if options.together => inputs::read(file)?,
-        _ => bail!("give --input FILE, or --inputs FILE.jsonl --together"),
+        _ if options.example => Inputs::Example,
+        _ => bail!("give --input FILE, --example, or --inputs FILE.jsonl --together"),
     };
     let params = options.params.as_deref().map(read_json).transpose()?;
     if let Some(file) = &options.local {
@@ -28,30 +32,33 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         let out = options.out.as_deref();
         return local::run(context, component, options.chain, params, input, out).await;
     }
-    let plugin = options
+    let name = options
         .plugin
         .as_deref()
         .context("give a plugin, or --local FILE.wasm")?;
-    let plugin =
-        Some(plugin.parse().with_context(|| {
-            format!("`{plugin}` is not a plugin: expected NAME or NAME@VERSION")
-        })?);
+    let plugin = name
+        .parse()
+        .with_context(|| format!("`{name}` is not a plugin: expected NAME or NAME@VERSION"));
+    let plugin = Some(plugin?);
     let (priority, deadline) = (
         options.priority,
         options.deadline.map(deadline).transpose()?,
     );
     let client = context.client()?;
+    let one = |input| TaskRequest {
+        circuit: None,
+        plugin: plugin.clone(),
+        params: params.clone(),
+        input,
+        priority,
+        deadline,
+    };
     let (submitted, lines) = match input {
-        Inputs::One(input) => {
-            let request = TaskRequest {
-                circuit: None,
-                plugin,
-                params,
-                input,
-                priority,
-                deadline,
-            };
-            (client.submit(&request).await, Lines::default())
+        Inputs::One(input) => (client.submit(&one(input)).await, Lines::default()),
+        Inputs::Example => {
+            let found = client.plugin(name, EXAMPLE_WAIT).await?;
+            let input = inputs::example(name, &found.input_schema.unwrap_or_default())?;
+            (client.submit(&one(input)).await, Lines::default())
         }
         Inputs::Together(inputs, lines) => {
             let request = TogetherRequest {
@@ -96,7 +103,7 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
         print::task(task, &order);
         if let Some(folder) = &options.out {
             print::written(folder);
-            if for_evm {
+            if for_evm && !file::is_file(folder) {
                 print::call(folder);
             }
         }
@@ -116,12 +123,24 @@ pub(super) fn deadline(given: Deadline) -> anyhow::Result<Timestamp> {
     Ok(Timestamp::from_millis(u64::try_from(millis)?))
 }
 
-/// Writes a done task's bundle.
+/// Writes a done task's bundle, as one file or as a folder.
 pub(super) async fn download(
     client: &aureole_client::Client,
     task: &str,
     folder: &Path,
 ) -> anyhow::Result<()> {
+    if file::is_file(folder) {
+        return match client.proof_file(task).await {
+            Err(error)
+                if error
+                    .problem()
+                    .is_some_and(|it| it.is(codes::request::ROUTE)) =>
+            {
+                bail!("this node is too old to write a proof as one file: give -o a folder")
+            }
+            downloaded => file::write(folder, &downloaded?),
+        };
+    }
     let downloaded = client.bundle(task).await?;
     let order = InputOrder::of_view(&downloaded.circuit);
     let public_inputs = downloaded.task.public_inputs.unwrap_or_default();
@@ -147,6 +166,7 @@ pub(super) async fn download(
         calldata: downloaded.task.proof.and_then(|proof| proof.calldata),
         verifying_key: downloaded.circuit.verifying_key.map(String::into_bytes),
         params: Some(downloaded.circuit.params),
+        file: None,
     };
     bundle.write(folder)
 }

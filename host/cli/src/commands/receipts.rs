@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_client::Client;
+use aureole_client::{Client, rest::Timestamp};
 use aureole_receipts::{
     AuditError, AuditReport, Checkpoint, Digest, Receipt, Tile, TileReader, TrustedKeys, audit,
     verify_consistency, verify_inclusion,
@@ -140,6 +140,8 @@ fn verify(
                 verified.origin, receipt.index, verified.head.size
             ));
             print::line(format_args!("  task       {}", leaf.task));
+            let accepted = Timestamp::from_millis(leaf.finished_ms);
+            print::line(format_args!("  accepted   {accepted}"));
             print::line(format_args!("  circuit    {}", leaf.circuit));
             print::line(format_args!("  key        {}", leaf.key));
             print::line(format_args!("  proof      {}", leaf.proof));

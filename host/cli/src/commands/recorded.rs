@@ -88,6 +88,11 @@ impl Recorded {
         format!("{}@{}", self.description.name, self.description.version)
     }
 
+    /// What the plugin says about itself.
+    pub(crate) fn description(&self) -> &Description {
+        &self.description
+    }
+
     /// The names of the circuit's regions.
     pub(crate) async fn annotations(&self) -> anyhow::Result<Annotations> {
         self.host

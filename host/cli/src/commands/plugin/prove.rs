@@ -27,7 +27,7 @@ pub(crate) struct Prove {
     /// JSON file with the circuit's parameters, where the plugin's defaults will not do
     #[arg(long, value_name = "FILE")]
     params: Option<PathBuf>,
-    /// Folder for the verification bundle
+    /// Folder for the verification bundle, or a name that ends in .json for one file
     #[arg(short = 'o', long = "out", value_name = "DIR")]
     out: Option<PathBuf>,
 }

@@ -47,7 +47,7 @@ pub(super) async fn judge(
                     new.insert(circuit::together(context, found, inputs).await?)
                 }
             };
-        check_circuit(circuit, name, manifest, &bundle.circuit)?;
+        check_circuit(circuit, name, &bundle)?;
         check_key(&manifest.key_digest, options.key.as_deref())?;
         let calldata_fault = bundle.calldata_fault()?;
         let claim = ProofClaim {
@@ -87,6 +87,7 @@ pub(super) async fn judge(
                 order: manifest.order,
                 together: of_each_input(&manifest.public_inputs, inputs),
                 public_inputs: manifest.public_inputs,
+                verdict: None,
             })
         },
     );
@@ -122,13 +123,9 @@ async fn ask(client: &Client, claims: Claims) -> anyhow::Result<BTreeMap<usize, 
 }
 
 /// Refuses a circuit of the node that is not the bundle's, byte for byte, under the same key.
-fn check_circuit(
-    circuit: &Circuit,
-    name: &str,
-    manifest: &Manifest,
-    bytes: &[u8],
-) -> anyhow::Result<()> {
-    let digest = Digest::of(bytes).to_string();
+fn check_circuit(circuit: &Circuit, name: &str, bundle: &Bundle) -> anyhow::Result<()> {
+    let manifest = &bundle.manifest;
+    let digest = Digest::of(&bundle.circuit).to_string();
     ensure!(
         digest == manifest.circuit_digest,
         "circuit.bin has the digest {digest}, bundle.json says {}",
@@ -149,8 +146,9 @@ fn check_circuit(
     );
     let ceremony = circuit.contract.as_ref().map(|cost| &*cost.params_digest);
     let claimed = manifest.kzg.as_ref().map(|kzg| &*kzg.params_digest);
+    // A file does not name the parameters: the key's digest covers them.
     ensure!(
-        ceremony == claimed,
+        ceremony == claimed || bundle.file.is_some(),
         "the node's key was made with the ceremony's parameters {}, bundle.json says {}",
         ceremony.unwrap_or("none"),
         claimed.unwrap_or("none").escape_debug()

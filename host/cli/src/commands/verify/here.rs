@@ -1,0 +1,186 @@
+//! Verifies a bundle on this machine with `aureole-verify`, and this user's parameters.
+
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail, ensure};
+use aureole_client::rest::Revocation;
+use aureole_ir::CheckedCircuit;
+use aureole_proof_file::Bytes;
+use aureole_prover::{LARGE_KEY_CELLS, ParamsDir, key_cells, verifying_bytes};
+use aureole_receipts::Digest;
+use aureole_verify::{Cause, Parameters, PastaParams, ReasonCode, Recipient};
+
+use super::BundleVerdict;
+use crate::arguments::Verify;
+use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
+use crate::commands::Context;
+#[cfg(feature = "evm")]
+use crate::commands::evm;
+use crate::order::InputOrder;
+use crate::workbench::params_dir;
+use crate::{print, progress};
+
+/// The parameters in this user's cache.
+struct UserParameters {
+    /// What a folder says about its ceremony's parameters.
+    #[cfg_attr(not(feature = "evm"), expect(dead_code, reason = "only for Ethereum"))]
+    made_with: Option<Kzg>,
+    has_stored_key: bool,
+}
+
+/// Verifies a file or a folder. A key other than the expected one is an error, not a verdict.
+pub(super) fn judge(
+    context: &Context,
+    options: &Verify,
+    mut bundle: Bundle,
+) -> anyhow::Result<BundleVerdict> {
+    let digest = Digest::of(&bundle.circuit).to_string();
+    ensure!(
+        digest == bundle.manifest.circuit_digest,
+        "circuit.bin has the digest {digest}, bundle.json says {}",
+        bundle.manifest.circuit_digest.escape_debug()
+    );
+    let calldata_fault = bundle.calldata_fault()?;
+    let parameters = UserParameters {
+        made_with: bundle.manifest.kzg.clone(),
+        has_stored_key: bundle.verifying_key.is_some(),
+    };
+    // A folder's stored key counts only if the user names its digest.
+    let may_read = options.key.is_some() && parameters.made_with.is_some();
+    let stored = bundle.verifying_key.take().filter(|_| may_read);
+    let unusable = || {
+        format!(
+            "{VERIFYING_KEY} cannot be used; without the file, the key is made from the circuit"
+        )
+    };
+    let stored = stored.map(|key| hex::decode(key.trim_ascii()));
+    let stored = stored.transpose().with_context(unusable)?;
+    let reads_stored = stored.is_some();
+    let mut file = bundle.into_file();
+    if let Some(stored) = stored {
+        file.verifying_key = Some(Bytes(stored));
+    }
+    let recipient = Recipient {
+        key: options.key.clone(),
+        expect: options.expect.clone(),
+        log_keys: options.log_key.clone(),
+        #[cfg(feature = "evm")]
+        ceremonies: evm::trusted_ceremonies(&file),
+        #[cfg(not(feature = "evm"))]
+        ceremonies: Vec::new(),
+    };
+
+    let spinner = progress::spinner(context.output, "verifying");
+    let verdict = aureole_verify::verify(&file, &recipient, &parameters);
+    spinner.finish_and_clear();
+    let mut verdict = match verdict {
+        Err(error @ aureole_verify::Error::Key(_)) if reads_stored => {
+            return Err(error).with_context(unusable);
+        }
+        verdict => verdict?,
+    };
+    match &verdict.reason {
+        Some(reason) if reason.code == ReasonCode::KeyDigest && reads_stored => {
+            bail!("{}: it has another key digest", unusable())
+        }
+        Some(reason) if matches!(reason.code, ReasonCode::KeyDigest | ReasonCode::OtherKey) => {
+            bail!("{}", reason.message)
+        }
+        Some(reason) if reason.code == ReasonCode::UnknownCeremony => bail!(
+            "{}; to trust a ceremony, import its file with `aureole params import FILE --trust \
+             FINGERPRINT`",
+            reason.message
+        ),
+        _ => {}
+    }
+    if let Some(message) = calldata_fault.filter(|_| verdict.holds()) {
+        let code = ReasonCode::Proof;
+        verdict.outcome = aureole_verify::Outcome::Invalid;
+        verdict.reason = Some(aureole_verify::Reason { code, message });
+    }
+
+    let mut public_inputs = std::collections::BTreeMap::<String, Vec<String>>::new();
+    for value in verdict.inputs.iter().flatten() {
+        let joined = public_inputs.entry(value.name.clone()).or_default();
+        joined.extend_from_slice(&value.hex);
+    }
+    let revoked = file.revoked.and_then(|revoked| {
+        let (at, reason) = (revoked.at.parse().ok()?, revoked.reason);
+        let key_digest = verdict.key_digest.clone();
+        Some(Revocation {
+            key_digest,
+            reason,
+            at,
+        })
+    });
+    let unknown = verdict.ceremony.as_ref().filter(|ceremony| !ceremony.known);
+    let reason = verdict.reason.as_ref();
+    Ok(BundleVerdict {
+        valid: verdict.holds(),
+        revoked,
+        reason: reason.map(|reason| reason.message.clone()),
+        forgeable: reason.is_some_and(|reason| reason.code == ReasonCode::Forgeable),
+        trusted_ceremony: unknown.map(|ceremony| ceremony.name.clone()),
+        plugin: None,
+        claimed_plugin: file.plugin,
+        key_digest: verdict.key_digest.clone(),
+        together: of_each_input(&public_inputs, file.inputs),
+        public_inputs,
+        order: InputOrder::default(),
+        verdict: Some(verdict),
+    })
+}
+
+/// Refuses a verifying key that this machine cannot hold.
+fn check_memory(needed: u64) -> anyhow::Result<()> {
+    let there = aureole_worker::memory_bytes();
+    ensure!(
+        needed <= there,
+        "the circuit's verifying key needs about {needed} bytes of memory, this machine has {there}: use --on-node"
+    );
+    Ok(())
+}
+
+// === impl UserParameters ===
+
+impl UserParameters {
+    /// Checks that this machine can make the verifying key, and says if that takes long.
+    fn announce_keygen(&self, circuit: &CheckedCircuit) -> anyhow::Result<()> {
+        let needed = verifying_bytes(circuit.shape());
+        check_memory(needed)?;
+        if key_cells(circuit.shape()) >= LARGE_KEY_CELLS {
+            let faster = match self.has_stored_key {
+                true => "--key with a digest that you trust, or --on-node,",
+                false => "--on-node",
+            };
+            print::remark(format_args!(
+                "the bundle's circuit has 2^{} rows: making its verifying key takes up to {} MiB and may take minutes, or \
+                 hours if its parameters have to be computed first; {faster} is faster",
+                circuit.shape().k,
+                needed >> 20
+            ));
+        }
+        Ok(())
+    }
+}
+
+impl Parameters for UserParameters {
+    fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
+        self.announce_keygen(circuit)?;
+        Ok(ParamsDir::open(params_dir()?)?.get(circuit.shape().k)?)
+    }
+
+    #[cfg(feature = "evm")]
+    fn ceremony(&self, circuit: &CheckedCircuit) -> Result<Arc<aureole_kzg::Params>, Cause> {
+        let lacking = "the proof is for Ethereum, and has neither a verifying key nor the digest of \
+                       its ceremony's parameters: get it from the node again";
+        let made_with = self.made_with.as_ref().ok_or(lacking)?;
+        self.announce_keygen(circuit)?;
+        Ok(evm::params_of_bundle(circuit, made_with)?)
+    }
+
+    #[cfg(feature = "evm")]
+    fn admit_stored_key(&self, circuit: &CheckedCircuit) -> Result<(), Cause> {
+        Ok(check_memory(evm::stored_key_bytes(circuit)?)?)
+    }
+}

@@ -1,0 +1,76 @@
+//! A verdict for people. What the key does not bind is marked as the sender's words.
+
+use std::fmt::Display;
+
+use aureole_verify::{About, Trust, Verdict};
+
+use crate::print;
+
+/// Says that the key was compared with nothing, if it was not.
+pub(super) fn unknown_key(verdict: &Verdict) -> Option<String> {
+    let sentence = verdict.trust_sentence();
+    (verdict.trust == Trust::None)
+        .then(|| format!("{sentence}; name the key that you trust with --key"))
+}
+
+/// The lines below `valid`.
+pub(super) fn facts(verdict: &Verdict) {
+    match unknown_key(verdict) {
+        Some(warning) => fact("warning", warning),
+        None => fact("trusted", verdict.trust_sentence()),
+    }
+    fact("key", &verdict.key_digest);
+    match &verdict.first_party {
+        Some(about) => {
+            fact("plugin", plugin(about));
+            for claim in &about.claims {
+                fact("claim", claim);
+            }
+        }
+        None => {
+            let about = &verdict.sender;
+            fact("sender", format_args!("calls it {}", plugin(about)));
+            for claim in &about.claims {
+                fact("sender", format_args!("says, unchecked: {claim}"));
+            }
+        }
+    }
+    for (index, input) in verdict.inputs.iter().enumerate() {
+        let label = match verdict.inputs.len() {
+            1 => "public".to_owned(),
+            _ => format!("input {index}"),
+        };
+        for public in input {
+            let values = public.values.join(", ");
+            fact(&label, format_args!("{} = {values}", public.name));
+        }
+    }
+    for met in &verdict.expected {
+        fact("expected", format_args!("{} = {}", met.name, met.value));
+    }
+    if let Some(ceremony) = &verdict.ceremony {
+        fact("ceremony", &ceremony.name);
+    }
+    if let Some(receipt) = &verdict.receipt {
+        let source = match &receipt.signed_by {
+            Some(log) => format!("signed by {log}"),
+            None => "in the sender's words; --log-key checks the signature".to_owned(),
+        };
+        let at = &receipt.accepted_at;
+        fact("receipt", format_args!("accepted at {at}, {source}"));
+    }
+    if let Some(attachment) = &verdict.attachment {
+        fact("sender", format_args!("attaches, unchecked: {attachment}"));
+    }
+}
+
+fn plugin(about: &About) -> String {
+    match &about.params {
+        Some(params) => format!("{} with {params}", about.plugin),
+        None => about.plugin.clone(),
+    }
+}
+
+fn fact(label: &str, text: impl Display) {
+    print::line(format_args!("  {label:<10} {}", print::foreign(text)));
+}
