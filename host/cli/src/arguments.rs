@@ -8,7 +8,7 @@ use aureole_client::rest::Timestamp;
 use clap::builder::FalseyValueParser;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
-use crate::bundle::Chain;
+use crate::bundle::{Chain, Destination};
 
 mod admin;
 mod cluster;
@@ -134,6 +134,10 @@ pub(crate) enum Command {
     #[cfg(feature = "apps")]
     #[command(subcommand)]
     Member(crate::commands::member::Member),
+    /// Prove to each customer that their balance is counted in a published total
+    #[cfg(feature = "apps")]
+    #[command(subcommand)]
+    Liabilities(crate::commands::liabilities::Liabilities),
     /// Print a script that lets a shell complete these commands
     ///
     /// For example: aureole completions bash > /etc/bash_completion.d/aureole
@@ -276,7 +280,7 @@ pub(crate) enum Circuit {
 
 /// Make a proof, on a node or on this machine.
 ///
-/// `-o proof.json` writes one file with all that verification needs, and `-o DIR` writes a folder.
+/// `--file proof.json` writes one file with all that verification needs, and `-o DIR` writes a folder.
 /// `aureole verify` checks either offline.
 #[derive(Debug, Args)]
 pub(crate) struct Prove {
@@ -306,9 +310,8 @@ pub(crate) struct Prove {
     /// JSON file with the plugin's parameters [default: the plugin's own]
     #[arg(long, value_name = "FILE")]
     pub(crate) params: Option<PathBuf>,
-    /// Folder for the verification bundle, or a name that ends in .json for one file
-    #[arg(short = 'o', long = "out", value_name = "DIR")]
-    pub(crate) out: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) to: Destination,
     /// Chain whose contracts are to verify the proof. The plugin must be built for it
     #[arg(long = "for", value_name = "CHAIN", conflicts_with = "local")]
     pub(crate) chain: Option<Chain>,
@@ -350,7 +353,7 @@ fn deadline(text: &str) -> Result<Deadline, String> {
 /// valid, 1 otherwise.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// Files or folders written by `aureole prove -o` or `aureole task bundle -o`
+    /// Files or folders written by `aureole prove` or `aureole task bundle`
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
     /// Accept only this verifying key: 64 hex digits. A large circuit's is then read from the bundle

@@ -12,6 +12,7 @@
 //! The content of a bundle is not trusted: the key is rebuilt from the circuit, and the digests and
 //! the calldata are calculated again. The stored key is read only if the user names its digest.
 
+mod destination;
 pub(crate) mod file;
 
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub(crate) use self::destination::Destination;
 use crate::order::InputOrder;
 use crate::print;
 

@@ -8,6 +8,8 @@ mod errors;
 #[cfg(feature = "evm")]
 mod evm;
 mod health;
+#[cfg(feature = "apps")]
+pub(crate) mod liabilities;
 mod local;
 mod me;
 #[cfg(feature = "apps")]
@@ -99,6 +101,8 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Webhook(verb) => return webhook::run(&context, verb).await,
         #[cfg(feature = "apps")]
         Command::Member(verb) => member::run(&context, verb)?,
+        #[cfg(feature = "apps")]
+        Command::Liabilities(verb) => liabilities::run(&context, verb).await?,
         Command::Completions { shell } => shell::completions(shell)?,
         Command::Man { folder } => shell::pages(&folder)?,
         Command::Child(_) => anyhow::bail!(

@@ -6,8 +6,8 @@
 //! marker. A process that was stopped halfway finds the marker again. Existing nodes never get a
 //! marker, so a retired plugin stays retired.
 //!
-//! `member` and the plugins for Ethereum are registered only when a request names them or lists all
-//! plugins. That may be many starts later, so each has its own marker.
+//! The applications and the plugins for Ethereum are registered only when a request names them or lists
+//! all plugins. That may be many starts later, so each has its own marker.
 //!
 //! The node serves requests meanwhile: see `pending`.
 
@@ -53,6 +53,11 @@ const MEMBER: (&str, &[u8]) = (
     include_bytes!("../../../plugins/bundled/member.wasm"),
 );
 
+const LIABILITIES: (&str, &[u8]) = (
+    "liabilities",
+    include_bytes!("../../../plugins/bundled/liabilities.wasm"),
+);
+
 /// The plugins that are registered on demand, so that they do not slow a node's start.
 const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker::USES_CEREMONY {
     true => &[
@@ -64,13 +69,14 @@ const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker::USES_CEREMONY {
             "preimage-evm",
             include_bytes!("../../../plugins/bundled/preimage-evm.wasm"),
         ),
+        LIABILITIES,
         MEMBER,
         (
             "member-evm",
             include_bytes!("../../../plugins/bundled/member-evm.wasm"),
         ),
     ],
-    false => &[MEMBER],
+    false => &[LIABILITIES, MEMBER],
 };
 
 /// The marker file, in the data folder.

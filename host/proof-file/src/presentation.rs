@@ -34,6 +34,10 @@ pub enum Reading {
     Address,
     /// Seconds since 1970, as a time in UTC.
     Time,
+    /// With as many decimal places as the public input `decimals` says.
+    Amount,
+    /// UTF-8, 31 bytes in each element: little-endian, and filled with zeros.
+    Text,
 }
 
 // === impl Presentation ===

@@ -60,15 +60,17 @@ impl PublicInputs {
     /// As people read them.
     pub(crate) fn shown(&self, circuit: &Circuit, how: &Presentation) -> Vec<Vec<PublicValue>> {
         let of_input = |elements: &Vec<FieldElement>| {
-            let mut elements = elements.iter();
-            let each = circuit.public_inputs.iter().map(|declared| {
+            let mut elements = elements.iter().copied();
+            let named = Vec::from_iter(circuit.public_inputs.iter().map(|declared| {
                 let own = Vec::from_iter(elements.by_ref().take(declared.rows as usize));
-                let how = how.public_inputs.get(&declared.name).copied();
-                PublicValue {
-                    name: declared.name.clone(),
-                    values: own.iter().map(|it| reading::show(it, how)).collect(),
-                    hex: own.iter().map(|it| it.to_hex()).collect(),
-                }
+                (&declared.name, own)
+            }));
+            let decimals = named.iter().find(|(name, _)| *name == "decimals");
+            let decimals = decimals.and_then(|(_, own)| own.first());
+            let each = named.iter().map(|(name, own)| PublicValue {
+                name: (*name).clone(),
+                values: reading::show_all(own, how.public_inputs.get(*name).copied(), decimals),
+                hex: own.iter().map(|it| it.to_hex()).collect(),
             });
             each.collect()
         };

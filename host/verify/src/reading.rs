@@ -14,8 +14,46 @@ const SECONDS_END: u64 = 253_402_300_800;
 /// Elements of a list that a claim names. The verdict has all of them.
 const CLAIM_ELEMENTS_MAX: usize = 4;
 
-/// A sender may choose the reading, so a value that does not fit it is shown in full.
-pub(crate) fn show(element: &FieldElement, reading: Option<Reading>) -> String {
+/// Decimal places of an amount: as many as 128 bits have.
+const DECIMALS_MAX: u64 = 38;
+
+/// The elements of one public input. A sender may choose the reading, so values that do not fit it are shown in
+/// full. `decimals` is the public input of that name.
+pub(crate) fn show_all(
+    elements: &[FieldElement],
+    reading: Option<Reading>,
+    decimals: Option<&FieldElement>,
+) -> Vec<String> {
+    match (reading, decimals.map(|it| it.to_limbs())) {
+        (Some(Reading::Text), _) if let Some(text) = text(elements) => vec![quote(&text)],
+        (Some(Reading::Amount), Some([places @ 1..=DECIMALS_MAX, 0, 0, 0])) => elements
+            .iter()
+            .map(|it| amount(it, places as usize))
+            .collect(),
+        _ => elements.iter().map(|it| show(it, reading)).collect(),
+    }
+}
+
+/// A text in quotes, so that it never passes for a number, and with invisible characters escaped.
+pub(crate) fn quote(text: &str) -> String {
+    format!("{text:?}")
+}
+
+/// The text of elements that are its only encoding.
+fn text(elements: &[FieldElement]) -> Option<String> {
+    let bytes = Vec::from_iter(elements.iter().flat_map(|it| &it.0[..31]).copied());
+    let text = str::from_utf8(&bytes).ok()?.trim_end_matches('\0');
+    let fits = elements.iter().all(|it| it.0[31] == 0) && !text.contains('\0');
+    fits.then(|| text.to_owned())
+}
+
+fn amount(element: &FieldElement, places: usize) -> String {
+    let digits = format!("{:0>1$}", decimal(element), places + 1);
+    let (whole, fraction) = digits.split_at(digits.len() - places);
+    format!("{whole}.{fraction}")
+}
+
+fn show(element: &FieldElement, reading: Option<Reading>) -> String {
     let small = match element.to_limbs() {
         [small, 0, 0, 0] => Some(small),
         _ => None,
@@ -25,7 +63,7 @@ pub(crate) fn show(element: &FieldElement, reading: Option<Reading>) -> String {
         (Some(Reading::Bytes), _) => hex,
         (Some(Reading::Address), _) if element.0[20..] == [0; 12] => format!("0x{}", &hex[26..]),
         (Some(Reading::Time), Some(seconds)) => time(seconds),
-        (Some(Reading::Number), _) | (_, Some(_)) => {
+        (Some(Reading::Number | Reading::Amount), _) | (_, Some(_)) => {
             // Readers of field elements refuse 64 digits, which could be hexadecimal.
             Some(decimal(element))
                 .filter(|digits| digits.len() != 64)
@@ -105,6 +143,18 @@ mod tests {
         );
         assert_eq!(time(SECONDS_END - 1), "9999-12-31T23:59:59Z");
         assert_eq!(time(u64::MAX), u64::MAX.to_string());
+    }
+
+    #[test]
+    fn an_amount_has_its_decimal_places_and_a_text_has_one_encoding() {
+        let number = |value| FieldElement::from_limbs([value, 0, 0, 0]);
+        let amount = |places| show_all(&[number(7)], Some(Reading::Amount), Some(&number(places)));
+        assert_eq!([0, 2, 39].map(amount), [["7"], ["0.07"], ["7"]]);
+        let text = |elements: &[FieldElement]| show_all(elements, Some(Reading::Text), None);
+        assert_eq!(text(&[number(0x3831), number(0)]), ["\"18\""]);
+        assert_eq!(text(&[number(0), number(0x3831)]), ["0", "14385"]);
+        let with_top_byte = FieldElement::from_limbs([0x3831, 0, 0, 1 << 56]);
+        assert_eq!(text(&[with_top_byte]), [with_top_byte.to_hex()]);
     }
 
     #[test]

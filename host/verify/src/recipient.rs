@@ -6,7 +6,7 @@ use aureole_ir::parse_element;
 use serde::{Deserialize, Serialize};
 
 use crate::error::quoted;
-use crate::{Error, PublicValue, Reason, ReasonCode};
+use crate::{Error, PublicValue, Reason, ReasonCode, reading};
 
 /// What the recipient knows from elsewhere than the file.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -41,8 +41,16 @@ impl Expectation {
         let message = match input.iter().find(|found| found.name == self.name) {
             Some(found) if self.is_met_by(found) => return None,
             Some(found) => {
-                let found = quoted(&found.values.join(", "));
-                format!("`{name}` is {found}, and you expected {value}")
+                // The verifier wrote these values, and escaped what is text.
+                let found = found.values.join(", ");
+                let hint = match found.parse::<f64>().is_ok()
+                    && found.contains('.')
+                    && !value.contains('.')
+                {
+                    true => " of the smallest unit",
+                    false => "",
+                };
+                format!("`{name}` is {found}, and you expected {value}{hint}")
             }
             None => {
                 let names = Vec::from_iter(input.iter().map(|found| found.name.as_str()));
@@ -53,14 +61,27 @@ impl Expectation {
         Some(Reason::new(ReasonCode::Expectation, message))
     }
 
+    /// Whole numbers are compared with the elements themselves, whatever reading the sender chose.
     fn is_met_by(&self, found: &PublicValue) -> bool {
         let wanted = Vec::from_iter(self.value.split(',').map(str::trim));
-        let mut each = wanted.iter().zip(found.values.iter().zip(&found.hex));
-        wanted.len() == found.hex.len()
-            && each.all(|(wanted, (shown, hex))| match parse_element(wanted) {
-                Ok(element) => element.to_hex() == *hex,
-                Err(_) => wanted == shown,
-            })
+        let numbers = wanted
+            .iter()
+            .map(|it| Some(parse_element(it).ok()?.to_hex()));
+        match numbers.collect::<Option<Vec<_>>>() {
+            Some(hex) if hex.len() == found.hex.len() => hex == found.hex,
+            _ => {
+                let shown = found.values.iter().map(|it| without_last_zeros(it));
+                shown.eq(wanted.into_iter().map(without_last_zeros))
+                    || found.values == [reading::quote(&self.value)]
+            }
+        }
+    }
+}
+
+fn without_last_zeros(value: &str) -> &str {
+    match value.contains('.') {
+        true => value.trim_end_matches('0'),
+        false => value,
     }
 }
 

@@ -103,7 +103,7 @@ pub struct About {
 pub struct PublicValue {
     /// Its name in the circuit.
     pub name: String,
-    /// Its elements as people write them. No reading hides a part of a value.
+    /// Its elements as people write them, or one text in quotes. No reading hides a part of a value.
     pub values: Vec<String>,
     /// Its elements as `0x` and 64 hex digits.
     pub hex: Vec<String>,

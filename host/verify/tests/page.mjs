@@ -1,11 +1,12 @@
 // @ts-check
-// A recipient opens the page from a disk in Chromium, offline, and gives it the vectors.
+// A recipient opens the page from a disk in Chromium, offline, and gives it the vectors, a customer's file
+// and a proof for Ethereum.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 
-const [executablePath, tools, pages, vectors, pictures] = process.argv.slice(2);
+const [executablePath, tools, folder, pictures] = process.argv.slice(2);
 const { chromium } = createRequire(`${tools}/package.json`)("playwright-core");
 const args = ["--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update"];
 const browser = await chromium.launch({ executablePath, args });
@@ -14,7 +15,7 @@ const page = await (await browser.newContext({ offline: true })).newPage();
 const complaints = [];
 page.on("pageerror", (/** @type {Error} */ error) => complaints.push(String(error)));
 
-const vector = (/** @type {string} */ name) => JSON.parse(readFileSync(`${vectors}/${name}.json`, "utf8"));
+const vector = (/** @type {string} */ name) => JSON.parse(readFileSync(`${folder}/${name}.json`, "utf8"));
 
 /** Waits for the verdict, and returns its state and text. */
 async function verdict() {
@@ -41,23 +42,31 @@ async function picture(name) {
 }
 
 try {
-  await page.goto(`file://${pages}/carried.html`);
+  await page.goto(`file://${folder}/carried.html`);
   assert.match(await verdict(), /^verified: .*plugin “range”.*lo\s+18\s+hi\s+99/s);
-  await picture("verified");
 
-  await page.goto(`file://${pages}/verify.html`);
+  await page.goto(`file://${folder}/verify.html`);
   const start = performance.now();
   assert.match(await give(vector("merkle")), /^verified: /);
   console.log(`merkle: ${Math.round(performance.now() - start)} ms from choosing the file to the verdict`);
-  assert.match(await give(vector("preimage-evm")), /^verified: .*public ceremony “hermez”/s);
+  assert.match(await give(vector("ethereum")), /^verified: .*public ceremony “hermez”/s);
+  const customer = vector("customer");
+  assert.match(await give(customer), /^verified: .*"ada@example.org" is 1250.50.*total 11050.57.*plugin “liabilities”/s);
+  await picture("verified");
+  customer.public_inputs[1].values[0] = "125051";
+  assert.match(await give(customer), /^invalid: /);
+  await picture("invalid");
+  for (const name of ["look-alike-liabilities", "look-alike-preimage-evm"]) {
+    assert.match(await give(vector(name)), /^unknown_key: .*Not verified/s);
+  }
   assert.match(await give(vector("forgeable")), /^invalid: .*anybody can forge/s);
   assert.match(await give("hello"), /^error: .*not a proof file/s);
-  for (const file of [vector("range"), vector("preimage-evm")]) {
+  for (const file of [vector("range"), vector("ethereum")]) {
     file.public_inputs.at(-1).values[0] = "7";
     assert.match(await give(file), /^invalid: /);
   }
 
-  const lookAlike = { ...vector("look-alike"), attachment: '<img src="x">\u202e' };
+  const lookAlike = { ...vector("look-alike-range"), attachment: '<img src="x">\u202e' };
   assert.match(await give(lookAlike), /^unknown_key: .*sender's choice.*sender's words.*range.*<img src=.*\ufffd/s);
   assert.equal(await page.locator("img").count(), 0);
   await page.getByText("Name a key").click();

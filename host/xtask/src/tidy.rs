@@ -41,7 +41,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 42] = [
+const ARROWS: [(&str, &[&str]); 43] = [
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -52,6 +52,7 @@ const ARROWS: [(&str, &[&str]); 42] = [
     ("plugins/lean-imt", &["sdk"]),
     ("plugins/preimage-evm", &["sdk"]),
     ("plugins/member", &["sdk"]),
+    ("plugins/liabilities", &["sdk"]),
     ("plugins/audit", &["ir", "sdk"]),
     ("host/build", &[]),
     ("host/features", &[]),

@@ -70,6 +70,7 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
         names(&first),
         [
             "lean-imt",
+            "liabilities",
             "member",
             "member-evm",
             "merkle",
@@ -102,6 +103,7 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
         names(&second),
         [
             "lean-imt",
+            "liabilities",
             "member",
             "member-evm",
             "merkle",

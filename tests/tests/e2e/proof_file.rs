@@ -23,7 +23,7 @@ async fn a_file_from_the_api_verifies_alone_and_its_verdict_names_the_key() -> a
     let input =
         json!({"value": 42, "lo": 18, "hi": 99, "blinding": format!("0x00{}", "3c".repeat(31))});
     fs::write(folder.join("input.json"), input.to_string())?;
-    let task = run("prove range --input input.json -o proof.json --output json")?.json()?;
+    let task = run("prove range --input input.json --file proof.json --output json")?.json()?;
     let id = task["id"].as_str().context("no id")?;
     let served = http::get(node.url(), &format!("/api/v1/tasks/{id}/bundle"))?.json()?;
     let written: Value = serde_json::from_slice(&fs::read(folder.join("proof.json"))?)?;
@@ -70,7 +70,7 @@ async fn a_file_from_the_api_verifies_alone_and_its_verdict_names_the_key() -> a
     })?;
     assert!(!alone("verify changed.json")?.text()?.contains("rich"));
 
-    let text = run("prove range --example -o example.json")?.text()?;
+    let text = run("prove range --example --file example.json")?.text()?;
     assert!(text.contains("aureole verify example.json"), "{text}");
     Ok(())
 }
@@ -88,8 +88,8 @@ async fn a_file_for_ethereum_has_its_key_and_a_senders_words_stay_text() -> anyh
         json!({"message": message}).to_string(),
     )?;
     fs::copy(plugin_path("preimage-evm")?, folder.join("plugin.wasm"))?;
-    run("prove preimage-evm --input input.json -o proof.json")?.text()?;
-    run("plugin prove plugin.wasm --for evm --input input.json -o local.json")?.text()?;
+    run("prove preimage-evm --input input.json --file proof.json")?.text()?;
+    run("plugin prove plugin.wasm --for evm --input input.json --file local.json")?.text()?;
     for name in ["proof.json", "local.json"] {
         let file: Value = serde_json::from_slice(&fs::read(folder.join(name))?)?;
         assert!(file["verifying_key"].is_string(), "{name}");

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::Context as _;
-use aureole_tests::{KEY, binary, cli::CommandOutput, params_dir};
+use aureole_tests::{KEY, Node, Options, binary, cli::CommandOutput, params_dir};
 use serde_json::Value;
 
 /// This checkout.
@@ -105,4 +105,32 @@ pub(crate) fn ran(command: &mut Command) -> anyhow::Result<CommandOutput> {
         stdout: String::from_utf8(output.stdout).context("the output is no UTF-8")?,
         stderr: String::from_utf8(output.stderr).context("the errors are no UTF-8")?,
     })
+}
+
+/// The block of code that follows a text on a page of the manual.
+pub(crate) fn block(page: &str, after: &str) -> anyhow::Result<String> {
+    let page = fs::read_to_string(checkout()?.join(page))?;
+    let (_, rest) = page.split_once(after).context("the page has the block")?;
+    Ok(rest.split("```").next().unwrap_or_default().to_owned())
+}
+
+/// Runs a page's marked block against a new node, and returns the output.
+pub(crate) fn follow(
+    page: &str,
+    marker: &str,
+    unsafe_setup: bool,
+) -> anyhow::Result<(Node, Author, String)> {
+    let node = Node::start_with(Options {
+        first_party: true,
+        unsafe_setup,
+        ..Options::default()
+    })?;
+    let author = Author::new(Some(node.url()))?;
+    author.write(
+        "page.sh",
+        &block(page, &format!("<!-- {marker} -->\n```sh\n"))?,
+    )?;
+    let mut shell = author.program(Path::new("/bin/sh"))?;
+    let output = ran(shell.args(["-eu", "page.sh"]))?.text()?;
+    Ok((node, author, output))
 }

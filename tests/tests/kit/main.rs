@@ -9,6 +9,7 @@ mod beginning;
 mod digest;
 mod ethereum;
 mod guide;
+mod liabilities;
 mod member;
 mod publishing;
 mod refusals;

@@ -1,36 +1,13 @@
 //! The commands of `docs/member.md` lead from a list to a verified vote, and to a contract that pays once.
 
 use std::fs;
-use std::path::Path;
 
 use anyhow::Context as _;
 use aureole_servers::forge;
-use aureole_tests::{Node, Options};
 
-use crate::author::{Author, checkout, ran};
+use crate::author::{block, follow, ran};
 
-/// The block of code that follows a text on the page.
-fn block(after: &str) -> anyhow::Result<String> {
-    let page = fs::read_to_string(checkout()?.join("docs/member.md"))?;
-    let (_, rest) = page.split_once(after).context("the page has the block")?;
-    Ok(rest.split("```").next().unwrap_or_default().to_owned())
-}
-
-/// Runs a block against a new node, and returns the output.
-fn follow(marker: &str, unsafe_setup: bool) -> anyhow::Result<(Author, String)> {
-    let node = Node::start_with(Options {
-        first_party: true,
-        unsafe_setup,
-        ..Options::default()
-    })?;
-    let author = Author::new(Some(node.url()))?;
-    author.write("page.sh", &block(&format!("<!-- {marker} -->\n```sh\n"))?)?;
-    let output = ran(author
-        .program(Path::new("/bin/sh"))?
-        .args(["-eu", "page.sh"]))?
-    .text()?;
-    Ok((author, output))
-}
+const PAGE: &str = "docs/member.md";
 
 fn root(output: &str) -> anyhow::Result<&str> {
     let root = output.lines().find_map(|line| line.strip_prefix("root "));
@@ -40,8 +17,8 @@ fn root(output: &str) -> anyhow::Result<&str> {
 #[test]
 fn a_members_vote_verifies_under_the_groups_root_and_a_stranger_has_no_path() -> anyhow::Result<()>
 {
-    let (author, output) = follow("worked example", false)?;
-    let manifest = fs::read_to_string(author.path().join("vote/bundle.json"))?;
+    let (_node, author, output) = follow(PAGE, "worked example", false)?;
+    let manifest = fs::read_to_string(author.path().join("vote.json"))?;
     assert!(manifest.contains(root(&output)?), "{manifest}");
 
     let run = |line: &str| author.run(&line.split(' ').collect::<Vec<_>>());
@@ -53,8 +30,8 @@ fn a_members_vote_verifies_under_the_groups_root_and_a_stranger_has_no_path() ->
 
 #[test]
 fn the_contract_accepts_a_claim_once_and_only_in_its_scope() -> anyhow::Result<()> {
-    let (author, output) = follow("for Ethereum", true)?;
-    let check = block("```solidity\n")?.replace("ROOT", root(&output)?);
+    let (_node, author, output) = follow(PAGE, "for Ethereum", true)?;
+    let check = block(PAGE, "```solidity\n")?.replace("ROOT", root(&output)?);
     let check = check.replace("LAST_INDEX", "1").replace("SCOPE", "7");
     let verify = "if (!VERIFIER.verify";
     author.edit("app/src/App.sol", verify, &format!("{check}{verify}"))?;

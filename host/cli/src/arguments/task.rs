@@ -36,12 +36,12 @@ pub(crate) enum Task {
     },
     /// Download the proof of a finished task as a verification bundle, which `aureole verify`
     /// checks offline
+    #[command(mut_group("Destination", |group| group.required(true)))]
     Bundle {
         /// Task id (tsk_...)
         id: String,
-        /// Folder for the bundle, or a name that ends in .json for one file
-        #[arg(short = 'o', long = "out", value_name = "DIR")]
-        out: PathBuf,
+        #[command(flatten)]
+        to: crate::bundle::Destination,
     },
 }
 

@@ -1,7 +1,6 @@
 //! A bundle as one file, in the format `aureole-proof/1`.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
@@ -12,18 +11,6 @@ use aureole_worker::together;
 
 use super::{Bundle, Manifest, read_bounded};
 use crate::print;
-
-/// Whether `-o` names one file. Any other path is a folder, and so is a folder that exists.
-pub(crate) fn is_file(out: &Path) -> bool {
-    out.extension().is_some_and(|ending| ending == "json") && !out.is_dir()
-}
-
-/// Writes a proof file, and makes its folder if that is missing.
-pub(crate) fn write(out: &Path, file: &[u8]) -> anyhow::Result<()> {
-    let folder = out.parent().map_or(Ok(()), fs::create_dir_all);
-    let written = folder.and_then(|()| fs::write(out, file));
-    written.with_context(|| format!("could not write {}", out.display()))
-}
 
 /// Reads a proof file; nothing in it is checked yet but its form.
 pub(super) fn read(path: &Path) -> anyhow::Result<Bundle> {
@@ -57,7 +44,7 @@ fn not_a_proof(path: &Path, error: &Error) -> String {
     let task = print::foreign(task.unwrap_or("TASK"));
     format!(
         "{}: {error}. Verification needs the proof with its circuit and public inputs: write them \
-         with `aureole task bundle {task} -o proof.json` or `aureole task bundle {task} -o DIR`",
+         with `aureole task bundle {task} --file proof.json` or `aureole task bundle {task} -o DIR`",
         print::foreign(path.display())
     )
 }

@@ -1,7 +1,6 @@
 //! `aureole prove --local` and `aureole plugin prove`: prove on this machine, with the same schemas,
 //! sandbox, prover and verifier as a node.
 
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::bail;
@@ -12,7 +11,9 @@ use serde_json::{Value, json};
 
 use super::recorded::Recorded;
 use super::{Context, unsatisfied};
-use crate::bundle::{Bundle, Chain, Kzg, Manifest, file, named_public_inputs, of_each_input};
+use crate::bundle::{
+    Bundle, Chain, Destination, Kzg, Manifest, named_public_inputs, of_each_input,
+};
 use crate::host::{Verified, check_contract, failure};
 use crate::inputs::{Inputs, Lines, example};
 use crate::order::InputOrder;
@@ -27,7 +28,7 @@ pub(crate) async fn run(
     chain: Option<Chain>,
     params: Option<Value>,
     input: Inputs,
-    out: Option<&Path>,
+    to: &Destination,
 ) -> anyhow::Result<()> {
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
     let (count, inputs, lines) = match input {
@@ -128,7 +129,7 @@ pub(crate) async fn run(
             proof_for: Chain::Evm,
         });
     }
-    if let Some(folder) = out {
+    if to.path().is_some() {
         let bundle = Bundle {
             manifest,
             circuit: recording.bytes.clone(),
@@ -138,9 +139,9 @@ pub(crate) async fn run(
             params: Some(recording.params.clone()),
             file: None,
         };
-        match file::is_file(folder) {
-            true => write_file(&recorded, bundle, folder).await?,
-            false => bundle.write(folder)?,
+        match &to.out {
+            Some(folder) => bundle.write(folder)?,
+            None => write_file(&recorded, bundle, to).await?,
         }
     }
     print::result(context.output, &document, |document| {
@@ -148,12 +149,7 @@ pub(crate) async fn run(
             print::remark(format_args!("warning: {warning}"));
         }
         print::line(order.pretty(document).unwrap_or_default());
-        if let Some(folder) = out {
-            print::written(folder);
-            if contract.is_some() && !file::is_file(folder) {
-                print::call(folder);
-            }
-        }
+        to.announce(contract.is_some());
     })?;
     let words = proved.public_inputs.len() as u64 / 32;
     if let Some(Err(problem)) =
@@ -165,7 +161,7 @@ pub(crate) async fn run(
 }
 
 /// Writes a bundle as one file, with the plugin's claim and, for Ethereum, the verifying key.
-async fn write_file(recorded: &Recorded, bundle: Bundle, out: &Path) -> anyhow::Result<()> {
+async fn write_file(recorded: &Recorded, bundle: Bundle, to: &Destination) -> anyhow::Result<()> {
     let (recording, is_for_evm) = (&recorded.recording, bundle.manifest.kzg.is_some());
     let mut whole = bundle.into_file();
     whole.presentation = Presentation::of_schema(&recorded.description().params_schema);
@@ -175,5 +171,5 @@ async fn write_file(recorded: &Recorded, bundle: Bundle, out: &Path) -> anyhow::
         let contract = verifier.contract(&recording.digest).await?;
         whole.verifying_key = Some(Bytes(contract.verifying_key));
     }
-    file::write(out, whole.write()?.as_bytes())
+    to.write_file(whole.write()?.as_bytes())
 }

@@ -1,6 +1,5 @@
 //! `aureole prove`: gets a proof from a node and writes it as a bundle.
 
-use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, bail};
@@ -9,7 +8,7 @@ use aureole_client::{Problem, codes};
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Prove};
-use crate::bundle::{Bundle, Chain, Kzg, Manifest, file};
+use crate::bundle::{Bundle, Chain, Destination, Kzg, Manifest};
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
 use crate::print;
@@ -29,8 +28,8 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     if let Some(file) = &options.local {
         let component =
             std::fs::read(file).with_context(|| format!("could not read {}", file.display()))?;
-        let out = options.out.as_deref();
-        return local::run(context, component, options.chain, params, input, out).await;
+        let to = &options.to;
+        return local::run(context, component, options.chain, params, input, to).await;
     }
     let name = options
         .plugin
@@ -95,18 +94,13 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
             task.id
         );
     }
-    if let Some(folder) = &options.out {
-        download(&client, &task.id, folder).await?;
+    if options.to.path().is_some() {
+        download(&client, &task.id, &options.to).await?;
     }
     let order = InputOrder::of_task(&client, &task).await;
     print::result(context.output, &task::without_proof(task), |task| {
         print::task(task, &order);
-        if let Some(folder) = &options.out {
-            print::written(folder);
-            if for_evm && !file::is_file(folder) {
-                print::call(folder);
-            }
-        }
+        options.to.announce(for_evm);
     })
 }
 
@@ -127,9 +121,9 @@ pub(super) fn deadline(given: Deadline) -> anyhow::Result<Timestamp> {
 pub(super) async fn download(
     client: &aureole_client::Client,
     task: &str,
-    folder: &Path,
+    to: &Destination,
 ) -> anyhow::Result<()> {
-    if file::is_file(folder) {
+    let Some(folder) = &to.out else {
         return match client.proof_file(task).await {
             Err(error)
                 if error
@@ -138,9 +132,9 @@ pub(super) async fn download(
             {
                 bail!("this node is too old to write a proof as one file: give -o a folder")
             }
-            downloaded => file::write(folder, &downloaded?),
+            downloaded => to.write_file(&downloaded?),
         };
-    }
+    };
     let downloaded = client.bundle(task).await?;
     let order = InputOrder::of_view(&downloaded.circuit);
     let public_inputs = downloaded.task.public_inputs.unwrap_or_default();

@@ -53,11 +53,15 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
                 return Ok(ExitCode::FAILURE);
             }
         }
-        Task::Bundle { id, out } => {
-            prove::download(&client, &id, &out).await?;
-            print::result(context.output, &serde_json::json!({"bundle": out}), |_| {
-                print::written(&out);
-            })?;
+        Task::Bundle { id, to } => {
+            prove::download(&client, &id, &to).await?;
+            print::result(
+                context.output,
+                &serde_json::json!({"bundle": to.path()}),
+                |_| {
+                    to.announce(false);
+                },
+            )?;
         }
     }
     Ok(ExitCode::SUCCESS)

@@ -91,7 +91,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("cancelTask", "task cancel TASK"),
     ("watchTask", "task watch TASK"),
     ("downloadProof", "task bundle TASK -o downloaded"),
-    ("downloadBundle", "task bundle TASK -o proof.json"),
+    ("downloadBundle", "task bundle TASK --file proof.json"),
     ("downloadReceipt", "receipts show TASK"),
     ("verifyProof", "verify bundle --on-node --circuit CIRCUIT"),
     (

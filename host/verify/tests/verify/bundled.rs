@@ -112,6 +112,7 @@ fn write_vectors(plugin: &Plugin, kzg: &dyn Backend, folder: &Path) {
         "range" => json!({"value": 42, "lo": 18, "hi": 99, "blinding": leaves[0]}),
         "merkle" => json!({"leaves": leaves, "leaf_index": 1}),
         "preimage-evm" => json!({"message": leaves}),
+        "liabilities" => description.input_schema["examples"][0].clone(),
         _ => return,
     };
     let write = |vector: &str, backend: &dyn Backend, circuit: &CheckedCircuit, all: &[Witness]| {
@@ -125,23 +126,33 @@ fn write_vectors(plugin: &Plugin, kzg: &dyn Backend, folder: &Path) {
     let recorded = plugin.circuit("{}").unwrap().value;
     let circuit = recorded.clone().check(&circuit_limits(24)).unwrap();
     let witness = || plugin.witness("{}", &input.to_string()).unwrap().value;
-    if name == "preimage-evm" {
-        write(name, kzg, &circuit, &[witness()]);
-        let forgeable = Halo2Kzg::new(UnsafeSetup::default(), 0);
-        return write("forgeable", &forgeable, &circuit, &[witness()]);
-    }
     let ipa = Halo2Ipa::new(aureole_ipa::ParamsDir::open(folder.join("ipa")).unwrap(), 0);
-    write(name, &ipa, &circuit, &[witness()]);
-    if name == "range" {
-        write("together", &ipa, &circuit, &[witness(), witness()]);
-        // Without its copies, nothing constrains the public inputs: the bounds can be swapped.
-        let (mut loose, mut swapped) = (recorded, witness());
-        loose.layout.copies.clear();
-        let (lo, hi) = swapped.public_inputs[32..].split_at_mut(32);
-        lo.swap_with_slice(hi);
-        let loose = loose.check(&circuit_limits(24)).unwrap();
-        write("look-alike", &ipa, &loose, &[swapped]);
+    let backend = if name == "preimage-evm" { kzg } else { &ipa };
+    write(name, backend, &circuit, &[witness()]);
+    // Without its copies, nothing constrains the public inputs.
+    let (mut loose, mut false_claim) = (recorded, witness());
+    loose.layout.copies.clear();
+    match name {
+        "range" => {
+            write("together", &ipa, &circuit, &[witness(), witness()]);
+            let (lo, hi) = false_claim.public_inputs[32..].split_at_mut(32);
+            lo.swap_with_slice(hi);
+        }
+        "preimage-evm" => {
+            let forgeable = Halo2Kzg::new(UnsafeSetup::default(), 0);
+            write("forgeable", &forgeable, &circuit, &[witness()]);
+            false_claim.public_inputs[0] ^= 1;
+        }
+        "liabilities" => false_claim.public_inputs[2 * 32 + 3] = 1,
+        _ => return,
     }
+    let loose = loose.check(&circuit_limits(24)).unwrap();
+    write(
+        &format!("look-alike-{name}"),
+        backend,
+        &loose,
+        &[false_claim],
+    );
 }
 
 fn prove(

@@ -1,4 +1,4 @@
-//! The verifier as a library, as an npm package and as a page, on the test vectors.
+//! The verifier as a library, on the test vectors. `tests/tests/kit/liabilities.rs` runs the scripts beside them.
 
 #![allow(
     clippy::unwrap_used,
@@ -9,7 +9,6 @@
 mod bundled;
 mod files;
 mod verdicts;
-mod web;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

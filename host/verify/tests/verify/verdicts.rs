@@ -42,7 +42,7 @@ fn a_first_party_proof_is_described_by_the_verifier_and_not_by_its_sender() {
 
 #[test]
 fn a_look_alike_holds_only_for_a_circuit_of_the_senders_choice() {
-    let (mut file, real) = (vector("look-alike"), vector("range").key_digest);
+    let (mut file, real) = (vector("look-alike-range"), vector("range").key_digest);
     let verdict = judge(&file, &anybody());
     assert_eq!(verdict.outcome, Outcome::UnknownKey);
     assert_eq!(verdict.first_party, None);
@@ -77,6 +77,32 @@ fn an_expectation_holds_for_every_input_or_the_proof_is_invalid() {
     assert_eq!(judge(&file, &expecting("lo=0x12")).expected.len(), 1);
     for unmet in ["lo=19", "lo=18,18", "low=18"] {
         assert_eq!(refusal(&file, &expecting(unmet)), ReasonCode::Expectation);
+    }
+}
+
+#[test]
+fn an_amount_is_expected_with_its_point_or_in_the_smallest_unit() {
+    let file = vector("liabilities");
+    let outcome = |text: &str| {
+        let expect = vec![text.parse().unwrap()];
+        judge(
+            &file,
+            &Recipient {
+                expect,
+                ..anybody()
+            },
+        )
+        .outcome
+    };
+    for met in [
+        "balance=1250.5",
+        "balance=125050",
+        "account=ada@example.org",
+    ] {
+        assert_eq!(outcome(met), Outcome::Verified, "{met}");
+    }
+    for unmet in ["balance=1250", "balance=125.05", "account=ada@example.or"] {
+        assert_eq!(outcome(unmet), Outcome::Invalid, "{unmet}");
     }
 }
 

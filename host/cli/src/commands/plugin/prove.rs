@@ -27,9 +27,8 @@ pub(crate) struct Prove {
     /// JSON file with the circuit's parameters, where the plugin's defaults will not do
     #[arg(long, value_name = "FILE")]
     params: Option<PathBuf>,
-    /// Folder for the verification bundle, or a name that ends in .json for one file
-    #[arg(short = 'o', long = "out", value_name = "DIR")]
-    out: Option<PathBuf>,
+    #[command(flatten)]
+    to: crate::bundle::Destination,
 }
 
 /// Builds where there is a crate, then proves.
@@ -39,7 +38,7 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         input,
         example,
         params,
-        out,
+        to,
     } = options;
     let (params, input) = match (example, input) {
         (Some(name), _) => {
@@ -70,7 +69,7 @@ pub(super) async fn run(context: &Context, options: &Prove) -> anyhow::Result<()
         source.chain,
         params,
         Inputs::One(input),
-        out.as_deref(),
+        to,
     )
     .await
 }

@@ -1,0 +1,59 @@
+//! Where a command writes a proof: a folder, one file, or a page that verifies itself.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use clap::Args;
+
+use crate::print;
+
+#[derive(Debug, Args)]
+#[group(multiple = false)]
+pub(crate) struct Destination {
+    /// Folder for the verification bundle
+    #[arg(short = 'o', long = "out", value_name = "DIR")]
+    pub(crate) out: Option<PathBuf>,
+    /// One JSON file with all that verification needs; NAME.html is a page that verifies itself
+    #[arg(long, value_name = "FILE")]
+    file: Option<PathBuf>,
+}
+
+impl Destination {
+    /// The folder or the file, if the proof is to be written.
+    pub(crate) fn path(&self) -> Option<&Path> {
+        self.out.as_deref().or(self.file.as_deref())
+    }
+
+    fn is_page(&self) -> bool {
+        let ending = self.file.as_deref().and_then(Path::extension);
+        ending.is_some_and(|it| it.eq_ignore_ascii_case("html") || it.eq_ignore_ascii_case("htm"))
+    }
+
+    /// Writes a proof file to `--file`, and makes its folder if that is missing.
+    pub(crate) fn write_file(&self, proof_file: &[u8]) -> anyhow::Result<()> {
+        let path = self.file.as_deref().context("give --file")?;
+        let page = self
+            .is_page()
+            .then(|| aureole_verify_page::page(Some(proof_file)));
+        let bytes = page.as_ref().map_or(proof_file, String::as_bytes);
+        let folder = path.parent().map_or(Ok(()), fs::create_dir_all);
+        let written = folder.and_then(|()| fs::write(path, bytes));
+        written.with_context(|| format!("could not write {}", path.display()))
+    }
+
+    /// Says what was written, and how to use it.
+    pub(crate) fn announce(&self, is_for_evm: bool) {
+        let Some(path) = self.path() else { return };
+        if self.is_page() {
+            return print::line(format_args!(
+                "page written; open {} in a browser",
+                path.display()
+            ));
+        }
+        print::written(path);
+        if is_for_evm && self.out.is_some() {
+            print::call(path);
+        }
+    }
+}

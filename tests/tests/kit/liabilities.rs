@@ -1,0 +1,107 @@
+//! The commands of `docs/liabilities.md` lead from a list to files that a customer verifies without the node.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::ensure;
+use aureole_servers::Need;
+use aureole_tests::{Node, http};
+
+use crate::author::{Author, checkout, follow};
+
+const PAGE: &str = "docs/liabilities.md";
+const ADA: &str = "december/customers/ada@example.org.json";
+
+fn run(command: &mut Command) -> anyhow::Result<()> {
+    ensure!(command.status()?.success(), "{command:?} failed");
+    Ok(())
+}
+
+fn aureole(author: &Author, line: &str) -> anyhow::Result<aureole_tests::cli::CommandOutput> {
+    author.run(&Vec::from_iter(line.split(' ')))
+}
+
+#[test]
+fn a_second_run_proves_only_what_is_missing_and_refuses_a_changed_list() -> anyhow::Result<()> {
+    let (_node, custodian, output) = follow(PAGE, "worked example", false)?;
+    let claim =
+        r#"The balance of "ada@example.org" is 1250.50, and it is counted in the total 11050.57."#;
+    assert!(output.contains(claim), "{output}");
+
+    let again = "liabilities prove accounts.csv -o december --output json";
+    let (ada, bob) = (custodian.path().join(ADA), ADA.replace("ada", "bob"));
+    let before = fs::read(&ada)?;
+    fs::remove_file(custodian.path().join(&bob))?;
+    let result = aureole(&custodian, again)?.json()?;
+    assert_eq!(result["proved_now"], 1);
+    assert_eq!(fs::read(&ada)?, before);
+    let root = result["root"].as_str().unwrap_or_default();
+    aureole(&custodian, &format!("verify {bob} --expect root={root}"))?.text()?;
+    let other = aureole(
+        &custodian,
+        &format!("verify {bob} --expect account=ada@example.org"),
+    )?;
+    assert_eq!(other.code, Some(1), "{other:?}");
+
+    custodian.edit("accounts.csv", "9800", "9700")?;
+    let refusal = aureole(&custodian, again)?;
+    assert!(
+        format!("{refusal:?}").contains("another list"),
+        "{refusal:?}"
+    );
+    Ok(())
+}
+
+#[test]
+fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_is_stopped()
+-> anyhow::Result<()> {
+    let (mut node, custodian, _) = follow(PAGE, "worked example", false)?;
+    let (folder, scripts) = (custodian.path(), checkout()?.join("host/verify/tests"));
+    for vector in fs::read_dir(scripts.join("vectors"))? {
+        let vector = vector?;
+        fs::copy(vector.path(), folder.join(vector.file_name()))?;
+    }
+    fs::copy(folder.join(ADA), folder.join("customer.json"))?;
+    aureole(
+        &custodian,
+        "prove preimage-evm --example --file ethereum.json",
+    )?
+    .text()?;
+    aureole(&custodian, "prove range --example --file carried.html")?.text()?;
+    save_page(&node, folder)?;
+    node.stop(Duration::from_secs(60))?;
+
+    let (program, browser) = (Need::Node.require()?, Need::Browser.require()?);
+    let mut page = Command::new(&program);
+    page.args([scripts.join("page.mjs"), browser, Need::Browser.folder()]);
+    run(page
+        .arg(folder)
+        .arg(checkout()?.join("target/pictures/verify")))?;
+
+    install_package(folder)?;
+    let script = folder.join("package.mjs");
+    fs::copy(scripts.join("package.mjs"), &script)?;
+    run(Command::new(program).arg(script).arg(folder))
+}
+
+/// Saves the verifier's page.
+fn save_page(node: &Node, folder: &Path) -> anyhow::Result<()> {
+    let page = http::get(node.url(), "/verify")?;
+    assert_eq!(page.status, 200);
+    Ok(fs::write(folder.join("verify.html"), page.body)?)
+}
+
+fn install_package(folder: &Path) -> anyhow::Result<()> {
+    let npm = |arguments: &str, package: &Path| {
+        let mut npm = Command::new("npm");
+        npm.args(arguments.split(' ')).arg(package);
+        run(npm.args(["--offline", "--silent"]).current_dir(folder))
+    };
+    fs::write(folder.join("package.json"), "{}")?;
+    npm("pack", &checkout()?.join("host/verify-page/web"))?;
+    let tarball = folder.join(format!("aureole-verify-{}.tgz", env!("CARGO_PKG_VERSION")));
+    assert!(fs::metadata(&tarball)?.len() <= 1_000_000);
+    npm("install --no-audit", &tarball)
+}
