@@ -1,7 +1,6 @@
 // What the console computes by itself, held to vectors that the Rust rooms made:
 //   node mathematics.mjs VECTORS.json
-// The log's proofs (host/receipts), and circuits' bytes and formulas (plugins/ir, host/draw); that the names in a
-// circuit's picture keep apart, and that spans of time and sizes are written as people write them.
+// The log's proofs (host/receipts), and that spans of time and sizes are written as people write them.
 // Also how public inputs read, and that the programs beside a form send the form's input.
 
 import assert from "node:assert/strict";
@@ -9,13 +8,10 @@ import { execFileSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 
-import { decode } from "../../host/gateway/console/circuit-ir.js";
 import { bytes, span } from "../../host/gateway/console/format.js";
-import { lookup, polynomial } from "../../host/gateway/console/formula.js";
-import { placed } from "../../host/gateway/console/layout.js";
 import { checkpoint, compared, grew, isSigned, leafHash, rootOf } from "../../host/gateway/console/log.js";
 import { claim, readable } from "../../host/gateway/console/reading.js";
-import { hex, sha256, unbase64, unhex } from "../../host/gateway/console/sha256.js";
+import { hex, sha256, unhex } from "../../host/gateway/console/sha256.js";
 import { snippets } from "../../host/gateway/console/snippets.js";
 
 const vectors = JSON.parse(await readFile(process.argv[2], "utf8"));
@@ -96,29 +92,3 @@ const opened = checkpoint(vectors.checkpoint);
 assert.equal(hex(opened.root), vectors.logs.at(-1).root);
 assert.equal(await isSigned(opened, vectors.key), true);
 assert.equal(await isSigned(checkpoint(vectors.checkpoint.replace(`\n${opened.size}\n`, "\n41\n")), vectors.key), false);
-
-for (const expected of vectors.circuits) {
-  const bytes = unbase64(expected.bytes);
-  const circuit = decode(bytes);
-  assert.equal(circuit.k, expected.k);
-  assert.equal(circuit.selectorRows.length, 2 * expected.selector_rows);
-  assert.equal(circuit.copies.length, 4 * expected.copies);
-  assert.equal(circuit.publicInputs.length, expected.public_inputs);
-  const constraints = circuit.gates.flatMap((gate) => gate.constraints);
-  assert.deepEqual(constraints.map((each) => polynomial(circuit, each.expression)), expected.gates);
-  assert.deepEqual(circuit.lookups.map((each) => lookup(circuit, each)), expected.lookups);
-  for (const length of [0, 15, 16, 40, bytes.length >> 1, bytes.length - 1])
-    assert.throws(() => decode(bytes.subarray(0, length)), Error, `the first ${length} bytes`);
-}
-
-for (const [count, last] of [[1, 0], [30, 0], [32, 100], [64, 100], [64, 0]]) {
-  const regions = Array.from({ length: count }, (_, index) =>
-    ({ name: `region ${index}`, regions: 2, rows: 2 + index, first_row: last === 0 ? 99 : Math.floor((index * last) / count) }));
-  const names = placed(regions, 100);
-  assert.equal(names.length, Math.min(count, 32), "as many as there is room for");
-  assert.ok(names.every(({ at }) => at >= 16 && at <= 16 + 460), "a name leaves the picture");
-  for (const [index, { at, region }] of names.slice(1).entries()) {
-    assert.ok(at - names[index].at >= 14 - 1e-9, `two names stand on each other: ${index} of ${count}`);
-    assert.ok(region.first_row >= names[index].region.first_row, "names stand in the order of their regions");
-  }
-}

@@ -178,15 +178,13 @@ try {
     await browser.picture("plugin");
     await page.getByRole("row", { name: /default parameters/ }).getByRole("link").click();
     await page.getByRole("heading", { level: 1, name: "Circuit" }).waitFor();
-    await page.locator("canvas.layout").waitFor();
+    await page.locator("img.layout").waitFor();
     assert.ok((await page.locator("code.formula").count()) > 3, "no formulas");
-    // The author's names: in a table, and beside the picture, where text leaves most of the points blank.
+    await page.locator("img.layout").evaluate((image) => image.decode());
+    // The author's names: in a table, and in the picture.
     await page.getByRole("table", { name: /^Regions by name/ }).getByRole("cell", { name: "step #", exact: true }).waitFor();
-    const inked = await page.locator("canvas.layout").evaluate((canvas) => {
-      const { data } = canvas.getContext("2d").getImageData(canvas.width - 250, 0, 250, canvas.height);
-      return data.filter((value, index) => index % 4 === 3 && value > 0).length / (data.length / 4);
-    });
-    assert.ok(inked > 0 && inked < 0.3, `${inked} of the place for names is painted`);
+    assert.match(String(await downloaded("Download the picture")), /^<svg .*step #/s);
+    await everyWay("drawing");
     await page.getByText("Published as").waitFor();
     circuit = page.url().split("/").at(-1);
   });
@@ -411,7 +409,7 @@ try {
     const wide = page.viewportSize();
     for (const [hash, heading, name] of pages) {
       await browser.goto(hash, heading);
-      if (name === "circuit") await page.locator("canvas.layout").waitFor();
+      if (name === "circuit") await page.locator("img.layout").waitFor();
       await browser.fits(name);
       if (["overview", "workers", "tenants"].includes(name)) await browser.picture(name);
       await page.emulateMedia({ colorScheme: "dark" });

@@ -257,6 +257,22 @@ pub(crate) enum Circuit {
         #[arg(long, value_name = "FILE")]
         params: Option<PathBuf>,
     },
+    /// Draw the layout of a node's circuit as SVG; `plugin layout` draws a component's file
+    Layout {
+        /// A circuit's id (cir_...), or a plugin as NAME or NAME@VERSION
+        circuit: String,
+        /// JSON file with the plugin's parameters
+        #[arg(long, value_name = "FILE")]
+        params: Option<PathBuf>,
+        /// Picture to write
+        #[arg(
+            short = 'o',
+            long,
+            value_name = "FILE.svg",
+            default_value = "layout.svg"
+        )]
+        out: PathBuf,
+    },
     /// Check whether an input satisfies a circuit, and show the failed constraints; exits 1 if
     /// there are any
     Check {

@@ -88,6 +88,7 @@ class Proving(unittest.TestCase):
             self.node.contract(task["circuit"])
         self.assertEqual(refused.exception.code, "circuit.no_contract")
         self.assertTrue(self.node.circuit_ir(task["circuit"]))
+        self.assertIn("<svg", self.node.drawing(task["circuit"])["svg"])
         self.assertTrue(self.node.check(task["circuit"], INPUT)["satisfied"])
 
     def test_a_key_makes_two_submissions_one_task(self):

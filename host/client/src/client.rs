@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use aureole_api::rest::{
-    CheckReport, CheckRequest, Circuit, CircuitRequest, Contract, Explanation, Health, Plugin,
-    PluginList, Task, TaskRequest, Verdict, VerifyRequest,
+    CheckReport, CheckRequest, Circuit, CircuitRequest, Contract, Drawing, Explanation, Health,
+    Plugin, PluginList, Task, TaskRequest, Verdict, VerifyRequest,
 };
 use bytes::Bytes;
 use reqwest::{Method, StatusCode};
@@ -159,6 +159,12 @@ impl Client {
             .send(request, Duration::ZERO, Twice::Same)
             .await?
             .raw()
+    }
+
+    /// Returns a picture of a circuit's layout, and its constraints as formulas.
+    pub async fn drawing(&self, id: &str) -> Result<Drawing, Error> {
+        let path = path(&["circuits", id, "drawing"]);
+        self.http.get(&path, &[], CHECK_WAIT).await
     }
 
     /// Returns the contract that verifies a circuit's proofs on Ethereum.

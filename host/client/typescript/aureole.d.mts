@@ -9,6 +9,7 @@ import type {
   Code,
   Contract,
   Delivery,
+  Drawing,
   EventKind,
   Explanation,
   Health,
@@ -162,6 +163,8 @@ export class Aureole {
   togetherCircuit(circuit: string | Circuit, inputs: number, options?: Waiting): Promise<Circuit>;
   circuit(circuit: string | Circuit, options?: Waiting): Promise<Circuit>;
   circuitIr(circuit: string | Circuit): Promise<Uint8Array>;
+  /** A picture of a circuit's layout as SVG, and its constraints as formulas. */
+  drawing(circuit: string | Circuit): Promise<Drawing>;
   /** A task's `proof.calldata` is what to call this contract with. */
   contract(circuit: string | Circuit): Promise<Contract>;
   /** Checks whether an input satisfies a circuit, without creating a task. */

@@ -93,6 +93,10 @@ export class Aureole {
     return this.#http.call("GET", `/circuits/${quoted(circuit)}/ir`);
   }
 
+  async drawing(circuit) {
+    return this.#http.json("GET", `/circuits/${quoted(circuit)}/drawing`);
+  }
+
   async contract(circuit) {
     return this.#http.json("GET", `/circuits/${quoted(circuit)}/contract`);
   }

@@ -258,6 +258,18 @@ export interface CodeTable {
   errors: Code[];
 }
 
+/** A polynomial that is zero on every row on which its selectors are on. */
+export interface ConstraintFormula {
+  /** The author's name for its gate. */
+  gate: string;
+  /** The author's name for it. It may be empty. */
+  name: string;
+  /** The polynomial without them. A very long part is written as `(...)`. */
+  polynomial: string;
+  /** Its selectors. */
+  selectors: string[];
+}
+
 /** The contract that verifies a circuit's proofs on Ethereum. */
 export interface Contract {
   /** Its ABI. */
@@ -334,6 +346,18 @@ export interface DeliveryList {
  * - `dead`: The event was given up. It can be sent again with a replay.
  */
 export type DeliveryState = "pending" | "delivered" | "dead";
+
+/** A circuit for people: a picture of its layout, and its constraints as formulas. */
+export interface Drawing {
+  /** The first constraints of its gates. */
+  constraints: ConstraintFormula[];
+  /** Its first lookups. */
+  lookups: LookupFormula[];
+  /** The number of further constraints and lookups. */
+  more: number;
+  /** The picture as an SVG document without scripts. Absent if it would have more than 3 MiB. */
+  svg?: string;
+}
 
 /**
  * The field elements of one public input. A single element is written without brackets. Answers have
@@ -500,6 +524,14 @@ export interface LogProof {
   root: string;
   /** The number of leaves that the proof is for. */
   size: number;
+}
+
+/** A lookup: on each row, the inputs are a row of the table. */
+export interface LookupFormula {
+  /** The inputs' expressions. */
+  inputs: string[];
+  /** The table's columns or expressions. */
+  table: string[];
 }
 
 /** The identity of the caller. */

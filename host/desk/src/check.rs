@@ -1,4 +1,4 @@
-//! On-demand checks of inputs, and the failure reports of failed tasks.
+//! On-demand checks of inputs and drawings of circuits, and the failure reports of failed tasks.
 //!
 //! A check uses the worker's own sandboxes and provers, so it runs the same code under the same
 //! limits as a task. It creates no task or blob and logs no value.
@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::Digest;
+use aureole_ledger::{Digest, TenantId};
 use aureole_prover::{Failure, Fault, Values};
 use aureole_store::Secret;
-use aureole_verbs::{Caller, CheckInput};
+use aureole_verbs::{Caller, CheckInput, DrawCircuit};
 use aureole_worker::{Provers, Sandboxes, SecondPhase, Unsatisfied};
 
 use super::{Desk, Handle, blocking, circuits::usable, permits::Permits, storage};
@@ -32,6 +32,8 @@ pub struct Checker {
     sandboxes: Sandboxes,
     provers: Provers,
     permits: Arc<Permits>,
+    /// Separate, so that a page that draws its circuit can still check an input.
+    drawing_permits: Arc<Permits>,
 }
 
 /// One check, ready to run.
@@ -52,6 +54,7 @@ impl Checker {
             sandboxes,
             provers,
             permits: Permits::new("checks", CHECKS_MAX),
+            drawing_permits: Permits::new("drawings", CHECKS_MAX),
         }
     }
 
@@ -85,9 +88,66 @@ impl Checker {
             }
         }
     }
+
+    /// Draws a circuit. `plugin` is the component and the parameters that name its regions.
+    async fn draw(
+        &self,
+        circuit: Digest,
+        title: String,
+        plugin: Option<(Digest, Vec<u8>)>,
+    ) -> Result<rest::Drawing, aureole_worker::Error> {
+        let mut names = None;
+        if let Some((component, params)) = plugin {
+            let size = self.provers.open(&circuit).await?.size().await?;
+            let sandboxes = self.sandboxes.for_cells(size.advice_cells);
+            match sandboxes.annotate(&component, &params).await {
+                // A plugin that cannot name its regions still has a circuit.
+                Err(aureole_worker::Error::Refused(_)) => {}
+                annotated => names = Some(annotated?.value),
+            }
+        }
+        let mut session = self.provers.open(&circuit).await?;
+        session.draw(title, names.as_deref()).await
+    }
+}
+
+/// Runs work if the tenant gets a permit, and waits for it at most [`CHECK_WAIT`].
+async fn in_time<T: Send + 'static>(
+    permits: &Arc<Permits>,
+    tenant: &TenantId,
+    advice: &str,
+    work: impl Future<Output = T> + Send + 'static,
+) -> Result<T, Problem> {
+    let result = tokio::time::timeout(CHECK_WAIT, permits.run(tenant, work)).await;
+    result
+        .map_err(|_| Problem::new(codes::node::BUSY, format!("all provers are busy; {advice}")))?
 }
 
 // === impl Desk ===
+
+impl Handle<DrawCircuit> for Desk {
+    async fn handle(
+        &self,
+        caller: &Caller,
+        DrawCircuit { circuit }: DrawCircuit,
+    ) -> Result<rest::Drawing, Problem> {
+        let digest = self.ready_facts(caller, &circuit)?.circuit_digest;
+        let record = self.circuit_record(caller, &circuit)?;
+        let title = self.circuit_view(&record).await?.plugin.unwrap_or_default();
+        // A retired plugin's component may have been deleted.
+        let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
+        let found = self.plugin_record(caller, &reference);
+        let plugin = match found.is_ok_and(|found| usable(&found, &reference).is_ok()) {
+            true => Some((record.plugin, self.plugin_params(&record.params).await?)),
+            false => None,
+        };
+        let checker = self.checker.clone();
+        let work = async move { checker.draw(digest, title, plugin).await };
+        let permits = &self.checker.drawing_permits;
+        let drawn = in_time(permits, &caller.tenant, "try again", work).await?;
+        drawn.map_err(|error| super::api_problem(&error.to_problem().0))
+    }
+}
 
 impl Handle<CheckInput> for Desk {
     async fn handle(
@@ -108,15 +168,10 @@ impl Handle<CheckInput> for Desk {
         let input = Arc::new(input);
         self.check_input(caller, &circuit, &input, false).await?;
         let input = blocking(move || Secret::new(input.to_string().into_bytes())).await?;
-        let params = self
-            .depot
-            .get(&record.params, PARAMS_BYTES_MAX)
-            .await
-            .map_err(|error| storage(&error, "the circuit's parameters cannot be read"))?;
         let job = Job {
             component: record.plugin,
             circuit: facts.circuit_digest,
-            params: aureole_worker::together::split(&params).1.to_vec(),
+            params: self.plugin_params(&record.params).await?,
             input,
             values: if reveal {
                 Values::Shown
@@ -126,13 +181,8 @@ impl Handle<CheckInput> for Desk {
         };
         let checker = self.checker.clone();
         let work = async move { checker.run(job).await };
-        let running = self.checker.permits.run(&caller.tenant, work);
-        let Ok(result) = tokio::time::timeout(CHECK_WAIT, running).await else {
-            let detail =
-                "all provers are busy; try again, or submit a task, which waits in the queue";
-            return Err(Problem::new(codes::node::BUSY, detail));
-        };
-        match result? {
+        let advice = "try again, or submit a task, which waits in the queue";
+        match in_time(&self.checker.permits, &caller.tenant, advice, work).await? {
             Ok(Ok(_)) => Ok(rest::CheckReport {
                 satisfied: true,
                 code: None,
@@ -151,6 +201,14 @@ impl Handle<CheckInput> for Desk {
 }
 
 impl Desk {
+    /// Reads a circuit's parameters as its plugin takes them.
+    async fn plugin_params(&self, digest: &Digest) -> Result<Vec<u8>, Problem> {
+        let read = self.depot.get(digest, PARAMS_BYTES_MAX).await;
+        let params =
+            read.map_err(|error| storage(&error, "the circuit's parameters cannot be read"))?;
+        Ok(aureole_worker::together::split(&params).1.to_vec())
+    }
+
     /// Converts a problem and adds the failures from the report that the worker stored in the
     /// depot. If the report cannot be read, the problem is returned alone: its text names the first
     /// failures.

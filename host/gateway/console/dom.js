@@ -4,7 +4,7 @@
 const SVG = "http://www.w3.org/2000/svg";
 
 // Attributes that become CSS variables, because the content security policy forbids style attributes.
-const DRAWN = ["share", "from", "hue"];
+const DRAWN = ["share", "from"];
 
 // Sets attributes; `on...` takes a function, `true` an empty attribute; absent values are left out.
 const set = (made, attributes) => {

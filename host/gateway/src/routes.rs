@@ -140,6 +140,16 @@ fn work() -> Vec<Row> {
         )
         .rpc("/aureole.v1.Circuits/DownloadCircuit"),
         get(
+            "/api/v1/circuits/{circuit}/drawing",
+            of::<DrawCircuit>(),
+            one(|path| {
+                Ok(DrawCircuit {
+                    circuit: path.circuit()?,
+                })
+            }),
+        )
+        .rpc("/aureole.v1.Circuits/DrawCircuit"),
+        get(
             "/api/v1/circuits/{circuit}/contract",
             of::<GetContract>(),
             one(|path| {

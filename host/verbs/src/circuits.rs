@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use aureole_api::rest::{CheckReport, Circuit, Contract, PluginRef};
+use aureole_api::rest::{CheckReport, Circuit, Contract, Drawing, PluginRef};
 use aureole_ledger::CircuitId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -50,6 +50,13 @@ impl DownloadCircuit {
     pub const PART_BYTES: u64 = 4 << 20;
 }
 
+/// Draws a ready circuit's layout, and writes its constraints as formulas.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct DrawCircuit {
+    /// The circuit.
+    pub circuit: CircuitId,
+}
+
 /// Returns the contract that verifies a ready circuit's proofs on Ethereum.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct GetContract {
@@ -93,6 +100,13 @@ impl Verb for GetCircuit {
 impl Verb for DownloadCircuit {
     type Answer = Blob;
     const NAME: &'static str = "circuit_ir";
+    const ROLES: Roles = READERS;
+    const TAKES: Duration = LONG;
+}
+
+impl Verb for DrawCircuit {
+    type Answer = Drawing;
+    const NAME: &'static str = "draw_circuit";
     const ROLES: Roles = READERS;
     const TAKES: Duration = LONG;
 }

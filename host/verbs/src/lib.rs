@@ -25,7 +25,7 @@ mod workers;
 
 pub use answer::{Answer, Blob, Packed};
 pub use caller::{Asker, Caller, Credential, Gateway, Roles, unauthenticated};
-pub use circuits::{CheckInput, DownloadCircuit, GetCircuit, GetContract, PutCircuit};
+pub use circuits::{CheckInput, DownloadCircuit, DrawCircuit, GetCircuit, GetContract, PutCircuit};
 pub use condition::{Condition, entity_tag};
 pub use gateway::{Authenticate, GetChecks, KeepCeremony, KeepParams};
 pub use key::{ApiKey, KeyHash, KeyHashError};
@@ -182,6 +182,7 @@ verbs! {
         PutTogetherCircuit,
         GetCircuit,
         DownloadCircuit,
+        DrawCircuit,
         GetContract,
         CheckInput,
         SubmitTask,

@@ -14,6 +14,7 @@
 
 mod ceremony;
 mod compile;
+mod drawing;
 mod key_makers;
 mod loaded;
 mod process;

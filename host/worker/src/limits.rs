@@ -120,8 +120,15 @@ pub(crate) const LOADED_CIRCUITS_BYTES: u64 = 64 << 20;
 /// A verifier's loaded circuits may take its memory divided by this, because it serves all circuits in turn.
 pub(crate) const VERIFIER_CIRCUITS_PART: u64 = 16;
 
-/// Names of regions that are kept with a circuit, the largest regions first. A picture has room for
-/// thirty, while a plugin may name any number.
+/// Constraints, and lookups, that a drawing writes as formulas. Nobody reads more.
+pub(crate) const DRAWING_FORMULAS_MAX: usize = 200;
+
+/// Bytes of a drawing's formulas and of its picture. Together they fit gRPC's usual limit of 4 MiB.
+pub(crate) const DRAWING_FORMULAS_BYTES_MAX: usize = 512 << 10;
+/// See [`DRAWING_FORMULAS_BYTES_MAX`].
+pub(crate) const DRAWING_SVG_BYTES_MAX: usize = 3 << 20;
+
+/// Names of regions that are kept with a circuit, the largest regions first. A plugin may name any number.
 pub(crate) const REGIONS_KEPT: usize = 64;
 
 /// Characters of such a name: gadgets within gadgets make paths of about sixty.

@@ -95,6 +95,9 @@ pub(crate) enum Request {
     /// Prover child: the contract that verifies a circuit's proofs, as JSON. Blobs: none. Reply:
     /// [`Reply::Made`].
     Contract { circuit: Key },
+    /// Prover child: a circuit's picture and formulas, as JSON. Blobs: the annotations, if there are any. Reply:
+    /// [`Reply::Made`].
+    Draw { circuit: Key, title: String },
     /// Prover child: generate the parameters that are missing on disk. Replies: [`Reply::Params`]
     /// for each k before it is generated, then [`Reply::Done`].
     GenerateParams { k_min: u32, k_max: u32 },
@@ -137,7 +140,7 @@ pub(crate) enum Reply {
         log: Vec<String>,
         micros: u64,
     },
-    /// Blobs: canonical bytes of a circuit, annotations or a witness; regions or a contract as JSON.
+    /// Blobs: canonical bytes of a circuit, annotations or a witness; regions, a contract or a drawing as JSON.
     Made { log: Vec<String>, micros: u64 },
     /// A witness in the provided shared memory, in three pieces: its values, and the parts of its
     /// encoding before and after them.

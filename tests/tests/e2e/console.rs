@@ -10,13 +10,12 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use aureole_draw::Formulas;
-use aureole_ir::{Accumulator, Circuit};
+use aureole_ir::Circuit;
 use aureole_receipts::{
     Checkpoint, Digest, Head, Leaf, Log, SignerKey, TaskId, Tile, TileBytes, Writer,
 };
 use aureole_servers::Need;
-use aureole_tests::{KEY, Node, Options, fixture, fixture_path, plugin_path};
-use base64::{Engine as _, prelude::BASE64_STANDARD};
+use aureole_tests::{KEY, Node, Options, fixture_path, plugin_path};
 use serde_json::{Value, json};
 
 /// How many sizes of a log the page's mathematics is held to.
@@ -108,63 +107,31 @@ fn logs() -> anyhow::Result<Vec<Value>> {
     Ok(logs)
 }
 
-fn formulas(bytes: &[u8]) -> anyhow::Result<Value> {
-    let circuit = Circuit::decode(bytes)?;
-    let system = &circuit.constraint_system;
-    let formulas = Formulas::new(system, circuit.field);
+#[tokio::test]
+async fn the_node_draws_a_circuit_with_its_regions_and_formulas() -> anyhow::Result<()> {
+    let node = Node::start_with(Options::default())?;
+    let node = node.having(&["range"]).await?;
+    let (client, circuit) = (node.client()?, node.circuit("range", json!({})).await?);
+    let drawing = client.drawing(&circuit.id).await?;
+    let recorded = Circuit::decode(&client.circuit_ir(&circuit.id).await?)?;
+    let system = &recorded.constraint_system;
+    let formulas = Formulas::new(system, recorded.field);
     let constraints = system.gates.iter().flat_map(|gate| &gate.constraints);
-    let gates: Vec<_> = constraints
-        .map(|each| formulas.polynomial(each.expression))
-        .collect();
-    let lookups: Vec<_> = system
-        .lookups
-        .iter()
-        .map(|each| formulas.lookup(each))
-        .collect();
-    let rows = circuit.layout.selector_rows.len();
-    Ok(json!({
-        "bytes": BASE64_STANDARD.encode(bytes),
-        "k": circuit.k,
-        "gates": gates,
-        "lookups": lookups,
-        "selector_rows": rows,
-        "copies": circuit.layout.copies.len(),
-        "public_inputs": circuit.public_inputs.len(),
-    }))
+    let expected = constraints.map(|each| formulas.polynomial(each.expression).polynomial);
+    let drawn = drawing.constraints.into_iter().map(|each| each.polynomial);
+    assert_eq!(drawn.collect::<Vec<_>>(), expected.collect::<Vec<_>>());
+    assert_eq!(
+        (drawing.lookups.len(), drawing.more),
+        (system.lookups.len(), 0)
+    );
+    let svg = drawing.svg.context("no picture")?;
+    assert!(svg.contains("<title>range@"), "{svg}");
+    assert!(svg.contains("class=\"region"), "{svg}");
+    Ok(())
 }
 
 #[tokio::test]
-async fn the_consoles_mathematics_is_that_of_the_log_and_of_the_circuits() -> anyhow::Result<()> {
-    let node = Node::start_with(Options {
-        unsafe_setup: true,
-        ..Options::default()
-    })?;
-    let node = node.having(&["merkle", "preimage-evm"]).await?;
-    node.upload(fixture("circuits")?).await?;
-    node.upload(fixture("shuffle")?).await?;
-    let client = node.client()?;
-    let mut made = vec![
-        node.circuit("shuffle", json!({})).await?,
-        node.circuit("merkle", json!({"depth": 8})).await?,
-        node.circuit("preimage-evm", json!({})).await?,
-    ];
-    for name in ["instances", "lookups", "names", "selectors"] {
-        let params = json!({"circuit": name});
-        made.push(node.circuit("circuits", params).await?);
-    }
-    // The longer encoding, of a circuit with two phases.
-    let mut extended = Circuit::decode(&client.circuit_ir(&made[0].id).await?)?;
-    extended.accumulator = Some(Accumulator::at(0, 0));
-    extended.ceremony = Some("other".to_owned());
-    extended.constraint_system.lookups.push(aureole_ir::Lookup {
-        inputs: vec![1],
-        table: Vec::new(),
-        computed_table: vec![2],
-    });
-    let mut circuits = vec![formulas(&extended.encode())?];
-    for circuit in made {
-        circuits.push(formulas(&client.circuit_ir(&circuit.id).await?)?);
-    }
+async fn the_consoles_mathematics_is_that_of_the_log() -> anyhow::Result<()> {
     let logs = logs()?;
     let root = serde_json::from_value(logs.last().context("no log")?["root"].clone())?;
     let signer = SignerKey::from_seed("console.example/log", &[7; 32])?;
@@ -174,7 +141,6 @@ async fn the_consoles_mathematics_is_that_of_the_log_and_of_the_circuits() -> an
         "logs": logs,
         "checkpoint": note.to_string(),
         "key": signer.verifier().to_string(),
-        "circuits": circuits,
     });
     let folder = tempfile::tempdir()?;
     let file = folder.path().join("vectors.json");

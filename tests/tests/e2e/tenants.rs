@@ -48,9 +48,10 @@ const OF_TASKS: [&str; 8] = [
     "GET /api/v1/tasks/ID/events",
     "DELETE /api/v1/tasks/ID",
 ];
-const OF_CIRCUITS: [&str; 7] = [
+const OF_CIRCUITS: [&str; 8] = [
     "GET /api/v1/circuits/ID",
     "GET /api/v1/circuits/ID/ir",
+    "GET /api/v1/circuits/ID/drawing",
     "GET /api/v1/circuits/ID/key",
     r#"POST /api/v1/circuits/ID/check {"input":{}}"#,
     r#"POST /api/v1/tasks {"circuit":"ID","input":{}}"#,

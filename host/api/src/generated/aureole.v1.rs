@@ -107,6 +107,48 @@ pub struct DownloadCircuitRequest {
     pub circuit: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DrawCircuitRequest {
+    #[prost(string, tag = "1")]
+    pub circuit: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Drawing {
+    /// The picture as an SVG document without scripts. Absent if it would have more than 3 MiB.
+    #[prost(string, optional, tag = "1")]
+    pub svg: ::core::option::Option<::prost::alloc::string::String>,
+    /// The first constraints of its gates.
+    #[prost(message, repeated, tag = "2")]
+    pub constraints: ::prost::alloc::vec::Vec<ConstraintFormula>,
+    /// Its first lookups.
+    #[prost(message, repeated, tag = "3")]
+    pub lookups: ::prost::alloc::vec::Vec<LookupFormula>,
+    /// The number of further constraints and lookups.
+    #[prost(uint64, tag = "4")]
+    pub more: u64,
+}
+/// A polynomial that is zero on every row on which its selectors are on.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConstraintFormula {
+    /// The author's names for its gate and for it.
+    #[prost(string, tag = "1")]
+    pub gate: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(string, repeated, tag = "3")]
+    pub selectors: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The polynomial without the selectors.
+    #[prost(string, tag = "4")]
+    pub polynomial: ::prost::alloc::string::String,
+}
+/// A lookup: on each row, the inputs are a row of the table.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LookupFormula {
+    #[prost(string, repeated, tag = "1")]
+    pub inputs: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(string, repeated, tag = "2")]
+    pub table: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetContractRequest {
     #[prost(string, tag = "1")]
     pub circuit: ::prost::alloc::string::String,
@@ -466,6 +508,28 @@ pub mod circuits_client {
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Circuits", "DownloadCircuit"));
             self.inner.server_streaming(req, path, codec).await
+        }
+        /// Draws a ready circuit's layout, and writes its constraints as formulas.
+        pub async fn draw_circuit(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DrawCircuitRequest>,
+        ) -> std::result::Result<tonic::Response<super::Drawing>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Circuits/DrawCircuit",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Circuits", "DrawCircuit"));
+            self.inner.unary(req, path, codec).await
         }
         /// Returns the contract that verifies a ready circuit's proofs on Ethereum.
         pub async fn get_contract(

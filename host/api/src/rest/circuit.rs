@@ -134,6 +134,45 @@ pub struct Contract {
     pub cost: ContractCost,
 }
 
+/// A circuit for people: a picture of its layout, and its constraints as formulas.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct Drawing {
+    /// The picture as an SVG document without scripts. Absent if it would have more than 3 MiB.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub svg: Option<String>,
+    /// The first constraints of its gates.
+    pub constraints: Vec<ConstraintFormula>,
+    /// Its first lookups.
+    pub lookups: Vec<LookupFormula>,
+    /// The number of further constraints and lookups.
+    pub more: u64,
+}
+
+/// A polynomial that is zero on every row on which its selectors are on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct ConstraintFormula {
+    /// The author's name for its gate.
+    pub gate: String,
+    /// The author's name for it. It may be empty.
+    pub name: String,
+    /// Its selectors.
+    pub selectors: Vec<String>,
+    /// The polynomial without them. A very long part is written as `(...)`.
+    pub polynomial: String,
+}
+
+/// A lookup: on each row, the inputs are a row of the table.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct LookupFormula {
+    /// The inputs' expressions.
+    pub inputs: Vec<String>,
+    /// The table's columns or expressions.
+    pub table: Vec<String>,
+}
+
 /// All regions with the same name, except for numbers in it: the rounds of a loop are one entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -1,4 +1,4 @@
-//! `aureole circuit`: shows a circuit, checks an input against it, and writes its contract for Ethereum.
+//! `aureole circuit`: shows and draws a circuit, checks an input against it, and writes its contract for Ethereum.
 
 #[cfg(feature = "evm")]
 pub(crate) mod contract;
@@ -26,6 +26,14 @@ pub(crate) async fn run(context: &Context, verb: Circuit) -> anyhow::Result<Exit
         Circuit::Show { circuit, params } => {
             let shown = ready(context, &circuit, params.as_deref()).await?;
             print::result(context.output, &shown, print::circuit)?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Circuit::Layout {
+            circuit,
+            params,
+            out,
+        } => {
+            layout(context, &circuit, params.as_deref(), &out).await?;
             Ok(ExitCode::SUCCESS)
         }
         Circuit::Check {
@@ -97,6 +105,26 @@ pub(super) async fn ready_for(
     };
     spinner.finish_and_clear();
     Ok(shown)
+}
+
+async fn layout(
+    context: &Context,
+    circuit: &str,
+    params: Option<&Path>,
+    out: &Path,
+) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        out.extension().is_some_and(|ending| ending == "svg"),
+        "{} does not end in .svg",
+        out.display()
+    );
+    let id = ready(context, circuit, params).await?.id;
+    let svg = context.client()?.drawing(&id).await?.svg.context(
+        "the picture is too large for the node to send: draw the component with `aureole plugin layout`",
+    )?;
+    std::fs::write(out, &svg).with_context(|| format!("could not write {}", out.display()))?;
+    let document = serde_json::json!({"circuit": id, "picture": out, "bytes": svg.len()});
+    print::result(context.output, &document, |_| print::line(out.display()))
 }
 
 async fn check(

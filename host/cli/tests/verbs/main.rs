@@ -63,6 +63,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("showCircuit", "circuit show CIRCUIT"),
     ("checkInput", "circuit check CIRCUIT --input input.json"),
     ("downloadCircuit", "task bundle TASK -o downloaded"),
+    ("drawCircuit", "circuit layout CIRCUIT"),
     ("getContract", "circuit contract CIRCUIT -o Verifier.sol"),
     ("showCircuitKey", "verifying-key show CIRCUIT"),
     (

@@ -283,6 +283,19 @@ class CodeTable(Document):
     """The codes by family."""
 
 
+class ConstraintFormula(Document):
+    """A polynomial that is zero on every row on which its selectors are on."""
+
+    gate: str
+    """The author's name for its gate."""
+    name: str
+    """The author's name for it. It may be empty."""
+    polynomial: str
+    """The polynomial without them. A very long part is written as `(...)`."""
+    selectors: list[str]
+    """Its selectors."""
+
+
 class Contract(Document):
     """The contract that verifies a circuit's proofs on Ethereum."""
 
@@ -352,6 +365,19 @@ class DeliveryList(Document):
     """The deliveries."""
     more: bool
     """Whether there are more waiting events than shown."""
+
+
+class Drawing(Document):
+    """A circuit for people: a picture of its layout, and its constraints as formulas."""
+
+    constraints: list[ConstraintFormula]
+    """The first constraints of its gates."""
+    lookups: list[LookupFormula]
+    """Its first lookups."""
+    more: int
+    """The number of further constraints and lookups."""
+    svg: str | None
+    """The picture as an SVG document without scripts. Absent if it would have more than 3 MiB."""
 
 
 class Estimate(Document):
@@ -513,6 +539,15 @@ class LogProof(Document):
     """Their root hash, 64 hexadecimal digits."""
     size: int
     """The number of leaves that the proof is for."""
+
+
+class LookupFormula(Document):
+    """A lookup: on each row, the inputs are a row of the table."""
+
+    inputs: list[str]
+    """The inputs' expressions."""
+    table: list[str]
+    """The table's columns or expressions."""
 
 
 class Me(Document):

@@ -93,6 +93,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "putCircuit": |client| client.put_circuit(&circuit(), WAIT);
     "showCircuit": |client| client.circuit(CIRCUIT, WAIT);
     "downloadCircuit": |client| client.circuit_ir(CIRCUIT);
+    "drawCircuit": |client| client.drawing(CIRCUIT);
     "getContract": |client| client.contract(CIRCUIT);
     "checkInput": |client| client.check(CIRCUIT, &check());
     "showCircuitKey": |client| client.circuit_key(CIRCUIT);

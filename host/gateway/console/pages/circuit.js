@@ -1,18 +1,14 @@
 // A circuit: its shape, gates and layout, what it costs, its key, and a form to try it.
 
-import { blob, get, post, replace, withQuery } from "../api.js";
-import { decode, usableRows } from "../circuit-ir.js";
+import { get, post, replace, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
-import { lookup, polynomial } from "../formula.js";
-import { bytes, counted, number, quantile, span, when, words } from "../format.js";
-import { layout } from "../layout.js";
+import { bytes, number, quantile, span, when, words } from "../format.js";
 import { badge, button, dialog, doing, facts, field, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
 import { STAGES, newest } from "./overview.js";
 import { trial } from "./trial.js";
 
-// Circuits up to this k are loaded automatically, larger ones on request.
+// Circuits up to this k are drawn automatically, larger ones on request.
 const READ_MAX_K = 16;
-const GATES_MAX = 200;
 
 const shapeTiles = (circuit) => h("div", { class: "tiles" },
   tile("Rows", `2^${circuit.shape.k}`, `${number(circuit.shape.rows_used)} used`),
@@ -22,27 +18,31 @@ const shapeTiles = (circuit) => h("div", { class: "tiles" },
   tile("Instance", number(circuit.shape.instance_columns), "columns"),
   tile("Proof", bytes(circuit.proof_bytes), "each"));
 
-const gateRows = (ir) => ir.gates.flatMap((gate, index) => gate.constraints.map((constraint, at) => ({
-  gate: at === 0 ? gate.name || `gate ${index}` : "", name: constraint.name, ...polynomial(ir, constraint.expression),
-})));
+// An image runs no script, whatever names the plugin put into it.
+const picture = (circuit, svg, signal) => {
+  const src = URL.createObjectURL(new Blob([svg], { type: "image/svg+xml" }));
+  signal.addEventListener("abort", () => URL.revokeObjectURL(src));
+  return [h("div", { class: "scroll", role: "region", tabindex: "0", "aria-label": "The picture of the layout" },
+    h("img", { class: "layout", src, alt: "The circuit's columns side by side, with its rows downward and its regions as coloured boxes" })),
+  h("div", { class: "buttons" }, button("Download the picture", () => save(`${circuit.id}.svg`, svg, "image/svg+xml")))];
+};
 
-const inside = (ir, regions, signal) => {
-  const rows = gateRows(ir);
+const inside = (circuit, { svg, constraints, lookups, more }, signal) => {
+  const regions = circuit.regions ?? [];
   return [
-    h("p", { class: "quiet" }, `${counted(ir.gates.length, "gate")}, ${counted(ir.lookups.length, "lookup")}, ${counted(ir.permutation.length, "column")} in copy constraints, `
-      + `${counted(ir.selectors.length, "selector")}; ${number(usableRows(ir))} rows are usable.`),
     table("Gates as formulas; each is zero where its selectors are on", [
       ["Gate", (row) => row.gate, "name"],
       ["Constraint", (row) => row.name, "name"],
-      ["Selectors", (row) => h("code", {}, row.when.join(" "))],
+      ["Selectors", (row) => h("code", {}, row.selectors.join(" "))],
       ["Must be zero", (row) => h("code", { class: "formula" }, row.polynomial), "wide"],
-    ], rows.slice(0, GATES_MAX), "No gates."),
-    rows.length > GATES_MAX && h("p", { class: "quiet" }, `The first ${GATES_MAX} of ${number(rows.length)} constraints.`),
-    ir.lookups.length > 0 && table("Lookups", [
+    ], constraints, "No gates."),
+    lookups.length > 0 && table("Lookups", [
       ["Inputs", (row) => h("code", { class: "formula" }, row.inputs.join(", ")), "wide"],
       ["Must be in the table", (row) => h("code", {}, row.table.join(", "))],
-    ], ir.lookups.map((each) => lookup(ir, each))),
-    h("h3", {}, "Layout"), layout(ir, regions, signal),
+    ], lookups),
+    more > 0 && h("p", { class: "quiet" }, `And ${number(more)} more.`),
+    h("h3", {}, "Layout"),
+    svg ? picture(circuit, svg, signal) : h("p", {}, "The picture is too large to send. ", h("code", {}, "aureole plugin layout"), " draws it from the component."),
     regions.length > 0 && table("Regions by name; # stands for any number", [
       ["Region", (each) => each.name, "name"],
       ["Count", (each) => number(each.regions), "right"],
@@ -56,11 +56,11 @@ const inside = (ir, regions, signal) => {
 const reading = (circuit, signal) => {
   const place = h("div", {});
   const read = async () => {
-    put(place, h("p", { class: "quiet" }, "Reading the circuit …"));
+    put(place, h("p", { class: "quiet" }, "The node is drawing the circuit …"));
     try {
-      put(place, ...inside(decode(await blob(`circuits/${circuit.id}/ir`, signal)), circuit.regions ?? [], signal));
+      put(place, ...inside(circuit, await get(`circuits/${circuit.id}/drawing`, signal), signal));
     } catch (problem) {
-      if (!signal.aborted) put(place, problemBox(problem));
+      if (!signal.aborted) put(place, problemBox(problem), button("Try again", read));
     }
   };
   if (circuit.shape.k <= READ_MAX_K) read();

@@ -2,7 +2,10 @@
 
 use aureole_api::{
     codes::{circuit, node, plugin, request},
-    rest::{CheckReport, CheckRequest, Circuit, CircuitRequest, Contract, TogetherCircuitRequest},
+    rest::{
+        CheckReport, CheckRequest, Circuit, CircuitRequest, Contract, Drawing,
+        TogetherCircuitRequest,
+    },
 };
 use axum::http::Method;
 use serde_json::json;
@@ -17,7 +20,15 @@ use super::{
 const TAG: &str = "circuits";
 
 pub(super) fn operations() -> Vec<Operation> {
-    vec![put(), together(), show(), ir(), contract(), check()]
+    vec![
+        put(),
+        together(),
+        show(),
+        ir(),
+        drawing(),
+        contract(),
+        check(),
+    ]
 }
 
 fn put() -> Operation {
@@ -137,6 +148,22 @@ fn ir() -> Operation {
     .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
     .refuses(families(OF_COMPONENTS))
     .refuses(node_errors())
+}
+
+fn drawing() -> Operation {
+    let path = "/api/v1/circuits/{circuit}/drawing";
+    Operation::new(TAG, "drawCircuit", Method::GET, path)
+        .says(
+            "Draws a circuit",
+            "A picture of its layout, and its first 200 constraints and lookups as formulas. A \
+             prover makes them, so the request may wait for one. The picture of a retired \
+             plugin's circuit has no regions.",
+        )
+        .with(parameters::circuit())
+        .answers::<Drawing>(200, &[], "The picture and the formulas.")
+        .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
+        .refuses(families(&["task", "node"]))
+        .refuses(families(OF_COMPONENTS))
 }
 
 fn contract() -> Operation {

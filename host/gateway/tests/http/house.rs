@@ -7,8 +7,8 @@ use aureole_client::{
     Problem, codes,
     rest::{
         AuditTrail, Cell, CheckReport, Circuit, CircuitKey, CircuitState, ClusterMember,
-        ClusterStanding, Contract, ContractCost, Delivery, DeliveryList, DeliveryState, Elements,
-        Estimate, EventKind, Explanation, Failure, Health, Key, KeyList, LogProof, Me,
+        ClusterStanding, Contract, ContractCost, Delivery, DeliveryList, DeliveryState, Drawing,
+        Elements, Estimate, EventKind, Explanation, Failure, Health, Key, KeyList, LogProof, Me,
         NamedRegions, NewKey, Overview, Plugin, PluginList, PluginRef, PluginState, ProofRecord,
         Quotas, Revocation, Role, Task, TaskCounts, TaskKind, TaskPage, TaskState, Tenant,
         TenantList, TenantLoad, Timestamp, Usage, Verdict, VerifyingKey, VerifyingKeyList,
@@ -425,6 +425,18 @@ impl Perform<GetCircuitKey> for FakePlatform {
         GetCircuitKey { circuit }: GetCircuitKey,
     ) -> Result<CircuitKey, Problem> {
         Ok(circuit_key(circuit, None))
+    }
+}
+
+#[async_trait]
+impl Perform<DrawCircuit> for FakePlatform {
+    async fn perform(&self, _: &Caller, _: DrawCircuit) -> Result<Drawing, Problem> {
+        Ok(Drawing {
+            svg: Some("<svg/>".to_owned()),
+            constraints: Vec::new(),
+            lookups: Vec::new(),
+            more: 0,
+        })
     }
 }
 

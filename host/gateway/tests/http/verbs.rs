@@ -38,6 +38,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ),
     ("showCircuit", "aureole.v1.Circuits/GetCircuit"),
     ("downloadCircuit", "aureole.v1.Circuits/DownloadCircuit"),
+    ("drawCircuit", "aureole.v1.Circuits/DrawCircuit"),
     ("getContract", "aureole.v1.Circuits/GetContract"),
     ("checkInput", "aureole.v1.Circuits/CheckInput"),
     ("submitTask", "aureole.v1.Tasks/SubmitTask"),

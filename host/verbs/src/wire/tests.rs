@@ -85,6 +85,8 @@ fn verbs_of_plugins_and_circuits_keep_the_form_that_other_builds_of_a_cluster_kn
         &download,
         &json!({"circuit_ir": {"circuit": circuit, "part": 1}}),
     );
+    let draw = DrawCircuit { circuit: CIRCUIT };
+    is_written_as(&draw, &json!({"draw_circuit": {"circuit": circuit}}));
     let check = CheckInput {
         circuit: CIRCUIT,
         input: json!({"value": 7}),

@@ -197,6 +197,9 @@ impl Prover {
                 self.require_key(&circuit)?;
                 self.contract(&circuit)
             }
+            Request::Draw { circuit, ref title } => {
+                super::drawing::draw(&self.circuit(circuit)?.circuit, title, &blobs)
+            }
             Request::CircuitPart { total } => Ok(plain(self.arriving.add(&blobs, total))),
             Request::Crates { circuit, setup } => Ok(plain(self.circuit(circuit)?.crates(setup))),
             Request::GenerateParams { k_min, k_max } => {
@@ -544,7 +547,7 @@ pub(super) fn thread_pool(threads: usize) -> Result<ThreadPool, Reply> {
     })
 }
 
-fn malformed(error: &aureole_ir::DecodeError) -> Reply {
+pub(super) fn malformed(error: &aureole_ir::DecodeError) -> Reply {
     Reply::Refused(clean_problem("ir.malformed", error))
 }
 

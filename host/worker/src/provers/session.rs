@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use aureole_api::rest::Drawing;
 use aureole_prover::{Contract, Values};
 use aureole_store::{DepotError, Digest, Secret};
 use bytes::Bytes;
@@ -281,6 +282,31 @@ impl Session {
             (Reply::Unsatisfied(unsatisfied), _) => Ok(Err(Unsatisfied(*unsatisfied))),
             _ => Err(self.lease.unexpected(during)),
         }
+    }
+
+    /// Draws the circuit, and writes its formulas. Without annotations, the picture has no regions.
+    ///
+    /// # Errors
+    /// As [`Session::prove`].
+    pub async fn draw(
+        &mut self,
+        title: String,
+        annotations: Option<&[u8]>,
+    ) -> Result<Drawing, Error> {
+        let during = "drawing the circuit";
+        let request = Request::Draw {
+            circuit: self.key(),
+            title,
+        };
+        let limit = self.inner.config.verify_timeout;
+        let (reply, blobs) = self
+            .call(&request, annotations.as_slice(), during, limit, &mut |_| {})
+            .await?;
+        let drawing = match (reply, &*blobs) {
+            (Reply::Made { .. }, [drawing]) => serde_json::from_slice(drawing).ok(),
+            _ => None,
+        };
+        drawing.ok_or_else(|| self.lease.unexpected(during))
     }
 
     pub(super) async fn contract(&mut self) -> Result<Contract, Error> {

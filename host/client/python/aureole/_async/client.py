@@ -113,6 +113,10 @@ class AsyncAureole(AsyncRequests):
         """A circuit's canonical bytes."""
         return await self._call("GET", f"/circuits/{segment(circuit)}/ir")
 
+    async def drawing(self, circuit: Reference) -> types.Drawing:
+        """A picture of a circuit's layout as SVG, and its constraints as formulas."""
+        return await self._json(types.Drawing, "GET", f"/circuits/{segment(circuit)}/drawing")
+
     async def contract(self, circuit: Reference) -> types.Contract:
         """The contract that verifies a circuit's proofs on Ethereum: `solidity`, how to compile it, and its
         cost. A task's `proof.calldata` is what to call it with."""

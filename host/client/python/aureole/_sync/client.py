@@ -114,6 +114,10 @@ class Aureole(Requests):
         """A circuit's canonical bytes."""
         return self._call("GET", f"/circuits/{segment(circuit)}/ir")
 
+    def drawing(self, circuit: Reference) -> types.Drawing:
+        """A picture of a circuit's layout as SVG, and its constraints as formulas."""
+        return self._json(types.Drawing, "GET", f"/circuits/{segment(circuit)}/drawing")
+
     def contract(self, circuit: Reference) -> types.Contract:
         """The contract that verifies a circuit's proofs on Ethereum: `solidity`, how to compile it, and its
         cost. A task's `proof.calldata` is what to call it with."""
