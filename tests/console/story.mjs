@@ -5,13 +5,18 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
+import path from "node:path";
+import { pathToFileURL } from "node:url";
+import { deflateSync, inflateSync } from "node:zlib";
 
 import { Browser, NARROW } from "./browser.mjs";
 
 const [url, pictures, merkle, workload, forEthereum, range] = process.argv.slice(2);
 const { AUREOLE_KEY: key, AUREOLE_BROWSER: executable, AUREOLE_BROWSER_TOOLS: tools } = process.env;
 const HOSTILE = "<img src=x onerror=window.ran=1>";
+// The place of k in a circuit's bytes, after their magic, proof system and field.
+const K_AT = 18;
 
 const browser = await Browser.start({ tools, executable, pictures });
 const { page } = browser;
@@ -208,7 +213,7 @@ try {
   });
 
   await step("proof and receipt are downloaded and verified in the page", async () => {
-    const proof = await downloaded("Download the proof");
+    const proof = await downloaded("Download the bare proof");
     const shown = await page.locator("dd code", { hasText: /^[0-9a-f]{64}$/ }).first().textContent();
     assert.equal(createHash("sha256").update(proof).digest("hex"), shown);
     const receipt = JSON.parse(await downloaded("Download the receipt"));
@@ -216,8 +221,38 @@ try {
     await button("Verify here").click();
     await page.getByText("All checks passed.").waitFor();
     assert.equal(await page.locator("#verdict .checks li.good").count(), 7);
+    await page.locator("#trusted", { hasText: "own plugin merkle" }).waitFor();
+    assert.ok(![...browser.urls].some((asked) => asked.includes("proofs/verify")), "the node was asked for its verdict");
     await browser.isOpenToAll("task");
-    await browser.picture("task");
+    await everyWay("task");
+  });
+
+  await step("the exported page has the proof file, and verifies it offline", async () => {
+    const file = await downloaded("Download the proof file");
+    assert.equal(JSON.parse(file).receipt.leaf.task, done);
+    const saved = path.resolve(pictures, "exported.html");
+    await writeFile(saved, await downloaded("Export as a web page"));
+    const recipient = await browser.chromium.newPage({ offline: true });
+    await recipient.goto(pathToFileURL(saved).href);
+    await recipient.getByRole("heading", { name: "Verified", exact: true }).waitFor();
+    await recipient.close();
+  });
+
+  await step("a changed file fails in the page, and one too large for a browser says so", async () => {
+    const file = JSON.parse(await downloaded("Download the proof file"));
+    const verifyAs = async (changes) => {
+      await page.route(/\/bundle$/, (route) => route.fulfill({ json: { ...file, ...changes } }), { times: 1 });
+      await button("Verify here").click();
+    };
+    await verifyAs({ public_inputs: file.public_inputs.map(({ name, values }) => ({ name, values: values.map(() => `0x${"1".padStart(64, "0")}`) })) });
+    await page.locator("#verdict li.bad", { hasText: "Do not accept it" }).waitFor();
+    assert.equal(await page.locator("#trusted").count(), 0);
+    const circuit = inflateSync(Buffer.from(file.circuit, "base64"));
+    circuit[K_AT] = 17;
+    await verifyAs({ circuit: deflateSync(circuit).toString("base64") });
+    await page.getByRole("alert").getByText("the circuit has 2^17 rows, and the limit here is 2^16").waitFor();
+    await page.getByRole("alert").getByText("aureole verify FILE").waitFor();
+    await everyWay("too-large");
   });
 
   await step("a task that fails shows the constraint that does not hold", async () => {
@@ -268,7 +303,7 @@ try {
     await everyWay("ethereum");
     await page.getByText("anybody can forge such proofs").waitFor();
     await button("Verify here").click();
-    await page.getByText("anybody can forge this proof").waitFor();
+    await page.locator("#verdict li.bad", { hasText: /forge/ }).waitFor();
     await page.getByText("A check failed.").waitFor();
   });
 

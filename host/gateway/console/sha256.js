@@ -67,12 +67,6 @@ export const join = (...parts) => {
   return whole;
 };
 
-export const base64 = (bytes) => {
-  let text = "";
-  for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192));
-  return btoa(text);
-};
-
 export const unbase64 = (text) => Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 
 export const same = (a, b) => a.length === b.length && a.every((byte, index) => byte === b[index]);

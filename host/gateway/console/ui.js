@@ -63,6 +63,7 @@ export const problemBox = (problem) => {
   if (body.code && !body.code.startsWith("console."))
     explained(body.code).then((code) => { if (code) put(advice, h("strong", {}, "What to do: "), code.what_to_do); });
   else if (body.code === "console.network") put(advice, h("strong", {}, "What to do: "), "Check that the node is running and that this browser can reach it, then try again.");
+  else if (body.code === "console.verifier") put(advice, h("strong", {}, "What to do: "), "Download the proof file, and run ", h("code", {}, "aureole verify FILE"), ".");
   return h("div", { class: "problem", role: "alert" },
     h("p", {}, h("strong", {}, body.title ?? "refused"), " ", h("code", {}, body.code ?? "")),
     body.detail && body.detail !== body.title && h("p", {}, body.detail),

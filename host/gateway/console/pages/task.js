@@ -1,6 +1,6 @@
 // The page of one task: first what it proved or why it failed, then its stages live and why it waits.
 
-import { blob, events, get, remove } from "../api.js";
+import { blob, events, get, remove, text } from "../api.js";
 import { h, put } from "../dom.js";
 import { bytes, number, short, span, when, words } from "../format.js";
 import { claim, readable } from "../reading.js";
@@ -88,7 +88,7 @@ const statement = (task, { circuit, plugin }) => {
   const place = ([name]) => circuit?.public_inputs?.findIndex((input) => input.name === name) ?? 0;
   const rows = [...readable(task.public_inputs ?? {}, schema)].sort((a, b) => place(a) - place(b));
   const said = claims.length > 0 ? claims : [plugin?.summary].filter(Boolean);
-  return [said.map((text) => h("p", { class: "claim" }, text)),
+  return [said.map((each) => h("p", { class: "claim" }, each)),
     said.length > 0 && h("p", { class: "quiet" }, "In the words of the plugin ", link(task.plugin, `plugins/${plugin.digest}`), "."),
     table("Public inputs", [
       ["Public input", ([name]) => h("code", {}, name)],
@@ -98,13 +98,26 @@ const statement = (task, { circuit, plugin }) => {
     ], rows, "No public inputs.")];
 };
 
-const downloads = (task, context) => {
+const exported = async (task, signal) => {
+  const [{ selfVerifyingPage }, page, file] = await Promise.all([import("/verify/index.js"), text("/verify", signal), blob(`tasks/${task.id}/bundle`, signal)]);
+  return selfVerifyingPage(page, file);
+};
+
+const downloads = (task, { signal }) => {
   const told = h("div", {});
-  const proof = button("Download the proof", () => doing(proof, told, async () =>
-    save(`${task.id}.proof`, await blob(`tasks/${task.id}/proof`, context.signal))), "main", { id: "download-proof" });
-  const receipt = task.receipt && button("Download the receipt", () => doing(receipt, told, async () =>
-    save(`${task.id}.receipt.json`, `${JSON.stringify(await get(`tasks/${task.id}/receipt`, context.signal), null, 2)}\n`, "application/json")), undefined, { id: "download-receipt" });
-  return [h("div", { class: "buttons" }, proof, receipt), told];
+  const offer = (label, ending, content, kind) => {
+    const control = button(label, () => doing(control, told, async () => save(`${task.id}.${ending}`, await content())), kind);
+    return control;
+  };
+  return [
+    h("p", {}, "The proof file has all that a recipient needs, for ", h("code", {}, "aureole verify"), " or ",
+      h("a", { href: "/verify" }, "the verifier's page"), ". The web page has the file inside, and verifies itself offline."),
+    h("div", { class: "buttons" },
+      offer("Download the proof file", "json", () => blob(`tasks/${task.id}/bundle`, signal), "main"),
+      offer("Export as a web page", "html", () => exported(task, signal)),
+      offer("Download the bare proof", "proof", () => blob(`tasks/${task.id}/proof`, signal)),
+      task.receipt && offer("Download the receipt", "receipt.json", async () => `${JSON.stringify(await get(`tasks/${task.id}/receipt`, signal), null, 2)}\n`)),
+    told];
 };
 
 const ethereum = (task, circuit, context) => {

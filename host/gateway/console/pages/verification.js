@@ -1,34 +1,42 @@
-// Verifies a proof. The browser checks the digests, the place in the log and the checkpoint's signature. The
-// node verifies the proof itself.
+// Verifies a task's proof file in the browser: the proof with the WebAssembly verifier, then its digest, its place
+// in the log and the checkpoint's signature.
 
-import { blob, get, post, text } from "../api.js";
+import { get, Problem, text } from "../api.js";
 import { h, put } from "../dom.js";
 import { publicInputsDigest, receiptChecks } from "../log.js";
-import { base64, hex, sha256 } from "../sha256.js";
+import { hex, sha256, unbase64 } from "../sha256.js";
 import { button, checklist, doing, say } from "../ui.js";
 
-const ofProof = async (task, signal) => {
-  const proof = await blob(`tasks/${task.id}/proof`, signal);
-  const verdict = await post("proofs/verify", { circuit: task.circuit, public_inputs: task.public_inputs ?? {}, proof: base64(proof) }, signal);
-  const digest = hex(sha256(proof));
-  return [{
-    name: "The downloaded proof has the digest that the task shows.", ok: digest === task.proof.digest && proof.length === task.proof.bytes,
-  }, {
-    name: "The proof is valid for the circuit's key and these public inputs, and the key is not revoked.",
-    ok: verdict.valid, note: verdict.reason ?? (verdict.revoked ? `The key is revoked: ${verdict.revoked.reason}` : undefined),
-  }, ...(verdict.forgeable ? [{
-    name: "The key was made with a ceremony's parameters.", ok: false, note: "It was made with --unsafe-setup: anybody can forge this proof.",
-  }] : []), ...(verdict.trusted_ceremony ? [{
-    name: "The operator trusts the key's ceremony.", ok: true, note: `It is not a known ceremony. Its fingerprint is ${verdict.trusted_ceremony}.`,
-  }] : [])];
+// The verifier throws if it cannot check a file, for example because the circuit is too large for a browser.
+const verdictOf = async (file, options) => {
+  try {
+    const { verify } = await import("/verify/index.js");
+    return await verify(file, options);
+  } catch (error) {
+    throw new Problem({ code: "console.verifier", title: "this browser could not check the proof", detail: error.message });
+  }
 };
 
-const ofReceipt = async (task, signal) => {
-  const [receipt, key, circuit] = await Promise.all([
-    get(`tasks/${task.id}/receipt`, signal), text("log/key", signal), get(`circuits/${task.circuit}`, signal),
-  ]);
+// Whether the verified public inputs are those of the task, which has the values of all its inputs in turn.
+const hasValues = (task, verdict) => Object.entries(task.public_inputs ?? {}).every(([name, shown]) =>
+  verdict.inputs.flat().filter((each) => each.name === name).flatMap((each) => each.hex).join() === [shown].flat().join());
+
+const ofProof = (task, proof, verdict) => [{
+  name: "The proof holds for the circuit's key and the public inputs shown here.",
+  ok: verdict.outcome === "verified" && hasValues(task, verdict), note: verdict.reason && `Do not accept it: ${verdict.reason.message}.`,
+}, {
+  name: "The proof has the digest that the task shows.", ok: hex(sha256(proof)) === task.proof.digest,
+}];
+
+const trusted = ({ first_party: known, key_digest: digest, ceremony }) => h("p", { id: "trusted" },
+  "Trusted key: ", h("code", {}, digest), ". ",
+  known ? `The verifier knows it as the key of Aureole's own plugin ${known.plugin}.`
+    : "This node names it for the circuit. A recipient needs this digest from you, or cannot tell what was proved.",
+  ceremony && !ceremony.known && ` Its ceremony ${ceremony.name} is not a known one: this node's operator trusts it.`);
+
+const ofReceipt = async (task, circuit, receipt, signal) => {
   const { leaf, opening } = receipt;
-  const checks = await receiptChecks(receipt, key);
+  const checks = await receiptChecks(receipt, await text("log/key", signal));
   const inputs = publicInputsDigest(task.together?.map((each) => each.public_inputs) ?? task.public_inputs, circuit.public_inputs ?? []);
   return [{
     name: "The log's leaf names this task, this circuit, its key and this proof.",
@@ -36,21 +44,23 @@ const ofReceipt = async (task, signal) => {
   }, ...checks, ...(opening ? [{ name: "The receipt's public inputs are the ones shown here.", ok: opening.public_inputs === inputs }] : [])];
 };
 
+const verified = async (task, signal) => {
+  const [written, circuit] = await Promise.all([text(`tasks/${task.id}/bundle`, signal), get(`circuits/${task.circuit}`, signal)]);
+  const verdict = await verdictOf(written, { key: circuit.key_digest, ceremonies: [task.proof.trusted_ceremony].filter(Boolean), signal });
+  const { proof, receipt } = JSON.parse(written);
+  return { verdict, checks: [...ofProof(task, unbase64(proof), verdict), ...(receipt ? await ofReceipt(task, circuit, receipt, signal) : [])] };
+};
+
 export const verification = (task, context) => {
   const [told, list] = [h("div", {}), h("div", { id: "verdict" })];
   const go = button("Verify here", async () => {
-    const checks = await doing(go, told, async () => {
-      put(list, h("p", { class: "quiet" }, "Verifying …"));
-      try {
-        return [...await ofProof(task, context.signal), ...(task.receipt ? await ofReceipt(task, context.signal) : [])];
-      } catch (problem) {
-        put(list);
-        throw problem;
-      }
-    });
-    if (!checks) return;
-    const good = checks.every((check) => check.ok !== false);
-    put(list, h("p", { class: `verdict ${good ? "good" : "bad"}` }, good ? "All checks passed." : "A check failed."), checklist(checks));
+    put(list, h("p", { class: "quiet" }, "Verifying in this browser … A large circuit can take minutes."));
+    const found = await doing(go, told, () => verified(task, context.signal));
+    put(list);
+    if (!found) return;
+    const good = found.checks.every((check) => check.ok !== false);
+    put(list, h("p", { class: `verdict ${good ? "good" : "bad"}` }, good ? "All checks passed." : "A check failed."),
+      good && trusted(found.verdict), checklist(found.checks));
     say(good ? "All checks passed" : "A check failed");
   }, undefined, { id: "verify" });
   return h("div", {}, h("div", { class: "buttons" }, go), told, list);
