@@ -176,6 +176,21 @@ try {
     await browser.goto("#/plugins", "Plugins");
   });
 
+  await step("an example's large integer reaches the form and the request with all its digits", async () => {
+    const largest = String(2n ** 64n - 1n);
+    await page.route(/\/api\/v1\/plugins\/range$/, async (route) => {
+      const body = (await (await route.fetch()).text()).replace(/"hi":"?\d+"?/, `"hi":${largest}`);
+      await route.fulfill({ body, contentType: "application/json" });
+    }, { times: 1 });
+    // A reload drops the form's values.
+    await page.reload();
+    await browser.goto("#/plugins", "Plugins");
+    await browser.goto("#/plugins/range", /^range@/);
+    assert.equal(await page.getByRole("textbox", { name: "hi", exact: true }).inputValue(), largest);
+    assert.ok((await page.locator("#request").textContent()).includes(largest));
+    await browser.goto("#/plugins", "Plugins");
+  });
+
   await step("a circuit shows its shape, gates, layout and key", async () => {
     await page.getByRole("table", { name: "Plugins by name and version" }).getByRole("link", { name: "merkle", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: /^merkle@/ }).waitFor();

@@ -1,6 +1,8 @@
 // The client of the REST API: JSON, bytes, uploads and server-sent events. The key is kept in this module and
 // in the tab's sessionStorage. It is sent only in the Authorization header, never in a URL.
 
+import { parse } from "./exact.js";
+
 const STORED = "aureole.key";
 const BASE = "/api/v1";
 
@@ -103,6 +105,9 @@ export const health = async (signal) => {
 };
 
 export const text = async (path, signal) => (await send("GET", path, { signal })).text();
+
+// A plugin. Integers of its schemas and parameters that are too large for a number become `Exact`.
+export const getPlugin = async (reference, signal) => parse(await text(`plugins/${encodeURIComponent(reference)}`, signal));
 
 export const blob = async (path, signal) =>
   new Uint8Array(await (await send("GET", path, { signal })).arrayBuffer());

@@ -5,6 +5,7 @@
 // checks the input and names the wrong field. Numbers are sent as the typed digits, so they lose no precision.
 
 import { fresh, h, put } from "./dom.js";
+import { Exact } from "./exact.js";
 import { badge, button, choice, field } from "./ui.js";
 
 const DEPTH_MAX = 8;
@@ -176,7 +177,7 @@ const whole = (name, schema, given, required) => {
 const isWhole = (options, root) => options.map((option) => resolve(option, root).type).sort().join() === "integer,string";
 
 // Whether a variant has the type and the required fields of a value.
-const suits = (option, value) => [option.type].flat().includes(Array.isArray(value) ? "array" : Number.isInteger(value) ? "integer" : typeof value)
+const suits = (option, value) => [option.type].flat().includes(Array.isArray(value) ? "array" : Number.isInteger(value) || value instanceof Exact ? "integer" : typeof value)
   && (option.type !== "object" || (option.required ?? []).every((key) => value?.[key] !== undefined));
 
 // One of several variants, which the user selects.

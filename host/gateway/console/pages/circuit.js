@@ -1,6 +1,6 @@
 // A circuit: its shape, gates and layout, what it costs, its key, and a form to try it.
 
-import { get, post, replace, withQuery } from "../api.js";
+import { get, getPlugin, post, replace, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { bytes, number, quantile, span, when, words } from "../format.js";
 import { badge, button, dialog, doing, facts, field, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
@@ -161,7 +161,7 @@ export const show = async (context) => {
   const id = encodeURIComponent(context.parts[0]);
   const circuit = await get(`circuits/${id}`, signal);
   const [plugin, page] = await Promise.all([
-    get(`plugins/${circuit.component}`, signal).catch(() => undefined),
+    getPlugin(circuit.component, signal).catch(() => undefined),
     get(withQuery("tasks", { circuit: circuit.id, limit: 50 }), signal),
   ]);
   const place = h("div", {});

@@ -1,6 +1,6 @@
 // The page of one plugin: the form that makes a proof, then description, versions, circuits and sharing.
 
-import { call, get, remove, replace, withQuery } from "../api.js";
+import { call, get, getPlugin, remove, replace, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { bytes, short, when } from "../format.js";
 import { schemaForm } from "../schema-form.js";
@@ -81,7 +81,7 @@ const acts = (plugin, context, again) => {
 
 export const show = async (context) => {
   const { signal } = context;
-  const plugin = await get(`plugins/${encodeURIComponent(context.parts[0])}`, signal);
+  const plugin = await getPlugin(context.parts[0], signal);
   const mayProve = context.may("admin", "author", "submitter");
   const [all, circuits, standard] = await Promise.all([get("plugins", signal), circuitsOf(plugin, signal),
     mayProve && plugin.state === "ready" && plugin.default_circuit && get(`circuits/${plugin.default_circuit}`, signal).catch(() => undefined)]);
@@ -90,7 +90,7 @@ export const show = async (context) => {
   const place = h("div", {});
   const again = async () => {
     try {
-      put(place, ...page(await get(`plugins/${plugin.digest}`, signal)));
+      put(place, ...page(await getPlugin(plugin.digest, signal)));
     } catch (problem) {
       put(place, problemBox(problem));
     }
