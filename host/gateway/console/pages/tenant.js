@@ -19,7 +19,7 @@ export const usage = (used) => [
     meter("Core-seconds this hour", used.core_seconds_this_hour, used.quotas.core_seconds, number),
     meter("Bytes of inputs", used.queued_bytes, used.quotas.queued_bytes, bytes),
     meter("Bytes of components", used.stored_bytes, used.quotas.stored_bytes, bytes)),
-  facts(["Running", number(used.running)], ["Proofs", number(used.proofs)], ["Failed", number(used.failed)],
+  facts(["Running", number(used.running)], ["Proofs", number(used.proofs)], ["Failed or refused", number(used.failed)],
     ["Tasks", number(used.tasks)], ["Core-seconds so far", number(used.core_seconds)], ["Inputs so far", bytes(used.input_bytes)], ["Plugins", number(used.plugins)]),
 ];
 
