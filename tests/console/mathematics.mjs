@@ -35,6 +35,10 @@ for (const [reading, value, text] of [
   [undefined, 18n, "18"], [undefined, 2n ** 64n], ["bytes", 18n], ["number", 2n ** 64n, "18446744073709551616"], ["colour", 18n, "18"],
   ["address", 255n, `0x${"0".repeat(38)}ff`], ["address", 2n ** 160n], ["time", 1_700_000_000n, "2023-11-14T22:13:20Z"], ["time", 2n ** 64n],
 ]) assert.deepEqual(readable({ a: element(value) }, { "x-aureole": { public_inputs: { a: reading } } }).get("a"), [text ?? element(value)]);
+for (const [reading, values, decimals, texts] of [
+  ["amount", [7n], [2n], ["0.07"]], ["amount", [7n], [0n], ["7"]], ["amount", [7n], [39n], ["7"]], ["amount", [7n, 7n], [1n, 2n], ["7", "7"]],
+  ["text", [0x3831n, 0n], [], ['"18"']], ["text", [0n, 0x3831n], [], ["0", "14385"]], ["text", [0xffn], [], ["255"]], ["text", [0xae80e2n], [], ['"\\u{202e}"']],
+]) assert.deepEqual(readable({ a: values.map(element), decimals: decimals.map(element) }, { "x-aureole": { public_inputs: { a: reading } } }).get("a"), texts);
 const lo = readable({ lo: element(18n) }, null);
 assert.equal(claim(lo, { "x-aureole": { claim: "{lo} in {bits} bits, {constructor} {{" } }, { lo: 9, bits: 64 }), "18 in 64 bits, {constructor} {{");
 for (const schema of [undefined, true, {}, { "x-aureole": null }, { "x-aureole": { claim: 7 } }]) assert.equal(claim(lo, schema, {}), undefined);
