@@ -8,6 +8,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use aureole_ledger::{Ceiling, Millis, Reading, TenantId};
 use aureole_telemetry::LeaderMeters;
 
+use crate::timeouts::Timeouts;
+
 /// The configuration of a coordinator.
 #[derive(Clone, Debug)]
 pub struct Config {
@@ -27,6 +29,8 @@ pub struct Config {
     pub dir: PathBuf,
     /// Folder of the tiles of the log of proofs. Default `receipts` in `dir`.
     pub receipts_dir: PathBuf,
+    /// The interval of Raft's heartbeats. Its other timeouts are multiples of it. Default 200 ms.
+    pub heartbeat: Duration,
     /// How long a lease lasts without a heartbeat. Default 10 s.
     pub lease: Duration,
     /// The number of workers that may be lost during one task before it fails. Default 5.
@@ -95,6 +99,7 @@ impl Config {
             stays_alone: None,
             receipts_dir: dir.join("receipts"),
             dir,
+            heartbeat: Timeouts::DEFAULT.heartbeat,
             lease: Duration::from_secs(10),
             losses_max: aureole_ledger::limits::LOSSES_DEFAULT,
             ceilings: BTreeMap::new(),
@@ -102,6 +107,12 @@ impl Config {
             snapshot_every: crate::limits::SNAPSHOT_EVERY,
             meters: LeaderMeters::default(),
             simulation: None,
+        }
+    }
+
+    pub(crate) const fn timeouts(&self) -> Timeouts {
+        Timeouts {
+            heartbeat: self.heartbeat,
         }
     }
 

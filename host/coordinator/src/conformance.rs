@@ -510,7 +510,13 @@ async fn a_member_without_an_address_is_unreachable() {
     let log = LogStore::open(dir.path()).unwrap();
     let snapshots = SnapshotFile::open(dir.path()).unwrap();
     let dial = Arc::new(DialNothing);
-    let mut network = Network::new(identity.into(), dial, log.newest(), snapshots);
+    let mut network = Network::new(
+        identity.into(),
+        dial,
+        log.newest(),
+        snapshots,
+        crate::timeouts::Timeouts::DEFAULT,
+    );
     let node = Member {
         address: "10.0.0.9:1".to_owned(),
         incarnation: 0,

@@ -26,13 +26,13 @@ pub use self::reads::Behind;
 pub(crate) use self::reads::{Reads, confirm};
 use crate::clock::LedgerClock;
 use crate::identity::Identity;
-use crate::limits::QUORUM_SILENCE_MAX;
 use crate::machine::Facts;
 use crate::network::Network;
 use crate::network::message::HandOver;
 use crate::proposer::ProposeError;
 use crate::raft::{Member, Metrics, Raft, Vote};
 use crate::snapshot::SnapshotFile;
+use crate::timeouts::Timeouts;
 
 /// This member's view of the group: its identity, Raft, the network, and the reason if it had to
 /// stop.
@@ -43,6 +43,7 @@ pub(crate) struct Group {
     /// Why no other member may be added, if none may.
     pub(crate) stays_alone: Option<String>,
     pub(crate) raft: Raft,
+    pub(crate) timeouts: Timeouts,
     pub(crate) facts: Arc<Facts>,
     pub(crate) clock: Arc<LedgerClock>,
     /// Why the cluster's level is below this build's, as this member last found out as the leader.
@@ -87,12 +88,12 @@ impl Group {
 
     /// Returns the leader, if this member knows one and still hears from it.
     pub(crate) fn leader_in(&self, metrics: &Metrics) -> Option<Leader> {
-        leader_of(metrics, *self.misses_leader.borrow())
+        leader_of(metrics, *self.misses_leader.borrow(), self.timeouts)
     }
 
     /// Returns whether this member leads, and a majority has recently confirmed it.
     pub(crate) fn leads(&self) -> bool {
-        leads(&self.raft.metrics().borrow())
+        leads(&self.raft.metrics().borrow(), self.timeouts)
     }
 
     /// Refuses a proposal that could not be committed, because this member has stopped or leads
@@ -108,7 +109,7 @@ impl Group {
                 reason: fatal.to_string(),
             });
         }
-        if has_lost_quorum(&metrics) {
+        if has_lost_quorum(&metrics, self.timeouts) {
             return Err(ProposeError::NotLeader { leader: None });
         }
         Ok(())
@@ -137,17 +138,17 @@ impl Group {
 }
 
 /// Returns whether a member leads, and a majority has recently confirmed it.
-pub(crate) fn leads(metrics: &Metrics) -> bool {
+pub(crate) fn leads(metrics: &Metrics, timeouts: Timeouts) -> bool {
     metrics.running_state.is_ok()
         && metrics.state == ServerState::Leader
-        && !has_lost_quorum(metrics)
+        && !has_lost_quorum(metrics, timeouts)
 }
 
 /// Returns whether no majority has answered this leader for so long that the others may have
 /// elected another.
-fn has_lost_quorum(metrics: &Metrics) -> bool {
+fn has_lost_quorum(metrics: &Metrics, timeouts: Timeouts) -> bool {
     let voters = metrics.membership_config.membership().voter_ids().count();
     let silence = metrics.millis_since_quorum_ack.map(Duration::from_millis);
     // A new leader has no acknowledgement yet; its election counts as one.
-    voters > 1 && silence.is_some_and(|silence| silence > QUORUM_SILENCE_MAX)
+    voters > 1 && silence.is_some_and(|silence| silence > timeouts.quorum_silence())
 }

@@ -41,6 +41,7 @@ mod runtime;
 mod snapshot;
 mod start;
 mod tally;
+mod timeouts;
 mod traces;
 mod turns;
 mod verify;

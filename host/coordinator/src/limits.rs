@@ -83,37 +83,14 @@ pub(crate) const SNAPSHOT_EVERY: u64 = aureole_ledger::limits::SNAPSHOT_ENTRIES 
 /// Log entries kept behind a snapshot, for peers that are a little late.
 pub(crate) const LOG_KEPT: u64 = 500;
 
-/// The interval of heartbeats between members. It is also openraft's timeout for one append,
+/// The default interval of heartbeats between members. It is also openraft's timeout for one append,
 /// including the follower's fsync, which takes milliseconds, or tens of them on a busy disk.
-pub(crate) const HEARTBEAT_MS: u64 = 200;
-/// The shortest wait before an election, after the leader's lease of `ELECTION_MAX_MS` has ended. A
-/// leader counts as lost after four missed heartbeats, and another member stands for election 0.9
-/// to 1.5 s after the loss. openraft checks the clock every one and a half heartbeats.
-pub(crate) const ELECTION_MIN_MS: u64 = 300;
-/// The longest wait before an election, and how long a leader's heartbeat prevents elections.
-pub(crate) const ELECTION_MAX_MS: u64 = 600;
-
-/// How long a member that has heard a leader refuses to elect another: as long as openraft's followers do.
-pub(crate) const LEADERS_LEASE: Duration = Duration::from_millis(ELECTION_MAX_MS);
-
-/// How often a member checks whether it hears a leader. At this rate it has asked the others before
-/// the shortest election timeout ends.
-pub(crate) const CANDIDACY_PAUSE: Duration = Duration::from_millis(HEARTBEAT_MS / 2);
-
-/// How long a member may take to say whether it hears a leader: by then an election would be over.
-pub(crate) const CANDIDACY_PATIENCE: Duration = Duration::from_millis(500);
-
-/// A leader without answers from a majority for this long stops acting as the leader, because the
-/// others may have elected another. Twice the lease.
-pub(crate) const QUORUM_SILENCE_MAX: Duration = Duration::from_millis(2 * ELECTION_MAX_MS);
+/// `timeouts.rs` derives Raft's other timeouts from it.
+pub(crate) const HEARTBEAT: Duration = Duration::from_millis(200);
 
 /// How long a proposal may wait for a majority before its caller is told that the result is
 /// unknown. Longer than two elections; a caller that waits for a gateway has 30 s.
 pub(crate) const PROPOSE_PATIENCE: Duration = Duration::from_secs(5);
-
-/// How long a read waits for a majority to confirm the leader: three tries of one heartbeat each,
-/// plus a margin.
-pub(crate) const READ_PATIENCE: Duration = Duration::from_secs(1);
 
 /// The pause before a leader retries a failed confirmation, because refusals come at once.
 pub(crate) const READ_PAUSE: Duration = Duration::from_millis(20);
@@ -142,9 +119,6 @@ pub(crate) const WORKERS_REJOIN: Duration = Duration::from_secs(5);
 /// this many times `APPEND_BYTES_MAX`. One is usual, plus one for reads. More come from a leader
 /// that timed out, or from its successor.
 pub(crate) const APPENDS_AT_ONCE: usize = 8;
-
-/// How recently a member must have answered the leader's heartbeats to count as reachable.
-pub(crate) const MEMBER_SILENCE_MAX: Duration = Duration::from_secs(2);
 
 /// Bytes in one part of a snapshot's stream: small enough for heartbeats to pass between parts.
 pub(crate) const SNAPSHOT_PART_BYTES: usize = 256 * 1024;

@@ -44,12 +44,12 @@ pub use self::serve::RaftService;
 use crate::dial::{Dial, DialError};
 use crate::identity::Identity;
 use crate::limits::{
-    APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, CANDIDACY_PATIENCE, HELLO_PATIENCE,
-    MEMBER_SILENCE_MAX, MESSAGE_BYTES_MAX, SILENCES_MAX,
+    APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX, SILENCES_MAX,
 };
 use crate::log::Newest;
 use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
+use crate::timeouts::Timeouts;
 
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
@@ -96,6 +96,7 @@ pub(crate) struct Network {
     newest: Newest,
     /// The snapshot for members that are far behind.
     snapshots: SnapshotFile,
+    timeouts: Timeouts,
     /// Raft's runtime.
     runtime: Handle,
     links: Arc<Mutex<BTreeMap<String, Link>>>,
@@ -136,12 +137,14 @@ impl Network {
         dial: Arc<dyn Dial>,
         newest: Newest,
         snapshots: SnapshotFile,
+        timeouts: Timeouts,
     ) -> Self {
         Self {
             identity,
             dial,
             newest,
             snapshots,
+            timeouts,
             runtime: Handle::current(),
             links: Arc::default(),
             answers: Arc::default(),
@@ -157,7 +160,7 @@ impl Network {
     pub(crate) fn hears(&self, member: u64) -> bool {
         let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
         let answered = answers.get(&member);
-        answered.is_some_and(|at| at.elapsed() < MEMBER_SILENCE_MAX)
+        answered.is_some_and(|at| at.elapsed() < self.timeouts.member_silence())
     }
 
     pub(crate) fn peer(&self, target: u64, member: &Member) -> Peer {
@@ -320,7 +323,9 @@ impl Peer {
             caller,
         };
         let send = |mut client: RaftClient<Channel>| async move { client.hello(request).await };
-        let answer = self.within(CANDIDACY_PATIENCE, send).await?;
+        let answer = self
+            .within(self.network.timeouts.candidacy_answer(), send)
+            .await?;
         let hello = answer.map_err(|status| self.refused(&status))?;
         let hello = hello.into_inner();
         if (hello.member, hello.incarnation) != (self.target, self.member.incarnation) {

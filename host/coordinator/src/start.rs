@@ -18,7 +18,7 @@ use crate::group::{
     Group, Halt, LeaderWatch, Reads, alone, found, stand_when_leaderless, watch_leader,
 };
 use crate::identity::Identity;
-use crate::limits::{APPEND_ENTRIES_MAX, ELECTION_MAX_MS, ELECTION_MIN_MS, HEARTBEAT_MS, LOG_KEPT};
+use crate::limits::{APPEND_ENTRIES_MAX, LOG_KEPT};
 use crate::log::{LogError, LogStore};
 use crate::machine::{Facts, Machine};
 use crate::members::keep_level;
@@ -116,7 +116,14 @@ fn joined(
         let (log, machine, snapshots, identity) = open(&config).await?;
         let facts = Arc::clone(&machine.facts);
         let process = getrandom::u64().map_err(|error| failed(&error))?;
-        let network = Network::new(Arc::clone(&identity), dial, log.newest(), snapshots.clone());
+        let timeouts = config.timeouts();
+        let network = Network::new(
+            Arc::clone(&identity),
+            dial,
+            log.newest(),
+            snapshots.clone(),
+            timeouts,
+        );
         let raft = Raft::new(config.node_id, raft_config, network.clone(), log, machine);
         let raft = match config.simulation {
             Some(Simulation { seed }) => seeded(seed, raft).await,
@@ -128,7 +135,8 @@ fn joined(
             identity,
             address: config.address.clone(),
             stays_alone: config.stays_alone.clone(),
-            leader: watch_leader(&raft, misses_leader.subscribe()),
+            leader: watch_leader(&raft, misses_leader.subscribe(), timeouts),
+            timeouts,
             raft,
             facts: Arc::clone(&facts),
             clock: Arc::new(LedgerClock::new(clock, Arc::clone(&facts))),
@@ -150,7 +158,7 @@ fn joined(
             group.raise_level(&proposer).await;
         }
         tokio::spawn(keep_level(Arc::clone(&group), proposer.clone()));
-        let reads = Reads::start(group.raft.clone());
+        let reads = Reads::start(group.raft.clone(), timeouts);
         Ok((group, facts, proposer, reads))
     })
 }
@@ -243,11 +251,13 @@ fn failed(error: &dyn fmt::Display) -> StartError {
 }
 
 fn raft_config(config: &Config) -> Result<openraft::Config, StartError> {
+    let timeouts = config.timeouts();
+    let ms = |time: std::time::Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     openraft::Config {
         cluster_name: config.cluster.clone(),
-        heartbeat_interval: HEARTBEAT_MS,
-        election_timeout_min: ELECTION_MIN_MS,
-        election_timeout_max: ELECTION_MAX_MS,
+        heartbeat_interval: ms(timeouts.heartbeat),
+        election_timeout_min: ms(timeouts.election_min()),
+        election_timeout_max: ms(timeouts.leaders_lease()),
         // In a larger group, elections start only after the others were asked: see
         // `group/candidacy.rs`.
         enable_elect: config.founding == Founding::Alone,

@@ -481,6 +481,7 @@ mod tests {
         config.cluster.listen = Some(config.http.listen);
         config.cluster.secret_file = path();
         config.cluster.snapshot_entries = Some(std::num::NonZeroU32::MIN);
+        config.cluster.heartbeat_ms = Some(200);
         config.tls.dir = path();
         config.depot.reserve_bytes = Some(1);
         config.worker.name = Some(String::new());

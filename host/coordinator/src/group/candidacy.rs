@@ -19,7 +19,7 @@ use openraft::raft::VoteResponse;
 use tokio::time::{Instant, sleep};
 
 use super::Group;
-use crate::limits::{CANDIDACY_PAUSE, LEADERS_LEASE, QUORUM_SILENCE_MAX, RECORD_PATIENCE};
+use crate::limits::RECORD_PATIENCE;
 use crate::raft::{Member, StoredMembership};
 
 /// Why a member must stop.
@@ -45,7 +45,7 @@ pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
             Err(_) if led.is_some_and(|led| led.elapsed() < RECORD_PATIENCE) => {}
             Err(reason) => return group.halt.stop(&group.raft, reason),
         }
-        sleep(CANDIDACY_PAUSE).await;
+        sleep(group.timeouts.candidacy_pause()).await;
     }
 }
 
@@ -62,7 +62,7 @@ impl Group {
     /// another. Its own time as the leader does not count as silence.
     fn note_silence(&self, led: Option<Instant>) {
         let heard = (*self.heard.borrow()).max(led);
-        let is_silent = heard.is_none_or(|heard| heard.elapsed() > QUORUM_SILENCE_MAX);
+        let is_silent = heard.is_none_or(|heard| heard.elapsed() > self.timeouts.quorum_silence());
         self.misses(is_silent && !self.leads());
     }
 
@@ -74,13 +74,13 @@ impl Group {
     /// Returns whether this member leads with a majority, or has just heard from a leader.
     pub(crate) fn hears_leader(&self) -> bool {
         let heard = *self.heard.borrow();
-        self.leads() || heard.is_some_and(|heard| heard.elapsed() < LEADERS_LEASE)
+        self.leads() || heard.is_some_and(|heard| heard.elapsed() < self.timeouts.leaders_lease())
     }
 
     /// Refuses a vote if this member leads, and a majority has answered it within the lease.
     pub(crate) async fn refuses_votes(&self) -> Option<VoteResponse<u64>> {
         let acknowledged = self.raft.metrics().borrow().millis_since_quorum_ack?;
-        if u128::from(acknowledged) >= LEADERS_LEASE.as_millis() {
+        if u128::from(acknowledged) >= self.timeouts.leaders_lease().as_millis() {
             return None;
         }
         // Ask Raft itself, because its metrics lag a moment behind when a leader hands over.

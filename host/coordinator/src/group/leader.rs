@@ -5,6 +5,7 @@ use tokio::sync::watch;
 
 use super::has_lost_quorum;
 use crate::raft::{Metrics, Raft};
+use crate::timeouts::Timeouts;
 
 /// The member that leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,9 +66,14 @@ impl LeaderWatch {
 pub struct Ended;
 
 /// Starts a watch on the leader. It runs on the current runtime until Raft ends.
-pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> LeaderWatch {
+pub(crate) fn watch_leader(
+    raft: &Raft,
+    mut misses: watch::Receiver<bool>,
+    timeouts: Timeouts,
+) -> LeaderWatch {
     let mut metrics = raft.metrics();
-    let (leader, watched) = watch::channel(leader_of(&metrics.borrow(), *misses.borrow()));
+    let (leader, watched) =
+        watch::channel(leader_of(&metrics.borrow(), *misses.borrow(), timeouts));
     tokio::spawn(async move {
         loop {
             let changed = tokio::select! {
@@ -78,7 +84,7 @@ pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> Le
                 break;
             }
             let misses = *misses.borrow_and_update();
-            let now = leader_of(&metrics.borrow_and_update(), misses);
+            let now = leader_of(&metrics.borrow_and_update(), misses, timeouts);
             leader.send_if_modified(|stands| {
                 let differs = *stands != now;
                 if differs {
@@ -94,10 +100,10 @@ pub(crate) fn watch_leader(raft: &Raft, mut misses: watch::Receiver<bool>) -> Le
 }
 
 /// Returns the leader, as far as a member knows. `misses` means that it no longer hears from it.
-pub(crate) fn leader_of(metrics: &Metrics, misses: bool) -> Option<Leader> {
+pub(crate) fn leader_of(metrics: &Metrics, misses: bool, timeouts: Timeouts) -> Option<Leader> {
     let lost = (misses && metrics.state != ServerState::Leader)
         || metrics.running_state.is_err()
-        || (metrics.state == ServerState::Leader && has_lost_quorum(metrics))
+        || (metrics.state == ServerState::Leader && has_lost_quorum(metrics, timeouts))
         // A candidate has no leader.
         || metrics.state == ServerState::Candidate;
     if lost {

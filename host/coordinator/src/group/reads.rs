@@ -12,11 +12,12 @@ use thiserror::Error;
 use tokio::sync::{mpsc, oneshot};
 
 use super::Group;
-use crate::limits::{PROPOSALS_QUEUED_MAX, READ_PATIENCE, READ_PAUSE, START_PATIENCE};
+use crate::limits::{PROPOSALS_QUEUED_MAX, READ_PAUSE, START_PATIENCE};
 use crate::network::message::ReadIndex;
 use crate::proposer::ProposeError;
 use crate::raft::Raft;
 use crate::runtime::apart;
+use crate::timeouts::Timeouts;
 
 type Answer = Result<(), ProposeError>;
 
@@ -38,9 +39,9 @@ pub(crate) struct Reads {
 
 impl Reads {
     /// Starts the task that confirms; it ends when the last clone is dropped.
-    pub(crate) fn start(raft: Raft) -> Self {
+    pub(crate) fn start(raft: Raft, timeouts: Timeouts) -> Self {
         let (queue, waiting) = mpsc::channel(PROPOSALS_QUEUED_MAX);
-        tokio::spawn(confirm_all(raft, waiting));
+        tokio::spawn(confirm_all(raft, timeouts, waiting));
         Self { queue }
     }
 
@@ -55,10 +56,14 @@ impl Reads {
     }
 }
 
-async fn confirm_all(raft: Raft, mut waiting: mpsc::Receiver<oneshot::Sender<Answer>>) {
+async fn confirm_all(
+    raft: Raft,
+    timeouts: Timeouts,
+    mut waiting: mpsc::Receiver<oneshot::Sender<Answer>>,
+) {
     let mut round = Vec::new();
     while waiting.recv_many(&mut round, PROPOSALS_QUEUED_MAX).await > 0 {
-        let answer = confirm(&raft).await;
+        let answer = confirm(&raft, timeouts).await;
         for waiter in round.drain(..) {
             // A dropped receiver is a reader that went away.
             let _ = waiter.send(answer.clone());
@@ -67,8 +72,8 @@ async fn confirm_all(raft: Raft, mut waiting: mpsc::Receiver<oneshot::Sender<Ans
 }
 
 /// Waits until a majority confirms that this member leads, and everything committed before is
-/// applied here. Retries until `READ_PATIENCE` is over while too few members answer.
-pub(crate) async fn confirm(raft: &Raft) -> Answer {
+/// applied here. Retries until the timeout of reads while too few members answer.
+pub(crate) async fn confirm(raft: &Raft, timeouts: Timeouts) -> Answer {
     let attempts = async {
         loop {
             match raft.ensure_linearizable().await {
@@ -91,7 +96,7 @@ pub(crate) async fn confirm(raft: &Raft) -> Answer {
         }
     };
     let nobody = || Err(ProposeError::NotLeader { leader: None });
-    tokio::time::timeout(READ_PATIENCE, attempts)
+    tokio::time::timeout(timeouts.read(), attempts)
         .await
         .unwrap_or_else(|_| nobody())
 }
@@ -102,7 +107,7 @@ impl Group {
     /// Returns the index up to which the log was committed before this call, and the time, if this member
     /// leads.
     pub(crate) async fn read_index(&self) -> Result<ReadIndex, ProposeError> {
-        confirm(&self.raft).await?;
+        confirm(&self.raft, self.timeouts).await?;
         let applied = self.raft.metrics().borrow().last_applied;
         // Reading the clock may wait for the state's lock, and Raft's thread must keep sending
         // heartbeats.
@@ -124,7 +129,7 @@ impl Group {
         let leader =
             leader.ok_or_else(|| behind("the cluster has no leader at the moment".to_owned()))?;
         if leader.id == self.identity.member {
-            let led = confirm(&self.raft).await;
+            let led = confirm(&self.raft, self.timeouts).await;
             return led.map_err(|error| behind(error.to_string()));
         }
         let member = self.members().remove(&leader.id);

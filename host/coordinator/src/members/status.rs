@@ -4,6 +4,7 @@ use aureole_ledger::State;
 
 use crate::group::{Group, leads};
 use crate::raft::Metrics;
+use crate::timeouts::Timeouts;
 
 /// The state of the group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +50,7 @@ pub struct MemberStatus {
     pub matched: Option<u64>,
     /// How many of the leader's entries it lacks; only the leader knows.
     pub lag: Option<u64>,
-    /// Whether it has answered the leader within the last two seconds. Set only locally on the
+    /// Whether it has answered the leader within ten heartbeats. Set only locally on the
     /// leader.
     pub answers: Option<bool>,
     /// How many referenced blobs its disk lacks, if it has checked and answered. Set only in
@@ -77,7 +78,7 @@ impl ClusterStatus {
             _ => None,
         };
         let members = membership.nodes().map(|(&id, member)| {
-            let matched = matched(&metrics, id);
+            let matched = matched(&metrics, id, group.timeouts);
             MemberStatus {
                 id,
                 address: member.address.clone(),
@@ -108,8 +109,8 @@ impl ClusterStatus {
 }
 
 /// Returns the last entry that a member has, if this member leads and replicates to it.
-pub(super) fn matched(metrics: &Metrics, id: u64) -> Option<Option<u64>> {
-    if !leads(metrics) {
+pub(super) fn matched(metrics: &Metrics, id: u64, timeouts: Timeouts) -> Option<Option<u64>> {
+    if !leads(metrics, timeouts) {
         return None;
     }
     if id == metrics.id {

@@ -147,7 +147,13 @@ impl Connection {
         let log = LogStore::open(dir.path()).unwrap();
         let identity = Identity::draw("tests", 1).unwrap();
         let snapshots = SnapshotFile::open(dir.path()).unwrap();
-        let network = Network::new(identity.into(), Arc::new(Plain), log.newest(), snapshots);
+        let network = Network::new(
+            identity.into(),
+            Arc::new(Plain),
+            log.newest(),
+            snapshots,
+            crate::timeouts::Timeouts::DEFAULT,
+        );
         Self {
             peer: network.peer(2, &member),
             scripted,
@@ -290,7 +296,13 @@ async fn the_way_to_a_member_is_rafts_whoever_goes_it_first() {
     let network = {
         let _on_raft = runtime.handle().enter();
         let snapshots = SnapshotFile::open(dir.path()).unwrap();
-        Network::new(identity.into(), dial.clone(), log.newest(), snapshots)
+        Network::new(
+            identity.into(),
+            dial.clone(),
+            log.newest(),
+            snapshots,
+            crate::timeouts::Timeouts::DEFAULT,
+        )
     };
     // A follower's upkeep does this: it calls the leader before Raft needs the channel.
     let _channel = network.channel("127.0.0.1:1").unwrap();

@@ -236,3 +236,28 @@ async fn a_follower_that_was_cut_off_comes_back_without_an_uproar() {
     assert_eq!(group.agree().await, 30);
     group.shutdown().await;
 }
+
+#[tokio::test]
+async fn a_longer_heartbeat_makes_the_followers_wait_longer_for_their_leader() {
+    let heartbeat = std::time::Duration::from_secs(1);
+    let mut group = Group::seated(3, 2000).await;
+    for id in 1..=3 {
+        let mut config = group.config(id);
+        config.heartbeat = heartbeat;
+        group.start_with(id, config).await.unwrap();
+    }
+    let leader = group.leader().await;
+    leader.caught_up().await.unwrap();
+    let cut_off = Instant::now();
+    group.isolate(leader.id());
+    until("another leader", || async {
+        let mut members = group.running().into_iter();
+        members.find(|(id, member)| *id != leader.id() && member.is_leading())
+    })
+    .await;
+    // With the default heartbeat an election begins within 1.5 s.
+    let waited = cut_off.elapsed();
+    assert!(waited > 3 * heartbeat, "{waited:?}");
+    drop(leader);
+    group.shutdown().await;
+}

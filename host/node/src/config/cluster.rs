@@ -14,6 +14,10 @@ use crate::tls::is_loopback;
 /// loss of three.
 const MEMBERS_MAX: usize = 7;
 
+/// The range of `cluster.heartbeat_ms`. A shorter heartbeat leaves a busy disk too little time for
+/// an append. With a longer one, a read could outlast a gateway's timeout.
+const HEARTBEAT_MS: std::ops::RangeInclusive<u64> = 200..=1000;
+
 /// What a process does; roles combine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -49,6 +53,8 @@ pub struct Cluster {
     pub secret_file: Option<PathBuf>,
     /// Entries of the Raft log between two snapshots of the ledger. Default: 8000.
     pub snapshot_entries: Option<NonZeroU32>,
+    /// Milliseconds between Raft's heartbeats. Its other timeouts are multiples of it. Default: 200.
+    pub heartbeat_ms: Option<u64>,
 }
 
 /// How a new coordinator gets into a group.
@@ -225,6 +231,10 @@ impl Cluster {
                 "but a group has at most 7",
             ));
         }
+        if let Some(ms) = self.heartbeat_ms.filter(|ms| !HEARTBEAT_MS.contains(ms)) {
+            let reason = "but must be 200 to 1000";
+            return Err(refused("cluster.heartbeat_ms", ms.to_string(), reason));
+        }
         if self.founding == Founding::Alone {
             return Ok(());
         }
@@ -283,6 +293,16 @@ mod tests {
     fn refusal(text: &str) -> String {
         let config: Config = toml::from_str(text).unwrap();
         config.validate().unwrap_err().to_string()
+    }
+
+    #[test]
+    fn a_heartbeat_outside_its_range_is_refused() {
+        accepted("[cluster]\nheartbeat_ms = 1000");
+        for ms in [0, 199, 1001] {
+            let said = refusal(&format!("[cluster]\nheartbeat_ms = {ms}"));
+            let is_clear = said.contains("cluster.heartbeat_ms") && said.contains("200 to 1000");
+            assert!(is_clear, "{said}");
+        }
     }
 
     fn accepted(text: &str) -> Config {

@@ -403,6 +403,9 @@ fn member_config(
     if let Some(entries) = config.cluster.snapshot_entries {
         member.snapshot_every = entries.get().into();
     }
+    if let Some(ms) = config.cluster.heartbeat_ms {
+        member.heartbeat = Duration::from_millis(ms);
+    }
     member.losses_max = config.worker.losses_max;
     member.ceilings.clone_from(&config.limits.tenants);
     member.receipts_dir = config.data_dir.join("receipts");
