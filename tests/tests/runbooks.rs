@@ -153,16 +153,21 @@ impl Site {
         let address = format!("127.0.0.1:{}", self.port + 14);
         let values = [("/var/lib/aureole", &*folder), ("d:7400", &*address)];
         self.follow("mkdir D/coordinator-4", &values)?;
+        // The coordinator starts only after the first try to add it has failed.
+        self.shell(&format!(
+            "aureole cluster add 4 {address} > {folder}/added 2>&1 &"
+        ))?;
+        let added = |text: &'static str| {
+            let said = fs::read_to_string(format!("{folder}/added")).unwrap_or_default();
+            std::future::ready(Ok(said.contains(text).then_some(())))
+        };
+        eventually("the addition to wait", || added("trying again")).await?;
         self.shell(&format!(
             "aureole serve --config {folder}/node.toml --params-dir {D}/params \
              --listen 127.0.0.1:{} > {folder}/log 2>&1 & echo $! > {folder}/pid",
             self.port + 13
         ))?;
-        eventually("the fourth coordinator to listen", || async {
-            let asked = self.shell(&format!("aureole cluster status --coordinator {address}"));
-            Ok(asked.ok())
-        })
-        .await?;
+        eventually("the addition to end", || added("voter")).await?;
         let said = self.follow("aureole cluster add 4", &[("d:7400", &address)])?;
         let votes = |line: &str| line.starts_with("  4 ") && line.contains("voter");
         ensure!(said.lines().any(votes), "{said}");

@@ -5,7 +5,7 @@
 
 use std::error::Error;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use aureole_api::internal::v1::member_collected::Outcome;
 use aureole_api::internal::v1::members_client::MembersClient;
@@ -16,7 +16,7 @@ use aureole_api::internal::v1::{
 };
 use serde::Serialize;
 use tonic::transport::Channel;
-use tonic::{Response, Status};
+use tonic::{Code, Response, Status};
 
 use crate::config::{Config, ConfigError};
 use crate::tls::{Identity, IdentityError, Role, Transport, TransportError, explain};
@@ -30,6 +30,13 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a change or a collection may take: a new member catches up within three minutes.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(300);
+
+/// How long an addition is retried. A new pod must start, and DNS caches may give its old address
+/// for another minute.
+const ADD_RETRIES: Duration = Duration::from_secs(120);
+
+/// The pause between those tries.
+const ADD_PAUSE: Duration = Duration::from_secs(1);
 
 /// A client of one coordinator, which forwards to the leader where needed.
 #[derive(Clone, Debug)]
@@ -269,19 +276,38 @@ impl Operator {
         answer.await.map(read)
     }
 
-    /// Adds a member, or updates the address of an existing one.
+    /// Adds a member, or updates the address of an existing one. While the member or a leader is
+    /// unreachable, it tries again for two minutes, and passes each reason to `retrying`.
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn add(&self, id: u64, address: &str) -> Result<ClusterReport, OperatorError> {
-        let address = address.to_owned();
+    pub async fn add(
+        &self,
+        id: u64,
+        address: &str,
+        mut retrying: impl FnMut(String),
+    ) -> Result<ClusterReport, OperatorError> {
         let request = AddMemberRequest {
             id,
-            address,
+            address: address.to_owned(),
             ..AddMemberRequest::default()
         };
         let mut members = self.members.clone();
-        let answer = self.within(CHANGE_TIMEOUT, members.add(request));
+        let begun = Instant::now();
+        let added = async {
+            loop {
+                match members.add(request.clone()).await {
+                    Err(status)
+                        if status.code() == Code::Unavailable && begun.elapsed() < ADD_RETRIES =>
+                    {
+                        retrying(reason(&status));
+                        tokio::time::sleep(ADD_PAUSE).await;
+                    }
+                    answer => return answer,
+                }
+            }
+        };
+        let answer = self.within(ADD_RETRIES + CHANGE_TIMEOUT, added);
         answer.await.map(read)
     }
 

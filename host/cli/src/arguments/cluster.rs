@@ -118,6 +118,8 @@ pub(crate) enum Cluster {
         access: CoordinatorAccess,
     },
     /// Add a running coordinator without data, or change the address of a member
+    ///
+    /// Waits up to two minutes for a coordinator that does not answer yet.
     Add {
         /// Its id
         id: u64,

@@ -13,7 +13,7 @@ use aureole_node::{
 use serde_json::json;
 
 use super::Context;
-use crate::arguments::{Cluster, CoordinatorAccess, JoinToken};
+use crate::arguments::{Cluster, CoordinatorAccess, JoinToken, Output};
 use crate::print;
 
 /// Runs a verb.
@@ -61,11 +61,28 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
             id,
             address,
             access,
-        } => operator(&access).await?.add(id, &address).await?,
+        } => add(context, &operator(&access).await?, id, &address).await?,
         Cluster::Remove { id, access } => operator(&access).await?.remove(id).await?,
         Cluster::TransferLeader { id, access } => operator(&access).await?.transfer(id).await?,
     };
     print::result(context.output, &standing, show)
+}
+
+/// Adds a member, and says why it waits whenever the reason changes.
+async fn add(
+    context: &Context,
+    operator: &Operator,
+    id: u64,
+    address: &str,
+) -> anyhow::Result<ClusterReport> {
+    let mut shown = String::new();
+    let retrying = |reason: String| {
+        if context.output == Output::Text && reason != shown {
+            print::remark(format_args!("trying again for up to two minutes: {reason}"));
+            shown = reason;
+        }
+    };
+    Ok(operator.add(id, address, retrying).await?)
 }
 
 fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {

@@ -197,6 +197,7 @@ impl MemberError {
             | Self::Undecided { .. }
             | Self::Stopped { .. }
             | Self::NotTaken { .. }
+            | Self::Unreachable { .. }
             | Self::Behind { .. } => Code::Unavailable,
             Self::Unknown { .. } => Code::NotFound,
             Self::Full { .. } => Code::ResourceExhausted,
@@ -205,7 +206,6 @@ impl MemberError {
             Self::LastVoter { .. }
             | Self::NoAddress
             | Self::StaysAlone { .. }
-            | Self::Unreachable { .. }
             | Self::Another { .. }
             | Self::NotEmpty { .. }
             | Self::Earlier { .. }
