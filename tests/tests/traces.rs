@@ -341,6 +341,33 @@ async fn log_lines_are_flat_json_and_name_the_trace_of_their_request() -> anyhow
                 .all(|value| !value.is_object() && !value.is_array()),
             "{line:?}"
         );
+        let is_debug = |text: &str| text.starts_with("Some(") || text == "None";
+        ensure!(
+            !line.values().filter_map(Value::as_str).any(is_debug),
+            "{line:?}"
+        );
     }
+    Ok(())
+}
+
+#[test]
+fn a_process_with_a_json_log_reports_its_failure_in_that_log() -> anyhow::Result<()> {
+    let folder = tempfile::tempdir()?;
+    let file = folder.path().join("a-file");
+    std::fs::write(&file, "")?;
+    let ended = Command::new(binary()?)
+        .args(["serve", "--log-format", "json", "--listen", "127.0.0.1:0"])
+        .arg("--data-dir")
+        .arg(&file)
+        .output()?;
+    ensure!(ended.status.code() == Some(1), "{ended:?}");
+    let said = String::from_utf8([ended.stdout, ended.stderr].concat())?;
+    let lines: Result<Vec<Value>, _> = said.lines().map(serde_json::from_str).collect();
+    let last = lines.with_context(|| said.clone())?.pop();
+    let error = last.as_ref().and_then(|line| line["error"].as_str());
+    ensure!(
+        error.is_some_and(|error| error.contains("a-file")),
+        "{said}"
+    );
     Ok(())
 }

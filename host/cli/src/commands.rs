@@ -79,7 +79,7 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     };
     match arguments.command {
         Command::Dev(options) => return dev::run(&context, options).await,
-        Command::Serve(options) => serve::run(&context, options).await?,
+        Command::Serve(options) => return serve::run(&context, options).await,
         Command::Migrate(options) => migrate::run(&context, &options).await?,
         Command::Cluster(verb) => cluster::run(&context, verb).await?,
         Command::Plugin(verb) => return plugin::run(&context, verb).await,

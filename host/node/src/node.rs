@@ -207,8 +207,12 @@ impl Node {
         }
         let metrics = collector
             .map(|collector| tokio::spawn(metrics::serve(collector, sources, stop.clone())));
-        tracing::info!(address = ?http_addr, metrics = ?metrics_addr, data = %config.data_dir.display(),
-            "the node is ready");
+        tracing::info!(
+            address = http_addr.map(tracing::field::display),
+            metrics = metrics_addr.map(tracing::field::display),
+            data = %config.data_dir.display(),
+            "the node is ready"
+        );
         Ok(Self {
             http_addr,
             metrics_addr,

@@ -1,6 +1,7 @@
 //! `aureole serve`: runs one process of a cluster. Also the start and the stop of every node.
 
 use std::io::IsTerminal as _;
+use std::process::ExitCode;
 
 use anyhow::anyhow;
 use aureole_node::tls::Token;
@@ -14,27 +15,40 @@ use serde_json::json;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::Context;
-use crate::arguments::{LogFormat, Role, Serve, Settings};
+use crate::arguments::{LogFormat, Output, Role, Serve, Settings};
 use crate::print;
 
 /// Runs a process until SIGINT or SIGTERM, or until its terminal is closed.
-pub(crate) async fn run(context: &Context, options: Serve) -> anyhow::Result<()> {
+pub(crate) async fn run(context: &Context, options: Serve) -> anyhow::Result<ExitCode> {
     let config = configure(options.settings, &options.role, options.join.as_deref())?;
     let told = telemetry::install(&config)?;
-    if let (Some(address), Some(file)) = (&options.join, &options.token_file)
-        && needs_enrolment(&config)?
-    {
-        enrol(&config, address, &Token::load(file)?).await?;
-    }
+    // A collector reads both output streams of a container, so a JSON log must have no plain lines.
+    let logs_json = config.log.format == NodeLogFormat::Json;
     let roles: Vec<_> = config.roles.iter().map(|role| role.name()).collect();
     let roles = roles.join(", ");
-    let ended = node(context, config, |url| {
-        print::announce(match url {
-            Some(url) => format!("aureole ({roles}) is ready at {url}"),
-            None => format!("aureole ({roles}) is ready"),
-        });
-    })
-    .await;
+    let greet = |url: Option<&str>| match url {
+        _ if logs_json => {}
+        Some(url) => print::announce(format!("aureole ({roles}) is ready at {url}")),
+        None => print::announce(format!("aureole ({roles}) is ready")),
+    };
+    let served = async {
+        if let (Some(address), Some(file)) = (&options.join, &options.token_file)
+            && needs_enrolment(&config)?
+        {
+            enrol(&config, address, &Token::load(file)?).await?;
+        }
+        node(context, config, greet).await
+    };
+    let logs_failure =
+        logs_json && context.output == Output::Text && tracing::enabled!(tracing::Level::ERROR);
+    let ended = match served.await {
+        Ok(()) => Ok(ExitCode::SUCCESS),
+        Err(error) if logs_failure => {
+            tracing::error!(error = format!("{error:#}"), "the process has failed");
+            Ok(ExitCode::FAILURE)
+        }
+        Err(error) => Err(error),
+    };
     close(told).await?;
     ended
 }

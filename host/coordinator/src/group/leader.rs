@@ -88,7 +88,12 @@ pub(crate) fn watch_leader(
             leader.send_if_modified(|stands| {
                 let differs = *stands != now;
                 if differs {
-                    tracing::info!(leader = ?now, "the leader has changed");
+                    match &now {
+                        Some(Leader { id, address }) => {
+                            tracing::info!(leader = id, address, "the leader has changed")
+                        }
+                        None => tracing::info!("the leader has changed: this member knows none"),
+                    }
                     *stands = now;
                 }
                 differs
