@@ -130,6 +130,25 @@ async fn what_waits_is_told_by_tenant_priority_and_time() -> anyhow::Result<()> 
 }
 
 #[tokio::test]
+async fn work_counts_as_unfinished_until_its_last_task_ends() -> anyhow::Result<()> {
+    let Busy { node, task, .. } = Busy::proving("[metrics]\nlisten = \"127.0.0.1:0\"").await?;
+    let demand = || {
+        let page = page(&node)?;
+        let names = ["aureole_tasks_unfinished", "aureole_workers_busy"];
+        anyhow::Ok(names.map(|name| figure(&page, name)))
+    };
+    // The queue is empty, and the worker is still needed.
+    assert_eq!(demand()?, [Some(1.0), Some(1.0)]);
+    let client = node.client()?;
+    let queued = client.submit_to("preimage", &preimage_input(1)).await?;
+    assert_eq!(demand()?, [Some(2.0), Some(1.0)]);
+    node.done(&task.id).await?;
+    node.done(&queued.id).await?;
+    assert_eq!(demand()?, [Some(0.0), Some(0.0)]);
+    Ok(())
+}
+
+#[tokio::test]
 async fn promtool_takes_a_nodes_page() -> anyhow::Result<()> {
     let node = node().await?;
     let mut promtool = aureole_servers::promtool()?

@@ -45,7 +45,11 @@ pub(super) struct LeaderFacts {
     /// Tasks that wait for their circuit.
     pub(super) waiting: u64,
     pub(super) running: u64,
+    /// Tasks that are queued, running or waiting.
+    pub(super) unfinished: u64,
     pub(super) leases: u64,
+    /// Joined workers that hold a lease.
+    pub(super) busy_workers: u64,
     /// `None` without an archive: the ledger then keeps as many finished tasks as it has room for,
     /// and forgets older ones.
     pub(super) archive: Option<ArchiveFacts>,

@@ -166,6 +166,12 @@ impl MemberSource {
                 .map(|worker| state.leases_of(&worker.id).count());
             leases.sum::<usize>() as u64
         };
+        let busy_workers = |state: &State| {
+            let busy = workers
+                .iter()
+                .filter(|worker| state.leases_of(&worker.id).next().is_some());
+            busy.count() as u64
+        };
         let mut facts = coordinator.read(|state| {
             let oldest = state
                 .finished_tasks()
@@ -176,7 +182,9 @@ impl MemberSource {
                 backlog: state.backlog(threads),
                 waiting: state.waiting_count(),
                 running: state.running_count(),
+                unfinished: state.queued_count() + state.running_count() + state.waiting_count(),
                 leases: leases_of(state),
+                busy_workers: busy_workers(state),
                 // Also reported if the cluster has an archive that this coordinator's configuration
                 // lacks.
                 archive: (archived || state.archive().is_some()).then(|| ArchiveFacts {

@@ -261,6 +261,11 @@ fn queue(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
             leader.running,
         ),
         (
+            "aureole_tasks_unfinished",
+            "Tasks that are queued, running or waiting for their circuit. At 0 no worker is needed.",
+            leader.unfinished,
+        ),
+        (
             "aureole_leases",
             "Leases that joined workers hold.",
             leader.leases,
@@ -316,6 +321,11 @@ fn workers(sheet: &mut Sheet, leader: &LeaderFacts) -> SheetResult {
             "aureole_workers_available",
             "Joined workers that can get tasks: not draining, set aside or in quarantine.",
             count(|worker| worker.available),
+        ),
+        (
+            "aureole_workers_busy",
+            "Joined workers that hold a lease.",
+            leader.busy_workers,
         ),
         (
             "aureole_workers_draining",
