@@ -391,8 +391,8 @@ impl Config {
         within(
             "worker.drain_ms",
             self.worker.drain_ms,
-            0..=600_000,
-            "0 to 600000",
+            0..=86_400_000,
+            "0 to 86400000",
         )?;
         let losses = self.worker.losses_max.into();
         within("worker.losses_max", losses, 1..=100, "1 to 100")?;
