@@ -17,10 +17,6 @@ use pasta_curves::EqAffine;
 /// The parameters that a node makes from its start on, with its default limit on k.
 const K_RANGE: std::ops::RangeInclusive<u32> = 4..=14;
 
-/// The commit of the newest release, which clusters are upgraded from. What it wrote stands in
-/// `tests/released/`.
-const RELEASED: &str = "0672a703";
-
 /// The folder of this build's binaries, such as `target/debug`.
 fn profile_dir() -> anyhow::Result<PathBuf> {
     let test = std::env::current_exe().context("the test does not know its own path")?;
@@ -76,36 +72,14 @@ fn named(variable: &str) -> anyhow::Result<Option<PathBuf>> {
 /// # Errors
 /// When `AUREOLE_RELEASED` names no file, or the commit cannot be built.
 pub fn released_binary() -> anyhow::Result<PathBuf> {
-    if let Some(path) = named("AUREOLE_RELEASED")? {
-        return Ok(path);
+    let found = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/released/program.sh"))
+        .arg(target_dir()?)
+        .stderr(std::process::Stdio::inherit())
+        .output()?;
+    if !found.status.success() {
+        bail!("tests/released/program.sh found no program: see its message above");
     }
-    let folder = target_dir()?.join("released").join(RELEASED);
-    let program = folder.join("aureole");
-    if program.is_file() {
-        return Ok(program);
-    }
-    let source = folder.join("source");
-    fs::create_dir_all(&source)?;
-    // Aside and renamed, so that a build that was cut off leaves no program.
-    let build = "git -C \"$0\" archive \"$1\" | tar -x -C \"$2\" && cd \"$2\" \
-                 && cargo build --locked --package aureole-cli && mv target/debug/aureole ../aureole";
-    let status = Command::new("bash")
-        .args(["-e", "-o", "pipefail", "-c", build])
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
-        .arg(RELEASED)
-        .arg(&source)
-        .env("CARGO_TARGET_DIR", source.join("target"))
-        .env("CARGO_INCREMENTAL", "0")
-        .env("CARGO_PROFILE_DEV_DEBUG", "0")
-        .env("CARGO_PROFILE_DEV_STRIP", "symbols")
-        .status()?;
-    fs::remove_dir_all(&source)?;
-    if !status.success() {
-        bail!(
-            "{RELEASED} cannot be built here: fetch the history, or name its program by AUREOLE_RELEASED=FILE"
-        );
-    }
-    Ok(program)
+    Ok(String::from_utf8(found.stdout)?.trim_end().into())
 }
 
 /// The component of a first-party plugin.
