@@ -1,4 +1,4 @@
-# For trials: fits on one machine, so it survives the loss of a process and not of that machine.
+# For trials: fits on one machine of two cores, so it survives the loss of a process and not of that machine.
 monitoring:
   enabled: false
 services:
@@ -13,9 +13,11 @@ coordinator:
 gateway:
   minReplicas: 1
   maxReplicas: 2
+  resources:
+    requests: {cpu: 100m}
 worker:
   minReplicas: 1
   maxReplicas: 2
   resources:
-    requests: {cpu: "1", memory: 2Gi}
-    limits: {memory: 2Gi}
+    requests: {cpu: 250m, memory: 2Gi}
+    limits: {cpu: "1", memory: 2Gi}

@@ -1,4 +1,4 @@
-# For trials: fits on one machine, so it survives the loss of a process and not of that machine.
+# For trials: fits on one machine of two cores, so it survives the loss of a process and not of that machine.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: aureole-dev
@@ -20,11 +20,16 @@ patches:
     patch: |-
       - {op: replace, path: /spec/minReplicas, value: 1}
       - {op: replace, path: /spec/maxReplicas, value: 2}
+      # 70% of the worker's limit, as a share of its request.
+      - {op: replace, path: /spec/metrics/0/resource/target/averageUtilization, value: 280}
+  - target: {kind: Deployment, name: aureole-gateway}
+    patch: |-
+      - {op: replace, path: /spec/template/spec/containers/0/resources/requests/cpu, value: 100m}
   - target: {kind: Deployment, name: aureole-worker}
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources
-        value: {requests: {cpu: "1", memory: 2Gi}, limits: {cpu: "1", memory: 2Gi}}
+        value: {requests: {cpu: 250m, memory: 2Gi}, limits: {cpu: "1", memory: 2Gi}}
   - target: {kind: StatefulSet, name: aureole-coordinator}
     patch: |-
       - op: replace
