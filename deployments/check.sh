@@ -168,7 +168,7 @@ helm_() {
         tokens.issuer=http://id.example,tokens.audience=aureole tokens.issuer=https://id.example \
         'dns.networks={office}' coordinator.zones=three gateway.ingress.enabled=true 'pods.imagePullSecrets={registry}' \
         worker.pods.tolerance=1 worker.resources.requests.cpu=null \
-        gateway.config.http.listen=0.0.0.0:80 worker.config.slots=2; do
+        gateway.config.http.listen=0.0.0.0:80 worker.config.slots=2 worker.graceSeconds=20; do
         check "helm: $values is refused" refused helm template aureole helm/aureole --set "$values"
     done
     check "helm: without PostgreSQL and Redis" sh -c "helm template aureole helm/aureole --set archive.url=null \
@@ -196,6 +196,9 @@ helm_() {
     compare "more configuration" "--set coordinator.config.archive.buffer_tasks=50000 \
         --set coordinator.config.archive\\\\.keep_states.failed=30d --set gateway.config.access.key_rate=100 \
         --set gateway.config.http.idle_ms=90000 --set worker.config.worker.slots=2 --set worker.config.log.filter=debug"
+    compare "a long grace period" "--set worker.graceSeconds=7200"
+    check "helm: a worker's proofs may use that period" grep -q 'drain_ms = 7180000$' "$work/with-values.yaml"
+    compare "a drain time of its own" "--set worker.config.worker.drain_ms=5000"
     # Custom pod settings, for all of them and for one component.
     compare "pods of a shared cluster" "--set services.own=true --set serviceAccount.create=true \
         --set pods.imagePullSecrets[0].name=registry --set pods.priorityClassName=steady --set pods.nodeSelector.pool=a \

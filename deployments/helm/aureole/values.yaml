@@ -177,6 +177,9 @@ worker:
   config: {}
   minReplicas: 2
   maxReplicas: 4
+  # Seconds that a worker gets to stop, 21 or more. It lets running proofs finish until 20 are left, and then hands
+  # them back. A worker.drain_ms in `config` replaces that time.
+  graceSeconds: 60
   # Target seconds of queued work per worker; above it, the autoscaler adds workers. Needs monitoring.
   queueSeconds: 60
   # A worker proves on as many cores as it requests, unless limits.cpu says otherwise: request those that its

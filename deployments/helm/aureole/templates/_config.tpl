@@ -181,6 +181,12 @@ data_dir = "/var/lib/aureole"
 
 [tls]
 dir = "/run/aureole/tls"
+{{- if not (hasKey (.Values.worker.config.worker | default dict) "drain_ms") }}
+
+[worker]
+# The pod's grace period, less 20 s to hand proofs back and exit.
+drain_ms = {{ mul (sub .Values.worker.graceSeconds 20) 1000 }}
+{{- end }}
 
 [metrics]
 listen = "0.0.0.0:9464"

@@ -13,7 +13,7 @@ spec:
     spec:
       {{- include "aureole.pod" (dict "root" $ "component" "worker") | nindent 6 }}
       # Above worker.drain_ms: what runs is finished or handed back.
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: {{ int .Values.worker.graceSeconds }}
       affinity:
         nodeAffinity:
           # Where machines are labelled, as by deployments/terraform: the steady ones have room for
