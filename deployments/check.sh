@@ -168,7 +168,8 @@ helm_() {
         tokens.issuer=http://id.example,tokens.audience=aureole tokens.issuer=https://id.example \
         'dns.networks={office}' coordinator.zones=three gateway.ingress.enabled=true 'pods.imagePullSecrets={registry}' \
         worker.pods.tolerance=1 worker.resources.requests.cpu=null \
-        gateway.config.http.listen=0.0.0.0:80 worker.config.slots=2 worker.graceSeconds=20; do
+        gateway.config.http.listen=0.0.0.0:80 worker.config.slots=2 worker.graceSeconds=20 worker.minReplicas=0 \
+        worker.keda.prometheus=prometheus:9090; do
         check "helm: $values is refused" refused helm template aureole helm/aureole --set "$values"
     done
     check "helm: without PostgreSQL and Redis" sh -c "helm template aureole helm/aureole --set archive.url=null \
@@ -199,6 +200,8 @@ helm_() {
     compare "a long grace period" "--set worker.graceSeconds=7200"
     check "helm: a worker's proofs may use that period" grep -q 'drain_ms = 7180000$' "$work/with-values.yaml"
     compare "a drain time of its own" "--set worker.config.worker.drain_ms=5000"
+    compare "KEDA" "--set worker.keda.enabled=true --set worker.minReplicas=0"
+    have promtool && check "helm: KEDA's query wants the right number of workers" wanted_workers "$work/with-values.yaml"
     # Custom pod settings, for all of them and for one component.
     compare "pods of a shared cluster" "--set services.own=true --set serviceAccount.create=true \
         --set pods.imagePullSecrets[0].name=registry --set pods.priorityClassName=steady --set pods.nodeSelector.pool=a \
@@ -214,6 +217,16 @@ helm_() {
     check "helm: a component's own values count" grep -qF 'priorityClassName: "spare"' "$work/with-values.yaml"
     check "helm: a change of the configuration restarts the pods" \
         refused grep -qF "$(grep -m 1 checksum/config "$work/alone.yaml")" "$work/with-values.yaml"
+}
+
+# wanted_workers RENDERED: runs monitoring/keda.test.yaml on the query of the rendered ScaledObject.
+# shellcheck disable=SC2317  # `check` calls it.
+wanted_workers() {
+    python3 -c 'import json, sys, yaml
+[scaled] = [item for item in yaml.safe_load_all(sys.stdin) if item and item["kind"] == "ScaledObject"]
+rule = {"record": "wanted", "expr": scaled["spec"]["triggers"][0]["metadata"]["query"]}
+json.dump({"groups": [{"name": "keda", "rules": [rule]}]}, sys.stdout)' < "$1" > "$work/wanted.json" \
+        && cp monitoring/keda.test.yaml "$work" && promtool test rules "$work/keda.test.yaml"
 }
 
 # compare WHAT VALUES [COMPONENT]: renders staging's chart with values, and checks it; with a component of

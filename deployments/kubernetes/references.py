@@ -30,7 +30,8 @@ import yaml
 Item = dict[str, Any]
 
 # Kinds that are not Kubernetes' own.
-CUSTOM = {("monitoring.coreos.com/v1", "PodMonitor"), ("monitoring.coreos.com/v1", "PrometheusRule")}
+CUSTOM = {("monitoring.coreos.com/v1", "PodMonitor"), ("monitoring.coreos.com/v1", "PrometheusRule"),
+          ("keda.sh/v1alpha1", "ScaledObject")}
 # The machines that a set's pods must keep off, by the labels of ../terraform/modules/cluster.
 OTHERS_MACHINES = {"aureole-coordinator": "workers", "aureole-gateway": "workers", "aureole-postgres": "workers",
                    "aureole-redis": "workers", "aureole-worker": "steady"}
@@ -223,12 +224,12 @@ def wrong_object(item: Item, pods: dict[str, Item]) -> Iterator[str]:
         for key, value in FIXED.items():
             if spec.get(key) != value:
                 yield f"{name}: {key} is not as released: Kubernetes refuses to upgrade it"
-    elif kind == "HorizontalPodAutoscaler":
+    elif kind in ("HorizontalPodAutoscaler", "ScaledObject"):
         target = spec["scaleTargetRef"]
         scaled = pods.get(f"{target['kind']}/{target['name']}")
         if not scaled:
             yield f"{name}: scales {target['name']}, which is not there"
-        elif target["name"] == "aureole-worker":
+        elif name == "HorizontalPodAutoscaler/aureole-worker":
             yield from misjudged(item, scaled)
     elif kind == "PodDisruptionBudget":
         always = spec.get("unhealthyPodEvictionPolicy") == "AlwaysAllow"

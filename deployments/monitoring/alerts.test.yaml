@@ -71,6 +71,23 @@ tests:
       - {alertname: AureoleDiskFull, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleDiskFilling, eval_time: 55m, exp_alerts: []}
       - {alertname: AureoleErrors, eval_time: 55m, exp_alerts: []}
+  - name: a cluster scales to zero, stays idle, and waits four minutes for its next worker
+    interval: 1m
+    input_series:
+      - {series: 'up{job="aureole", instance="c1"}', values: "1x60"}
+      - {series: 'up{job="aureole", instance="w1"}', values: "1x4 0 stale"}
+      - {series: 'aureole_build_info{instance="c1"}', values: "1x60"}
+      - {series: 'aureole_raft_is_leader{instance="c1"}', values: "1x60"}
+      - {series: 'aureole_ready{instance="c1"}', values: "1x60"}
+      - {series: 'aureole_health_check{instance="c1", check="workers"}', values: "1x4 0x48 1x6"}
+      - {series: 'aureole_workers_available{instance="c1"}', values: "1x4 0x48 1x6"}
+      - {series: 'aureole_worker_joined_slots{instance="c1", worker="w1"}', values: "1x4 stale"}
+      - {series: 'aureole_queue_tasks{instance="c1", tenant="acme", priority="5"}', values: "_x50 1x3 stale"}
+      - {series: 'aureole_queue_seconds{instance="c1", tenant="acme"}', values: "0x49 900x3 0x6"}
+      - {series: 'aureole_leases_granted_total{instance="c1"}', values: "0 1 2x58"}
+      - {series: 'aureole_attempts_lost_total{instance="c1", reason="task.handed_back", retried="true"}', values: "0 0 1x58"}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 60m, exp_samples: []}
   - name: a process that does not answer
     interval: 1m
     input_series:
@@ -157,9 +174,9 @@ tests:
       - {series: 'aureole_workers_available{instance="c1"}', values: "2x5 0x20"}
       - {series: 'aureole_queue_tasks{instance="c1", tenant="acme", priority="5"}', values: "3x20"}
     alert_rule_test:
-      - {alertname: AureoleNoWorkers, eval_time: 5m, exp_alerts: []}
+      - {alertname: AureoleNoWorkers, eval_time: 9m, exp_alerts: []}
       - alertname: AureoleNoWorkers
-        eval_time: 9m
+        eval_time: 12m
         exp_alerts:
           - exp_labels: {severity: "page"}
             exp_annotations:

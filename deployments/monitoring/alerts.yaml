@@ -45,9 +45,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready: see its /health/ready for the reason"
           runbook: "docs/operating/symptoms.md#aureolenotready"
+      # A cluster that has scaled to zero may first need a new machine.
       - alert: AureoleNoWorkers
         expr: max(aureole_workers_available) < 1 and on() sum(aureole_queue_tasks) > 0
-        for: 2m
+        for: 5m
         labels: {severity: page}
         annotations:
           summary: "tasks are queued, but no worker is available"
@@ -93,9 +94,10 @@ groups:
         annotations:
           summary: "{{ $value }} workers are set aside because their attempts keep failing"
           runbook: "docs/operating/symptoms.md#aureoleworkersetaside"
+      # Workers hand tasks back whenever an autoscaler stops them.
       - alert: AureoleAttemptsLost
         expr: >-
-          sum(rate(aureole_attempts_lost_total{retried="true"}[15m]))
+          sum(rate(aureole_attempts_lost_total{retried="true", reason!="task.handed_back"}[15m]))
           / sum(rate(aureole_leases_granted_total[15m])) > 0.2
         for: 5m
         labels: {severity: ticket}

@@ -182,6 +182,13 @@ worker:
   graceSeconds: 60
   # Target seconds of queued work per worker; above it, the autoscaler adds workers. Needs monitoring.
   queueSeconds: 60
+  # Hands scaling to KEDA 2.19 or later, in place of the autoscaler by CPU. minReplicas may then be 0.
+  keda:
+    enabled: false
+    # The Prometheus that scrapes this release. The default is the Prometheus operator's service.
+    prometheus: http://prometheus-operated.monitoring:9090
+    # Seconds without any task before the last worker stops.
+    idleSeconds: 300
   # A worker proves on as many cores as it requests, unless limits.cpu says otherwise: request those that its
   # machine has free. The autoscaler adds workers when they use more than 70% of that.
   # A worker advertises its memory limit minus an eighth for its other processes. It gets no proofs that

@@ -49,6 +49,45 @@ spec:
         - name: tmp
           emptyDir: {sizeLimit: 64Mi}
 ---
+{{- if .Values.worker.keda.enabled }}
+apiVersion: keda.sh/v1alpha1
+kind: ScaledObject
+metadata:
+  name: aureole-worker
+  namespace: {{ .Release.Namespace }}
+  labels: {{ include "aureole.labels" "worker" }}
+spec:
+  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: aureole-worker}
+  minReplicaCount: {{ .Values.worker.minReplicas }}
+  maxReplicaCount: {{ .Values.worker.maxReplicas }}
+  pollingInterval: 10
+  cooldownPeriod: {{ int .Values.worker.keda.idleSeconds }}
+  # Without metrics the workers stay, and an empty cluster gets one.
+  fallback: {failureThreshold: 6, replicas: 1, behavior: currentReplicasIfHigher}
+  advanced:
+    horizontalPodAutoscalerConfig:
+      behavior:
+        # Removing a worker loses the proving keys in its memory.
+        scaleDown: {stabilizationWindowSeconds: 300}
+  triggers:
+    - type: prometheus
+      metricType: AverageValue
+      metadata:
+        serverAddress: {{ .Values.worker.keda.prometheus | quote }}
+        # The number of workers: the busy ones, and enough others to finish the queue in time. It is at least 1
+        # while a task is unfinished, and at most the number of those tasks.
+        {{- $of := printf "{namespace=%q}" .Release.Namespace }}
+        query: >-
+          clamp_max(clamp_min(max(aureole_workers_busy{{ $of }})
+          + max(sum by (pod) (aureole_queue_seconds{{ $of }})) / {{ int .Values.worker.queueSeconds }}, 1),
+          scalar(max(aureole_tasks_unfinished{{ $of }})))
+        threshold: "1"
+        # Only the leader reports these metrics: their absence must not count as an idle cluster.
+        ignoreNullValues: "false"
+{{- else }}
+{{- if not (int .Values.worker.minReplicas) }}
+{{- fail "worker.minReplicas is 0, and only KEDA starts the first worker: set worker.keda.enabled, or at least 1" }}
+{{- end }}
 # By CPU, which proving saturates, and by what is queued.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -77,6 +116,7 @@ spec:
         metric: {name: aureole_queue_seconds}
         target: {type: AverageValue, averageValue: {{ .Values.worker.queueSeconds | quote }}}
     {{- end }}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
