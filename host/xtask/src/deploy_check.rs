@@ -1,10 +1,11 @@
-//! `cargo xtask deploy-check`: checks `deployments/` and the workflows with validators, as processes and
-//! as containers.
+//! `cargo xtask deploy-check`: checks `deployments/` and the workflows with validators, as processes, as
+//! containers, and on a Kubernetes of one machine.
 //!
 //! The table lists each check that cannot run on this machine with its reason, apart from the failures.
 //! `--strict` counts it as a failure.
 
 mod containers;
+mod kubelet;
 mod report;
 mod tools;
 
@@ -36,10 +37,11 @@ const GROUPS: [&str; 10] = [
 /// Which checks to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Skip the checks that need containers
+    /// Skip the checks that need containers or a kubelet
     #[arg(long)]
     quick: bool,
-    /// Run only these groups: those of deployments/check.sh, scan, bootstrap, processes, containers
+    /// Run only these groups: those of deployments/check.sh, scan, bootstrap, processes, containers,
+    /// kubelet
     #[arg(long, value_name = "GROUP", value_delimiter = ',')]
     only: Vec<String>,
     /// The binary to run and to put into the image [default: target/release/aureole, else
@@ -56,9 +58,15 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let mut report = Report::default();
     let wanted = |group: &str| {
         let named = options.only.iter().any(|only| only == group);
-        named || (options.only.is_empty() && !(options.quick && group == "containers"))
+        named
+            || (options.only.is_empty()
+                && !(options.quick && ["containers", kubelet::GROUP].contains(&group)))
     };
-    let path = tools::make_ready(workspace, &mut report)?;
+    let path = match options.only == [kubelet::GROUP] {
+        // That group needs no validator.
+        true => std::env::var_os("PATH").unwrap_or_default(),
+        false => tools::make_ready(workspace, &mut report)?,
+    };
     let script = |name: &str| {
         let mut command = Command::new(workspace.join("deployments").join(name));
         command.env("PATH", &path).current_dir(workspace);
@@ -70,7 +78,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     if wanted("scan") {
         report.whole("scan", "checkov finds nothing", &mut script("scan.sh"));
     }
-    if ["bootstrap", "processes", "containers"]
+    if ["bootstrap", "processes", "containers", kubelet::GROUP]
         .into_iter()
         .any(wanted)
     {
@@ -89,6 +97,9 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         }
         if wanted("containers") {
             containers::run(workspace, &path, &binary, &mut report)?;
+        }
+        if wanted(kubelet::GROUP) {
+            kubelet::run(workspace, &binary, &mut report)?;
         }
     }
     println!("\n{report}");

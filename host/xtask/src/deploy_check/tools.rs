@@ -153,7 +153,7 @@ fn found(folder: &Path, ending: &str) -> anyhow::Result<PathBuf> {
 }
 
 /// Installs a package of Debian's, where that may be. Its servers are not started.
-fn apt(package: &str) -> bool {
+pub(super) fn apt(package: &str) -> bool {
     if !is_root() || !Path::new("/usr/bin/apt-get").is_file() {
         return false;
     }
