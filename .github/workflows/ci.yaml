@@ -28,6 +28,8 @@ jobs:
           fetch-depth: 0
       - name: Install mdBook
         run: cargo install --locked --version 0.5.2 mdbook
+      - name: Install MinIO
+        run: '"$CONDA/bin/conda" create --yes --override-channels --channel conda-forge --prefix target/tools/minio minio-server'
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
       - name: Lint and test
         run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --all

@@ -1,16 +1,17 @@
-//! The interface of all blob stores: a local folder, a majority of the coordinators, or a cache in
-//! front of them.
+//! The interface of all blob stores: a local folder, an object store, a majority of the coordinators,
+//! or a cache in front of them.
 
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_ledger::Digest;
 use bytes::Bytes;
 use tokio::io::AsyncRead;
 
-use crate::depot::{BlobFile, Depot, DepotError};
+use crate::depot::{BlobFile, BlobInfo, Collected, Depot, DepotError};
 
 /// Where a streamed blob comes from.
 pub type BlobSource = Pin<Box<dyn AsyncRead + Send>>;
@@ -72,6 +73,57 @@ pub trait Blobs: Send + Sync + fmt::Debug + 'static {
     /// # Errors
     /// [`DepotError::Io`].
     async fn remove(&self, digest: &Digest) -> Result<bool, DepotError>;
+}
+
+/// Says whether a blob is in use.
+pub type IsReferenced = Arc<dyn Fn(&Digest) -> bool + Send + Sync>;
+
+/// A store that holds its blobs itself, so that they can be listed and collected.
+#[async_trait]
+pub trait BlobStore: Blobs {
+    /// Every blob, in the order of digests; their bytes are not checked.
+    ///
+    /// # Errors
+    /// [`DepotError::Io`], [`DepotError::ObjectStore`].
+    async fn list(&self) -> Result<Vec<BlobInfo>, DepotError>;
+
+    /// Those of some digests that have no blob here, in the order given.
+    ///
+    /// # Errors
+    /// As [`BlobStore::list`].
+    async fn missing(&self, digests: Vec<Digest>) -> Result<Vec<Digest>, DepotError>;
+
+    /// Removes the unreferenced blobs that were last put more than `grace` ago. A dry run only lists
+    /// them.
+    ///
+    /// # Errors
+    /// As [`BlobStore::list`]: some may have been removed.
+    async fn collect(
+        &self,
+        is_referenced: IsReferenced,
+        grace: Duration,
+        dry_run: bool,
+    ) -> Result<Collected, DepotError>;
+}
+
+#[async_trait]
+impl BlobStore for Depot {
+    async fn list(&self) -> Result<Vec<BlobInfo>, DepotError> {
+        Self::list(self).await
+    }
+
+    async fn missing(&self, digests: Vec<Digest>) -> Result<Vec<Digest>, DepotError> {
+        Self::missing(self, digests).await
+    }
+
+    async fn collect(
+        &self,
+        is_referenced: IsReferenced,
+        grace: Duration,
+        dry_run: bool,
+    ) -> Result<Collected, DepotError> {
+        Self::collect(self, move |digest| is_referenced(digest), grace, dry_run).await
+    }
 }
 
 #[async_trait]

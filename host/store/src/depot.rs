@@ -32,7 +32,8 @@ use tokio::io::AsyncRead;
 
 use crate::durable::{self, TempFile};
 use crate::limits::BLOB_BYTES_MAX;
-use error::{failed, unread};
+pub(crate) use error::failed;
+use error::unread;
 use range::Checked;
 use space::Room;
 

@@ -5,6 +5,8 @@
 //! unreadable for good. [`Archive`] keeps finished tasks for search, in SQLite or PostgreSQL.
 //! [`Cache`] is what several processes share in Redis and can do without.
 //!
+//! [`Bucket`] keeps blobs in an object store, with the promises of the depot.
+//!
 //! [`TileLog`] keeps the log of accepted proofs as tiles, and the checkpoints that were signed of it.
 //!
 //! This crate only stores data. The ledger decides which tasks exist and what state they are in.
@@ -15,6 +17,7 @@
 
 mod archive;
 mod blobs;
+mod bucket;
 mod cache;
 mod depot;
 mod durable;
@@ -32,15 +35,16 @@ pub use archive::{
     migrate, open_archive, schema_steps,
 };
 pub use aureole_ledger::{Digest, TaskId};
-pub use blobs::{BlobSource, Blobs, SharedBlobs};
+pub use blobs::{BlobSource, BlobStore, Blobs, IsReferenced, SharedBlobs};
+pub use bucket::{AccessKey, Bucket, S3Config};
 pub use cache::{Admission, Cache, CacheConfig, CacheError, Lock, RateLimit};
 pub use depot::{
     BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Probe,
     Space,
 };
 pub use limits::{
-    ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, SEALED_OVERHEAD_BYTES, SMALL_BLOB_BYTES_MAX,
-    transfer_time,
+    ARCHIVE_PAGE_MAX, BLOB_BYTES_MAX, PART_BYTES, S3_REQUESTS_AT_ONCE, SEALED_OVERHEAD_BYTES,
+    SMALL_BLOB_BYTES_MAX, transfer_time,
 };
 pub use pull::{Holder, HolderError, Part, pull, pull_to_disk};
 pub use secret::Secret;

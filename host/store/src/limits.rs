@@ -120,3 +120,41 @@ pub(crate) const LEAVES_WAITING_MANY: usize = LEAVES_WAITING_MAX / 2;
 /// Signed checkpoints kept on disk beside the newest: at one a second under load a quarter of an hour,
 /// and weeks of an ordinary day. Auditors keep their own.
 pub(crate) const CHECKPOINTS_KEPT: usize = 1024;
+
+/// The timeout of a request to an object store, with its retries, and of a pause in its answer. The
+/// relay gives up after 8 s, and the client should hear the cause.
+pub(crate) const S3_PATIENCE: std::time::Duration = std::time::Duration::from_secs(5);
+
+/// The timeout of a page of a listing, or of a part of a large blob. No client waits for these.
+pub(crate) const S3_SLOW_PATIENCE: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// The timeout of a whole download: the largest blob on the slowest link.
+pub(crate) const S3_TRANSFER_TIMEOUT: &str = "40m";
+
+/// Retries of a request: enough for a closed connection or a single 503. Callers retry too.
+pub(crate) const S3_RETRIES: usize = 2;
+
+/// A part of an upload. S3 asks for at least 5 MiB, and for at most 10,000 parts.
+pub(crate) const S3_PART_BYTES: u64 = 8 << 20;
+
+/// Parts of one upload under way at a time; they are in memory.
+pub(crate) const S3_PARTS_AT_ONCE: usize = 2;
+
+/// Small requests of one job under way at a time: about 500 a second at S3's usual latency.
+pub const S3_REQUESTS_AT_ONCE: usize = 16;
+
+/// How much of a store's error is kept: the address, the status and the message.
+pub(crate) const S3_ERROR_CHARS_MAX: usize = 600;
+
+/// How much of a mark is read. The longest holds a log key.
+pub(crate) const MARK_BYTES_MAX: usize = 1024;
+
+/// How long a listing of the store is believed. Each collection makes a new one, every hour.
+pub(crate) const LISTING_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(90 * 60);
+
+/// Listing so many objects costs as much as looking for one: S3 charges twelve times as much for a
+/// page of a thousand.
+pub(crate) const LISTED_PER_LOOKUP: usize = 80;
+
+/// After this time, a removal that began before a blob's put has ended: a look and a deletion.
+pub(crate) const SETTLED_AFTER: std::time::Duration = S3_PATIENCE.saturating_mul(2);

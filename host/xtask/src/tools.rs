@@ -1,5 +1,5 @@
-//! Installs the tools that tests and lints start: Debian's packages as root, and those of PyPI and
-//! npm below `target/tools` for any user.
+//! Installs the tools that tests and lints start: Debian's packages as root, and those of PyPI,
+//! npm and conda-forge below `target/tools` for any user.
 
 use std::fs;
 use std::path::Path;
@@ -27,6 +27,9 @@ const SCHEMATHESIS: [&str; 1] = ["schemathesis==4.32.5"];
 
 /// The version that `plugins/cubic-c/cubic.wasm.origin` names.
 const ZIG: [&str; 1] = ["ziglang==0.17.1"];
+
+/// Debian has no MinIO.
+const MINIO: [&str; 1] = ["minio-server=2025.01.20.14.49.07"];
 
 /// Says which of these it will install, and installs them. A failure is shown and stops nothing:
 /// the tests that need the tool are skipped.
@@ -59,6 +62,7 @@ fn own_packages(need: Need) -> &'static [&'static str] {
         Need::Browser => &BROWSER,
         Need::Schemathesis => &SCHEMATHESIS,
         Need::Zig => &ZIG,
+        Need::Minio => &MINIO,
         Need::Foundry => &FOUNDRY,
         _ => &[],
     }
@@ -67,6 +71,7 @@ fn own_packages(need: Need) -> &'static [&'static str] {
 fn lacks_package(need: Need) -> bool {
     match need {
         Need::Mount => false,
+        Need::Minio => Command::new("curl").arg("--version").output().is_err(),
         Need::Foundry => Need::Node.require().is_err(),
         Need::Schemathesis | Need::Zig => Need::Python.require().is_err(),
         Need::Browser | Need::Namespaces | Need::Container => need.program().is_none(),
@@ -81,6 +86,7 @@ fn install_one(need: Need) -> anyhow::Result<()> {
     match need {
         Need::Browser | Need::Foundry => npm(&need.folder(), own_packages(need)),
         Need::Schemathesis | Need::Zig => pip(&need.folder(), own_packages(need)),
+        Need::Minio => conda(&need.folder(), own_packages(need)),
         _ => Ok(()),
     }
 }
@@ -134,6 +140,15 @@ pub(crate) fn npm(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
     npm.args(["install", "--loglevel=error", "--no-audit", "--no-fund"]);
     npm.args(["--save-exact", "--ignore-scripts"]);
     shell::run(npm.args(packages).current_dir(folder))?;
+    Ok(fs::write(folder.join("installed"), packages.join(" "))?)
+}
+
+/// Makes an environment with these packages of conda-forge.
+fn conda(folder: &Path, packages: &[&str]) -> anyhow::Result<()> {
+    let mut create = Command::new("micromamba");
+    create.args(["create", "--yes", "--quiet", "--override-channels"]);
+    create.args(["--channel", "conda-forge", "--prefix"]);
+    shell::run(create.arg(folder).args(packages))?;
     Ok(fs::write(folder.join("installed"), packages.join(" "))?)
 }
 

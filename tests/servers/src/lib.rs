@@ -1,4 +1,4 @@
-//! Private PostgreSQL, Redis and Prometheus servers for tests: real ones, on free loopback ports, in temporary
+//! Private PostgreSQL, Redis, MinIO and Prometheus servers for tests: real ones, on free loopback ports, in temporary
 //! folders, that can be killed and started again. And an EVM, which runs contracts. [`Need`] lists what a
 //! machine must have for tests.
 //!
@@ -7,6 +7,7 @@
 mod child;
 mod evm;
 mod foundry;
+mod minio;
 mod needs;
 mod postgres;
 mod prometheus;
@@ -15,6 +16,7 @@ mod redis;
 pub use child::free_port;
 pub use evm::{Call, Deployed, Solidity};
 pub use foundry::{Anvil, forge};
+pub use minio::Minio;
 pub use needs::Need;
 pub use postgres::Postgres;
 pub use prometheus::{Prometheus, promtool};

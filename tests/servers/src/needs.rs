@@ -24,6 +24,8 @@ pub enum Need {
     Postgres,
     /// The Redis server.
     Redis,
+    /// The MinIO server, and curl to sign requests to it.
+    Minio,
     /// Prometheus and `promtool`.
     Prometheus,
     /// Node.js 20 or later, and npm.
@@ -52,9 +54,10 @@ pub enum Need {
 
 impl Need {
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Postgres,
         Self::Redis,
+        Self::Minio,
         Self::Prometheus,
         Self::Node,
         Self::Python,
@@ -74,6 +77,7 @@ impl Need {
         match self {
             Self::Postgres => "PostgreSQL",
             Self::Redis => "Redis",
+            Self::Minio => "MinIO with curl",
             Self::Prometheus => "Prometheus",
             Self::Node => "Node.js 20 with npm",
             Self::Python => "Python with venv",
@@ -94,6 +98,7 @@ impl Need {
         match self {
             Self::Postgres => Some("postgresql"),
             Self::Redis => Some("redis-server"),
+            Self::Minio => Some("curl"),
             Self::Prometheus => Some("prometheus"),
             Self::Node | Self::Foundry => Some("npm"),
             Self::Python | Self::Schemathesis | Self::Zig => Some("python3-venv"),
@@ -116,6 +121,7 @@ impl Need {
             Self::Namespaces | Self::Mount | Self::Container => {
                 "sudo --preserve-env env PATH=\"$PATH\" cargo xtask test".to_owned()
             }
+            Self::Minio => format!("{install}; install micromamba; cargo xtask test"),
             Self::Browser => format!("{install} npm && cargo xtask test"),
             Self::Schemathesis | Self::Zig | Self::Foundry => {
                 format!("{install} && cargo xtask test")
@@ -124,7 +130,7 @@ impl Need {
         }
     }
 
-    /// The folder into which `cargo xtask test` installs its packages of PyPI or npm.
+    /// The folder into which `cargo xtask test` installs its packages of PyPI, npm or conda-forge.
     #[must_use]
     pub fn folder(self) -> PathBuf {
         let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools");
@@ -138,6 +144,7 @@ impl Need {
         let program = match self {
             Self::Postgres => newest_postgres().or_else(|| on_path("initdb")),
             Self::Redis => on_path("redis-server"),
+            Self::Minio => on_path("minio").or_else(|| Some(self.folder().join("bin/minio"))),
             Self::Prometheus => on_path("prometheus"),
             Self::Node => on_path("node"),
             Self::Python => on_path("python3"),
@@ -169,6 +176,7 @@ impl Need {
         let may_unshare = |kind| succeeds(Path::new("unshare"), &[kind, "true"]);
         match self {
             Self::Postgres | Self::Redis | Self::OpenSsl | Self::Schemathesis => true,
+            Self::Minio => on_path("curl").is_some(),
             Self::Prometheus => program.with_file_name("promtool").is_file(),
             Self::Node => {
                 let is_recent = "process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)";

@@ -103,6 +103,20 @@ pub enum DepotError {
         /// Who, and what it said.
         detail: String,
     },
+    /// The object store did not answer, or refused. A retry may succeed.
+    #[error("the object store failed to {action}")]
+    ObjectStore {
+        /// What was being done.
+        action: &'static str,
+        /// What the store or the network said.
+        source: io::Error,
+    },
+    /// The configured object store cannot be this cluster's.
+    #[error("{detail}")]
+    Misconfigured {
+        /// What is wrong, and what to do.
+        detail: String,
+    },
     /// The async runtime is shutting down.
     #[error("the depot's thread pool has stopped")]
     Stopped,

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 25] = [
+const OWNERS: [(&str, &[&str]); 26] = [
     ("wasmtime", &["host/runtime"]),
     (
         "wasmparser",
@@ -18,8 +18,9 @@ const OWNERS: [(&str, &[&str]); 25] = [
     ("sqlx", &["host/store"]),
     ("redis", &["host/store"]),
     ("deadpool-redis", &["host/store"]),
+    ("object_store", &["host/store"]),
     ("axum", &["host/gateway", "tests"]),
-    ("reqwest", &["host/client", "host/oidc"]),
+    ("reqwest", &["host/client", "host/oidc", "host/store"]),
     ("jsonwebtoken", &["host/oidc"]),
     ("ratatui", &["host/top"]),
     ("prost", &["host/api"]),
