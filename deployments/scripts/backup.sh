@@ -124,6 +124,8 @@ for each in "${!names[@]}"; do
     tar --create --file "$file" --directory "${folders[each]}" --numeric-owner --anchored \
         "${left_out[@]}" .
     echo "${names[each]}: $(stat --format %s "$file") bytes"
+    [ ! -e "${folders[each]}/blobs.moved" ] \
+        || echo "${names[each]}: its blobs are in $(cat "${folders[each]}/blobs.moved"): copy that prefix next"
 done
 if [ ${#paused[@]} -gt 0 ]; then
     awk -v from="$since" -v to="$EPOCHREALTIME" -v n=${#paused[@]} \

@@ -11,6 +11,7 @@ mod offer;
 mod power;
 mod server;
 mod status;
+mod store;
 mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,6 +24,7 @@ use std::time::Duration;
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
 use aureole_receipts::VerifierKey;
+use aureole_servers::Minio;
 use tempfile::TempDir;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -33,6 +35,7 @@ use crate::wait::eventually;
 pub use audit::Verdict;
 pub use server::Server;
 pub use status::Status;
+pub use store::Store;
 pub use traffic::{Acknowledged, Recorded, Traffic, TrafficProfile};
 
 /// How long an inspection may take while other tests use the processors.
@@ -90,12 +93,15 @@ pub struct Layout {
     pub tables: bool,
     /// Entries of the Raft log between snapshots; the program's default unless given.
     pub snapshot_entries: Option<u32>,
+    /// Where blobs are kept; `AUREOLE_TEST_STORE` sets the default.
+    pub store: Store,
 }
 
 /// A running cluster. Dropped, its processes are killed and its folders removed.
 #[derive(Debug)]
 pub struct Cluster {
     servers: BTreeMap<String, Server>,
+    minio: Option<Minio>,
     net: Option<Net>,
     layout: Layout,
     /// Coordinators that the next healing gives back to the group, each with an empty disk.
@@ -131,6 +137,7 @@ impl Default for Layout {
             slow_prover: false,
             tables: true,
             snapshot_entries: None,
+            store: Store::from_environment(),
         }
     }
 }
@@ -165,9 +172,11 @@ impl Cluster {
         let hosts = layout.coordinators + layout.workers;
         let net = layout.network.then(|| Net::new(hosts)).transpose()?;
         let servers = config::servers(&layout, net.as_ref(), folder.path())?;
+        let minio = store::start(&layout, net.as_ref(), &servers)?;
         put(folder.path())?;
         let mut cluster = Self {
             servers,
+            minio,
             net,
             layout,
             outside: BTreeSet::new(),
@@ -179,7 +188,11 @@ impl Cluster {
         for name in cluster.names() {
             cluster.start_server(&name)?;
         }
-        match cluster.ready().await {
+        let started = async {
+            cluster.ready().await?;
+            cluster.uses_its_store().await
+        };
+        match started.await {
             Ok(()) => Ok(cluster),
             Err(error) => Err(error.context(cluster.shown_logs())),
         }

@@ -30,7 +30,7 @@ use delay::{Pace, SLOW, SlowCard};
 const PREFIX: [u8; 2] = [10, 77];
 
 /// This process's place in each net.
-const US: u8 = 254;
+pub(crate) const US: u8 = 254;
 
 /// Longer than any answer on one machine takes.
 const LONG: Duration = Duration::from_millis(500);

@@ -12,6 +12,8 @@
 //!                nothing refers to
 //! ```
 //!
+//! With an object store, a put goes there and to the own depot, which is then a cache.
+//!
 //! Any member can store a blob: blobs are named by their digest, so no order is needed. They are
 //! not in Raft's log; the ledger only refers to them.
 
@@ -21,6 +23,7 @@ mod collect;
 mod keeper;
 mod keys;
 mod limits;
+mod moving;
 mod peers;
 mod references;
 mod replicated;
@@ -36,6 +39,7 @@ pub(crate) use keeper::UpkeepSeen;
 pub use keeper::{ArchivedBlobs, ArchivedPage, Keeper, KeeperConfig, Upkeep};
 pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;
+pub use moving::{MoveError, move_blobs};
 pub use peers::{Links, Membership, Peers};
 pub use references::references;
 pub use replicated::Replicated;

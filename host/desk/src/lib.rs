@@ -325,6 +325,10 @@ fn storage(error: &(dyn Error + 'static), what: &str) -> Problem {
         let detail = format!("{what}: no coordinator has an intact copy");
         return Problem::new(codes::node::DATA_LOST, detail);
     }
+    if let Some(DepotError::ObjectStore { .. }) = error.downcast_ref() {
+        let detail = format!("{what}: the object store is unavailable or full; try again");
+        return Problem::new(codes::node::STORAGE, detail);
+    }
     let of_depot = error.downcast_ref().map(DepotError::code);
     let of_archive = error
         .downcast_ref()

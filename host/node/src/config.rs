@@ -4,6 +4,7 @@
 
 mod access;
 mod cluster;
+mod depot;
 mod paths;
 mod services;
 mod signers;
@@ -22,6 +23,7 @@ use serde::{Deserialize, Serialize};
 
 pub use access::{Access, TokenIssuer};
 pub use cluster::{Cluster, Founding, NodeRole, Tls};
+pub use depot::{Depot, S3};
 pub use services::{Archive, Cache, ServiceUrl, Span};
 pub use telemetry::{Log, LogFormat, Metrics, Traces};
 pub use webhooks::Webhooks;
@@ -77,15 +79,6 @@ pub struct Config {
     pub traces: Traces,
     /// Logging.
     pub log: Log,
-}
-
-/// A coordinator's blob store.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Depot {
-    /// Disk space reserved for the Raft log, in bytes. A blob that would use it is refused.
-    /// Default: 5% of the disk, from 128 MiB to 1 GiB.
-    pub reserve_bytes: Option<u64>,
 }
 
 /// The REST API.
@@ -483,7 +476,9 @@ mod tests {
         config.cluster.snapshot_entries = Some(std::num::NonZeroU32::MIN);
         config.cluster.heartbeat_ms = Some(200);
         config.tls.dir = path();
-        config.depot.reserve_bytes = Some(1);
+        let depot = "reserve_bytes = 1\n[s3]\nurl = 'x'\nendpoint = 'x'\nregion = 'x'\n\
+                     access_key_id = 'x'\nsecret_key_file = 'x'";
+        config.depot = toml::from_str(depot).unwrap();
         config.worker.name = Some(String::new());
         let services = "[archive]\nurl = \"x\"\npassword_file = \"x\"\nkeep = \"1d\"\n\
                         keep_states = { failed = \"1d\" }\nkeep_tenants = { acme = \"1d\" }\n\

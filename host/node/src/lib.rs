@@ -40,8 +40,8 @@ pub use aureole_desk::{Mismatch, Schema};
 pub use aureole_gateway::{ApiKey, KeyHash};
 pub use config::{
     Access, Archive, Cache, Cluster, Config, ConfigError, Depot, Founding, Http, Limits, Log,
-    LogFormat, Metrics, NodeRole, Plugins, Receipts, ServiceUrl, Span, Tls, TokenIssuer, Traces,
-    Webhooks, Worker,
+    LogFormat, Metrics, NodeRole, Plugins, Receipts, S3, ServiceUrl, Span, Tls, TokenIssuer,
+    Traces, Webhooks, Worker,
 };
 pub use descriptors::raise_open_file_limit;
 pub use enrol::{EnrolError, enrol, needs_enrolment};
@@ -51,6 +51,6 @@ pub use init::{InitError, NewCluster, Plan, init_cluster};
 pub use log_key::LogKeyError;
 pub use node::{Node, StartError};
 pub use operator::{
-    ArchiveReport, ClusterReport, Collection, MemberCollection, MemberReport, Operator,
+    ArchiveReport, ClusterReport, Collection, MemberCollection, MemberReport, MoveReport, Operator,
     OperatorError,
 };

@@ -12,7 +12,7 @@ use aureole_api::internal::v1::members_client::MembersClient;
 use aureole_api::internal::v1::upkeep_client::UpkeepClient;
 use aureole_api::internal::v1::{
     AddMemberRequest, ArchiveRequest, ClusterStatus, CollectRequest, MemberCollected,
-    MembersRequest, RemoveMemberRequest, TransferLeaderRequest,
+    MembersRequest, MoveBlobsRequest, RemoveMemberRequest, TransferLeaderRequest,
 };
 use serde::Serialize;
 use tonic::transport::Channel;
@@ -120,6 +120,25 @@ pub struct ArchiveReport {
     pub lost_blobs: u64,
     /// The total size of those blobs, in bytes.
     pub lost_bytes: u64,
+}
+
+/// How far the blobs have moved to the object store.
+#[derive(Clone, Debug, Serialize)]
+pub struct MoveReport {
+    /// The store.
+    pub url: String,
+    /// The blobs in use.
+    pub referenced: u64,
+    /// Those that the store still lacks.
+    pub missing: u64,
+    /// Missing ones of which no coordinator has a copy.
+    pub lost: u64,
+    /// The blobs that were copied.
+    pub copied: u64,
+    /// Their total size, in bytes.
+    pub copied_bytes: u64,
+    /// Whether this cluster removes unused blobs from the store. A restored one must take it over.
+    pub collects: bool,
 }
 
 /// The blobs that one member removed, or would remove.
@@ -350,6 +369,25 @@ impl Operator {
         Ok(Collection {
             dry_run,
             members: reply.members.into_iter().map(collection).collect(),
+        })
+    }
+
+    /// Copies blobs to the object store for some seconds.
+    ///
+    /// # Errors
+    /// [`OperatorError::Refused`].
+    pub async fn move_blobs(&self, take_over: bool) -> Result<MoveReport, OperatorError> {
+        let mut upkeep = self.upkeep.clone();
+        let answer = upkeep.move_blobs(MoveBlobsRequest { take_over });
+        let reply = self.within(CHANGE_TIMEOUT, answer).await?;
+        Ok(MoveReport {
+            url: reply.url,
+            referenced: reply.referenced,
+            missing: reply.missing,
+            lost: reply.lost,
+            copied: reply.copied,
+            copied_bytes: reply.copied_bytes,
+            collects: reply.collects,
         })
     }
 

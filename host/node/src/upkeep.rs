@@ -1,4 +1,4 @@
-//! The server side of `aureole cluster gc` and `aureole cluster archive`. They belong together
+//! The server side of `aureole cluster gc`, `archive` and `move-blobs`. They belong together
 //! because the archive decides which blobs are still referenced.
 
 use std::error::Error;
@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use aureole_api::internal::v1::upkeep_server::{self, UpkeepServer};
 use aureole_api::internal::v1::{self, member_collected::Outcome};
 use aureole_coordinator::blobs::{
-    CollectedReport, Collector, MemberCollected, Replicated, collect_everywhere,
+    CollectedReport, Collector, MemberCollected, Replicated, collect_everywhere, move_blobs,
 };
 use aureole_coordinator::{Coordinator, Requester};
 use aureole_ledger::{Act, ArchiveMark};
@@ -66,14 +66,14 @@ impl UpkeepService {
 
     /// The blobs that this member would remove if the configured archive were accepted.
     async fn losses(&self) -> Result<v1::CollectReply, Status> {
-        let accepted = Collector::new(
-            self.replicated.local().clone(),
+        let lost = Collector::unused(
+            &self.replicated,
             vec![
                 Arc::new(self.coordinator.clone()),
                 Arc::new(AcceptedRoots(self.archive.clone())),
             ],
         );
-        let lost = accepted.collect(true).await;
+        let lost = lost.await;
         let lost = lost.map_err(|error| Status::unavailable(causes(&error)))?;
         Ok(v1::CollectReply {
             blobs: Vec::new(),
@@ -129,6 +129,23 @@ impl upkeep_server::Upkeep for UpkeepService {
         members.sort_by_key(|member| member.member);
         let members = members.into_iter().map(member_reply).collect();
         Ok(Response::new(v1::CollectedReply { members }))
+    }
+
+    async fn move_blobs(
+        &self,
+        request: Request<v1::MoveBlobsRequest>,
+    ) -> Result<Response<v1::MoveBlobsReply>, Status> {
+        let take_over = request.into_inner().take_over;
+        let moved = move_blobs(
+            &self.coordinator,
+            &self.replicated,
+            &self.collector,
+            take_over,
+        );
+        let moved = moved
+            .await
+            .map_err(|error| Status::unavailable(causes(&error)));
+        moved.map(Response::new)
     }
 
     async fn archive(

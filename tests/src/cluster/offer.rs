@@ -52,7 +52,7 @@ impl Cluster {
     }
 
     /// What a worker shows to coordinators, and whom it trusts.
-    fn tls_of(&self, worker: &str) -> anyhow::Result<ClientTlsConfig> {
+    pub(super) fn tls_of(&self, worker: &str) -> anyhow::Result<ClientTlsConfig> {
         let number = worker.trim_start_matches('w');
         let folder = self.folder().join(format!("cluster/worker-{number}/tls"));
         let read = |file: &str| fs::read(folder.join(file));

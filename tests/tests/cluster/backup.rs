@@ -74,7 +74,7 @@ async fn a_copy_of_a_running_cluster_brings_back_all_that_it_had() -> anyhow::Re
     .await
 }
 
-async fn log_key(cluster: &Cluster) -> anyhow::Result<VerifierKey> {
+pub(crate) async fn log_key(cluster: &Cluster) -> anyhow::Result<VerifierKey> {
     let leader = cluster.leader().await?;
     Ok(cluster.run(&leader, &["receipts", "key"])?.trim().parse()?)
 }
@@ -96,7 +96,11 @@ async fn prove(cluster: &Cluster, input: u64, file: &str) -> anyhow::Result<()> 
 }
 
 /// Stops some coordinators, runs a command in the folder of each, and starts them again.
-async fn while_stopped(cluster: &mut Cluster, names: &[String], line: &str) -> anyhow::Result<()> {
+pub(crate) async fn while_stopped(
+    cluster: &mut Cluster,
+    names: &[String],
+    line: &str,
+) -> anyhow::Result<()> {
     for name in names {
         cluster.server_mut(name)?.stop(Duration::from_secs(30))?;
     }

@@ -23,6 +23,7 @@ mod kills;
 mod large;
 mod losses;
 mod network;
+mod object_store;
 mod pauses;
 mod power;
 mod races;

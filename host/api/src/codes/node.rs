@@ -17,8 +17,8 @@ codes! {
         "The request needs a feature that a coordinator or worker does not have yet. The detail says which.",
         "Ask the operator to upgrade or remove it. All other requests work meanwhile.";
     STORAGE = "node.storage", 503, "the node's storage does not answer",
-        "The disk is full or has failed.",
-        "Ask the operator. The node's log has the cause under the request id.";
+        "The disk or the object store is full or has failed.",
+        "Try again. If it lasts, ask the operator. The node's log has the cause under the request id.";
     DATA_LOST = "node.data_lost", 500, "stored data is lost",
         "The proof, circuit or component is recorded, but no coordinator has an intact copy of its bytes.",
         "Do not retry. Ask the operator to restore it from a backup, or submit the task again.";

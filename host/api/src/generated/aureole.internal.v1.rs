@@ -4061,6 +4061,34 @@ pub mod raft_server {
     }
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MoveBlobsRequest {
+    /// Whether a restored cluster becomes the one that removes unused blobs from the store.
+    #[prost(bool, tag = "1")]
+    pub take_over: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MoveBlobsReply {
+    /// The store, s3://BUCKET/PREFIX.
+    #[prost(string, tag = "1")]
+    pub url: ::prost::alloc::string::String,
+    /// Referenced blobs, and those of them that the store still lacks.
+    #[prost(uint64, tag = "2")]
+    pub referenced: u64,
+    #[prost(uint64, tag = "3")]
+    pub missing: u64,
+    /// Missing blobs of which no member has a copy, as far as this call found.
+    #[prost(uint64, tag = "4")]
+    pub lost: u64,
+    /// The blobs that this call copied, and their size.
+    #[prost(uint64, tag = "5")]
+    pub copied: u64,
+    #[prost(uint64, tag = "6")]
+    pub copied_bytes: u64,
+    /// Whether this cluster removes unused blobs from the store.
+    #[prost(bool, tag = "7")]
+    pub collects: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ArchiveRequest {
     /// Whether to accept the configured archive, regardless of what the previous one held.
     #[prost(bool, tag = "1")]
@@ -4231,6 +4259,28 @@ pub mod upkeep_client {
                 .insert(GrpcMethod::new("aureole.internal.v1.Upkeep", "Archive"));
             self.inner.unary(req, path, codec).await
         }
+        /// Copies referenced blobs to the object store for some seconds. Call it until none is missing.
+        pub async fn move_blobs(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MoveBlobsRequest>,
+        ) -> std::result::Result<tonic::Response<super::MoveBlobsReply>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.internal.v1.Upkeep/MoveBlobs",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.internal.v1.Upkeep", "MoveBlobs"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -4257,6 +4307,11 @@ pub mod upkeep_server {
             &self,
             request: tonic::Request<super::ArchiveRequest>,
         ) -> std::result::Result<tonic::Response<super::ArchiveReply>, tonic::Status>;
+        /// Copies referenced blobs to the object store for some seconds. Call it until none is missing.
+        async fn move_blobs(
+            &self,
+            request: tonic::Request<super::MoveBlobsRequest>,
+        ) -> std::result::Result<tonic::Response<super::MoveBlobsReply>, tonic::Status>;
     }
     /// An operator's maintenance of the coordinators' disks. Any coordinator answers for all.
     #[derive(Debug)]
@@ -4406,6 +4461,49 @@ pub mod upkeep_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ArchiveSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/aureole.internal.v1.Upkeep/MoveBlobs" => {
+                    #[allow(non_camel_case_types)]
+                    struct MoveBlobsSvc<T: Upkeep>(pub Arc<T>);
+                    impl<T: Upkeep> tonic::server::UnaryService<super::MoveBlobsRequest>
+                    for MoveBlobsSvc<T> {
+                        type Response = super::MoveBlobsReply;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MoveBlobsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Upkeep>::move_blobs(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MoveBlobsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -98,6 +98,18 @@ pub(crate) enum Cluster {
         #[command(flatten)]
         access: CoordinatorAccess,
     },
+    /// Copy all blobs to the object store, and show the progress
+    ///
+    /// Every coordinator needs `depot.s3` in its configuration first. The cluster keeps working.
+    /// After an interruption, run the command again.
+    MoveBlobs {
+        /// After a restore: remove unused blobs from the store again. The cluster that the backup
+        /// was taken from must be gone, because its newer proofs are removed
+        #[arg(long)]
+        take_over: bool,
+        #[command(flatten)]
+        access: CoordinatorAccess,
+    },
     /// Show whether the connected archive has the cluster's history
     ///
     /// If it does not, finished tasks wait in the ledger, and no data is removed from the disks.

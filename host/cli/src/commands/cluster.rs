@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::anyhow;
+use anyhow::{anyhow, ensure};
 use aureole_node::tls::{Authority, Identity, Role, Transport};
 use aureole_node::{
     ArchiveReport, ClusterReport, Collection, Config, MemberReport, Operator, Plan, init_cluster,
@@ -51,6 +51,9 @@ pub(crate) async fn run(context: &Context, verb: Cluster) -> anyhow::Result<()> 
         Cluster::Gc { dry_run, access } => {
             let collection = operator(&access).await?.collect(dry_run).await?;
             return print::result(context.output, &collection, collected);
+        }
+        Cluster::MoveBlobs { take_over, access } => {
+            return move_blobs(context, &operator(&access).await?, take_over).await;
         }
         Cluster::Archive { accept, access } => {
             let archive = operator(&access).await?.archive(accept).await?;
@@ -148,6 +151,37 @@ fn token(context: &Context, dir: &Path, role: &str, ttl: Duration) -> anyhow::Re
 fn read_role(role: &str) -> anyhow::Result<Role> {
     role.parse()
         .map_err(|()| anyhow!("`{role}` is not a role: use coordinator, worker, gateway or admin"))
+}
+
+async fn move_blobs(context: &Context, operator: &Operator, take_over: bool) -> anyhow::Result<()> {
+    let mut moved = operator.move_blobs(take_over).await?;
+    let (mut copied, mut bytes) = (moved.copied, moved.copied_bytes);
+    while moved.missing > moved.lost {
+        let (there, all) = (moved.referenced - moved.missing, moved.referenced);
+        print::remark(format_args!("{there} of {all} blobs are in {}", moved.url));
+        moved = operator.move_blobs(false).await?;
+        (copied, bytes) = (copied + moved.copied, bytes + moved.copied_bytes);
+        if moved.copied == 0 && moved.lost > 0 {
+            break;
+        }
+    }
+    ensure!(
+        moved.lost == 0,
+        "{} blobs are lost: neither {} nor a coordinator has them; copy them from a backup, and \
+         run the command again",
+        moved.lost,
+        moved.url
+    );
+    (moved.copied, moved.copied_bytes) = (copied, bytes);
+    print::result(context.output, &moved, |moved| {
+        print::line(format_args!(
+            "all {} blobs are in {}; copied {copied} blobs of {bytes} bytes",
+            moved.referenced, moved.url
+        ));
+        if !moved.collects {
+            print::line("unused blobs stay there until you add --take-over: see --help");
+        }
+    })
 }
 
 fn collected(collection: &Collection) {

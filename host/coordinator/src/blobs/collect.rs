@@ -3,6 +3,9 @@
 //! A blob is kept while the ledger or another source of references, such as history, refers to it.
 //! It is also kept for a grace period after it was stored, because a reference may follow. A later
 //! reference always comes with storing the blob again, which renews its age.
+//!
+//! In an object store only the leader removes blobs. Each member then empties its own disk of the
+//! old blobs that the store has.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -13,12 +16,14 @@ use std::time::Duration;
 use async_trait::async_trait;
 use aureole_api::internal::v1;
 use aureole_ledger::Digest;
-use aureole_store::{Collected, Depot, DepotError};
+use aureole_store::{BlobStore as _, Bucket, Collected, Depot, DepotError};
 use thiserror::Error;
 
 use super::client::PeerError;
 use super::limits::{COLLECT_GRACE, COLLECT_PATIENCE, COLLECTED_LISTED_MAX};
+use super::moving::history;
 use super::replicated::Replicated;
+use crate::Coordinator;
 
 /// A source of references could not list its blobs.
 pub type RootsError = Box<dyn Error + Send + Sync>;
@@ -42,8 +47,15 @@ pub enum CollectError {
     #[error("nothing is removed, because the blobs in use could not be determined")]
     Roots(#[source] RootsError),
     /// The depot failed.
-    #[error("the disk failed while unused blobs were removed")]
+    #[error("the storage failed while unused blobs were removed")]
     Depot(#[from] DepotError),
+    /// Another history of the cluster uses the object store.
+    #[error(
+        "nothing is removed from the object store, because it is shared with another copy of this \
+         cluster, as after a restore: once the other copy is gone for good, run `aureole cluster \
+         move-blobs --take-over`"
+    )]
+    OtherHistory,
     /// Another member failed.
     #[error("another member could not remove its unused blobs")]
     Peer(#[from] PeerError),
@@ -55,6 +67,7 @@ pub struct Collector {
     depot: Depot,
     roots: Arc<[Arc<dyn Roots>]>,
     grace: Duration,
+    bucket: Option<(Bucket, Coordinator)>,
 }
 
 /// The result of garbage collection on one member.
@@ -97,7 +110,64 @@ impl Collector {
             depot,
             roots: roots.into(),
             grace,
+            bucket: None,
         }
+    }
+
+    /// Adds the object store of this member's configuration.
+    #[must_use]
+    pub fn with_bucket(self, bucket: Option<Bucket>, coordinator: &Coordinator) -> Self {
+        let bucket = bucket.map(|bucket| (bucket, coordinator.clone()));
+        Self { bucket, ..self }
+    }
+
+    /// Returns the blobs that a collection would remove from their home if `roots` were all references.
+    ///
+    /// # Errors
+    /// As [`Self::collect`].
+    pub async fn unused(
+        replicated: &Replicated,
+        roots: Vec<Arc<dyn Roots>>,
+    ) -> Result<Collected, CollectError> {
+        let collector = Self::new(replicated.local().clone(), roots);
+        let referenced = collector.referenced().await.map_err(CollectError::Roots)?;
+        let is_referenced = Arc::new(move |digest: &Digest| referenced.contains(digest));
+        let home = replicated.home();
+        Ok(home.collect(is_referenced, collector.grace, true).await?)
+    }
+
+    pub(super) async fn referenced(&self) -> Result<BTreeSet<Digest>, RootsError> {
+        let mut referenced = BTreeSet::new();
+        for roots in self.roots.iter() {
+            referenced.extend(roots.roots().await?);
+        }
+        Ok(referenced)
+    }
+
+    /// Collects in the bucket, and reports only that. A follower counts, and removes nothing there.
+    async fn collect_bucket(
+        &self,
+        (bucket, coordinator): &(Bucket, Coordinator),
+        referenced: BTreeSet<Digest>,
+        dry_run: bool,
+    ) -> Result<Collected, CollectError> {
+        let (referenced, is_leading) = (Arc::new(referenced), coordinator.is_leading());
+        let rules = bucket.is_ruled_by(history(coordinator)).await?;
+        let used = Arc::clone(&referenced);
+        let is_used = Arc::new(move |digest: &Digest| used.contains(digest));
+        let removes = rules && is_leading && !dry_run;
+        let mut collected = bucket.collect(is_used, self.grace, !removes).await?;
+        if !dry_run {
+            let cached = self.depot.list().await?.into_iter().map(|blob| blob.digest);
+            let needed = cached.filter(|it| referenced.contains(it)).collect();
+            let only_here = BTreeSet::from_iter(bucket.missing(needed).await?);
+            let stays = move |digest: &Digest| only_here.contains(digest);
+            self.depot.collect(stays, self.grace, false).await?;
+        }
+        if !is_leading {
+            collected.removed.clear();
+        }
+        rules.then_some(collected).ok_or(CollectError::OtherHistory)
     }
 
     /// Removes this member's unreferenced blobs. A dry run only lists them.
@@ -105,15 +175,16 @@ impl Collector {
     /// # Errors
     /// [`CollectError::Roots`]: nothing was removed. [`CollectError::Depot`]: some may have been.
     pub async fn collect(&self, dry_run: bool) -> Result<Collected, CollectError> {
-        let mut referenced = BTreeSet::new();
-        for roots in self.roots.iter() {
-            referenced.extend(roots.roots().await.map_err(CollectError::Roots)?);
-        }
-        let is_referenced = move |digest: &Digest| referenced.contains(digest);
-        let collected = self
-            .depot
-            .collect(is_referenced, self.grace, dry_run)
-            .await?;
+        let referenced = self.referenced().await.map_err(CollectError::Roots)?;
+        let collected = match &self.bucket {
+            Some(home) if home.0.is_home() => {
+                self.collect_bucket(home, referenced, dry_run).await?
+            }
+            _ => {
+                let is_used = move |digest: &Digest| referenced.contains(digest);
+                self.depot.collect(is_used, self.grace, dry_run).await?
+            }
+        };
         tracing::info!(
             dry_run,
             removed = collected.removed.len(),

@@ -9,6 +9,8 @@
 //!        ──▶ collect: removes unused blobs
 //! ```
 //!
+//! With an object store, "missing" means missing there, and a pull copies the blob there.
+//!
 //! All of this may happen late or twice. Only the state of the disk depends on it.
 
 mod archived;
@@ -25,7 +27,7 @@ use aureole_store::Blobs;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::archived::{ArchivedBlobs, ArchivedPage};
@@ -33,8 +35,9 @@ use super::collect::Collector;
 use super::keys::{InputStatus, KeyRing, KeysError};
 use super::limits::{
     AUDIT_EVERY, COLLECT_EVERY, ORPHAN_GRACE, PULLS_QUEUED_MAX, REPAIR_BYTES_PER_SECOND,
-    REPAIR_EVERY, SCRUB_BYTES_PER_SECOND,
+    REPAIR_EVERY, SCRUB_BYTES_PER_SECOND, SWITCH_EVERY,
 };
+use super::moving;
 use super::references::{of_circuit, of_plugin, of_task};
 use super::replicated::Replicated;
 use crate::Coordinator;
@@ -182,6 +185,7 @@ impl Keeper {
             tokio::spawn(watch_events(Arc::clone(&shared), events, named)),
             tokio::spawn(pull::run(Arc::clone(&shared), queue)),
             tokio::spawn(scrub::run(Arc::clone(&shared))),
+            tokio::spawn(switch(Arc::clone(&shared))),
             tokio::spawn(collect(Arc::clone(&shared))),
         ];
         tasks.extend(archive.map(|archive| tokio::spawn(archived::run(shared, archive))));
@@ -268,6 +272,33 @@ fn named_by(state: &State, event: Event) -> Vec<Digest> {
         _ => {}
     }
     found
+}
+
+/// Waits until a configured object store is the home of blobs, and then has all blobs checked there.
+async fn switch(shared: Arc<Shared>) {
+    let Some(bucket) = shared.replicated.bucket().filter(|it| !it.is_home()) else {
+        return;
+    };
+    let work = async {
+        shared.coordinator.wait_for_group().await;
+        let mut logged = None;
+        while let Err(error) = moving::switch(&shared.coordinator, &shared.replicated, bucket).await
+        {
+            let reason = Some(error.to_string());
+            if reason != logged {
+                tracing::warn!(
+                    error = &error as &dyn std::error::Error,
+                    "new blobs still go to the coordinators' disks"
+                );
+            }
+            logged = reason;
+            sleep(SWITCH_EVERY).await;
+        }
+        tracing::info!(url = bucket.url(), "new blobs go to the object store");
+        shared.replicated.note_miss();
+        shared.catch_up().await;
+    };
+    shared.stop.run_until_cancelled(work).await;
 }
 
 /// Removes unused blobs periodically.

@@ -103,3 +103,15 @@ pub(super) const ORPHAN_GRACE: Duration = Duration::from_secs(10 * 60);
 
 /// Blobs that are queued for fetching. An overflow triggers a full check.
 pub(super) const PULLS_QUEUED_MAX: usize = 4096;
+
+/// How often a member asks whether all others have the object store, until they have.
+pub(super) const SWITCH_EVERY: Duration = Duration::from_secs(2);
+
+/// How long one call of a move copies blobs before it reports progress.
+pub(super) const MOVE_STEP: Duration = Duration::from_secs(3);
+
+/// A call copies so many times as long as it took to count the missing blobs, if that is longer.
+pub(super) const MOVE_STEP_SHARE: u32 = 10;
+
+/// The longest such time: the operator's client waits five minutes for a call.
+pub(super) const MOVE_STEP_MAX: Duration = Duration::from_secs(120);

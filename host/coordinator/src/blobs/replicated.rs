@@ -1,4 +1,4 @@
-//! Stores blobs on the disks of a majority of the members.
+//! Stores blobs on the disks of a majority of the members, or in an object store.
 
 use std::io::Cursor;
 use std::sync::Arc;
@@ -9,8 +9,8 @@ use async_trait::async_trait;
 use aureole_api::transfer::{PutMessages, put_messages, put_parts};
 use aureole_ledger::Digest;
 use aureole_store::{
-    BLOB_BYTES_MAX, BlobFile, BlobSource, Blobs, Depot, DepotError, Holder, Incoming,
-    SMALL_BLOB_BYTES_MAX, transfer_time,
+    BLOB_BYTES_MAX, BlobFile, BlobSource, BlobStore, Blobs, Bucket, Depot, DepotError, Holder,
+    Incoming, SMALL_BLOB_BYTES_MAX, transfer_time,
 };
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -26,9 +26,13 @@ use super::spread::{PeerLimits, spread};
 /// A put returns when the blob is on this member's disk and on a majority of the voters. Running
 /// transfers to other members continue. A get reads this member's disk. A missing or damaged blob
 /// is fetched from a peer, checked, and stored.
+///
+/// Once a bucket is the home of blobs, it takes the place of the majority, and this disk is a cache.
+/// A get asks the bucket before the peers, which may still have what the bucket lacks.
 #[derive(Clone, Debug)]
 pub struct Replicated {
     inner: Arc<Inner>,
+    bucket: Option<Bucket>,
 }
 
 #[derive(Debug)]
@@ -61,7 +65,43 @@ impl Replicated {
                 patience,
                 missed: AtomicBool::new(false),
             }),
+            bucket: None,
         }
+    }
+
+    /// Adds the object store of this member's configuration.
+    #[must_use]
+    pub fn with_bucket(self, bucket: Option<Bucket>) -> Self {
+        Self { bucket, ..self }
+    }
+
+    pub(super) fn bucket(&self) -> Option<&Bucket> {
+        self.bucket.as_ref()
+    }
+
+    /// The bucket, once new blobs go there.
+    pub(super) fn home_bucket(&self) -> Option<&Bucket> {
+        self.bucket().filter(|bucket| bucket.is_home())
+    }
+
+    /// The store that must have every referenced blob.
+    pub(super) fn home(&self) -> &dyn BlobStore {
+        match self.home_bucket() {
+            Some(bucket) => bucket,
+            None => self.local(),
+        }
+    }
+
+    /// Copies a blob that [`Self::home`] lacks from wherever it is; returns its length.
+    pub(super) async fn repair(&self, digest: &Digest) -> Result<u64, DepotError> {
+        let file = self.file(digest).await?;
+        if let Some(bucket) = self.home_bucket()
+            // Another member may have been faster.
+            && !bucket.missing(vec![*digest]).await?.is_empty()
+        {
+            bucket.upload(digest, &file).await?;
+        }
+        Ok(file.bytes())
     }
 
     /// This member's own depot.
@@ -89,10 +129,17 @@ impl Replicated {
         digest: &Digest,
         max: u64,
     ) -> Result<BlobFile, DepotError> {
-        let seen = match self.local().file(digest).await {
+        let mut seen = match self.local().file(digest).await {
             Err(seen) if seen.is_lost() => seen,
             opened => return opened,
         };
+        if let Some(bucket) = self.bucket() {
+            seen = match bucket.download(digest, max).await {
+                Ok(incoming) => return self.local().keep(incoming).await,
+                Err(error @ DepotError::TooLarge { .. }) => return Err(error),
+                Err(error) => error,
+            };
+        }
         let pulled = self
             .inner
             .breakers
@@ -101,10 +148,13 @@ impl Replicated {
         self.local().keep(incoming).await
     }
 
-    /// Stores a blob that this member's depot has received on a majority.
+    /// Stores a blob that this member's depot has received at its home.
     pub(super) async fn keep(&self, incoming: Incoming) -> Result<(), DepotError> {
         let digest = incoming.digest();
         let file = self.local().keep(incoming).await?;
+        if let Some(bucket) = self.home_bucket() {
+            return bucket.upload(&digest, &file).await;
+        }
         let bytes = file.bytes();
         self.replicate(bytes, move || {
             put_parts(digest.as_bytes(), bytes, file.parts())
@@ -149,13 +199,13 @@ impl Replicated {
     }
 }
 
-/// The result of pulling a blob whose local copy gave the error `seen`.
+/// The result of pulling a blob whose local copy, or the bucket, gave the error `seen`.
 fn replacement<T>(
     digest: &Digest,
     pulled: Result<T, DepotError>,
     seen: DepotError,
 ) -> Result<T, DepotError> {
-    if pulled.is_ok() && !matches!(seen, DepotError::NotFound { .. }) {
+    if pulled.is_ok() && seen.is_lost() && !matches!(seen, DepotError::NotFound { .. }) {
         tracing::warn!(%digest, "replacing a damaged blob with a copy from another member");
     }
     match pulled {
@@ -176,6 +226,10 @@ impl Blobs for Replicated {
                 .await?
                 .0);
         }
+        if let Some(bucket) = self.home_bucket() {
+            let (here, there) = tokio::join!(self.local().put(bytes.clone()), bucket.put(bytes));
+            return here.and(there);
+        }
         let (digest, sent) = (Digest::of(&bytes), bytes.clone());
         let (here, there) = tokio::join!(
             self.local().put(bytes),
@@ -193,10 +247,17 @@ impl Blobs for Replicated {
     }
 
     async fn get(&self, digest: &Digest, max: u64) -> Result<Bytes, DepotError> {
-        let seen = match self.local().get(digest, max).await {
+        let mut seen = match self.local().get(digest, max).await {
             Err(seen) if seen.is_lost() => seen,
             answer => return answer,
         };
+        if let Some(bucket) = self.bucket() {
+            // Not cached: a client that downloads all of history would fill the disk.
+            seen = match bucket.get(digest, max).await {
+                answer @ (Ok(_) | Err(DepotError::TooLarge { .. })) => return answer,
+                Err(error) => error,
+            };
+        }
         let small = max.min(SMALL_BLOB_BYTES_MAX);
         let pulled = match self
             .inner
@@ -239,6 +300,13 @@ impl Blobs for Replicated {
         if self.local().contains(digest).await? {
             return Ok(true);
         }
+        let in_bucket = match self.bucket() {
+            Some(bucket) => bucket.contains(digest).await,
+            None => Ok(false),
+        };
+        if let Ok(true) = in_bucket {
+            return Ok(true);
+        }
         let (digest, (_, peers)) = (*digest, self.peers());
         let ask = |peer: Peer| async move { peer.has(&[digest]).await };
         let mut answers: FuturesUnordered<_> = peers.into_iter().map(ask).collect();
@@ -252,7 +320,7 @@ impl Blobs for Replicated {
         }
         match silent {
             Some(detail) => Err(DepotError::Unreachable { digest, detail }),
-            None => Ok(false),
+            None => in_bucket,
         }
     }
 

@@ -110,13 +110,36 @@ impl TransferLimits {
             .local()
             .range(&digest, request.offset, length)
             .await?;
-        let chunks = transfer::chunks(total, &bytes);
-        Ok(Box::pin(futures::StreamExt::map(chunks, move |chunk| {
-            // Hold the permit until the last chunk is taken or the client disconnects.
-            let _place = &place;
-            chunk
-        })))
+        Ok(parts(total, &bytes, place))
     }
+
+    /// Sends a part of a blob that is too large to be fetched first.
+    async fn relay(
+        &self,
+        replicated: &Replicated,
+        request: &v1::GetBlobRequest,
+    ) -> Result<Parts, Status> {
+        // The upkeep fetches it, and the worker asks again.
+        let not_yet = || Status::unavailable("this coordinator has not received the blob yet");
+        let bucket = replicated.bucket().ok_or_else(not_yet)?;
+        let digest = digest(&request.digest)?;
+        let place = permit(Arc::clone(&self.sent).acquire_owned().await)?;
+        let length = request.length.min(PART_BYTES_MAX);
+        match bucket.range(&digest, request.offset, length).await {
+            Ok((total, bytes)) => Ok(parts(total, &bytes, place)),
+            Err(DepotError::NotFound { .. }) => Err(not_yet()),
+            Err(error) => Err(status(&error)),
+        }
+    }
+}
+
+fn parts(total: u64, bytes: &bytes::Bytes, place: OwnedSemaphorePermit) -> Parts {
+    let chunks = transfer::chunks(total, bytes);
+    Box::pin(futures::StreamExt::map(chunks, move |chunk| {
+        // Hold the permit until the last chunk is taken or the client disconnects.
+        let _place = &place;
+        chunk
+    }))
 }
 
 /// Reads the bytes that follow a head: a small blob into memory, a large one onto the disk.
@@ -197,15 +220,13 @@ impl blobs_server::Blobs for BlobsService {
                 | DepotError::Corrupt { digest, .. }
                 | DepotError::Unreadable { digest, .. },
             )) => {
-                // A large blob would outlast the call. The upkeep fetches it, and the worker asks again.
-                let fetched = replicated.fetch_up_to(&digest, SMALL_BLOB_BYTES_MAX).await;
-                fetched.map_err(|error| match error {
-                    DepotError::TooLarge { .. } => {
-                        Status::unavailable("this coordinator has not received the blob yet")
-                    }
-                    error => status(&error),
-                })?;
-                Ok(Response::new(gates.send(replicated, &request).await?))
+                // Fetching a large blob would outlast the call.
+                let parts = match replicated.fetch_up_to(&digest, SMALL_BLOB_BYTES_MAX).await {
+                    Ok(_) => gates.send(replicated, &request).await?,
+                    Err(DepotError::TooLarge { .. }) => gates.relay(replicated, &request).await?,
+                    Err(error) => return Err(status(&error)),
+                };
+                Ok(Response::new(parts))
             }
             sent => Ok(Response::new(sent?)),
         }

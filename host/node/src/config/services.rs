@@ -250,7 +250,7 @@ impl FromStr for Span {
     }
 }
 
-fn password(file: Option<&Path>) -> Result<Option<String>, ConfigError> {
+pub(super) fn password(file: Option<&Path>) -> Result<Option<String>, ConfigError> {
     let Some(path) = file else {
         return Ok(None);
     };

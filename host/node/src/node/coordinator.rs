@@ -96,7 +96,8 @@ impl Member {
             ..DepotConfig::default()
         };
         let depot = Depot::open_with(&data("depot"), depot)?;
-        let replicated = Replicated::new(depot, links.clone());
+        let bucket = super::bucket::open(config, log_key.verifier().to_string(), &depot).await?;
+        let replicated = Replicated::new(depot, links.clone()).with_bucket(bucket.clone());
         let blobs: SharedBlobs = Arc::new(replicated.clone());
         let keys = KeyRing::new(InputVault::open(&data("vault"))?, links.clone());
         let history = open_history(config, cache).await?;
@@ -136,7 +137,8 @@ impl Member {
         // In this order: a task is in the archive before the ledger forgets it.
         let archived = ArchiveRoots::shared(&coordinator, history.archive());
         let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(coordinator.clone()), archived.clone()];
-        let collector = Collector::new(replicated.local().clone(), roots);
+        let collector =
+            Collector::new(replicated.local().clone(), roots).with_bucket(bucket, &coordinator);
         let keeper = Keeper::start(
             KeeperConfig::default(),
             coordinator.clone(),

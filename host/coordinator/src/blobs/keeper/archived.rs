@@ -197,7 +197,7 @@ impl Checker {
     ) -> Result<(), RootsError> {
         let shared = &*self.shared;
         let wanted = blobs.iter().map(|(_, digest)| *digest).collect();
-        let missing = absent(shared.replicated.local(), wanted, &shared.damaged()).await?;
+        let missing = absent(shared.replicated.home(), wanted, &shared.damaged()).await?;
         if missing.is_empty() {
             return Ok(());
         }

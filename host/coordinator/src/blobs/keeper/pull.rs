@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_ledger::{Digest, TaskId, TaskKind};
-use aureole_store::{Depot, DepotError};
+use aureole_store::{BlobStore, DepotError};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
@@ -99,13 +99,13 @@ impl Shared {
         let wanted = BTreeSet::from_iter(self.coordinator.read(references));
         let all = wanted.len() as u64;
         let wanted_now = || self.coordinator.read(references);
-        let (disk, damaged) = (self.replicated.local(), self.damaged());
+        let (disk, damaged) = (self.replicated.home(), self.damaged());
         let missing = match lacking(disk, wanted, &damaged, wanted_now).await {
             Ok(missing) => missing,
             Err(error) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    "the blobs on this disk cannot be checked"
+                    "the stored blobs cannot be checked"
                 );
                 // The content of the disk is unknown, so all blobs count as missing.
                 self.upkeep.send_modify(|upkeep| upkeep.missing = all);
@@ -204,7 +204,9 @@ impl Shared {
     }
 
     async fn pull_named(&self, digest: Digest) {
-        if let Ok(false) = self.replicated.local().contains(&digest).await
+        // With an object store, this disk needs no copy.
+        if self.replicated.home_bucket().is_none()
+            && let Ok(false) = self.replicated.local().contains(&digest).await
             && self.can_pull().await
         {
             // If the fetch fails, the next round finds out whether the blob is still missing.
@@ -236,7 +238,7 @@ impl Shared {
 
     /// Fetches a blob and pauses for the rate limit, which `at_once` concurrent fetches share.
     pub(super) async fn pull(&self, digest: &Digest, at_once: usize) -> Pulled {
-        match self.replicated.fetch(digest).await {
+        match self.replicated.repair(digest).await {
             Ok(bytes) => {
                 self.set_damaged(digest, false);
                 self.upkeep.send_modify(|upkeep| upkeep.pulled += 1);
@@ -259,7 +261,7 @@ impl Shared {
 
 /// Returns the wanted blobs that the disk lacks or has damaged, each once.
 pub(super) async fn absent(
-    disk: &Depot,
+    disk: &dyn BlobStore,
     wanted: BTreeSet<Digest>,
     damaged: &BTreeSet<Digest>,
 ) -> Result<Vec<Digest>, DepotError> {
@@ -272,7 +274,7 @@ pub(super) async fn absent(
 /// Returns the [`absent`] blobs that are still wanted after the check. The input of a task that
 /// ended meanwhile was removed on purpose.
 async fn lacking(
-    disk: &Depot,
+    disk: &dyn BlobStore,
     wanted: BTreeSet<Digest>,
     damaged: &BTreeSet<Digest>,
     wanted_now: impl FnOnce() -> Vec<Digest>,
@@ -300,6 +302,8 @@ pub(super) async fn pause(bytes: u64, per_second: u64) {
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+    use aureole_store::Depot;
 
     use super::*;
 

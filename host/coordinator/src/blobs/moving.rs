@@ -1,0 +1,132 @@
+//! Moves a cluster's blobs to an object store.
+//!
+//! The store becomes the home of new blobs when every member has announced itself there. Older
+//! blobs are then missing at their home, and the upkeep copies them. [`move_blobs`] does the same
+//! faster, and counts. Neither keeps any state, so both can be interrupted.
+
+use std::time::Duration;
+
+use aureole_api::internal::v1::MoveBlobsReply;
+use aureole_store::{BlobStore as _, Bucket, DepotError, Digest, S3_REQUESTS_AT_ONCE};
+use futures::{StreamExt as _, stream};
+use thiserror::Error;
+use tokio::time::Instant;
+
+use super::collect::{Collector, RootsError};
+use super::limits::{MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE};
+use super::replicated::Replicated;
+use crate::Coordinator;
+
+/// Why blobs are not moved.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum MoveError {
+    /// This member has no object store.
+    #[error(
+        "this coordinator has no object store: set depot.s3 on every coordinator, and restart them \
+         one after the other"
+    )]
+    NotConfigured,
+    /// Some members could not read a blob from the store.
+    #[error(
+        "the members {members:?} have not connected to {url}: give them the same depot.s3 and \
+         restart them, or read in their logs why they cannot"
+    )]
+    Waiting {
+        /// The members.
+        members: Vec<u64>,
+        /// The store.
+        url: String,
+    },
+    /// The referenced blobs could not be determined.
+    #[error("the blobs in use could not be determined")]
+    Roots(#[source] RootsError),
+    /// The store, a disk or a member failed.
+    #[error("the move was interrupted; run the command again to go on")]
+    Interrupted(#[from] DepotError),
+}
+
+/// Names the cluster's history. Each restore from a backup begins another one.
+pub(super) fn history(coordinator: &Coordinator) -> u64 {
+    coordinator.read(|state| state.log_branch().map_or(0, |branch| branch.id))
+}
+
+/// Makes the bucket the home of blobs, if every member is configured with it.
+pub(super) async fn switch(
+    coordinator: &Coordinator,
+    replicated: &Replicated,
+    bucket: &Bucket,
+) -> Result<(), MoveError> {
+    // A member that is behind may not know all members.
+    let caught_up = coordinator.caught_up().await;
+    caught_up.map_err(|behind| MoveError::Roots(behind.into()))?;
+    let (group, _) = replicated.peers();
+    let others = group.others().map(|(id, _)| id).collect();
+    let history = history(coordinator);
+    let members = bucket.become_home(group.me, others, history).await?;
+    if members.is_empty() {
+        return Ok(());
+    }
+    let url = bucket.url().to_owned();
+    Err(MoveError::Waiting { members, url })
+}
+
+/// Copies missing blobs to the object store for some seconds, for `aureole cluster move-blobs`.
+///
+/// # Errors
+/// [`MoveError`]: what was copied stays in the store.
+pub async fn move_blobs(
+    coordinator: &Coordinator,
+    replicated: &Replicated,
+    collector: &Collector,
+    take_over: bool,
+) -> Result<MoveBlobsReply, MoveError> {
+    let bucket = replicated.bucket().ok_or(MoveError::NotConfigured)?;
+    switch(coordinator, replicated, bucket).await?;
+    if take_over {
+        bucket.take_over(history(coordinator)).await?;
+    }
+    let begun = Instant::now();
+    let referenced = collector.referenced().await.map_err(MoveError::Roots)?;
+    // A new listing, because the operator relies on the count.
+    bucket.list().await?;
+    let missing = bucket.missing(referenced.iter().copied().collect()).await?;
+    let mut reply = MoveBlobsReply {
+        url: bucket.url().to_owned(),
+        referenced: referenced.len() as u64,
+        missing: missing.len() as u64,
+        collects: bucket.is_ruled_by(history(coordinator)).await?,
+        ..MoveBlobsReply::default()
+    };
+    let until = Instant::now() + step(begun.elapsed());
+    let due = missing.into_iter().take_while(|_| Instant::now() < until);
+    let copy = |digest: Digest| async move { (digest, replicated.repair(&digest).await) };
+    let mut copies = stream::iter(due)
+        .map(copy)
+        .buffer_unordered(S3_REQUESTS_AT_ONCE);
+    let mut lost = Vec::new();
+    while let Some((digest, copied)) = copies.next().await {
+        match copied {
+            Ok(bytes) => {
+                reply.missing -= 1;
+                reply.copied += 1;
+                reply.copied_bytes += bytes;
+            }
+            Err(error) if error.is_lost() => lost.push(digest),
+            Err(error) => return Err(error.into()),
+        }
+    }
+    if !lost.is_empty() {
+        // The input of a task that ended meanwhile was removed on purpose.
+        let referenced = collector.referenced().await.map_err(MoveError::Roots)?;
+        reply.lost = lost.iter().filter(|it| referenced.contains(it)).count() as u64;
+        reply.missing -= lost.len() as u64 - reply.lost;
+    }
+    Ok(reply)
+}
+
+/// How long a call copies, given how long it took to find the missing blobs.
+fn step(counting: Duration) -> Duration {
+    let step = counting.saturating_mul(MOVE_STEP_SHARE);
+    step.clamp(MOVE_STEP, MOVE_STEP_MAX)
+}
