@@ -6,6 +6,7 @@
 
 mod admin;
 mod batch;
+mod bill;
 mod check;
 mod circuit;
 mod explain;
@@ -34,6 +35,7 @@ pub use batch::{
     BATCH_PROOFS_MAX, BATCH_TASKS_MAX, BatchItem, BatchReport, BatchRequest, ProofClaim,
     VerifyBatchReport, VerifyBatchRequest,
 };
+pub use bill::{Bill, BillLine};
 pub use check::{Cell, CheckReport, CheckRequest, Failure, Region};
 pub use circuit::{
     Circuit, CircuitRequest, CircuitState, ConstraintFormula, Contract, ContractCost, Drawing,

@@ -14,7 +14,7 @@ use aureole_client::codes::access;
 use aureole_client::rest;
 use serde::Serialize;
 
-pub(crate) use self::admin::{audit, key, me, tenant, usage};
+pub(crate) use self::admin::{audit, bill, key, me, tenant, usage};
 pub(crate) use self::advice::with_commands;
 use crate::arguments::Output;
 use crate::bundle::CALLDATA;
@@ -284,6 +284,7 @@ pub(crate) fn task(task: &rest::Task, order: &InputOrder) {
             .collect();
         fact("times", Some(shown.join(", ")));
     }
+    fact("processor", task.processor_ms.map(|ms| format!("{ms} ms")));
     together(&task.together, order);
     let named = task.public_inputs.iter().flatten();
     for (name, elements) in order.sorted(named.filter(|_| task.together.is_empty())) {

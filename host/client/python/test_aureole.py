@@ -247,6 +247,7 @@ class Proving(unittest.TestCase):
         with self.assertRaises(AureoleError):
             theirs.plugin("merkle")
         self.assertEqual(self.node.usage(name)["live_tasks"], 0)
+        self.assertEqual(self.node.bill(before="2020-01-01", tenant=name).end, "2020-01-01T00:00:00.000Z")
         self.assertEqual(self.node.api_key(made["key"]["id"]), made["key"])
         self.assertTrue(self.node.revoke_key(made["key"]["id"])["revoked_at"])
         with self.assertRaises(AureoleError) as refused:

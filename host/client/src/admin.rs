@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use aureole_api::rest::{
-    AuditTrail, Key, KeyList, KeyRequest, Me, NewKey, Overview, Plugin, Sharing, Tenant,
+    AuditTrail, Bill, Key, KeyList, KeyRequest, Me, NewKey, Overview, Plugin, Sharing, Tenant,
     TenantList, TenantRequest, Usage,
 };
 use reqwest::Method;
@@ -61,6 +61,22 @@ impl Client {
     pub async fn usage(&self, tenant: &str) -> Result<Usage, Error> {
         let path = path(&["admin", "tenants", tenant, "usage"]);
         self.http.get(&path, &[], Duration::ZERO).await
+    }
+
+    /// Sums the tasks that ended in a period, by tenant and plugin. `since` is the first day and `before`
+    /// the day after the last, such as `2026-11-01`, in UTC.
+    pub async fn bill(
+        &self,
+        since: Option<&str>,
+        before: Option<&str>,
+        tenant: Option<&str>,
+    ) -> Result<Bill, Error> {
+        let query: Vec<_> = [("since", since), ("before", before), ("tenant", tenant)]
+            .into_iter()
+            .filter_map(|(name, value)| Some((name, value?.to_owned())))
+            .collect();
+        let path = path(&["admin", "bill"]);
+        self.http.get(&path, &query, Duration::ZERO).await
     }
 
     /// Lists the API keys of one tenant or of all.

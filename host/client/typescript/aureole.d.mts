@@ -3,6 +3,7 @@
 import type {
   AuditTrail,
   BatchItem,
+  Bill,
   CheckReport,
   Circuit,
   CircuitKey,
@@ -257,6 +258,8 @@ export class Aureole {
   /** Creates a tenant, or changes the given fields. `quotas` replaces all quotas. */
   putTenant(tenant: string, change?: { weight?: number; quotas?: Quotas; suspended?: boolean }): Promise<Tenant>;
   usage(tenant: string): Promise<Usage>;
+  /** Sums ended tasks by tenant and plugin. `since` is the first day ("2026-11-01", UTC), `before` the day after the last. */
+  bill(options?: { since?: string; before?: string; tenant?: string } & Abortable): Promise<Bill>;
   keys(options?: { tenant?: string } & Abortable): Promise<Key[]>;
   /** Creates an API key. Only this answer has its secret. */
   createKey(request: KeyRequest): Promise<NewKey>;

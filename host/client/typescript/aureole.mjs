@@ -325,6 +325,11 @@ export class Aureole {
     return this.#http.json("GET", `/admin/tenants/${quoted(tenant)}/usage`);
   }
 
+  async bill(options) {
+    const { signal, ...query } = known(options, "since", "before", "tenant");
+    return this.#http.json("GET", "/admin/bill", { query, signal });
+  }
+
   async keys(options) {
     const { tenant, signal } = known(options, "tenant");
     return (await this.#http.json("GET", "/admin/keys", { query: { tenant }, signal })).keys;

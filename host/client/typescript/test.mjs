@@ -236,6 +236,7 @@ test("tenants, keys and quotas are administered", async () => {
   await node.share("merkle", { visibility: "private" });
   await assert.rejects(theirs.plugin("merkle"), AureoleError);
   assert.equal((await node.usage(name)).live_tasks, 0);
+  assert.equal((await node.bill({ before: "2020-01-01", tenant: name })).end, "2020-01-01T00:00:00.000Z");
   assert.deepEqual(await node.apiKey(made.key.id), made.key);
   assert.ok((await node.revokeKey(made.key.id)).revoked_at);
   await assert.rejects(theirs.me(), (error) => error.status === 401);

@@ -79,6 +79,42 @@ export interface BatchRequest {
   tasks: TaskRequest[];
 }
 
+/** The tasks that ended in a period, summed by tenant and plugin. */
+export interface Bill {
+  /** The end of the period that is covered. It is the present if the period has not ended. */
+  end: string;
+  /** One line for each tenant and plugin with tasks, by tenant. */
+  lines: BillLine[];
+  /** The start of the period that is covered. It is later than asked if the cluster has no earlier sums. */
+  start: string;
+}
+
+/** One tenant's tasks with one plugin. */
+export interface BillLine {
+  /** Tasks that were cancelled. */
+  cancelled: number;
+  /** The digest of the plugin's component. Two tenants may use one name for different plugins. */
+  component?: string;
+  /** Tasks that failed. */
+  failed: number;
+  /** The processor time of the attempts with which tasks failed, in milliseconds. */
+  failed_processor_ms: number;
+  /** Bytes of the inputs of all those tasks. */
+  input_bytes: number;
+  /** `name@version` of the plugin. Missing for uploads that never became a plugin. */
+  plugin?: string;
+  /** Plugins that were inspected and circuits that were prepared. */
+  preparations: number;
+  /** The processor time of the proofs and preparations, in milliseconds. */
+  processor_ms: number;
+  /** Proofs that were made. A proof of several inputs counts once. */
+  proofs: number;
+  /** The tenant that owns the tasks. */
+  tenant: string;
+  /** Proofs and preparations without processor time, because their worker has an earlier version. */
+  unmeasured: number;
+}
+
 /** A cell of a failure. Its `Debug` form hides the value. */
 export interface Cell {
   /** Index among the columns of the kind. */
@@ -836,6 +872,11 @@ export interface Task {
   plugin?: string;
   /** 0 to 9. Tasks with 9 run first. */
   priority: number;
+  /**
+   * The processor time of the attempt that ended the task, in milliseconds, as it is billed. Missing if
+   * no worker reported it.
+   */
+  processor_ms?: number;
   /** The proof. */
   proof?: ProofRecord;
   /**

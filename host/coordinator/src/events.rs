@@ -56,6 +56,10 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::ExpireLease(ExpireLease { task, .. })
         | Command::OutgrowWorker(OutgrowWorker { task, .. })
         | Command::RefuseTask(RefuseTask { task, .. }) => ended(state, *task, None),
+        Command::CompleteMeasured(done) => {
+            ended(state, done.complete.task, Some(&done.complete.completion))
+        }
+        Command::FailMeasured(failed) => ended(state, failed.fail.task, None),
         Command::LoseLease(lost) => ended(state, lost.expired.task, None),
         Command::RetirePlugin(retire) => {
             let mut events = vec![Event::PluginChanged(retire.component)];

@@ -346,6 +346,11 @@ impl Hub {
             .collect()
     }
 
+    /// Returns the cores that a joined worker announced.
+    pub(crate) fn cores_of(&self, worker: &WorkerId) -> Option<u32> {
+        Some(self.lock().sessions.get(worker)?.worker.cores)
+    }
+
     /// Returns the joined workers.
     pub(crate) fn statuses(&self) -> Vec<WorkerStatus> {
         let inner = self.lock();

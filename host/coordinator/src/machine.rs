@@ -3,7 +3,8 @@
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard, TryLockError};
 
 use aureole_ledger::commands::{
-    CompleteTask, ExpireLease, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
+    CompleteMeasured, CompleteTask, ExpireLease, FailAttempt, FailMeasured, LoseLease,
+    OutgrowWorker, RefuseTask,
 };
 use aureole_ledger::{Command, Digest, Outcome, State, StateError, TaskId, TaskKind};
 use aureole_store::{TileLog, TileLogError};
@@ -183,6 +184,14 @@ impl Applied {
 fn waiting_for_preparation(state: &State, command: &Command) -> Vec<TaskId> {
     let (Command::CompleteTask(CompleteTask { task, .. })
     | Command::FailAttempt(FailAttempt { task, .. })
+    | Command::CompleteMeasured(CompleteMeasured {
+        complete: CompleteTask { task, .. },
+        ..
+    })
+    | Command::FailMeasured(FailMeasured {
+        fail: FailAttempt { task, .. },
+        ..
+    })
     | Command::ExpireLease(ExpireLease { task, .. })
     | Command::LoseLease(LoseLease {
         expired: ExpireLease { task, .. },

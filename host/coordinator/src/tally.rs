@@ -38,6 +38,8 @@ impl Note {
             Command::LeaseTask { .. } => Self::Leases,
             Command::CompleteTask(complete) => Self::Completes(complete.task),
             Command::FailAttempt(fail) => Self::Loses(fail.problem.code.clone()),
+            Command::CompleteMeasured(done) => Self::Completes(done.complete.task),
+            Command::FailMeasured(failed) => Self::Loses(failed.fail.problem.code.clone()),
             Command::OutgrowWorker(outgrow) => Self::Loses(outgrow.problem.code.clone()),
             Command::ExpireLease(expire) => Self::Loses(lapse(expire.reason).to_owned()),
             Command::LoseLease(lost) => Self::Loses(lapse(lost.expired.reason).to_owned()),

@@ -6,6 +6,7 @@
 mod complete;
 mod confirm;
 mod fail;
+mod measured;
 
 use std::fmt;
 use std::pin::Pin;
@@ -340,6 +341,7 @@ impl Workers for WorkersService {
             completion: wire::completion(request.result)?,
             peak_memory_bytes: (request.peak_memory_bytes > 0).then_some(request.peak_memory_bytes),
             own_prover: request.own_prover,
+            processor_ms: request.processor_ms,
         };
         let reply = self
             .inner
@@ -362,6 +364,7 @@ impl Workers for WorkersService {
             problem: wire::problem(request.problem)?,
             retryable: request.retryable,
             needed_bytes: request.needed_memory_bytes,
+            processor_ms: request.processor_ms,
         };
         let failed = self.inner.fail(reported).await;
         failed.map_err(|error| self.unavailable(&error))?;

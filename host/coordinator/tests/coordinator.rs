@@ -11,6 +11,8 @@
 
 #[path = "coordinator/acts.rs"]
 mod acts;
+#[path = "coordinator/bills.rs"]
+mod bills;
 #[path = "coordinator/completions.rs"]
 mod completions;
 #[path = "coordinator/confirmations.rs"]

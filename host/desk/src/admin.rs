@@ -234,7 +234,7 @@ impl Desk {
         }
     }
 
-    fn tenant(&self, id: &TenantId) -> Result<rest::Tenant, Problem> {
+    pub(super) fn tenant(&self, id: &TenantId) -> Result<rest::Tenant, Problem> {
         let found = self.coordinator.read(|state| {
             let here = state.has_tenant(id);
             here.then(|| tenant_view(id, &state.tenant(id)))

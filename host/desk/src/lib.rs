@@ -4,6 +4,7 @@
 //! returns their results. It leaves the ledger's decisions to the ledger.
 
 pub mod admin;
+mod bill;
 mod ceremonies;
 mod change;
 pub mod check;

@@ -188,6 +188,9 @@ impl Desk {
             finished_at: record.finished_at.map(rest::Timestamp::from_millis),
             attempts: record.attempts.iter().map(attempt).collect(),
             timings_ms: timings(record),
+            processor_ms: self
+                .coordinator
+                .read(|state| state.processor_ms(&record.id)),
             public_inputs: None,
             together: Vec::new(),
             proof: None,

@@ -2,6 +2,7 @@
 
 mod admin;
 mod batch;
+mod bill;
 mod circuits;
 mod errors;
 mod events;
@@ -354,6 +355,7 @@ fn administration() -> Vec<Row> {
             }),
         )
         .rpc("/aureole.v1.Tenants/GetUsage"),
+        get("/api/v1/admin/bill", of::<GetBill>(), bill::bill).rpc("/aureole.v1.Tenants/GetBill"),
         get("/api/v1/admin/keys", of::<ListApiKeys>(), admin::keys)
             .rpc("/aureole.v1.Tenants/ListApiKeys"),
         post(

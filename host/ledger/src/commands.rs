@@ -17,6 +17,7 @@ mod circuits;
 mod cluster;
 mod endings;
 mod log;
+mod measured;
 mod plugins;
 mod quotas;
 mod restores;
@@ -39,6 +40,7 @@ pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
 pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
 };
+pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::plugins::{RegisterPlugin, SignPlugin};
 pub use self::restores::{BranchLog, LogBranch};
 pub use self::shares::SetWeight;
@@ -167,6 +169,10 @@ commands! {
     ]
     level 6: [
         KeepCeremony at now,
+    ]
+    level 7: [
+        CompleteMeasured at complete.now,
+        FailMeasured at fail.now,
     ]
 }
 

@@ -164,6 +164,13 @@ pub const QUOTAS_DEFAULT: Quotas = Quotas {
 /// Tenants that may be made. A record and its usage have under 200 bytes.
 pub const TENANTS_MAX: u64 = 10_000;
 
+/// Most days whose sums are kept for bills: a year, and a month to bill it in.
+pub const BILL_DAYS_MAX: usize = 400;
+
+/// Most sums that are kept for bills, one for each day, tenant and plugin with tasks. They take about
+/// 15 MB of a snapshot.
+pub const BILL_ROWS_MAX: usize = 200_000;
+
 /// API keys in the ledger at a time, including recently revoked or expired ones. A record has under
 /// 300 bytes, so the snapshot stays under three MiB for them.
 pub const KEYS_MAX: u64 = 10_000;

@@ -31,6 +31,7 @@ pub(crate) use self::shared::Shared;
 use self::spent::SpentKeys;
 use self::tenants::Names;
 use crate::audit::Trail;
+use crate::bill::Bills;
 use crate::commands::LogBranch;
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest,
@@ -104,6 +105,8 @@ pub(crate) struct Facts {
     pub(crate) log_branch: Option<LogBranch>,
     /// The blobs with each ceremony's parameters, by k.
     pub(crate) ceremonies: BTreeMap<String, BTreeMap<u32, Digest>>,
+    /// What tenants can be billed for.
+    pub(crate) bills: Bills,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.
@@ -420,6 +423,7 @@ impl State {
             return false;
         };
         self.index.remove(&task);
+        self.facts.bills.tasks.remove(id);
         if let Some(idempotency) = &task.idempotency {
             self.facts.idempotency.remove(&idempotency.key);
             let spent = &mut self.facts.spent;

@@ -15,6 +15,8 @@ mod abilities;
 mod attempts;
 #[path = "ledger/backlog.rs"]
 mod backlog;
+#[path = "ledger/bills.rs"]
+mod bills;
 #[path = "ledger/charges.rs"]
 mod charges;
 #[path = "ledger/circuits.rs"]

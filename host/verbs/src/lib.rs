@@ -39,8 +39,8 @@ pub use tasks::{
     WatchTask,
 };
 pub use tenants::{
-    CreateApiKey, CreatedKey, GetApiKey, GetMe, GetOverview, GetTenant, GetUsage, ListActs,
-    ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
+    CreateApiKey, CreatedKey, GetApiKey, GetBill, GetMe, GetOverview, GetTenant, GetUsage,
+    ListActs, ListApiKeys, ListTenants, PutTenant, RevokeApiKey,
 };
 pub use together::{PutTogetherCircuit, SubmitTogether};
 pub use webhooks::{
@@ -216,6 +216,7 @@ verbs! {
         GetTenant,
         PutTenant,
         GetUsage,
+        GetBill,
         ListApiKeys,
         CreateApiKey,
         GetApiKey,

@@ -1,7 +1,8 @@
 //! Tenants, their API keys, and the audit trail.
 
 use aureole_api::rest::{
-    AuditTrail, Key, KeyList, Me, NewKey, Overview, Role, Tenant, TenantList, TenantRequest, Usage,
+    AuditTrail, Bill, Key, KeyList, Me, NewKey, Overview, Role, Tenant, TenantList, TenantRequest,
+    Usage,
 };
 use aureole_ledger::{KeyId, Millis, TenantId};
 use serde::{Deserialize, Serialize};
@@ -45,6 +46,17 @@ pub struct PutTenant {
 pub struct GetUsage {
     /// The tenant.
     pub tenant: TenantId,
+}
+
+/// Sums the tasks that ended on some days, which are numbered from the Unix epoch.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct GetBill {
+    /// The first day; the oldest when absent.
+    pub since: Option<u64>,
+    /// The day after the last one; no limit when absent.
+    pub before: Option<u64>,
+    /// Only this tenant; all tenants when absent.
+    pub tenant: Option<TenantId>,
 }
 
 /// Lists API keys, without their secrets.
@@ -145,6 +157,13 @@ impl Verb for GetUsage {
     const NAME: &'static str = "administer.usage";
     const ROLES: Roles = ADMINS;
     const ANSWER: &'static str = "usage";
+}
+
+impl Verb for GetBill {
+    type Answer = Bill;
+    const NAME: &'static str = "administer.bill";
+    const ROLES: Roles = ADMINS;
+    const ANSWER: &'static str = "bill";
 }
 
 impl Verb for ListApiKeys {

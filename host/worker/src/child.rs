@@ -132,7 +132,10 @@ fn serve(kind: Kind) -> Result<(), String> {
     };
     connection.send(&Reply::Ready, &[])?;
     while let Some((request, blobs)) = next_request(&mut connection, &mut *service) {
+        let before = crate::processor_time::of_this_process();
         let (reply, blobs) = service.handle(request, blobs, &mut connection);
+        let micros = micros(crate::processor_time::of_this_process().saturating_sub(before));
+        connection.notify(&Reply::Spent { micros });
         let slices: Vec<&[u8]> = blobs.iter().map(Vec::as_slice).collect();
         connection.send(&reply, &slices)?;
         process::wipe(blobs);

@@ -23,6 +23,7 @@ mod pipeline;
 mod pool;
 mod problem;
 mod process;
+mod processor_time;
 mod provers;
 mod remote;
 mod sandboxes;

@@ -115,6 +115,8 @@ pub(crate) enum Reply {
     Params { k: u32 },
     /// The work's peak memory and the warm keys; more follows.
     Usage(Usage),
+    /// The processor time that the request took; the final reply follows.
+    Spent { micros: u64 },
     /// The work is done and has no result.
     Done,
     /// The component's compiled code is not in the cache.

@@ -19,6 +19,7 @@ use crate::error::{Error, Seen};
 use crate::frame::{self, Blobs, FrameError};
 use crate::limits::{EXIT_TIMEOUT, NICE_MOST, START_TIMEOUT, STDERR_TAIL_BYTES};
 use crate::message::{Reply, Request, Stage, Start, Usage};
+use crate::processor_time;
 
 /// How child processes are started: a program, and arguments before the child's kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -182,6 +183,7 @@ impl Process {
                 (Reply::Stage(stage), _) => on_reply(Progress::Stage(stage)),
                 (Reply::Params { k }, _) => on_reply(Progress::Params(k)),
                 (Reply::Usage(usage), _) => on_reply(Progress::Usage(usage)),
+                (Reply::Spent { micros }, _) => processor_time::add(micros),
                 answer => return Ok(answer),
             }
         }

@@ -361,7 +361,9 @@ async fn run_once(
         !stock && context.provers.has_own_prover() && matches!(work, lease::Work::Prove(_));
     tracing::info!(task = %key.task, attempt = key.attempt, work = work_name, threads,
         "attempt begins");
-    let result = tokio::select! {
+    // Boxed, because each wrapper would hold another copy of this large future.
+    let working = Box::pin(attempt::run(context, &key, work, threads, ceremony, stock));
+    let (result, processor_ms) = tokio::select! {
         biased;
         ended = guard.ended() => {
             meters.attempt(work_name, Counted::Stopped);
@@ -371,7 +373,7 @@ async fn run_once(
             }
             return false;
         }
-        result = attempt::run(context, &key, work, threads, ceremony, stock) => result,
+        measured = crate::processor_time::measure(working) => measured,
     };
     guard.end_work();
     match result {
@@ -380,7 +382,10 @@ async fn run_once(
             for (stage, took) in &done.timings {
                 meters.stage(stage.name(), *took);
             }
-            context.reporter.complete(guard, done, own_prover).await
+            context
+                .reporter
+                .complete(guard, done, own_prover, processor_ms)
+                .await
         }
         Err(error) => {
             let (problem, retryable) = error.to_problem();
@@ -398,7 +403,7 @@ async fn run_once(
                     task = %key.task, attempt = key.attempt, code = problem.code, "attempt refused"
                 );
             }
-            context.reporter.fail(guard, &error).await;
+            context.reporter.fail(guard, &error, processor_ms).await;
             false
         }
     }

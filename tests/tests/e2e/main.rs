@@ -11,6 +11,7 @@
 mod accumulator;
 mod backup;
 mod batches;
+mod bill;
 mod cancel;
 mod cli;
 mod cli_tasks;

@@ -4783,6 +4783,9 @@ pub struct CompleteRequest {
     /// The proof is by Aureole's own prover, and the worker can make another with stock halo2.
     #[prost(bool, tag = "9")]
     pub own_prover: bool,
+    /// The processor time of the child processes that worked for the attempt. An earlier worker sends none.
+    #[prost(uint64, optional, tag = "10")]
+    pub processor_ms: ::core::option::Option<u64>,
     #[prost(oneof = "complete_request::Result", tags = "4, 5, 6")]
     pub result: ::core::option::Option<complete_request::Result>,
 }
@@ -4884,6 +4887,9 @@ pub struct FailRequest {
     /// a worker with that much, and this one does not count.
     #[prost(uint64, tag = "5")]
     pub needed_memory_bytes: u64,
+    /// As in CompleteRequest.
+    #[prost(uint64, optional, tag = "6")]
+    pub processor_ms: ::core::option::Option<u64>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FailReply {}

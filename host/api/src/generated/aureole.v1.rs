@@ -2452,6 +2452,9 @@ pub struct Task {
     /// then has the elements of all inputs.
     #[prost(message, repeated, tag = "18")]
     pub together: ::prost::alloc::vec::Vec<ProvedInput>,
+    /// The processor time of the attempt that ended the task, as it is billed. Absent if no worker reported it.
+    #[prost(uint64, optional, tag = "19")]
+    pub processor_ms: ::core::option::Option<u64>,
 }
 /// Nested message and enum types in `Task`.
 pub mod task {
@@ -2999,6 +3002,18 @@ pub struct GetUsageRequest {
     pub tenant: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetBillRequest {
+    /// The first day, such as `2026-11-01`, in UTC. Default: the oldest that is kept.
+    #[prost(string, optional, tag = "1")]
+    pub since: ::core::option::Option<::prost::alloc::string::String>,
+    /// The day after the last one. Default: the period ends now.
+    #[prost(string, optional, tag = "2")]
+    pub before: ::core::option::Option<::prost::alloc::string::String>,
+    /// Only this tenant.
+    #[prost(string, optional, tag = "3")]
+    pub tenant: ::core::option::Option<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListApiKeysRequest {
     /// Only keys of this tenant.
     #[prost(string, optional, tag = "1")]
@@ -3131,6 +3146,52 @@ pub struct Usage {
     /// Its quotas.
     #[prost(message, optional, tag = "13")]
     pub quotas: ::core::option::Option<Quotas>,
+}
+/// The tasks that ended in a period, summed by tenant and plugin.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Bill {
+    /// The period that is covered. It is shorter than asked if the cluster has no earlier sums, or if it has not ended.
+    #[prost(string, tag = "1")]
+    pub start: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub end: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "3")]
+    pub lines: ::prost::alloc::vec::Vec<BillLine>,
+}
+/// One tenant's tasks with one plugin.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BillLine {
+    #[prost(string, tag = "1")]
+    pub tenant: ::prost::alloc::string::String,
+    /// `name@version` and digest of the plugin. Absent for uploads that never became a plugin.
+    #[prost(string, optional, tag = "2")]
+    pub plugin: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "3")]
+    pub component: ::core::option::Option<::prost::alloc::string::String>,
+    /// Proofs that were made. A proof of several inputs counts once.
+    #[prost(uint64, tag = "4")]
+    pub proofs: u64,
+    /// Plugins that were inspected and circuits that were prepared.
+    #[prost(uint64, tag = "5")]
+    pub preparations: u64,
+    /// Tasks that failed.
+    #[prost(uint64, tag = "6")]
+    pub failed: u64,
+    /// Tasks that were cancelled.
+    #[prost(uint64, tag = "7")]
+    pub cancelled: u64,
+    /// Bytes of the inputs of all those tasks.
+    #[prost(uint64, tag = "8")]
+    pub input_bytes: u64,
+    /// The processor time of the proofs and preparations, in milliseconds.
+    #[prost(uint64, tag = "9")]
+    pub processor_ms: u64,
+    /// The processor time of the attempts with which tasks failed, in milliseconds.
+    #[prost(uint64, tag = "10")]
+    pub failed_processor_ms: u64,
+    /// Proofs and preparations without processor time, because their worker has an earlier version.
+    #[prost(uint64, tag = "11")]
+    pub unmeasured: u64,
 }
 /// An API key without its secret.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3405,6 +3466,28 @@ pub mod tenants_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Tenants", "GetUsage"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sums the tasks that ended in a period, by tenant and plugin.
+        pub async fn get_bill(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetBillRequest>,
+        ) -> std::result::Result<tonic::Response<super::Bill>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Tenants/GetBill",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Tenants", "GetBill"));
             self.inner.unary(req, path, codec).await
         }
         /// Lists API keys by their public parts. The secrets are not stored.

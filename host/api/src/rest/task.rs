@@ -192,6 +192,10 @@ pub struct Task {
     /// The time of each stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timings_ms: Option<Timings>,
+    /// The processor time of the attempt that ended the task, in milliseconds, as it is billed. Missing
+    /// if no worker reported it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub processor_ms: Option<u64>,
     /// The public inputs by name. In a proof of several inputs, each name has the elements of all
     /// inputs, in order.
     #[serde(default, skip_serializing_if = "Option::is_none")]

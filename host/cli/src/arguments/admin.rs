@@ -27,6 +27,21 @@ pub(crate) enum Admin {
         /// The tenant
         tenant: String,
     },
+    /// Show what tenants used in a period, by plugin
+    Bill {
+        /// The first day, such as 2026-11-01, in UTC [default: the oldest that is kept]
+        #[arg(long, value_name = "DATE")]
+        since: Option<String>,
+        /// The day after the last one [default: the period ends now]
+        #[arg(long, value_name = "DATE")]
+        before: Option<String>,
+        /// Only this tenant
+        #[arg(long)]
+        tenant: Option<String>,
+        /// Print CSV, whatever --output says
+        #[arg(long)]
+        csv: bool,
+    },
     /// Show administrative acts, newest first
     Audit {
         /// Only acts before this number

@@ -23,6 +23,21 @@ pub(crate) async fn run(context: &Context, verb: Admin) -> anyhow::Result<()> {
             let usage = context.client()?.usage(&tenant).await?;
             print::result(context.output, &usage, print::usage)
         }
+        Admin::Bill {
+            since,
+            before,
+            tenant,
+            csv,
+        } => {
+            let client = context.client()?;
+            let bill = client.bill(since.as_deref(), before.as_deref(), tenant.as_deref());
+            let bill = bill.await?;
+            if csv {
+                print::line(bill.to_csv().trim_end());
+                return Ok(());
+            }
+            print::result(context.output, &bill, print::bill)
+        }
         Admin::Audit { before, limit } => {
             let trail = context.client()?.audit_page(before, limit).await?;
             print::result(context.output, &trail, print::audit)

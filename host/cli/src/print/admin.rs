@@ -1,8 +1,25 @@
 //! Prints tenants, keys, usage and administrative acts as text.
 
-use aureole_client::rest::{AuditTrail, Key, Me, Quotas, Tenant, Usage};
+use aureole_client::rest::{AuditTrail, Bill, Key, Me, Quotas, Tenant, Usage};
 
 use super::line;
+
+/// A bill: its period, and a table.
+pub(crate) fn bill(bill: &Bill) {
+    line(format_args!("{} to {}", bill.start, bill.end));
+    line("tenant            plugin                      proofs   failed  processor ms  unmeasured");
+    for it in &bill.lines {
+        line(format_args!(
+            "{:<17} {:<25} {:>8} {:>8} {:>13} {:>11}",
+            it.tenant,
+            it.plugin.as_deref().unwrap_or("-"),
+            it.proofs,
+            it.failed,
+            it.processor_ms,
+            it.unmeasured
+        ));
+    }
+}
 
 /// A tenant in one line.
 pub(crate) fn tenant(tenant: &Tenant) {

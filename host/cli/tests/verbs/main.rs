@@ -118,6 +118,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("showTenant", "admin tenant show acme"),
     ("putTenant", "admin tenant set acme --weight 200"),
     ("showUsage", "admin usage acme"),
+    ("showBill", "admin bill --since 2026-11-01"),
     ("listKeys", "admin key list"),
     ("createKey", "admin key new --role auditor"),
     ("revokeKey", "admin key revoke aur_0000000000000000"),

@@ -103,6 +103,45 @@ class BatchRequest(_BatchRequestRequired, total=False):
     """A request for several proofs."""
 
 
+class Bill(Document):
+    """The tasks that ended in a period, summed by tenant and plugin."""
+
+    end: str
+    """The end of the period that is covered. It is the present if the period has not ended."""
+    lines: list[BillLine]
+    """One line for each tenant and plugin with tasks, by tenant."""
+    start: str
+    """The start of the period that is covered. It is later than asked if the cluster has no earlier
+    sums."""
+
+
+class BillLine(Document):
+    """One tenant's tasks with one plugin."""
+
+    cancelled: int
+    """Tasks that were cancelled."""
+    component: str | None
+    """The digest of the plugin's component. Two tenants may use one name for different plugins."""
+    failed: int
+    """Tasks that failed."""
+    failed_processor_ms: int
+    """The processor time of the attempts with which tasks failed, in milliseconds."""
+    input_bytes: int
+    """Bytes of the inputs of all those tasks."""
+    plugin: str | None
+    """`name@version` of the plugin. Missing for uploads that never became a plugin."""
+    preparations: int
+    """Plugins that were inspected and circuits that were prepared."""
+    processor_ms: int
+    """The processor time of the proofs and preparations, in milliseconds."""
+    proofs: int
+    """Proofs that were made. A proof of several inputs counts once."""
+    tenant: str
+    """The tenant that owns the tasks."""
+    unmeasured: int
+    """Proofs and preparations without processor time, because their worker has an earlier version."""
+
+
 class Cell(Document):
     """A cell of a failure. Its `Debug` form hides the value."""
 
@@ -846,6 +885,9 @@ class Task(Document):
     """`name@version` of its plugin, or the component's digest."""
     priority: int
     """0 to 9. Tasks with 9 run first."""
+    processor_ms: int | None
+    """The processor time of the attempt that ended the task, in milliseconds, as it is billed. Missing
+    if no worker reported it."""
     proof: ProofRecord | None
     """The proof."""
     public_inputs: dict[str, Elements] | None

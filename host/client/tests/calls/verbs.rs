@@ -134,6 +134,7 @@ const CALLS: &[(&str, Call)] = calls! {
     "showTenant": |client| client.tenant("acme");
     "putTenant": |client| client.put_tenant("acme", &TenantRequest::default());
     "showUsage": |client| client.usage("acme");
+    "showBill": |client| client.bill(Some("2026-11-01"), Some("2026-12-01"), Some("acme"));
     "listKeys": |client| client.keys(Some("acme"));
     "createKey": |client| client.create_key(&key());
     "showKey": |client| client.api_key("aur_0000000000000000");

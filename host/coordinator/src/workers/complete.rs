@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use aureole_api::internal::v1;
-use aureole_ledger::commands::{CompleteTask, FailAttempt};
+use aureole_ledger::commands::{CompleteMeasured, CompleteTask, FailAttempt};
 use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, Command, Completion, Digest, Outcome, Problem, Refusal,
     Salt, Stage, State, TaskId, TaskKind, Timings, WorkerId, codes,
@@ -70,6 +70,8 @@ pub(super) struct Reported {
     pub(super) peak_memory_bytes: Option<u64>,
     /// The proof is by Aureole's own prover, and the worker can make another with stock halo2.
     pub(super) own_prover: bool,
+    /// The processor time that the worker claims. A worker of an earlier build reports none.
+    pub(super) processor_ms: Option<u64>,
 }
 
 // === impl Inner ===
@@ -187,6 +189,7 @@ impl Inner {
         reported: Reported,
         acceptance: Acceptance,
     ) -> Result<v1::CompleteReply, ProposeError> {
+        let billed = self.billable(&reported.worker, reported.attempt, reported.processor_ms);
         let Reported {
             worker,
             attempt: AttemptRef { task, attempt },
@@ -196,7 +199,7 @@ impl Inner {
             ..
         } = reported;
         let now = self.clock.now();
-        let command = Command::from(CompleteTask {
+        let complete = CompleteTask {
             task,
             attempt,
             worker: worker.clone(),
@@ -205,7 +208,14 @@ impl Inner {
             now,
             peak_memory_bytes,
             acceptance,
-        });
+        };
+        let command = match billed {
+            Some(processor_ms) => Command::from(CompleteMeasured {
+                complete,
+                processor_ms,
+            }),
+            None => complete.into(),
+        };
         match self.propose(command).await? {
             Outcome::Refused(refusal) => Ok(wire::refused(&refusal)),
             _ => {

@@ -1,6 +1,6 @@
 //! Decides what an attempt without a result costs its task.
 
-use aureole_ledger::commands::{ExpireLease, FailAttempt, LoseLease, OutgrowWorker};
+use aureole_ledger::commands::{ExpireLease, FailAttempt, FailMeasured, LoseLease, OutgrowWorker};
 use aureole_ledger::{
     AttemptRef, Command, Outcome, Problem, State, TaskRecord, WorkerId, codes, is_workers_refusal,
 };
@@ -18,6 +18,8 @@ pub(super) struct Reported {
     pub(super) retryable: bool,
     /// The memory that the task needs, if the worker has less; otherwise 0.
     pub(super) needed_bytes: u64,
+    /// The processor time that the worker claims. A worker of an earlier build reports none.
+    pub(super) processor_ms: Option<u64>,
 }
 
 // === impl Reported ===
@@ -49,6 +51,7 @@ impl Inner {
         let retryable = reported.retryable || wire::is_handed_back(&reported.problem);
         let is_unable =
             reported.needed_bytes > 0 || (!retryable && self.may_succeed_later(&reported));
+        let billed = self.billable(&reported.worker, reported.attempt, reported.processor_ms);
         let Reported {
             worker,
             attempt: AttemptRef { task, attempt },
@@ -66,14 +69,20 @@ impl Inner {
                 needed_bytes,
                 now,
             }),
-            false => Command::from(FailAttempt {
-                task,
-                attempt,
-                worker,
-                problem,
-                retryable,
-                now,
-            }),
+            false => {
+                let fail = FailAttempt {
+                    task,
+                    attempt,
+                    worker,
+                    problem,
+                    retryable,
+                    now,
+                };
+                match billed {
+                    Some(processor_ms) => FailMeasured { fail, processor_ms }.into(),
+                    None => fail.into(),
+                }
+            }
         };
         // A refusal says that the attempt has ended already, which is what the worker wants.
         let has_ended = matches!(self.propose(command).await?, Outcome::AttemptEnded { .. });

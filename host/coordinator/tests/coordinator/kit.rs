@@ -427,6 +427,7 @@ impl Worker {
             problem: Some(problem),
             retryable: true,
             needed_memory_bytes,
+            processor_ms: None,
         };
         self.client.fail(request).await.unwrap();
     }

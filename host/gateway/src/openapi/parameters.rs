@@ -71,6 +71,11 @@ pub(super) fn of_tenant(text: &'static str) -> Parameter {
     parameter("query", "tenant", text, schema)
 }
 
+pub(super) fn day(name: &'static str, text: &'static str) -> Parameter {
+    let schema = json!({"type": "string", "format": "date"});
+    parameter("query", name, text, schema)
+}
+
 /// The name that a key is published under.
 pub(super) fn name() -> Parameter {
     let schema = json!({"type": "string", "pattern": "^[a-z0-9-]{1,63}$"});

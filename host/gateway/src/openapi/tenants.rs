@@ -3,7 +3,7 @@
 use aureole_api::{
     codes::{access, circuit, request},
     rest::{
-        AuditTrail, Key, KeyList, KeyRequest, Me, NewKey, Overview, Plugin, Sharing, Tenant,
+        AuditTrail, Bill, Key, KeyList, KeyRequest, Me, NewKey, Overview, Plugin, Sharing, Tenant,
         TenantList, TenantRequest, Usage,
     },
 };
@@ -19,7 +19,7 @@ use super::{
 const TAG: &str = "tenants";
 
 pub(super) fn operations() -> Vec<Operation> {
-    let mut all = vec![me(), share(), audit(), overview()];
+    let mut all = vec![me(), share(), audit(), bill(), overview()];
     all.extend(tenants());
     all.extend(keys());
     all
@@ -64,6 +64,28 @@ fn audit() -> Operation {
         .with(parameters::before_act())
         .with(parameters::limit())
         .answers::<AuditTrail>(200, &[], "A page of acts.")
+        .refuses(node_errors())
+}
+
+fn bill() -> Operation {
+    Operation::new(TAG, "showBill", Method::GET, "/api/v1/admin/bill")
+        .says(
+            "Shows what tenants used in a period",
+            "Sums the tasks that ended in the period, by tenant and plugin. Days are those of UTC. \
+             With `Accept: text/csv` the answer is CSV.",
+        )
+        .with(parameters::day(
+            "since",
+            "The first day. Default: the oldest that is kept.",
+        ))
+        .with(parameters::day(
+            "before",
+            "The day after the last one. Default: the period ends now.",
+        ))
+        .with(parameters::of_tenant("Only this tenant."))
+        .answers::<Bill>(200, &[], "The sums.")
+        .replies(200, "text/csv", Shape::Text, &[], "The sums.")
+        .refuses([access::TENANT_UNKNOWN, request::ID])
         .refuses(node_errors())
 }
 

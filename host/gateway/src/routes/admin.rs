@@ -155,7 +155,7 @@ pub(super) async fn audit(
     Ok(Json(acts.await?).into_response())
 }
 
-fn tenant_id(text: &str) -> Result<TenantId, Problem> {
+pub(super) fn tenant_id(text: &str) -> Result<TenantId, Problem> {
     let malformed = |error| Problem::new(request::ID, format!("{error}")).at("/tenant");
     text.parse().map_err(malformed)
 }

@@ -6,14 +6,14 @@ use async_trait::async_trait;
 use aureole_client::{
     Problem, codes,
     rest::{
-        AuditTrail, Cell, CheckReport, Circuit, CircuitKey, CircuitState, ClusterMember,
-        ClusterStanding, Contract, ContractCost, Delivery, DeliveryList, DeliveryState, Drawing,
-        Elements, Estimate, EventKind, Explanation, Failure, Health, Key, KeyList, LogProof, Me,
-        NamedRegions, NewKey, Overview, Plugin, PluginList, PluginRef, PluginState, ProofRecord,
-        Quotas, Revocation, Role, Task, TaskCounts, TaskKind, TaskPage, TaskState, Tenant,
-        TenantList, TenantLoad, Timestamp, Usage, Verdict, VerifyingKey, VerifyingKeyList,
-        VerifyingKeyState, VerifyingKeyVersion, Wait, Webhook, WebhookList, WebhookTest,
-        WorkerInfo, WorkerList,
+        AuditTrail, Bill, BillLine, Cell, CheckReport, Circuit, CircuitKey, CircuitState,
+        ClusterMember, ClusterStanding, Contract, ContractCost, Delivery, DeliveryList,
+        DeliveryState, Drawing, Elements, Estimate, EventKind, Explanation, Failure, Health, Key,
+        KeyList, LogProof, Me, NamedRegions, NewKey, Overview, Plugin, PluginList, PluginRef,
+        PluginState, ProofRecord, Quotas, Revocation, Role, Task, TaskCounts, TaskKind, TaskPage,
+        TaskState, Tenant, TenantList, TenantLoad, Timestamp, Usage, Verdict, VerifyingKey,
+        VerifyingKeyList, VerifyingKeyState, VerifyingKeyVersion, Wait, Webhook, WebhookList,
+        WebhookTest, WorkerInfo, WorkerList,
     },
 };
 use aureole_gateway::Platform;
@@ -262,6 +262,7 @@ pub(crate) fn task(id: &str) -> Task {
         finished_at: None,
         attempts: Vec::new(),
         timings_ms: None,
+        processor_ms: None,
         public_inputs: None,
         together: Vec::new(),
         proof: None,
@@ -911,6 +912,21 @@ impl Perform<PutTenant> for FakePlatform {
 impl Perform<GetUsage> for FakePlatform {
     async fn perform(&self, _: &Caller, get: GetUsage) -> Result<Usage, Problem> {
         Ok(usage(&get.tenant))
+    }
+}
+
+#[async_trait]
+impl Perform<GetBill> for FakePlatform {
+    async fn perform(&self, _: &Caller, get: GetBill) -> Result<Bill, Problem> {
+        let line = BillLine {
+            tenant: get.tenant.unwrap_or_default().to_string(),
+            ..BillLine::default()
+        };
+        Ok(Bill {
+            start: Timestamp::from_millis(get.since.unwrap_or(0) * aureole_ledger::DAY_MS),
+            end: Timestamp::from_millis(get.before.unwrap_or(0) * aureole_ledger::DAY_MS),
+            lines: vec![line],
+        })
     }
 }
 

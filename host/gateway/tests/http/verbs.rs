@@ -81,6 +81,7 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("showTenant", "aureole.v1.Tenants/GetTenant"),
     ("putTenant", "aureole.v1.Tenants/PutTenant"),
     ("showUsage", "aureole.v1.Tenants/GetUsage"),
+    ("showBill", "aureole.v1.Tenants/GetBill"),
     ("listKeys", "aureole.v1.Tenants/ListApiKeys"),
     ("createKey", "aureole.v1.Tenants/CreateApiKey"),
     ("showKey", "aureole.v1.Tenants/GetApiKey"),
@@ -314,6 +315,15 @@ async fn tenants_are_made_shown_and_measured_by_administrators() {
     let of = v1::GetUsageRequest { tenant: acme() };
     assert_eq!(refused(others.get_usage(of.clone()).await), forbidden());
     assert_eq!(told(tenants.get_usage(of).await).tenant, "acme");
+    let of = v1::GetBillRequest {
+        since: Some("2026-11-01".to_owned()),
+        before: None,
+        tenant: Some(acme()),
+    };
+    assert_eq!(refused(others.get_bill(of.clone()).await), forbidden());
+    let bill = told(tenants.get_bill(of).await);
+    assert_eq!(bill.start, "2026-11-01T00:00:00.000Z");
+    assert_eq!(bill.lines[0].tenant, "acme");
 }
 
 #[tokio::test]

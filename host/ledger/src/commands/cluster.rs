@@ -98,8 +98,11 @@ impl MarkArchive {
 impl RaiseLevel {
     /// The level never falls, because the log may already contain commands of that level.
     pub(super) fn apply(&self, state: &mut State) -> Step {
-        let known = &mut state.facts_mut().level;
-        *known = self.level.max(*known);
+        let facts = state.facts_mut();
+        if facts.level < crate::BILL_LEVEL && self.level >= crate::BILL_LEVEL {
+            facts.bills.since = facts.time;
+        }
+        facts.level = self.level.max(facts.level);
         Ok(Outcome::LevelRaised)
     }
 }

@@ -281,6 +281,7 @@ impl State {
             task.second = None;
             task.finished_at = Some(now);
         });
+        self.bill_end(id);
         self.announce(id, now);
     }
 

@@ -274,6 +274,13 @@ fn verbs_of_tenants_keep_the_form_that_other_builds_of_a_cluster_know() {
     is_written_as(&get, &administer(json!({"tenant": "acme"})));
     let get = GetUsage { tenant: acme() };
     is_written_as(&get, &administer(json!({"usage": "acme"})));
+    let get = GetBill {
+        since: Some(1),
+        before: None,
+        tenant: Some(acme()),
+    };
+    let bill = json!({"bill": {"since": 1, "before": null, "tenant": "acme"}});
+    is_written_as(&get, &administer(bill));
     let change = TenantRequest {
         weight: Some(200),
         quotas: None,

@@ -101,7 +101,13 @@ impl Reporter {
 
     /// Reports an attempt's result. Returns whether the leader asks for a proof by stock halo2, which
     /// it may if the result is a proof of Aureole's own prover.
-    pub(super) async fn complete(&self, guard: &Guard, done: Done, own_prover: bool) -> bool {
+    pub(super) async fn complete(
+        &self,
+        guard: &Guard,
+        done: Done,
+        own_prover: bool,
+        processor_ms: u64,
+    ) -> bool {
         let key = guard.key();
         let parent = traceparent(&Span::current());
         let request = v1::CompleteRequest {
@@ -119,6 +125,7 @@ impl Reporter {
             peak_memory_bytes: done.peak_bytes,
             threads: done.threads,
             own_prover,
+            processor_ms: Some(processor_ms),
         };
         let answer = self
             .offer(
@@ -148,11 +155,12 @@ impl Reporter {
     }
 
     /// Reports that an attempt has failed.
-    pub(super) async fn fail(&self, guard: &Guard, error: &Error) {
+    pub(super) async fn fail(&self, guard: &Guard, error: &Error, processor_ms: u64) {
         let (problem, retryable) = error.to_problem();
         let request = self.failure(&guard.key(), problem, retryable);
         let request = v1::FailRequest {
             needed_memory_bytes: error.needed_memory().unwrap_or(0),
+            processor_ms: Some(processor_ms),
             ..request
         };
         self.tell_failure(Some(guard), &guard.key(), request).await;
@@ -181,6 +189,7 @@ impl Reporter {
             problem: Some(problem),
             retryable,
             needed_memory_bytes: 0,
+            processor_ms: None,
         }
     }
 

@@ -419,6 +419,14 @@ class AsyncAureole(AsyncRequests):
         """A tenant's usage."""
         return await self._json(types.Usage, "GET", f"/admin/tenants/{segment(tenant)}/usage")
 
+    async def bill(
+        self, *, since: str | None = None, before: str | None = None, tenant: str | None = None
+    ) -> types.Bill:
+        """The tasks that ended in a period, summed by tenant and plugin. `since` is the first day and
+        `before` the day after the last, such as "2026-11-01", in UTC."""
+        query = {"since": since, "before": before, "tenant": tenant}
+        return await self._json(types.Bill, "GET", "/admin/bill", query=query)
+
     async def keys(self, tenant: str | None = None) -> list[types.Key]:
         """Every API key, or those of one tenant."""
         return (await self._json(types.KeyList, "GET", "/admin/keys", query={"tenant": tenant})).keys_

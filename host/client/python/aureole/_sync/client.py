@@ -420,6 +420,14 @@ class Aureole(Requests):
         """A tenant's usage."""
         return self._json(types.Usage, "GET", f"/admin/tenants/{segment(tenant)}/usage")
 
+    def bill(
+        self, *, since: str | None = None, before: str | None = None, tenant: str | None = None
+    ) -> types.Bill:
+        """The tasks that ended in a period, summed by tenant and plugin. `since` is the first day and
+        `before` the day after the last, such as "2026-11-01", in UTC."""
+        query = {"since": since, "before": before, "tenant": tenant}
+        return self._json(types.Bill, "GET", "/admin/bill", query=query)
+
     def keys(self, tenant: str | None = None) -> list[types.Key]:
         """Every API key, or those of one tenant."""
         return (self._json(types.KeyList, "GET", "/admin/keys", query={"tenant": tenant})).keys_
