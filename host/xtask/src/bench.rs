@@ -91,6 +91,21 @@ enum Bench {
         #[arg(long, default_value_t = 64)]
         clients: u32,
     },
+    /// Rate, time to a lease, memory and fairness with many workers that join and are lost
+    Fleet {
+        /// Workers that are joined at a time
+        #[arg(long, default_value_t = 1_000)]
+        workers: u32,
+        /// Tasks to queue
+        #[arg(long, default_value_t = 100_000)]
+        tasks: u32,
+        /// Seconds after which the run ends, even if tasks are left
+        #[arg(long, default_value_t = 900)]
+        seconds: u32,
+        /// Milliseconds that a worker takes for a proof [default: measured, for a Merkle path of 32]
+        #[arg(long)]
+        proof_ms: Option<u32>,
+    },
     /// Proofs per second with one and with two workers of one thread each
     Scale {
         /// Proofs of a round
@@ -173,7 +188,8 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
 }
 
 /// The benches of the page, in its order. `neighbour` is not among them: it times 33 attacks, which
-/// takes minutes, and its figures are in `tests/BENCHES.md`.
+/// takes minutes, and its figures are in `tests/BENCHES.md`. Nor is `fleet`, whose figures are in
+/// `docs/operating/size.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
     vec![
@@ -303,6 +319,20 @@ impl Bench {
                 binary: "control_plane",
                 arguments: vec!["queue".to_owned(), clients.to_string()],
             },
+            Self::Fleet {
+                workers,
+                tasks,
+                seconds,
+                proof_ms,
+            } => {
+                let numbers = [workers, tasks, seconds].into_iter().chain(proof_ms);
+                let mut arguments = vec!["fleet".to_owned()];
+                arguments.extend(numbers.map(u32::to_string));
+                Program {
+                    binary: "control_plane",
+                    arguments,
+                }
+            }
             Self::Api { seconds } => own("api", seconds),
             Self::Neighbour { calls } => own("neighbour", calls),
             Self::Failover { kills } => own("failover", kills),

@@ -1,7 +1,10 @@
 //! Three coordinators without provers: `control_plane queue CLIENTS [quick]` measures them with a growing
 //! queue of empty tasks, and `control_plane replay PROOFS [quick]` with proofs that were recorded before.
+//! `control_plane fleet WORKERS TASKS SECONDS [PROOF_MS]` measures them with many workers that come and go.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
+#[path = "control_plane/fleet.rs"]
+mod fleet;
 #[path = "control_plane/group.rs"]
 mod group;
 #[path = "control_plane/queue.rs"]
@@ -27,14 +30,15 @@ const WARM_UP: Duration = Duration::from_secs(1);
 
 #[tokio::main(flavor = "multi_thread", worker_threads = 2)]
 async fn main() -> anyhow::Result<()> {
-    let quick = std::env::args().any(|argument| argument == "quick");
-    let count = std::env::args()
-        .nth(2)
-        .context("give a number, such as 64")?;
+    let arguments: Vec<String> = std::env::args().skip(2).collect();
+    let quick = arguments.iter().any(|argument| argument == "quick");
+    let count = arguments.first().context("give a number, such as 64");
     match std::env::args().nth(1).as_deref() {
-        Some("replay") => replay::run(count.parse()?, quick).await,
-        Some("queue") => queue::run(count.parse()?, quick).await,
-        _ => bail!("name a measurement: `replay` or `queue`"),
+        Some("replay") => replay::run(count?.parse()?, quick).await,
+        Some("queue") => queue::run(count?.parse()?, quick).await,
+        Some("fleet") => fleet::run(&arguments).await,
+        Some(fleet::workers::ARGUMENT) => fleet::workers::run().await,
+        _ => bail!("name a measurement: `replay`, `queue` or `fleet`"),
     }
 }
 

@@ -14,12 +14,12 @@ use aureole_coordinator::{
     SystemClock, Verdict, Verifier, VerifyError,
 };
 use aureole_ledger::commands::{
-    CompleteTask, ForgetTasks, LeaseTask, PutTenant, RegisterPlugin, SubmitTask,
+    CompleteTask, ForgetTasks, LeaseTask, PutTenant, RegisterPlugin, SharePlugin, SubmitTask,
 };
 use aureole_ledger::limits::FORGET_MAX;
 use aureole_ledger::{
     Acceptance, CircuitFacts, CircuitId, Command, Completion, Digest, Millis, Outcome, Priority,
-    Quotas, TaskId, TenantId, Timings, WorkerId,
+    Quotas, TaskId, TenantId, Timings, Visibility, WorkerId,
 };
 use aureole_store::Depot;
 use tempfile::TempDir;
@@ -166,8 +166,10 @@ impl Group {
         })
     }
 
-    pub(crate) const fn leader(&self) -> &Coordinator {
-        &self.leader
+    /// The member that leads now; during an election, the first leader.
+    pub(crate) fn leader(&self) -> &Coordinator {
+        let leading = self.members.iter().find(|member| member.presides());
+        leading.unwrap_or(&self.leader)
     }
 
     /// Puts a blob on every member's disk.
@@ -180,14 +182,18 @@ impl Group {
 
     /// A connection of its own to the leader's service for workers.
     pub(crate) async fn workers(&self) -> anyhow::Result<WorkersClient<Channel>> {
-        let incoming = TcpIncoming::bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
-        let address = incoming.local_addr()?;
-        let router = Server::builder().add_service(self.leader.workers_service());
-        tokio::spawn(router.serve_with_incoming(incoming.with_nodelay(Some(true))));
+        let address = serve_workers(&self.leader)?;
         let endpoint = Endpoint::from_shared(format!("http://{address}"))?;
         Ok(WorkersClient::new(
             endpoint.tcp_nodelay(true).connect().await?,
         ))
+    }
+
+    /// Serves workers at every member. Returns the addresses, the leader's first.
+    pub(crate) fn serve_workers(&self) -> anyhow::Result<Vec<String>> {
+        let mut members: Vec<_> = self.members.iter().collect();
+        members.sort_by_key(|member| !member.is_leading());
+        members.into_iter().map(serve_workers).collect()
     }
 
     /// A client in the leader's process.
@@ -206,6 +212,15 @@ impl Group {
 
     /// Lets the tenant have as many tasks as there are to be.
     pub(crate) async fn unlimited(&self) -> anyhow::Result<()> {
+        self.put_tenant(TenantId::default(), None).await
+    }
+
+    /// Makes a tenant without quotas.
+    pub(crate) async fn put_tenant(
+        &self,
+        tenant: TenantId,
+        weight: Option<u32>,
+    ) -> anyhow::Result<()> {
         let none = Quotas {
             live_tasks: None,
             queued_bytes: None,
@@ -213,8 +228,8 @@ impl Group {
             stored_bytes: None,
         };
         let command = PutTenant {
-            tenant: TenantId::default(),
-            weight: None,
+            tenant,
+            weight,
             quotas: Some(none),
             suspended: None,
             actor: "bench".to_owned(),
@@ -253,6 +268,15 @@ fn served(member: Coordinator, address: SocketAddr) -> anyhow::Result<Coordinato
     Ok(member)
 }
 
+/// Serves workers at a member, and returns the address.
+fn serve_workers(member: &Coordinator) -> anyhow::Result<String> {
+    let incoming = TcpIncoming::bind(SocketAddr::from(([127, 0, 0, 1], 0)))?;
+    let address = incoming.local_addr()?;
+    let router = Server::builder().add_service(member.workers_service());
+    tokio::spawn(router.serve_with_incoming(incoming.with_nodelay(Some(true))));
+    Ok(address.to_string())
+}
+
 async fn leader(members: &[Coordinator]) -> anyhow::Result<Coordinator> {
     let begun = Instant::now();
     while begun.elapsed() < PATIENCE {
@@ -273,7 +297,7 @@ fn circuit() -> CircuitId {
     CircuitId::of(&Digest::of(b"component"), &Digest::of(b"params"))
 }
 
-/// Registers a plugin with a circuit, as its inspection would.
+/// Registers a public plugin with a circuit, as its inspection would.
 async fn make_ready(leader: &Coordinator, facts: CircuitFacts) -> anyhow::Result<()> {
     let (task, worker) = (fresh()?, WorkerId::new("inspector")?);
     let component = Digest::of(b"component");
@@ -293,7 +317,15 @@ async fn make_ready(leader: &Coordinator, facts: CircuitFacts) -> anyhow::Result
         default_params: Some(Digest::of(b"params")),
         default_circuit: Some(facts),
     };
-    commit(leader, complete(task, worker, inspected)).await
+    commit(leader, complete(task, worker, inspected)).await?;
+    let share = SharePlugin {
+        component,
+        tenant: TenantId::default(),
+        visibility: Visibility::Public,
+        actor: "bench".to_owned(),
+        now: 3,
+    };
+    commit(leader, share).await
 }
 
 /// A new, unique task id.
@@ -304,6 +336,10 @@ pub(crate) fn fresh() -> anyhow::Result<TaskId> {
 }
 
 pub(crate) fn submission(task: TaskId, now: Millis) -> Command {
+    submission_of(TenantId::default(), task, now)
+}
+
+pub(crate) fn submission_of(tenant: TenantId, task: TaskId, now: Millis) -> Command {
     Command::from(SubmitTask {
         task,
         circuit: circuit(),
@@ -311,7 +347,7 @@ pub(crate) fn submission(task: TaskId, now: Millis) -> Command {
         priority: Priority::DEFAULT,
         idempotency: None,
         now,
-        tenant: TenantId::default(),
+        tenant,
         deadline: None,
         input_bytes: 0,
     })

@@ -135,7 +135,7 @@ pub(crate) async fn run(clients: u32, quick: bool) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn mebibytes(bytes: f64) -> f64 {
+pub(crate) fn mebibytes(bytes: f64) -> f64 {
     bytes / f64::from(1 << 20)
 }
 
@@ -244,7 +244,7 @@ fn size(file: &Path) -> anyhow::Result<u64> {
 }
 
 /// What this process has resident.
-fn resident() -> anyhow::Result<u64> {
+pub(crate) fn resident() -> anyhow::Result<u64> {
     let status = fs::read_to_string("/proc/self/status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
     let kibibytes = line.and_then(|line| line.split_whitespace().next());

@@ -51,19 +51,19 @@ const WORKERS: u32 = 4;
 const KEY_CACHE_BYTES: u64 = 1 << 30;
 
 /// Proofs of one circuit, and the time that one took.
-struct Recording {
+pub(crate) struct Recording {
     circuit: CheckedCircuit,
     prover: Halo2Ipa,
-    public_inputs: Vec<u8>,
-    proofs: Vec<Vec<u8>>,
-    facts: CircuitFacts,
+    pub(crate) public_inputs: Vec<u8>,
+    pub(crate) proofs: Vec<Vec<u8>>,
+    pub(crate) facts: CircuitFacts,
     /// Processor time of one proof.
-    each: Duration,
+    pub(crate) each: Duration,
 }
 
 /// The leader's verifier, on threads of this process. Every input has a key.
 #[derive(Clone)]
-struct Verifying(Arc<Recording>);
+pub(crate) struct Verifying(pub(crate) Arc<Recording>);
 
 /// What all workers share.
 struct Scene {
@@ -159,7 +159,7 @@ async fn size(depth: u32, proofs: u32, time: Duration) -> anyhow::Result<Value> 
 // === impl Recording ===
 
 impl Recording {
-    fn make(depth: u32, count: u32) -> anyhow::Result<Self> {
+    pub(crate) fn make(depth: u32, count: u32) -> anyhow::Result<Self> {
         let params = json!({"depth": depth});
         let circuit = Native::<Merkle>::recorded(&params)?.check(&Limits::default())?;
         let prover = Halo2Ipa::new(ParamsDir::open(params_dir()?)?, KEY_CACHE_BYTES);
@@ -190,7 +190,7 @@ impl Recording {
         })
     }
 
-    fn verify(&self, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
+    pub(crate) fn verify(&self, claims: &[Claim]) -> Result<Vec<Verdict>, VerifyError> {
         let pairs = claims.iter();
         let pairs: Vec<(&[u8], &[u8])> = pairs
             .map(|claim| (claim.public_inputs.as_slice(), claim.proof.as_slice()))
