@@ -217,6 +217,29 @@ helm_() {
     check "helm: a component's own values count" grep -qF 'priorityClassName: "spare"' "$work/with-values.yaml"
     check "helm: a change of the configuration restarts the pods" \
         refused grep -qF "$(grep -m 1 checksum/config "$work/alone.yaml")" "$work/with-values.yaml"
+    helm_store
+}
+
+# The object store, in the chart and in kustomize's component.
+helm_store() {
+    local url=objectStore.url=s3://bucket.example/aureole account=coordinator.serviceAccount rendered=$work/with-values.yaml
+    local key=$url,objectStore.existingSecret=s3 values
+    compare "a store and EKS Pod Identity" "--set $url,objectStore.region=eu-central-1,$account.create=true" ../object-store
+    compare "a store and an annotated account" "--set $url,$account.create=true,serviceAccount.create=true \
+        --set-json '$account.annotations={\"eks.amazonaws.com/role-arn\":\"blobs\"}' --set objectStore.networks={10.7.0.0/16}"
+    check "helm: one account has the role" test "$(grep -c role-arn "$rendered")" -eq 1
+    check "helm: coordinators reach STS outside the store's network" grep -q 'cidr: 0.0.0.0/0' "$rendered"
+    compare "a store in the cluster and a key" "--set $key,objectStore.endpoint=http://minio.minio:9000 \
+        --set objectStore.namespaces={minio},coordinator.config.depot.reserve_bytes=16777216"
+    check "helm: no pod reaches the internet or an agent of roles" refused grep -qE '0.0.0.0/0|169.254.170.23' "$rendered"
+    compare "workers that use the store directly" "--set $key,objectStore.endpoint=http://s3.example,objectStore.direct=true"
+    check "helm: the coordinators presign URLs" test "$(grep -c '^ *direct = true$' "$rendered")" -eq 3
+    for values in "$key,objectStore.url=s3://bucket" "$key,objectStore.endpoint=minio:9000" "$key,objectStore.region=eu/1" \
+        "$key,objectStore.endpoint=https://me:swordfish@minio" "$key,objectStore.networks={office}" "$url" \
+        objectStore.direct=true "$account.name=default" "$account.name=aureole,serviceAccount.create=true" \
+        "$account.annotations.role=blobs"; do
+        check "helm: ${values#"$key",} is refused" refused helm template aureole helm/aureole --set "$values"
+    done
 }
 
 # wanted_workers RENDERED: runs monitoring/keda.test.yaml on the query of the rendered ScaledObject.

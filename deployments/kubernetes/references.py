@@ -6,6 +6,7 @@
 - Selectors of services, budgets, policies and monitors find pods, and the ports that they name exist.
 - Every pod can resolve names, also by an address that is no pod's, and reaches the ports of PostgreSQL and Redis
   that its configuration names.
+- Only coordinators have credentials of the object store. They reach its port, and workers do only with `direct`.
 - Every pod is confined, has probes, keeps off machines that are meant for others, and is made anew when its
   configuration changes.
 - Coordinators on machines of their own must also stand in zones of their own.
@@ -117,6 +118,34 @@ def cut_off(objects: list[Item]) -> Iterator[str]:
                 url = config.get(table, {}).get("url")
                 if url and (urlsplit(url).port or usual) not in open_ports:
                     yield f"{name}: no network policy allows egress to the port of {table}.url"
+
+
+def wrong_store_access(objects: list[Item], pods: dict[str, Item]) -> Iterator[str]:
+    """Yields the pods that have too little or too much access to the object store."""
+    configs = [tomllib.loads(text) for item in objects if item["kind"] == "ConfigMap" for text in item["data"].values()]
+    store = next((config["depot"]["s3"] for config in configs if "s3" in config.get("depot", {})), None)
+    if not store:
+        return
+    endpoint = urlsplit(store.get("endpoint", "https://"))
+    port = endpoint.port or {"http": 80, "https": 443}[endpoint.scheme]
+    policies = [item["spec"] for item in objects if item["metadata"]["name"] == "aureole-to-store"]
+    accounts = [pod["spec"].get("serviceAccountName") for pod in pods.values()]
+    role = pods["StatefulSet/aureole-coordinator"]["spec"].get("serviceAccountName")
+    for name, pod in pods.items():
+        labels = pod["metadata"]["labels"]
+        component = labels["app.kubernetes.io/component"]
+        needs = component == "coordinator" or (component == "worker" and store.get("direct", False))
+        reaches = any(selects(policy["podSelector"], labels) and {"protocol": "TCP", "port": port} in rule["ports"]
+                      for policy in policies for rule in policy["egress"])
+        if reaches != needs:
+            yield f"{name}: aureole-to-store must {'allow' if needs else 'not allow'} it egress to port {port}"
+        has_key = any("envFrom" in container
+                      or any(variable["name"] == "AWS_SECRET_ACCESS_KEY" for variable in container.get("env", []))
+                      for container in pod["spec"]["containers"])
+        if component != "coordinator" and has_key:
+            yield f"{name}: may have the key of the object store, which only coordinators need"
+        if component == "coordinator" and not has_key and (not role or accounts.count(role) > 1):
+            yield f"{name}: has neither a key of the object store nor a service account of its own"
 
 
 def unresolved(name: str, pod: Item, objects: list[Item]) -> Iterator[str]:
@@ -255,6 +284,7 @@ def wrong(objects: list[Item]) -> Iterator[str]:
     sets = [item for item in objects if item["kind"] in ("Deployment", "StatefulSet")]
     pods = {f"{item['kind']}/{item['metadata']['name']}": item["spec"]["template"] for item in sets}
     yield from cut_off(objects)
+    yield from wrong_store_access(objects, pods)
     for name, pod in pods.items():
         yield from wrong_pod(name, pod, objects)
     for item in objects:

@@ -31,7 +31,8 @@ pods:
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile: {type: RuntimeDefault}
 
-# The service account of all pods. They do not call the Kubernetes API and get no token for it.
+# The service account of all pods, unless coordinator.serviceAccount gives the coordinators their own. The pods do
+# not call the Kubernetes API and get no token for it. Give this account no rights in the object store.
 serviceAccount:
   # Whether the chart creates the account.
   create: false
@@ -73,6 +74,24 @@ services:
   storage: 5Gi
   # The network of PostgreSQL and Redis, which the pods may reach at the ports of the two addresses.
   network: 10.41.0.0/16
+
+# S3, or a compatible store, as the home of blobs. Off unless a URL is given. Once the blobs have moved, the
+# coordinators do not start without it: see docs/operating/object-store.md.
+objectStore:
+  # s3://BUCKET/PREFIX. The bucket must exist, and each release needs a prefix of its own.
+  url: null
+  # Such as https://minio.example:9000; null is AWS.
+  endpoint: null
+  region: null
+  # A secret of the namespace with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Only coordinators get it.
+  # With null they use the role of coordinator.serviceAccount.
+  existingSecret: null
+  # Workers transfer large blobs and share proving keys through short-lived presigned URLs. They get no
+  # credentials, but may then reach the store's port in the networks and namespaces below.
+  direct: false
+  # Where the store is. If both lists are empty, pods may reach its port on the whole public internet.
+  networks: []
+  namespaces: []
 
 # Spans of every task, over OTLP and gRPC, to a collector. Off unless an endpoint is given.
 traces:
@@ -125,6 +144,13 @@ coordinator:
   # More keys of configs/coordinator.toml by table, such as archive: {buffer_tasks: 50000}. If this file has a
   # value for a key, use that value instead.
   config: {}
+  # An account for the coordinators alone, which carries their role in the object store.
+  serviceAccount:
+    create: false
+    # null: `aureole-coordinator` if the chart makes it, else the account of all pods.
+    name: null
+    # Such as eks.amazonaws.com/role-arn. EKS Pod Identity needs none.
+    annotations: {}
   # The founding members: 1, 3, 5 or 7. Replicas added later wait for `aureole cluster add`. Before you
   # scale down, run `aureole cluster remove`.
   replicas: 3

@@ -85,6 +85,30 @@ ports = {{ toJson .ports }}
 {{- end }}
 {{- end }}
 
+{{- define "aureole.store" -}}
+{{- with .Values.objectStore }}
+{{- if .url }}
+{{- if not (or .existingSecret (include "aureole.coordinator.account" $)) }}
+{{- fail "objectStore: the coordinators have no credentials; set objectStore.existingSecret, or coordinator.serviceAccount for a role" }}
+{{- end }}
+
+[depot.s3]
+url = "{{ .url }}"
+{{- with .endpoint }}
+endpoint = "{{ . }}"
+{{- end }}
+{{- with .region }}
+region = "{{ . }}"
+{{- end }}
+{{- if .direct }}
+direct = true
+{{- end }}
+{{- else if or .endpoint .existingSecret .direct }}
+{{- fail "objectStore.url is missing, so the other values of objectStore have no effect; set it to s3://BUCKET/PREFIX" }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "aureole.tokens" -}}
 {{- with .Values.tokens }}
 {{- if .issuer }}
@@ -140,6 +164,7 @@ key_file = "/run/aureole/tls/log.key"
 {{- include "aureole.limits" $root }}
 {{- include "aureole.plugins" $root }}
 {{- include "aureole.webhooks" $root }}
+{{- include "aureole.store" $root }}
 {{- include "aureole.traces" $root }}
 {{ end }}
 

@@ -67,15 +67,32 @@ annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
+{{/* The account of all pods; empty for the namespace's default. */}}
+{{- define "aureole.account" -}}
+{{- with .Values.serviceAccount }}{{ .name | default (ternary "aureole" "" .create) }}{{ end }}
+{{- end }}
+
+{{/* The coordinators' own account; empty if they use that of all pods. */}}
+{{- define "aureole.coordinator.account" -}}
+{{- $account := .Values.coordinator.serviceAccount }}
+{{- $name := $account.name | default (ternary "aureole-coordinator" "" $account.create) }}
+{{- if eq $name (include "aureole.account" . | default "default") }}
+{{- fail (printf "coordinator.serviceAccount: workers and gateways also use the account %s, and would get its role; choose another name" $name) }}
+{{- end }}
+{{- if and $account.annotations (not $account.create) }}
+{{- fail "coordinator.serviceAccount.annotations apply only to an account that the chart makes; set coordinator.serviceAccount.create" }}
+{{- end }}
+{{- $name }}
+{{- end }}
+
 {{/* What is the same in the specification of each pod. */}}
 {{- define "aureole.pod" -}}
 {{- $pods := include "aureole.pods" . | fromJson }}
 automountServiceAccountToken: false
 enableServiceLinks: false
-{{- with .root.Values.serviceAccount }}
-{{- if or .create .name }}
-serviceAccountName: {{ .name | default "aureole" }}
-{{- end }}
+{{- $own := eq .component "coordinator" | ternary (include "aureole.coordinator.account" .root) "" }}
+{{- with $own | default (include "aureole.account" .root) }}
+serviceAccountName: {{ . }}
 {{- end }}
 {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $pods $key }}

@@ -12,3 +12,17 @@ metadata:
   {{- end }}
 automountServiceAccountToken: false
 {{- end }}
+{{- if .Values.coordinator.serviceAccount.create }}
+---
+# Carries the coordinators' role in the object store. No other pod uses it.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "aureole.coordinator.account" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{ include "aureole.labels" "coordinator" }}
+  {{- with .Values.coordinator.serviceAccount.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- end }}

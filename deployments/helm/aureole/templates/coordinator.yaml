@@ -56,7 +56,13 @@ spec:
         - {{- include "aureole.container" . | nindent 10 }}
           args: [serve, --config, /etc/aureole/$(POD_NAME).toml]
           {{- $name := dict "name" "POD_NAME" "valueFrom" (dict "fieldRef" (dict "apiVersion" "v1" "fieldPath" "metadata.name")) }}
-          {{- include "aureole.env" (dict "root" $ "component" "coordinator" "own" (list $name)) | nindent 10 }}
+          {{- $env := list $name }}
+          {{- with $secret := .Values.objectStore.existingSecret }}
+          {{- range $key := list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
+          {{- $env = append $env (dict "name" $key "valueFrom" (dict "secretKeyRef" (dict "name" $secret "key" $key))) }}
+          {{- end }}
+          {{- end }}
+          {{- include "aureole.env" (dict "root" $ "component" "coordinator" "own" $env) | nindent 10 }}
           ports:
             - {name: internal, containerPort: 7400}
             - {name: http, containerPort: 8080}

@@ -97,6 +97,64 @@ spec:
       ports:
         - {protocol: TCP, port: {{ include "aureole.port" (dict "url" . "usual" "6379") }}}
 {{- end }}
+{{- with .Values.objectStore }}
+{{- if .url }}
+{{- $endpoint := .endpoint | default "" }}
+---
+# Coordinators keep blobs in the object store. With `direct`, workers use presigned URLs of it.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: aureole-to-store
+  namespace: {{ $.Release.Namespace }}
+  labels: {app.kubernetes.io/name: aureole}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: aureole}
+    matchExpressions:
+      - {key: app.kubernetes.io/component, operator: In, values: [coordinator{{ if .direct }}, worker{{ end }}]}
+  policyTypes: [Egress]
+  egress:
+    - to:
+        {{- range .networks }}
+        - ipBlock: {cidr: {{ . | quote }}}
+        {{- end }}
+        {{- range .namespaces }}
+        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ . | quote }}}}
+        {{- end }}
+        {{- if not (or .networks .namespaces) }}
+        {{- include "aureole.public" $ | nindent 8 }}
+        {{- end }}
+      ports:
+        - {protocol: TCP, port: {{ include "aureole.port" (dict "url" $endpoint "usual" (hasPrefix "http://" $endpoint | ternary "80" "443")) }}}
+{{- if not .existingSecret }}
+---
+# Coordinators get their role's credentials from the agent of EKS Pod Identity, or from AWS STS.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: aureole-to-credentials
+  namespace: {{ $.Release.Namespace }}
+  labels: {{ include "aureole.labels" "coordinator" }}
+spec:
+  podSelector: {matchLabels: {{ include "aureole.labels" "coordinator" }}}
+  policyTypes: [Egress]
+  egress:
+    - to:
+        - ipBlock: {cidr: 169.254.170.23/32}
+        - ipBlock: {cidr: "fd00:ec2::23/128"}
+      ports:
+        - {protocol: TCP, port: 80}
+    {{- /* STS serves a role that an annotation names. The chart cannot see the annotations of an existing account. */}}
+    {{- if or $.Values.coordinator.serviceAccount.annotations (not $.Values.coordinator.serviceAccount.create) }}
+    - to:
+        {{- include "aureole.public" $ | nindent 8 }}
+      ports:
+        - {protocol: TCP, port: 443}
+    {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- with .Values.traces.endpoint }}
 ---
 # Every process sends spans to the collector.
