@@ -316,7 +316,8 @@ terraform_() {
     local place reason plugins=()
     [ -z "${AUREOLE_TF_PLUGINS:-}" ] || plugins=("-plugin-dir=$AUREOLE_TF_PLUGINS")
     check "terraform: fmt" terraform fmt -check -recursive -diff terraform
-    for place in modules/network modules/cluster modules/database modules/cache modules/bucket "${environments[@]}"; do
+    for place in modules/network modules/cluster modules/database modules/cache modules/bucket modules/blobs \
+        "${environments[@]}"; do
         # In a copy: nothing is left behind.
         rm -rf "$work/terraform"
         cp -r terraform "$work/terraform"

@@ -1,4 +1,4 @@
-# The environment dev: a network, Kubernetes in it, and a bucket. The platform comes on top by kustomize or helm.
+# The environment dev: a network, Kubernetes in it, and buckets. The platform comes on top by kustomize or helm.
 # PostgreSQL and Redis are pods there.
 
 terraform {
@@ -37,6 +37,12 @@ variable "admin_cidrs" {
   default     = []
 }
 
+variable "namespace" {
+  description = "Namespace of the platform. Its coordinators get the role for the bucket of blobs."
+  type        = string
+  default     = "aureole-dev"
+}
+
 module "network" {
   source           = "../modules/network"
   name             = "aureole-dev"
@@ -65,6 +71,14 @@ module "bucket" {
   noncurrent_days = 7
 }
 
+# Empty until the chart gets `chart_values`. It has no switch: a forgotten variable would destroy the blobs' key.
+module "blobs" {
+  source    = "../modules/blobs"
+  cluster   = module.cluster.name
+  region    = var.region
+  namespace = var.namespace
+}
+
 output "cluster" {
   description = "Name of the cluster, for `aws eks update-kubeconfig --name`."
   value       = module.cluster.name
@@ -73,4 +87,14 @@ output "cluster" {
 output "bucket" {
   description = "Where backups go."
   value       = module.bucket.name
+}
+
+output "blobs" {
+  description = "Where blobs go, for kustomize's store.yaml and for backups."
+  value       = module.blobs.url
+}
+
+output "chart_values" {
+  description = "Values of the chart that keep blobs in S3."
+  value       = module.blobs.chart_values
 }

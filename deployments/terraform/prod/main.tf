@@ -1,4 +1,4 @@
-# The environment prod: a network, Kubernetes, PostgreSQL and Redis in it, and a bucket. The platform comes on top by kustomize or helm.
+# The environment prod: a network, Kubernetes, PostgreSQL and Redis in it, and buckets. The platform comes on top by kustomize or helm.
 
 terraform {
   required_version = ">= 1.9"
@@ -40,6 +40,12 @@ variable "cache_password" {
   description = "Redis's password, as in the file cache.password; in TF_VAR_cache_password, never in a file here."
   type        = string
   sensitive   = true
+}
+
+variable "namespace" {
+  description = "Namespace of the platform. Its coordinators get the role for the bucket of blobs."
+  type        = string
+  default     = "aureole"
 }
 
 module "network" {
@@ -94,6 +100,14 @@ module "bucket" {
   noncurrent_days = 90
 }
 
+# Empty until the chart gets `chart_values`. It has no switch: a forgotten variable would destroy the blobs' key.
+module "blobs" {
+  source    = "../modules/blobs"
+  cluster   = module.cluster.name
+  region    = var.region
+  namespace = var.namespace
+}
+
 output "cluster" {
   description = "Name of the cluster, for `aws eks update-kubeconfig --name`."
   value       = module.cluster.name
@@ -122,4 +136,14 @@ output "network" {
 output "bucket" {
   description = "Where backups go."
   value       = module.bucket.name
+}
+
+output "blobs" {
+  description = "Where blobs go, for kustomize's store.yaml and for backups."
+  value       = module.blobs.url
+}
+
+output "chart_values" {
+  description = "Values of the chart that keep blobs in S3."
+  value       = module.blobs.chart_values
 }

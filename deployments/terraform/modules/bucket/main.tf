@@ -1,5 +1,4 @@
-# A bucket for what operators put aside: backups of scripts/backup.sh, plugins, bundles. The platform itself
-# keeps its bytes with the coordinators.
+# A private, encrypted bucket with versions. An environment has one for backups, and ../blobs makes another.
 
 resource "aws_kms_key" "this" {
   description         = "Bucket of ${var.name}"
@@ -55,7 +54,28 @@ resource "aws_s3_bucket_lifecycle_configuration" "this" {
       noncurrent_days = var.noncurrent_days
     }
     abort_incomplete_multipart_upload {
-      days_after_initiation = 7
+      days_after_initiation = var.upload_days
+    }
+    # Markers of deleted objects would pile up and slow listings down.
+    expiration {
+      expired_object_delete_marker = true
+    }
+  }
+
+  dynamic "rule" {
+    for_each = var.expire_days
+    content {
+      id     = rule.key
+      status = "Enabled"
+      filter {
+        prefix = rule.key
+      }
+      expiration {
+        days = rule.value
+      }
+      noncurrent_version_expiration {
+        noncurrent_days = 1
+      }
     }
   }
 

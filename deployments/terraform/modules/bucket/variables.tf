@@ -18,3 +18,20 @@ variable "noncurrent_days" {
     error_message = "noncurrent_days must be 1 or more."
   }
 }
+
+variable "upload_days" {
+  description = "Days after which incomplete uploads are aborted."
+  type        = number
+  default     = 7
+}
+
+variable "expire_days" {
+  description = "Folders whose objects expire, each with its days. All other objects stay."
+  type        = map(number)
+  default     = {}
+
+  validation {
+    condition     = alltrue([for folder, days in var.expire_days : endswith(folder, "/") && days >= 1])
+    error_message = "expire_days must map folders that end with / to 1 day or more."
+  }
+}
