@@ -77,6 +77,25 @@ compose() {
     local command=(docker compose)
     docker compose version > /dev/null 2>&1 || { have docker-compose || return; command=(docker-compose); }
     check "compose/compose.yaml: config" "${command[@]}" -f compose/compose.yaml --profile '*' config --quiet
+    command+=(-f compose/compose.yaml -f compose/object-store.yaml)
+    check "compose/object-store.yaml: names a missing variable" \
+        sh -c 'AUREOLE_S3_URL="" "$@" config 2>&1 | grep "required variable AUREOLE_S3_"' - "${command[@]}"
+    have python3 || return
+    command=(env AUREOLE_S3_URL=s3://bucket/prefix AUREOLE_S3_ACCESS_KEY_ID=id AUREOLE_S3_SECRET_KEY_FILE=/dev/null "${command[@]}")
+    check "compose/object-store.yaml: only coordinators reach the store" \
+        reach_store "coordinator-1 coordinator-2 coordinator-3" "${command[@]}"
+    check "compose/object-store-direct.yaml: workers reach it too" \
+        reach_store "coordinator-1 coordinator-2 coordinator-3 worker-1 worker-2" "${command[@]}" -f compose/object-store-direct.yaml
+}
+
+# reach_store SERVICES COMPOSE...: exactly these are on the networks `internal` and `store`, and only init gets the key.
+# shellcheck disable=SC2317  # `check` calls it.
+reach_store() {
+    "${@:2}" --profile '*' config --format json | python3 -c 'import json, sys
+services = json.load(sys.stdin)["services"].items()
+reach = sorted(name for name, service in services if {"internal", "store"} <= set(service.get("networks", {})))
+assert reach == sys.argv[1].split(), reach
+assert [name for name, service in services if "secrets" in service] == ["init"]' "$1"
 }
 
 scripts() {
@@ -281,6 +300,42 @@ founded() {
     mkdir "$dir/services" && echo trial | tee "$dir/services/archive.password" > "$dir/services/cache.password"
 }
 
+# compose_init BINARY URL [ARGUMENT...]: runs compose's init.sh with folders for volumes, as the present user.
+# shellcheck disable=SC2317  # `check` calls it.
+compose_init() {
+    mkdir -p "$work"/volumes/services/{archive,cache,grafana}
+    sed -e "s|^dir=/cluster|dir=$work/volumes; chown() { :; }; aureole() { '$1' \"\$@\"; }|" \
+        -e "s|/run/secrets/s3|$work/s3.secret|g" compose/init.sh > "$work/init.sh"
+    AUREOLE_S3_URL=$2 AUREOLE_S3_ENDPOINT=http://minio:9000 AUREOLE_S3_REGION='' AUREOLE_S3_ACCESS_KEY_ID=id \
+        sh "$work/init.sh" "${@:3}"
+}
+
+# has_store URL: each coordinator of compose_init has this store and its key, and no other process has.
+# shellcheck disable=SC2317  # `check` calls it.
+has_store() {
+    python3 -c 'import pathlib, sys, tomllib
+files = sorted(pathlib.Path(sys.argv[1]).glob("*/node.toml"))
+assert len(files) == 7, files
+for file in files:
+    url = tomllib.loads(file.read_text()).get("depot", {}).get("s3", {}).get("url")
+    expected = (sys.argv[2], True) if file.parent.name.startswith("coordinator") else (None, False)
+    assert (url, file.with_name("s3.secret").exists()) == expected, file' "$work/volumes" "$1"
+}
+
+bootstrap_compose() {
+    local bin=$1
+    check "bootstrap/compose: a store without a key is refused" refused compose_init "$bin" s3://bucket/one
+    echo secret > "$work/s3.secret"
+    check "bootstrap/compose: init runs again with the key" compose_init "$bin" s3://bucket/one
+    check "bootstrap/compose: only coordinators get the store" has_store s3://bucket/one
+    check "bootstrap/compose: a URL with a quote is refused" refused compose_init "$bin" 's3://bucket/"'
+    check "bootstrap/compose: init runs with another URL" compose_init "$bin" s3://bucket/two
+    check "bootstrap/compose: init runs without the store's file" compose_init "$bin" ""
+    find "$work/volumes/coordinator-2" -mindepth 1 -delete
+    check "bootstrap/compose: a lost volume is refilled" compose_init "$bin" "" refill coordinator-2
+    check "bootstrap/compose: all coordinators have the last URL" has_store s3://bucket/two
+}
+
 bootstrap() {
     have kubectl && python || return
     local bin=${AUREOLE_BIN:-../target/release/aureole} environment command=(docker compose)
@@ -297,6 +352,7 @@ bootstrap() {
             sh -c "kubernetes/try.py $work/whole.yaml $work/files-$environment > $work/whole-compose.yaml"
         check "bootstrap/$environment: and run as containers" "${command[@]}" -f "$work/whole-compose.yaml" config --quiet
     done
+    bootstrap_compose "$bin"
 }
 
 # no_provider: whether `terraform init` failed because it cannot have its provider, and why, in its words. A

@@ -8,7 +8,8 @@
 #   docker compose run --rm init refill PROCESS       fills the empty volume of a process that lost its data
 #   docker compose run --rm init first-key            replaces the administrator's first key on all nodes
 #
-# The last three take effect when the processes restart.
+# The last three take effect when the processes restart. With object-store.yaml, the first also updates the
+# coordinators' settings of the store.
 set -eu
 
 dir=/cluster
@@ -58,7 +59,7 @@ refill() {
     for sibling in "$role-1" "$role-2"; do
         [ "$sibling" = "$1" ] || break
     done
-    for file in node.toml secret log.key admin.hash archive.password cache.password; do
+    for file in node.toml secret log.key admin.hash archive.password cache.password s3.secret; do
         [ ! -e "$dir/$sibling/$file" ] || cp "$dir/$sibling/$file" "$dir/$1/$file"
     done
     sed -i "s|^data_dir = .*|data_dir = \"$dir/$1\"|" "$dir/$1/node.toml"
@@ -82,6 +83,31 @@ first_key() {
     echo "restart the coordinators and gateways one at a time: each accepts the new key after its restart"
 }
 
+# Replaces [depot.s3] of each coordinator. Without a URL the table stays: blobs that have moved need it.
+object_store() {
+    [ -n "${AUREOLE_S3_URL:-}" ] || return 0
+    case $AUREOLE_S3_URL$AUREOLE_S3_ENDPOINT$AUREOLE_S3_REGION$AUREOLE_S3_ACCESS_KEY_ID in
+        *[\"\\[:space:]]*) refuse "a variable AUREOLE_S3_* has a quote, a backslash or a space: remove it" ;;
+    esac
+    if [ ! -f /run/secrets/s3 ] || [ ! -s /run/secrets/s3 ]; then
+        refuse "AUREOLE_S3_SECRET_KEY_FILE names no file, or an empty one: write the secret key into it"
+    fi
+    for coordinator in "$dir"/coordinator-[123]; do
+        # `refill` fills an empty volume.
+        [ -e "$coordinator/node.toml" ] || continue
+        (umask 077 && cat /run/secrets/s3 > "$coordinator/s3.secret")
+        sed -i '/^\[depot\.s3\]$/,/^\[/{/^\[depot\.s3\]$/d;/^\[/!d}' "$coordinator/node.toml"
+        {
+            printf '[depot.s3]\nurl = "%s"\n' "$AUREOLE_S3_URL"
+            printf 'access_key_id = "%s"\nsecret_key_file = "%s"\n' "$AUREOLE_S3_ACCESS_KEY_ID" "$home/s3.secret"
+            [ -z "$AUREOLE_S3_ENDPOINT" ] || printf 'endpoint = "%s"\n' "$AUREOLE_S3_ENDPOINT"
+            [ -z "$AUREOLE_S3_REGION" ] || printf 'region = "%s"\n' "$AUREOLE_S3_REGION"
+            [ -z "${AUREOLE_S3_DIRECT:-}" ] || echo 'direct = true'
+        } >> "$coordinator/node.toml"
+        chown 10001:10001 "$coordinator/node.toml" "$coordinator/s3.secret"
+    done
+}
+
 if [ $# -gt 0 ]; then
     [ -e "$dir/complete" ] || refuse "there is no cluster yet"
     verb=$1
@@ -96,6 +122,7 @@ if [ $# -gt 0 ]; then
 fi
 if [ -e "$dir/complete" ]; then
     echo "the cluster already exists"
+    object_store
     exit 0
 fi
 if [ -e "$dir/ca.key" ]; then
@@ -145,3 +172,4 @@ owned coordinator-1 coordinator-2 coordinator-3 gateway-1 gateway-2 worker-1 wor
 chown -R 999:999 "$dir/services/archive" "$dir/services/cache"
 chown -R 472:0 "$dir/services/grafana"
 touch "$dir/complete"
+object_store
