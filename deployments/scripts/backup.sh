@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Backs up a cluster: the folders of all its coordinators, while they are stopped or paused, and the archive in
-# PostgreSQL, if there is one.
+# PostgreSQL, if there is one. Blobs in an object store are not included: run blobs.sh right afterwards.
 #
 #   deployments/scripts/backup.sh [HOW] OUT FOLDER...      such as OUT target/services/coordinator-{1,2,3}
 #   deployments/scripts/backup.sh --part [HOW] OUT FOLDER  one machine's part: run it on each, keep all parts
@@ -105,7 +105,13 @@ stands() {
     return 1
 }
 
-since=$EPOCHREALTIME
+# store_of FOLDER: prints the object store's URL. blobs.moved keeps the first one, even if the prefix has changed.
+store_of() {
+    awk -F "[\"']" '/^\[/ { here = $0 == "[depot.s3]" } here && /^url *=/ { print $2; found = 1 } END { exit !found }' \
+        "$1/node.toml" 2> /dev/null || cat "$1/blobs.moved"
+}
+
+since=$EPOCHREALTIME store=
 for folder in "${folders[@]}"; do
     [ "$how" != paused ] || break
     # Hold the coordinator's lock until the end, so that it cannot start while its folder is read.
@@ -124,8 +130,7 @@ for each in "${!names[@]}"; do
     tar --create --file "$file" --directory "${folders[each]}" --numeric-owner --anchored \
         "${left_out[@]}" .
     echo "${names[each]}: $(stat --format %s "$file") bytes"
-    [ ! -e "${folders[each]}/blobs.moved" ] \
-        || echo "${names[each]}: its blobs are in $(cat "${folders[each]}/blobs.moved"): copy that prefix next"
+    [ ! -e "${folders[each]}/blobs.moved" ] || store=$(store_of "${folders[each]}")
 done
 if [ ${#paused[@]} -gt 0 ]; then
     awk -v from="$since" -v to="$EPOCHREALTIME" -v n=${#paused[@]} \
@@ -143,3 +148,4 @@ fi
 sync "$work"/* "$work"
 mv --no-target-directory "$work" "$out"
 echo "$out is complete; it holds private keys"
+[ -z "$store" ] || echo "it lacks the blobs in the object store; copy them now: deployments/scripts/blobs.sh save $store FOLDER"

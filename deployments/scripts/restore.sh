@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Restores a backup made by backup.sh: the folders of all coordinators, and the archive in PostgreSQL.
+# Blobs in an object store are not included: blobs.sh restores them.
 #
 #   deployments/scripts/restore.sh BACKUP PARENT          creates PARENT/coordinator-1 and the others
 #   deployments/scripts/restore.sh --part BACKUP PARENT   one machine's part; run it on each
@@ -19,7 +20,7 @@ set -euo pipefail
 
 refuse() { echo "$1" >&2; exit 2; }
 
-part=no same_log=no
+part=no same_log=no in_store=no
 while [ $# -gt 0 ]; do
     case $1 in
         --part) part=yes ;;
@@ -69,6 +70,7 @@ for file in "${files[@]}"; do
     name=$(basename "$file" .tar)
     mkdir "$work/$name"
     tar --extract --file "$file" --directory "$work/$name" --numeric-owner --preserve-permissions
+    [ ! -e "$work/$name/blobs.moved" ] || in_store=yes
     # A coordinator takes its folder for a copy if this file is not the one that it wrote itself.
     rm -f "$work/$name/log.birth"
     [ "$same_log" = yes ] || echo restored > "$work/$name/log.birth"
@@ -103,3 +105,8 @@ for file in "${files[@]}"; do
 done
 sync
 [ "$same_log" = yes ] || echo "the log of proofs gets a new key at the start: give auditors the output of 'aureole receipts key'"
+if [ "$in_store" = yes ]; then
+    echo "the blobs are in an object store; before the start, run: deployments/scripts/blobs.sh restore FOLDER s3://BUCKET/PREFIX"
+    [ "$same_log" = yes ] \
+        || echo "unused blobs stay there until you run 'aureole cluster move-blobs --take-over'; the original cluster must be gone by then"
+fi
