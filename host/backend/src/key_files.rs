@@ -38,7 +38,7 @@ pub struct KeyFiles {
 
 /// The file of one key. The default stands for a key that gets no file.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct KeyFile<'a>(Option<(&'a KeyFiles, [u8; 32])>);
+pub struct KeyFile<'a>(Option<(&'a KeyFiles, [u8; 32], [u8; 32])>);
 
 /// Hashes the bytes on their way to a writer.
 struct Hashing<W>(W, Sha256);
@@ -52,15 +52,25 @@ impl KeyFiles {
         let is_kept = self.bytes_max > 0 && key_cells(circuit.shape()) >= self.cells_min;
         let name =
             || Sha256::digest([FORMAT.as_bytes(), &circuit.digest().0, params].concat()).into();
-        KeyFile(is_kept.then(|| (self, name())))
+        KeyFile(is_kept.then(|| (self, Self::prefix(circuit), name())))
     }
 
-    fn path(&self, name: &[u8; 32]) -> PathBuf {
-        self.dir.join(hex::encode(name)).with_extension(WHOLE)
+    /// The names of a circuit's files begin with these bytes in hex, and a `-`.
+    #[must_use]
+    pub fn prefix(circuit: &CheckedCircuit) -> [u8; 32] {
+        Sha256::digest([FORMAT.as_bytes(), &circuit.digest().0].concat()).into()
+    }
+
+    fn path(&self, prefix: &[u8; 32], name: &[u8; 32]) -> PathBuf {
+        let (prefix, name) = (hex::encode(prefix), hex::encode(name));
+        self.dir.join(format!("{prefix}-{name}.{WHOLE}"))
     }
 
     /// Removes the least recently used files until so many more bytes fit.
-    fn make_room(&self, bytes: u64) -> io::Result<()> {
+    ///
+    /// # Errors
+    /// Those of the disk, and [`io::ErrorKind::StorageFull`] if they cannot fit.
+    pub fn make_room(&self, bytes: u64) -> io::Result<()> {
         fs::create_dir_all(&self.dir)?;
         let files = fs::read_dir(&self.dir)?.filter_map(|entry| {
             let path = entry.ok()?.path();
@@ -104,8 +114,8 @@ fn free_bytes(_: &Path) -> io::Result<u64> {
 impl KeyFile<'_> {
     /// Checks the file, and then parses it. `None` if it is missing or damaged.
     pub fn read<T>(self, parse: impl FnOnce(&mut dyn Read) -> io::Result<T>) -> Option<T> {
-        let (files, name) = self.0?;
-        let file = open_checked(&files.path(&name), &name).ok()?;
+        let (files, prefix, name) = self.0?;
+        let file = open_checked(&files.path(&prefix, &name), &name).ok()?;
         // Without this mark, the file is only removed sooner.
         let _ = file.set_modified(SystemTime::now());
         parse(&mut BufReader::new(file)).ok()
@@ -113,10 +123,10 @@ impl KeyFile<'_> {
 
     /// Writes a key of so many bytes. After a failure, the next process makes the key again.
     pub fn write(self, bytes: u64, content: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
-        let Some((files, name)) = self.0 else {
+        let Some((files, prefix, name)) = self.0 else {
             return;
         };
-        let path = files.path(&name);
+        let path = files.path(&prefix, &name);
         let unfinished = path.with_extension(format!("{}.{UNFINISHED}", std::process::id()));
         let written = files.make_room(bytes + CHECKSUM_BYTES).and_then(|()| {
             let mut hashing = Hashing(
