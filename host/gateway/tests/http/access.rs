@@ -46,6 +46,7 @@ pub(crate) fn path(template: &str) -> String {
         .replace("{webhook}", WEBHOOK)
         .replace("{worker}", "w-1")
         .replace("{*tile}", "0/x001/234.p/5")
+        .replace("/verify/{*file}", "/verify/index.js")
         .replace("{*file}", "app.js")
 }
 

@@ -181,8 +181,9 @@ const BARE: [(&str, &str); 11] = [
 ];
 
 /// The fields that REST has under another name or not at all, and why.
-const OTHERWISE: [(&str, &str, &str); 4] = [
+const OTHERWISE: [(&str, &str, &str); 5] = [
     ("GetTileRequest", "path", "`tile`"),
+    ("ProofFile", "json", "the whole body"),
     ("SharePluginRequest", "sharing", "the whole body"),
     ("Sharing", "tenants", "`with`"),
     ("TaskEvent", "id", "the id of the server-sent event"),
