@@ -38,6 +38,13 @@ impl fmt::Debug for v1::Prove {
     }
 }
 
+/// Hides the URL, because its signature opens an object.
+impl fmt::Debug for v1::Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Address").finish_non_exhaustive()
+    }
+}
+
 /// Shows everything but the key.
 impl fmt::Debug for v1::PutKeyRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

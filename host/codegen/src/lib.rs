@@ -36,7 +36,8 @@ const PUBLIC_PACKAGE: &str = "aureole.v1";
 
 /// Messages that carry a secret. Their `Debug` is written by hand, in `host/api/src/internal.rs`
 /// and `host/api/src/public.rs`.
-const SECRET_MESSAGES: [&str; 12] = [
+const SECRET_MESSAGES: [&str; 13] = [
+    ".aureole.internal.v1.Address",
     ".aureole.internal.v1.GetKeyReply",
     ".aureole.internal.v1.Prove",
     ".aureole.internal.v1.PutKeyRequest",

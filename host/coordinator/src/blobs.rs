@@ -20,6 +20,7 @@
 mod breakers;
 mod client;
 mod collect;
+mod direct;
 mod keeper;
 mod keys;
 mod limits;
@@ -35,6 +36,7 @@ pub use collect::{
     CollectError, CollectedReport, Collector, MemberCollected, Roots, RootsError,
     collect_everywhere,
 };
+pub use direct::DirectService;
 pub(crate) use keeper::UpkeepSeen;
 pub use keeper::{ArchivedBlobs, ArchivedPage, Keeper, KeeperConfig, Upkeep};
 pub use keys::{InputStatus, KeyRing, KeysError};

@@ -6,11 +6,14 @@
 //! PREFIX/members/ID     a coordinator that is configured with this prefix
 //! PREFIX/home           present once new blobs go here; names the history that may remove blobs
 //! PREFIX/clock          written to learn the store's time
+//! PREFIX/keys/..        files that workers share: see `direct.rs`
 //! ```
 //!
 //! When `put` returns, the store has acknowledged the object. Every read of a whole blob checks its
 //! digest. No blob is touched before the owner mark was checked.
 
+mod address;
+mod direct;
 mod inventory;
 mod marks;
 mod objects;
@@ -35,6 +38,8 @@ use crate::limits::{BLOB_BYTES_MAX, SMALL_BLOB_BYTES_MAX};
 use inventory::Inventory;
 use objects::{Body, Objects};
 
+pub use address::Address;
+pub use direct::{SharedFile, SharedName};
 pub use objects::{AccessKey, S3Config};
 
 /// The folder of the blobs below the prefix.
@@ -56,6 +61,8 @@ struct Inner {
     /// The file that records on this machine that the blobs have moved.
     record: PathBuf,
     claimed: OnceCell<()>,
+    /// Whether the store compares the bytes of an upload with their signed digest.
+    compares: OnceCell<bool>,
     is_home: AtomicBool,
     inventory: Mutex<Inventory>,
 }
@@ -83,6 +90,7 @@ impl Bucket {
                 is_home: AtomicBool::new(record.exists()),
                 record,
                 claimed: OnceCell::new(),
+                compares: OnceCell::new(),
                 inventory: Mutex::default(),
             }),
         })

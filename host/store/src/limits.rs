@@ -158,3 +158,16 @@ pub(crate) const LISTED_PER_LOOKUP: usize = 80;
 
 /// After this time, a removal that began before a blob's put has ended: a look and a deletion.
 pub(crate) const SETTLED_AFTER: std::time::Duration = S3_PATIENCE.saturating_mul(2);
+
+/// How long a worker's address is valid. The store checks it when a transfer begins.
+pub(crate) const ADDRESS_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(10 * 60);
+
+/// The most that S3 takes in one request.
+pub(crate) const DIRECT_PUT_BYTES_MAX: u64 = 5 << 30;
+
+/// The longest name of a shared file. A proving key's has two digests in hex.
+pub(crate) const SHARED_NAME_BYTES_MAX: usize = 160;
+
+/// How long a shared file stays in the store. Nothing says when its circuit is no longer used.
+pub(crate) const SHARED_KEPT_FOR: std::time::Duration =
+    std::time::Duration::from_secs(30 * 24 * 60 * 60);

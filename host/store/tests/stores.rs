@@ -210,3 +210,37 @@ async fn a_store_that_refuses_or_is_down_is_named_and_no_blob_counts_as_lost() {
     minio.restart().unwrap();
     assert_eq!(bucket.get(&digest, 9).await.unwrap(), "kept");
 }
+
+#[tokio::test]
+async fn an_address_stores_only_the_bytes_that_it_was_made_for() {
+    let (minio, machine) = (Minio::start().unwrap(), Machine::new());
+    let (bucket, depot) = (machine.bucket(&minio, "one", "us"), &machine.depot);
+    let file = async |bytes: &'static str| {
+        let digest = depot.put(bytes).await.unwrap();
+        depot.file(&digest).await.unwrap()
+    };
+    let digest = Digest::of(b"right");
+    let put = bucket.address_to_put(&digest, 5).await.unwrap();
+    put.upload(&file("right").await).await.unwrap();
+
+    let mut unsigned = put.clone();
+    unsigned.headers.remove("x-amz-checksum-sha256");
+    let get = bucket.address_to_get(&digest).await.unwrap();
+    let mut for_reading = unsigned.clone();
+    for_reading.url.clone_from(&get.url);
+    for address in [put, unsigned, for_reading] {
+        let refused = address.upload(&file("wrong").await).await.unwrap_err();
+        let told = format!("{:?} {address:?}", anyhow::Error::from(refused));
+        assert!(
+            told.contains("it answered 40") && !told.contains("Signature"),
+            "{told}"
+        );
+    }
+    let read = get.download(depot, &digest, 5).await.unwrap();
+    assert_eq!(read.file().whole(&digest).await.unwrap(), "right");
+
+    let object = format!("{}/one/blobs/{digest}", Minio::BUCKET);
+    minio.request("PUT", &object, b"wrong").unwrap();
+    let read = get.download(depot, &digest, 5).await;
+    assert!(matches!(read, Err(DepotError::Corrupt { .. })));
+}

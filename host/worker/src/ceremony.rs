@@ -42,9 +42,9 @@ pub async fn fetch_ceremony(
 
 /// Writes a file under a random name, and renames it when it is complete. Several leases may fetch it at the same
 /// time.
-fn write(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
+pub(crate) fn write(path: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let random = RandomState::new().build_hasher().finish();
-    let unfinished = path.with_extension(format!("{random:016x}"));
+    let unfinished = path.with_extension(format!("{random:016x}.part"));
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }

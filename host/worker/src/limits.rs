@@ -223,3 +223,6 @@ pub(crate) const BREAKER_CALLS: usize = 4;
 
 /// How long the circuit breaker stays open: about the time of a restart.
 pub(crate) const BREAKER_WAIT: Duration = Duration::from_secs(2);
+
+/// Every worker computes Pasta's parameters up to this k when it starts, so they are not shared.
+pub(crate) const PARAMS_AT_START_K_MAX: u32 = 14;

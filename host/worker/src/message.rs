@@ -269,6 +269,10 @@ pub struct Size {
     pub work: u64,
     /// See [`CircuitLimits::large_key_cells`].
     pub is_large: bool,
+    /// See [`KeyFiles::prefix`].
+    pub(crate) key_prefix: Key,
+    /// Its k, if it needs Pasta's parameters.
+    pub(crate) pasta_k: Option<u32>,
 }
 
 /// The facts about a circuit whose keys were made.

@@ -7,9 +7,10 @@
 mod config;
 mod crates;
 mod session;
+mod shared;
 mod stored;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use aureole_prover::{Contract, ProverKind, Verdict};
@@ -41,6 +42,7 @@ struct Inner {
     config: ProversConfig,
     depot: SharedBlobs,
     stored: stored::StoredKeys,
+    sharing: OnceLock<shared::Sharing>,
 }
 
 /// A proof that is not verified yet.
@@ -100,6 +102,7 @@ impl Provers {
                 config,
                 depot,
                 stored: stored::StoredKeys::default(),
+                sharing: OnceLock::new(),
             }),
         }
     }

@@ -8,9 +8,11 @@
 //! Every coordinator can serve these calls: it fetches a missing blob from another one, and copies
 //! a new blob to the others. The worker asks first the leader and those that answered last. It
 //! retries a failed call at another coordinator for as long as an election or a restart takes. A
-//! circuit breaker excludes a coordinator that keeps failing.
+//! circuit breaker excludes a coordinator that keeps failing. A large blob is first tried directly at
+//! the object store: see `direct.rs`.
 
 mod cache;
+pub(crate) mod direct;
 mod home;
 
 use std::collections::BTreeMap;
@@ -144,6 +146,9 @@ impl RemoteBlobs {
     /// from the first failure.
     async fn download(&self, digest: &Digest, max: u64) -> Result<BlobFile, DepotError> {
         let (cache, mut patience) = (&self.inner.cache, None);
+        if let Some(incoming) = self.get_directly(digest, max).await {
+            return Ok(cache.adopt(incoming).await);
+        }
         loop {
             let pulled = match self.inner.holders().as_slice() {
                 [] => Err(nobody(digest)),
@@ -236,10 +241,10 @@ impl Blobs for RemoteBlobs {
         let incoming = cache.depot().receive_stream(source, max).await?;
         let (digest, file) = (incoming.digest(), incoming.file());
         let length = file.bytes();
-        self.send(&digest, length, || {
-            put_parts(digest.as_bytes(), length, file.parts())
-        })
-        .await?;
+        if length <= SMALL_BLOB_BYTES_MAX || !self.put_directly(&digest, &file).await {
+            let messages = || put_parts(digest.as_bytes(), length, file.parts());
+            self.send(&digest, length, messages).await?;
+        }
         cache.adopt(incoming).await;
         Ok((digest, length))
     }

@@ -46,7 +46,10 @@ pub(super) fn start(
     let minio = Minio::start_on(net.map_or(Ipv4Addr::LOCALHOST, |net| net.address(US)))?;
     for server in servers.values().filter(|server| server.internal.is_some()) {
         let config = fs::read_to_string(server.config())?;
-        fs::write(server.config(), config + &minio.section("cluster"))?;
+        fs::write(
+            server.config(),
+            config + &minio.section("cluster") + "direct = true\n",
+        )?;
     }
     Ok(Some(minio))
 }

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::ceremony::element;
 
-const ALL_LARGE: &str = "\n[limits]\nlarge_key_cells = 0\n";
+pub(crate) const ALL_LARGE: &str = "\n[limits]\nlarge_key_cells = 0\n";
 
 #[tokio::test]
 async fn two_workers_make_a_large_circuits_key_and_the_next_leader_verifies_from_it()

@@ -115,3 +115,9 @@ pub(super) const MOVE_STEP_SHARE: u32 = 10;
 
 /// The longest such time: the operator's client waits five minutes for a call.
 pub(super) const MOVE_STEP_MAX: Duration = Duration::from_secs(120);
+
+/// Workers that must have made the same proving key before a third one gets it.
+pub(super) const KEY_MAKERS_MIN: usize = 2;
+
+/// How long `move-blobs` waits for members that have not connected to the object store.
+pub(super) const MEMBERS_PATIENCE: Duration = Duration::from_secs(6);

@@ -13,7 +13,7 @@ use thiserror::Error;
 use tokio::time::Instant;
 
 use super::collect::{Collector, RootsError};
-use super::limits::{MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE};
+use super::limits::{MEMBERS_PATIENCE, MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE, SWITCH_EVERY};
 use super::replicated::Replicated;
 use crate::Coordinator;
 
@@ -82,7 +82,14 @@ pub async fn move_blobs(
     take_over: bool,
 ) -> Result<MoveBlobsReply, MoveError> {
     let bucket = replicated.bucket().ok_or(MoveError::NotConfigured)?;
-    switch(coordinator, replicated, bucket).await?;
+    // A member that has just started needs a moment to announce itself.
+    let until = Instant::now() + MEMBERS_PATIENCE;
+    while let Err(error) = switch(coordinator, replicated, bucket).await {
+        if !matches!(error, MoveError::Waiting { .. }) || Instant::now() >= until {
+            return Err(error);
+        }
+        tokio::time::sleep(SWITCH_EVERY).await;
+    }
     if take_over {
         bucket.take_over(history(coordinator)).await?;
     }

@@ -363,7 +363,7 @@ async fn has(
 }
 
 /// Converts a depot error to a gRPC status.
-fn status(error: &DepotError) -> Status {
+pub(super) fn status(error: &DepotError) -> Status {
     let status = match error {
         DepotError::NotFound { .. } => Code::NotFound,
         DepotError::TooLarge { .. } => Code::OutOfRange,
@@ -393,7 +393,7 @@ fn permit(
     permit.map_err(|_| Status::unavailable("this member is stopping"))
 }
 
-fn digest(bytes: &[u8]) -> Result<Digest, Status> {
+pub(super) fn digest(bytes: &[u8]) -> Result<Digest, Status> {
     Digest::from_slice(bytes).ok_or_else(|| Status::invalid_argument("a digest must have 32 bytes"))
 }
 

@@ -34,6 +34,9 @@ pub struct S3 {
     pub access_key_id: Option<String>,
     /// A file that holds only that key's secret.
     pub secret_key_file: Option<PathBuf>,
+    /// Whether workers get short-lived addresses for large blobs, proving keys and parameters.
+    #[serde(default)]
+    pub direct: bool,
 }
 
 // === impl S3 ===

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use aureole_coordinator::blobs::{
-    BlobsService, Collector, Keeper, KeeperConfig, KeyRing, Links, ReplicasService, Replicated,
-    Roots,
+    BlobsService, Collector, DirectService, Keeper, KeeperConfig, KeyRing, Links, ReplicasService,
+    Replicated, Roots,
 };
 use aureole_coordinator::receipts::{
     CheckpointSigner, CopyCheck, LogKeeper, LogKeeperConfig, LogService,
@@ -265,6 +265,10 @@ impl Member {
         let operators = transport.guard(&[Role::Coordinator, Role::Admin]);
         let workers = transport.guard(&[Role::Coordinator, Role::Worker]);
         let gateways = transport.guard(&[Role::Coordinator, Role::Gateway]);
+        let direct = config.depot.s3.iter().find(|s3| s3.direct).map(|_| {
+            let service = DirectService::server(self.replicated.clone(), config.params_dir());
+            guarded(service, workers.clone())
+        });
         let replicas = ReplicasService::server(
             self.replicated.clone(),
             self.keys.clone(),
@@ -304,6 +308,7 @@ impl Member {
                 BlobsService::server(self.replicated.clone()),
                 workers,
             ))
+            .add_optional_service(direct)
             .add_service(guarded(DeskService::server(local), gateways));
         let runtime = coordinator.raft_runtime();
         let listener = runtimes::move_listener(listener, &runtime)

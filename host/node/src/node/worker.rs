@@ -91,6 +91,9 @@ pub(super) async fn start(
     };
     let sandboxes = Sandboxes::new(sandboxes, blobs.clone())?;
     let provers = Provers::new(provers, blobs.clone());
+    if let Some(remote) = &remote {
+        provers.share_files(Arc::clone(remote), worker.id.clone());
+    }
     if let Some(member) = member {
         member.lend(Checker::new(sandboxes.clone(), provers.clone()));
     }

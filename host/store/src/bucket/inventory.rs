@@ -53,7 +53,7 @@ impl Inventory {
     }
 }
 
-fn is_older(put_at: SystemTime, age: Duration, now: SystemTime) -> bool {
+pub(super) fn is_older(put_at: SystemTime, age: Duration, now: SystemTime) -> bool {
     now.duration_since(put_at).is_ok_and(|found| found > age)
 }
 
@@ -75,7 +75,7 @@ impl Bucket {
         deleted.map_err(failed("remove a blob"))
     }
 
-    async fn put_at(&self, key: &str) -> Result<Option<SystemTime>, DepotError> {
+    pub(super) async fn put_at(&self, key: &str) -> Result<Option<SystemTime>, DepotError> {
         let found = self.objects().await?.head(key).await;
         let found = found.map_err(failed("look for a blob"))?;
         Ok(found.map(|object| object.put_at))
@@ -175,6 +175,7 @@ impl BlobStore for Bucket {
             let removals = stream::iter(blobs).map(|blob| self.remove_old(blob, grace, now));
             let gone: Vec<_> = removals.buffered(S3_REQUESTS_AT_ONCE).try_collect().await?;
             blobs = gone.into_iter().flatten().collect();
+            self.expire_shared(now).await?;
         }
         Ok(Collected {
             removed: blobs.iter().map(|blob| (blob.digest, blob.bytes)).collect(),

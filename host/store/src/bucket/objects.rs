@@ -6,9 +6,11 @@ use std::ops::Range;
 use std::time::SystemTime;
 
 use async_trait::async_trait;
+use aureole_ledger::Digest;
 use bytes::Bytes;
 use futures::stream::BoxStream;
 
+use super::address::Address;
 use crate::depot::{BlobFile, DepotError};
 
 /// The address of a prefix in S3, or in a store that is compatible with it.
@@ -66,6 +68,9 @@ pub(super) trait Objects: Send + Sync + fmt::Debug {
     fn list(&self, folder: &str) -> BoxStream<'static, io::Result<Object>>;
 
     async fn delete(&self, key: &str) -> io::Result<()>;
+
+    /// Returns an address for reading, or for storing bytes with this digest.
+    async fn sign(&self, key: &str, put: Option<&Digest>) -> io::Result<Address>;
 }
 
 impl fmt::Debug for AccessKey {

@@ -1,5 +1,6 @@
 //! The client of S3, with timeouts, and with errors that may be logged.
 
+use std::collections::BTreeMap;
 use std::error::Error as _;
 use std::fmt;
 use std::io;
@@ -8,22 +9,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use aureole_ledger::Digest;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt as _};
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, AwsCredential};
 use object_store::path::Path;
+use object_store::signer::{HeaderName, Method, SignedUrlOptions, Signer as _};
 use object_store::{
     BackoffConfig, ClientConfigKey, MultipartUpload, ObjectMeta, ObjectStore as _,
     ObjectStoreExt as _, PutMode, RetryConfig, StaticCredentialProvider,
 };
 use tokio_rustls::rustls::crypto::ring;
 
+use super::address::Address;
 use super::objects::{Body, Object, Objects, S3Config};
 use crate::depot::BlobFile;
 use crate::limits::{
-    S3_ERROR_CHARS_MAX, S3_PART_BYTES, S3_PARTS_AT_ONCE, S3_PATIENCE, S3_RETRIES, S3_SLOW_PATIENCE,
-    S3_TRANSFER_TIMEOUT,
+    ADDRESS_VALID_FOR, S3_ERROR_CHARS_MAX, S3_PART_BYTES, S3_PARTS_AT_ONCE, S3_PATIENCE,
+    S3_RETRIES, S3_SLOW_PATIENCE, S3_TRANSFER_TIMEOUT,
 };
+
+/// The header with the digest that the store compares an upload with.
+const CHECKSUM: &str = "x-amz-checksum-sha256";
 
 /// A prefix of a bucket.
 pub(super) struct S3 {
@@ -134,6 +143,24 @@ impl Objects for S3 {
 
     async fn delete(&self, key: &str) -> io::Result<()> {
         optional(within(S3_PATIENCE, self.store.delete(&self.path(key))).await).map(drop)
+    }
+
+    async fn sign(&self, key: &str, put: Option<&Digest>) -> io::Result<Address> {
+        let (mut options, mut headers) = (SignedUrlOptions::new(), BTreeMap::new());
+        let mut method = Method::GET;
+        if let Some(digest) = put {
+            method = Method::PUT;
+            let checksum = BASE64_STANDARD.encode(digest.as_bytes());
+            let signed = checksum.parse().map_err(io::Error::other)?;
+            options = options.with_signed_header(HeaderName::from_static(CHECKSUM), signed);
+            headers.insert(CHECKSUM.to_owned(), checksum);
+        }
+        let path = self.path(key);
+        let url = self
+            .store
+            .signed_url_opts(method, &path, ADDRESS_VALID_FOR, &options);
+        let url = within(S3_PATIENCE, url).await?.into();
+        Ok(Address { url, headers })
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::ops::Deref;
 
-use aureole_ir::{CheckedCircuit, Limits, Phases};
+use aureole_ir::{Backend, CheckedCircuit, Limits, Phases};
 
 use crate::frame::Blobs;
 use crate::limits::TOGETHER_PROOF_BYTES_MAX;
@@ -27,6 +27,12 @@ impl Loaded {
             crates: aureole_prover::crates(&circuit.backend, setup),
             ceremony: circuit.ceremony.clone(),
         }
+    }
+
+    /// Its k, if it is proved over Pasta.
+    pub(super) fn pasta_k(&self) -> Option<u32> {
+        let circuit = self.circuit.circuit();
+        (!matches!(circuit.backend, Backend::Halo2Kzg { .. })).then_some(circuit.k)
     }
 
     /// The witnesses of each proof.

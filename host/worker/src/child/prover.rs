@@ -280,6 +280,8 @@ impl Prover {
             memory_bytes: cost.memory.whole_bytes(),
             work: cost.work,
             is_large: circuit.is_large,
+            key_prefix: Key(aureole_prover::KeyFiles::prefix(&circuit)),
+            pasta_k: circuit.pasta_k(),
         })
     }
 

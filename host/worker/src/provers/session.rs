@@ -375,6 +375,7 @@ impl Session {
         let (proving, export) = (keys != Keys::Verifying, keys == Keys::Exported);
         if proving {
             let size = self.size().await?;
+            self.inner.fetch_shared(&size).await;
             let needed = if export {
                 size.preparing_bytes
             } else {
@@ -396,6 +397,10 @@ impl Session {
             (Reply::Prepared(prepared), _) if prepared.circuit_digest == hex::encode(key.0) => {
                 // Drop the private input if no second phase needs it.
                 self.second_phase.take_if(|_| !prepared.two_phases);
+                if proving {
+                    let size = self.size().await?;
+                    self.inner.offer_shared(&size);
+                }
                 Ok(*prepared)
             }
             _ => Err(self.lease.unexpected(during)),

@@ -6,6 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use aureole_api::internal::v1;
 use aureole_api::internal::v1::blobs_client::BlobsClient;
+use aureole_api::internal::v1::direct_client::DirectClient;
 use aureole_api::transfer;
 use aureole_store::{DepotError, Digest, Holder, HolderError, Part};
 use recloser::{AsyncRecloser, Recloser};
@@ -20,6 +21,7 @@ use crate::limits::{BLOB_CALL_TIMEOUT, BLOB_PUT_TIMEOUT, BREAKER_CALLS, BREAKER_
 pub(super) struct Home {
     address: String,
     client: BlobsClient<Channel>,
+    direct: DirectClient<Channel>,
     /// Opens when half of the last calls failed; then nothing is sent for a while.
     breaker: AsyncRecloser,
 }
@@ -36,9 +38,14 @@ impl Home {
             .build();
         Self {
             address,
-            client: BlobsClient::new(channel),
+            client: BlobsClient::new(channel.clone()),
+            direct: DirectClient::new(channel),
             breaker: breaker.into(),
         }
+    }
+
+    pub(super) fn direct(&self) -> DirectClient<Channel> {
+        self.direct.clone()
     }
 
     /// Stores a blob; it is on a majority's disks when this returns.
