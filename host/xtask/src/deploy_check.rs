@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
+use aureole_servers::Need;
 
 use self::report::Report;
 use crate::{shell, test};
@@ -94,6 +95,16 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
                          handbook's words";
             let mut command = script("scripts/try.sh");
             report.whole("processes", story, command.env(BINARY, &binary));
+            crate::tools::install(&[Need::Minio]);
+            let minio = Need::Minio.folder().join("bin");
+            let path = std::env::join_paths(std::env::split_paths(&path).chain([minio]))?;
+            let story = "a cluster is restored from a backup of its object store";
+            let mut command = script("scripts/try-store.sh");
+            report.whole(
+                "processes",
+                story,
+                command.env("PATH", path).env(BINARY, &binary),
+            );
         }
         if wanted("containers") {
             containers::run(workspace, &path, &binary, &mut report)?;

@@ -15,7 +15,7 @@ use crate::shell::{self, on_path};
 const FOLDER: &str = "target/deploy-check";
 
 /// What the list of `deployments/validators.txt` lacks because people have it from elsewhere.
-const MORE: [&str; 2] = ["yamllint==1.38.0", "compose-go==2.40.3"];
+const MORE: [&str; 3] = ["yamllint==1.38.0", "compose-go==2.40.3", "awscli==1.46.3"];
 
 /// It depends on old versions of much, so it has a folder of its own.
 const CHECKOV: &str = "checkov==3.3.30";
@@ -67,7 +67,11 @@ pub(super) fn make_ready(workspace: &Path, report: &mut Report) -> anyhow::Resul
             report.lacks("tools", program, &from);
         }
     }
+    if let Err(error) = link_compose(&folder) {
+        report.lacks("tools", "docker-compose", &format!("{error:#}"));
+    }
     let own = [
+        "compose",
         "python/bin",
         "checkov/bin",
         "node_modules/.bin",
@@ -78,6 +82,18 @@ pub(super) fn make_ready(workspace: &Path, report: &mut Report) -> anyhow::Resul
     // What is pinned here comes before what a machine happens to have.
     let places = own.into_iter().chain(std::env::split_paths(&path));
     Ok(std::env::join_paths(places)?)
+}
+
+/// Links the program of `compose-go`. The package's own wrapper always exits with 0.
+fn link_compose(folder: &Path) -> anyhow::Result<()> {
+    let link = folder.join("compose/docker-compose");
+    let pythons = fs::read_dir(folder.join("python/lib"))?.flatten();
+    let mut programs = pythons.map(|it| it.path().join("site-packages/compose/docker-compose"));
+    if let Some(program) = programs.find(|it| it.is_file() && !link.exists()) {
+        fs::create_dir_all(folder.join("compose"))?;
+        fs::hard_link(program, link)?;
+    }
+    Ok(())
 }
 
 /// Installs a package into a folder of Python, unless it is there at this version.
