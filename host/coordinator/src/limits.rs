@@ -27,8 +27,9 @@ pub(crate) const EVENTS_BEHIND_MAX: usize = 4096;
 /// the worker is gone. Further assignments are handed back.
 pub(crate) const ASSIGNMENTS_QUEUED_MAX: usize = 256;
 
-/// Workers joined at a time. Each costs a stream and a share of the leader's memory.
-pub(crate) const WORKERS_MAX: usize = 1024;
+/// Workers joined at a time. Each costs a stream and a share of the leader's memory. A thousand
+/// must fit beside their replacements, because a lost worker counts until its connection ends.
+pub(crate) const WORKERS_MAX: usize = 2048;
 
 /// How long a worker must be silent before another process may join with its id: three heartbeats
 /// of an idle worker. A restarted worker does not wait, because its stream ended with its process.

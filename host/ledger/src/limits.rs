@@ -77,9 +77,9 @@ pub const RENEWALS_MAX: usize = 64;
 /// Tasks forgotten by one command, at 16 bytes each.
 pub const FORGET_MAX: usize = 128;
 
-/// Commands that one call of `plan` returns. The planner calls again until none is left; a
-/// bound keeps one call short and lets fresh submissions in between.
-pub const PLAN_MAX: usize = 64;
+/// Commands that one call of `plan` returns. The planner commits them and calls again until none is
+/// left, so one call must serve a thousand idle workers. A bound lets fresh submissions in between.
+pub const PLAN_MAX: usize = 1024;
 
 /// Plugins known at a time, retired and rejected ones included: a record has under one KiB, so the
 /// snapshot stays under ten MiB for them.

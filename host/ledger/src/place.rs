@@ -7,6 +7,7 @@
 //! A queue of long tasks must not hold up short ones for minutes. So on a worker with more slots than cores, long
 //! tasks leave one slot free. And a reserved worker takes short tasks while long ones keep it from the reserved task.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use crate::demand::Demand;
@@ -70,6 +71,20 @@ struct FreeWorker<'a> {
 pub(crate) struct FreeWorkers<'a> {
     state: &'a State,
     places: Vec<FreeWorker<'a>>,
+    /// Those with a free slot, the best last, so that a lease need not compare all workers.
+    ranking: BTreeSet<Rank<'a>>,
+    /// The number of those that take any task.
+    open: u64,
+}
+
+/// How good a worker is for a circuit that is warm nowhere.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank<'a> {
+    on_trial: bool,
+    cores: u64,
+    slots: u64,
+    name: Reverse<&'a WorkerId>,
+    index: usize,
 }
 
 /// The chosen worker and resources for a task.
@@ -79,6 +94,7 @@ pub(crate) struct Placed {
     pub(crate) threads: u32,
     pub(crate) memory_bytes: u64,
     is_long: bool,
+    index: usize,
 }
 
 /// The workers that may be chosen.
@@ -192,15 +208,31 @@ impl<'a> FreeWorkers<'a> {
                 long_added: (0, 0),
             }
         });
+        let places: Vec<_> = places.collect();
+        let ranks = places.iter().enumerate();
         Self {
             state,
-            places: places.collect(),
+            ranking: ranks.filter_map(|(index, it)| it.rank(index)).collect(),
+            open: places.iter().filter(|place| place.is_open()).count() as u64,
+            places,
         }
     }
 
+    /// Changes a worker's free capacity, and keeps the ranking and the count right.
+    fn change(&mut self, index: usize, change: impl FnOnce(&mut FreeWorker<'a>)) {
+        let place = &mut self.places[index];
+        if let Some(rank) = place.rank(index) {
+            self.ranking.remove(&rank);
+        }
+        self.open -= u64::from(place.is_open());
+        change(place);
+        self.ranking.extend(place.rank(index));
+        self.open += u64::from(place.is_open());
+    }
+
     /// Says whether any worker takes a task at all.
-    pub(crate) fn any_free(&self) -> bool {
-        self.places.iter().any(FreeWorker::is_open)
+    pub(crate) const fn any_free(&self) -> bool {
+        self.open > 0
     }
 
     /// Returns the slots of all workers, and how many of them are free.
@@ -238,27 +270,34 @@ impl<'a> FreeWorkers<'a> {
             let cores = place.cores * (1 + u64::from(warm));
             (on_trial, cores, warm, place.slots)
         };
-        let fitting = self
-            .places
-            .iter()
-            .filter(able)
-            .filter(|place| place.slots > 0 && place.has_room(need))
-            .filter(|place| !demand.is_long || place.fits_beside_long(self.state, demand))
-            .filter(|place| {
-                !place.reserved
-                    || (place.waits_long && !demand.is_long)
-                    || matches!(only, Only::Worker(_))
-            });
-        let best = fitting.max_by(|a, b| {
-            let by_name = b.view.id.cmp(&a.view.id);
-            score(a).cmp(&score(b)).then(by_name)
+        let fits = |place: &FreeWorker<'_>| {
+            let is_offered = !place.reserved
+                || (place.waits_long && !demand.is_long)
+                || matches!(only, Only::Worker(_));
+            is_offered
+                && able(&place)
+                && place.has_room(need)
+                && (!demand.is_long || place.fits_beside_long(self.state, demand))
+        };
+        // The ranking ignores warm circuits. So the best worker is its first, or its first warm one.
+        let ranked = self.ranking.iter().rev();
+        let mut ranked = ranked.map(|rank| (rank.index, &self.places[rank.index]));
+        let first = ranked.find(|(_, place)| fits(place));
+        let best = first.map(|first| {
+            if circuit.is_none() || is_warm(first.1) {
+                return first;
+            }
+            let warm = ranked.find(|(_, place)| is_warm(place) && fits(place));
+            warm.filter(|warm| score(warm.1) > score(first.1))
+                .unwrap_or(first)
         });
         match best {
-            Some(place) => Fit::Now(Placed {
+            Some((index, place)) => Fit::Now(Placed {
                 worker: place.view.id.clone(),
                 threads: self.threads(place, waiting),
                 memory_bytes: need.on(place.view.memory_bytes).unwrap_or(0),
                 is_long: demand.is_long,
+                index,
             }),
             None if self.places.iter().any(|place| able(&place)) => Fit::Later,
             None => Fit::Never,
@@ -269,8 +308,7 @@ impl<'a> FreeWorkers<'a> {
     /// With a long queue each task gets one core, which finishes 22% more proofs than two cores
     /// each in turn.
     fn threads(&self, place: &FreeWorker<'_>, waiting: u64) -> u32 {
-        let open = self.places.iter().filter(|place| place.is_open()).count();
-        let portion = waiting.div_ceil((open as u64).max(1));
+        let portion = waiting.div_ceil(self.open.max(1));
         let tasks = portion.min(place.slots).min(place.cores).max(1);
         let threads = (place.cores / tasks).max(1);
         u32::try_from(threads)
@@ -280,11 +318,7 @@ impl<'a> FreeWorkers<'a> {
 
     /// Subtracts a placed task's resources from its worker's free capacity.
     pub(crate) fn take(&mut self, placed: &Placed) {
-        let place = self
-            .places
-            .iter_mut()
-            .find(|place| place.view.id == placed.worker);
-        if let Some(place) = place {
+        self.change(placed.index, |place| {
             place.slots = place.slots.saturating_sub(1);
             place.cores = place.cores.saturating_sub(placed.threads.into());
             place.memory_bytes = place.memory_bytes.saturating_sub(placed.memory_bytes);
@@ -292,21 +326,21 @@ impl<'a> FreeWorkers<'a> {
                 let (count, bytes) = place.long_added;
                 place.long_added = (count + 1, bytes.saturating_add(placed.memory_bytes));
             }
-        }
+        });
     }
 
     /// Keeps a worker free of other tasks. Returns false if the worker is unavailable, or could
     /// never run the task.
     pub(crate) fn reserve(&mut self, worker: &WorkerId, demand: &Demand<'_>) -> bool {
-        let mut able = self
-            .places
-            .iter_mut()
-            .filter(|place| demand.allows(place.view));
-        let Some(place) = able.find(|place| place.view.id == *worker) else {
+        let is_it = |place: &FreeWorker<'_>| place.view.id == *worker && demand.allows(place.view);
+        let Some(index) = self.places.iter().position(is_it) else {
             return false;
         };
-        place.reserved = true;
-        place.waits_long = !place.fits_beside_long(self.state, demand);
+        let state = self.state;
+        self.change(index, |place| {
+            place.reserved = true;
+            place.waits_long = !place.fits_beside_long(state, demand);
+        });
         true
     }
 
@@ -332,7 +366,18 @@ impl<'a> FreeWorkers<'a> {
 
 // === impl FreeWorker ===
 
-impl FreeWorker<'_> {
+impl<'a> FreeWorker<'a> {
+    /// Returns its rank, if it has a free slot.
+    fn rank(&self, index: usize) -> Option<Rank<'a>> {
+        (self.slots > 0).then_some(Rank {
+            on_trial: self.view.health == WorkerHealth::OnTrial,
+            cores: self.cores,
+            slots: self.slots,
+            name: Reverse(&self.view.id),
+            index,
+        })
+    }
+
     const fn is_open(&self) -> bool {
         self.slots > 0 && (!self.reserved || self.waits_long)
     }

@@ -295,13 +295,13 @@ async fn an_inspection_does_not_wait_for_ever_for_a_worker_that_left() {
 async fn streams_beyond_the_limit_are_refused() {
     let node = Node::ready().await;
     let mut joined = Vec::new();
-    for number in 0..1024 {
+    for number in 0..2048 {
         joined.push(node.join(&format!("w{number}")).await);
     }
     let refused = node.client().join(request(1)).await.unwrap_err();
     assert_eq!(refused.code(), Code::ResourceExhausted);
     assert!(
-        refused.message().contains("1024 connected workers"),
+        refused.message().contains("2048 connected workers"),
         "{refused}"
     );
     // Who leaves makes room.

@@ -2,7 +2,7 @@
 
 use aureole_ledger::commands::{LeaseTask, SubmitTask};
 use aureole_ledger::limits::{MEMORY_ASSUMED_BYTES, PLAN_MAX};
-use aureole_ledger::{Command, Expiry, Outcome, Priority, TenantId};
+use aureole_ledger::{Command, Expiry, Outcome, Priority, TaskId, TenantId};
 
 use crate::kit::{LEASE_MS, Ledger, digest, task_id, worker};
 
@@ -111,17 +111,20 @@ fn a_lease_past_its_deadline_is_taken_away() {
 }
 
 #[test]
-fn a_plan_is_short_and_the_next_one_goes_on() {
+fn one_plan_serves_a_thousand_idle_workers_and_the_next_one_goes_on() {
     let (mut ledger, circuit) = Ledger::with_circuit();
-    let many = u8::try_from(PLAN_MAX).unwrap() + 10;
+    let many = u128::try_from(PLAN_MAX + 10).unwrap();
     for task in 1..=many {
-        submit(&mut ledger, circuit, task, 5);
+        ledger.submit_as("default", circuit, TaskId::from_bytes(task.to_le_bytes()));
     }
-    let plan = ledger.plan(&[("w", 200)]);
+    let names = Vec::from_iter((0..many).map(|number| format!("w{number}")));
+    let workers = Vec::from_iter(names.iter().map(|name| (name.as_str(), 1)));
+    let plan = ledger.plan(&workers);
+    assert!(plan.len() >= 1000);
     assert_eq!(plan.len(), PLAN_MAX);
     for command in &plan {
         assert_eq!(ledger.apply(command), Outcome::Leased);
     }
-    assert_eq!(ledger.plan(&[("w", 200)]).len(), 10);
+    assert_eq!(ledger.plan(&workers).len(), 10);
     assert_eq!(ledger.state.running_count(), PLAN_MAX as u64);
 }
