@@ -93,7 +93,7 @@ fn javascript(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
             std::fs::create_dir_all(copy.parent().unwrap_or(&folder))?;
             std::fs::copy(workspace.join(script), copy)?;
         }
-        let tsc = "tsc --noEmit --allowJs --strict --skipLibCheck --module nodenext --types node";
+        let tsc = "tsc --noEmit --allowJs --strict --skipLibCheck --module preserve --target esnext --types node";
         tool(&folder, &programs, tsc, scripts)?;
     }
     Ok(())
