@@ -6,16 +6,23 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// Enough for both ports, given [`PORT_PART`]. It is also the maximum on macOS.
-const WANTED: u64 = 10_240;
+/// Enough for both ports, given [`PORT_PART`]. macOS allows no more than 10,240.
+const WANTED: u64 = if cfg!(target_os = "macos") {
+    10_240
+} else {
+    26_000
+};
+
+/// A port that gets this many connections causes no warning: only a large fleet needs more.
+const ORDINARY: u32 = 2_500;
 
 /// A port may use the limit of open files divided by this.
 const PORT_PART: u64 = 4;
 
-/// Most concurrent connections on the internal port: two for each of up to 1,024 workers, and a few
-/// hundred for gateways, members and operators. One address gets at most half, which is enough for
-/// 600 workers behind it.
-pub(crate) const INTERNAL_MAX: u32 = 2_500;
+/// Most concurrent connections on the internal port: three for each of up to 2,048 workers (tasks,
+/// heartbeats and blobs), and a few hundred for gateways, members and operators. One address gets at
+/// most half, which is enough for a thousand workers behind it.
+pub(crate) const INTERNAL_MAX: u32 = 6_500;
 
 /// Raises the soft limit of open files to what a node needs. Shells and service managers usually
 /// set it to 1,024, with a much higher hard limit.
@@ -38,7 +45,7 @@ pub fn raise_open_file_limit() {
 pub(crate) fn connections(port: &'static str, most: u32) -> u32 {
     let files = getrlimit(Resource::Nofile).current;
     let taken = within(files, most);
-    if taken < most {
+    if taken < most.min(ORDINARY) {
         tracing::warn!(
             port,
             files,
@@ -72,6 +79,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(not(target_os = "macos"))]
     fn the_requested_file_limit_is_enough_for_both_ports() {
         let http = aureole_gateway::Config::default().connections_max;
         for most in [http, INTERNAL_MAX] {
