@@ -11,8 +11,8 @@ module "bucket" {
   name            = "${var.cluster}-blobs"
   noncurrent_days = var.noncurrent_days
   upload_days     = 1
-  # Workers make proving keys again, and incoming/ holds only unfinished transfers. Blobs must never expire.
-  expire_days = { "${local.prefix}/keys/" = 30, "${local.prefix}/incoming/" = 1 }
+  # Workers make proving keys again. Blobs must never expire.
+  expire_days = { "${local.prefix}/keys/" = 30 }
 }
 
 resource "aws_iam_role" "coordinator" {

@@ -18,12 +18,12 @@ variables {
   namespace = "proofs"
 }
 
-run "only_keys_and_unfinished_transfers_expire" {
+run "only_shared_keys_expire" {
   assert {
     condition = {
       for rule in module.bucket.lifecycle_rules : rule.filter[0].prefix => rule.expiration[0].days
       if coalesce(rule.expiration[0].days, 0) > 0
-    } == { "aureole/keys/" = 30, "aureole/incoming/" = 1 }
+    } == { "aureole/keys/" = 30 }
     error_message = "no rule expires blobs or the marks beside them"
   }
   assert {
