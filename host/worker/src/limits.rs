@@ -120,7 +120,7 @@ pub(crate) const LOADED_CIRCUITS_BYTES: u64 = 64 << 20;
 /// A verifier's loaded circuits may take its memory divided by this, because it serves all circuits in turn.
 pub(crate) const VERIFIER_CIRCUITS_PART: u64 = 16;
 
-/// Constraints, and lookups, that a drawing writes as formulas. Nobody reads more.
+/// A drawing writes at most this many constraints as formulas, and as many lookups. It counts the rest.
 pub(crate) const DRAWING_FORMULAS_MAX: usize = 200;
 
 /// Bytes of a drawing's formulas and of its picture. Together they fit gRPC's usual limit of 4 MiB.

@@ -27,7 +27,7 @@ fn layout(workers: u8) -> Layout {
 }
 
 #[tokio::test]
-async fn a_large_blob_goes_to_the_store_and_back_without_a_coordinator() -> anyhow::Result<()> {
+async fn a_workers_large_blob_is_stored_without_a_copy_on_a_coordinator() -> anyhow::Result<()> {
     let cluster = Cluster::start(layout(1)).await?;
     let large = (0..=250_u8).collect::<Vec<_>>().repeat(70_000);
     ensure!(large.len() as u64 > SMALL_BLOB_BYTES_MAX);
