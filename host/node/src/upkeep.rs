@@ -16,7 +16,7 @@ use aureole_ledger::{Act, ArchiveMark};
 use aureole_store::SharedArchive;
 use tonic::{Request, Response, Status};
 
-use crate::history::{AcceptedRoots, UnusableArchive, missing, recognise};
+use crate::history::{AcceptedRoots, ArchiveRoots, UnusableArchive, missing, recognise};
 
 /// How long this member may take to apply what the leader has committed, and the polling interval.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
@@ -136,12 +136,8 @@ impl upkeep_server::Upkeep for UpkeepService {
         request: Request<v1::MoveBlobsRequest>,
     ) -> Result<Response<v1::MoveBlobsReply>, Status> {
         let take_over = request.into_inner().take_over;
-        let moved = move_blobs(
-            &self.coordinator,
-            &self.replicated,
-            &self.collector,
-            take_over,
-        );
+        let archived = ArchiveRoots::shared(&self.coordinator, self.archive.as_ref());
+        let moved = move_blobs(&self.coordinator, &self.replicated, &*archived, take_over);
         let moved = moved
             .await
             .map_err(|error| Status::unavailable(causes(&error)));

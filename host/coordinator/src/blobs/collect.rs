@@ -136,7 +136,7 @@ impl Collector {
         Ok(home.collect(is_referenced, collector.grace, true).await?)
     }
 
-    pub(super) async fn referenced(&self) -> Result<BTreeSet<Digest>, RootsError> {
+    async fn referenced(&self) -> Result<BTreeSet<Digest>, RootsError> {
         let mut referenced = BTreeSet::new();
         for roots in self.roots.iter() {
             referenced.extend(roots.roots().await?);

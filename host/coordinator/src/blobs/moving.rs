@@ -4,6 +4,7 @@
 //! blobs are then missing at their home, and the upkeep copies them. [`move_blobs`] does the same
 //! faster, and counts. Neither keeps any state, so both can be interrupted.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aureole_api::internal::v1::MoveBlobsReply;
@@ -12,7 +13,8 @@ use futures::{StreamExt as _, stream};
 use thiserror::Error;
 use tokio::time::Instant;
 
-use super::collect::{Collector, RootsError};
+use super::collect::{Roots as _, RootsError};
+use super::keeper::ArchivedBlobs;
 use super::limits::{MEMBERS_PATIENCE, MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE, SWITCH_EVERY};
 use super::replicated::Replicated;
 use crate::Coordinator;
@@ -78,7 +80,7 @@ pub(super) async fn switch(
 pub async fn move_blobs(
     coordinator: &Coordinator,
     replicated: &Replicated,
-    collector: &Collector,
+    archive: &dyn ArchivedBlobs,
     take_over: bool,
 ) -> Result<MoveBlobsReply, MoveError> {
     let bucket = replicated.bucket().ok_or(MoveError::NotConfigured)?;
@@ -94,7 +96,9 @@ pub async fn move_blobs(
         bucket.take_over(history(coordinator)).await?;
     }
     let begun = Instant::now();
-    let referenced = collector.referenced().await.map_err(MoveError::Roots)?;
+    let referenced = needed(coordinator, archive)
+        .await
+        .map_err(MoveError::Roots)?;
     // A new listing, because the operator relies on the count.
     bucket.list().await?;
     let missing = bucket.missing(referenced.iter().copied().collect()).await?;
@@ -125,11 +129,30 @@ pub async fn move_blobs(
     }
     if !lost.is_empty() {
         // The input of a task that ended meanwhile was removed on purpose.
-        let referenced = collector.referenced().await.map_err(MoveError::Roots)?;
+        let referenced = needed(coordinator, archive)
+            .await
+            .map_err(MoveError::Roots)?;
         reply.lost = lost.iter().filter(|it| referenced.contains(it)).count() as u64;
         reply.missing -= lost.len() as u64 - reply.lost;
     }
     Ok(reply)
+}
+
+/// The blobs that must exist. The collector's list is longer: it also keeps digests that name no blob.
+async fn needed(
+    coordinator: &Coordinator,
+    archive: &dyn ArchivedBlobs,
+) -> Result<BTreeSet<Digest>, RootsError> {
+    // The ledger first: a task is in the archive before the ledger forgets it.
+    let (mut needed, mut after) = (BTreeSet::from_iter(coordinator.roots().await?), None);
+    loop {
+        let page = archive.page(after).await?;
+        needed.extend(page.blobs.into_iter().map(|(_, digest)| digest));
+        after = page.next;
+        if after.is_none() {
+            return Ok(needed);
+        }
+    }
 }
 
 /// How long a call copies, given how long it took to find the missing blobs.
