@@ -17,6 +17,7 @@ const STOP: Duration = Duration::from_secs(30);
 fn as_users_start_it() -> Options {
     Options {
         first_party: true,
+        log: "info",
         ..Options::default()
     }
 }
@@ -65,6 +66,15 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     .await?;
     node.done(task["id"].as_str().unwrap_or_default()).await?;
 
+    // A list has the rest prepared. On a busy machine each may take as long as a proof.
+    http::get(node.url(), "/api/v1/plugins")?;
+    for name in ["lean-imt", "liabilities", "member", "member-evm"] {
+        let line = format!("is ready plugin=\"{name}\"");
+        eventually(name, || async {
+            Ok(node.log()?.contains(&line).then_some(()))
+        })
+        .await?;
+    }
     let first = ready(&node).await?;
     assert_eq!(
         names(&first),
