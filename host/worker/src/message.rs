@@ -292,7 +292,7 @@ pub struct Prepared {
     pub proof_bytes: u32,
     /// The circuit's report for users: digests, shape, gates, public inputs, estimate.
     pub report: CircuitReport,
-    /// Microseconds that making the keys took; near zero when they were warm.
+    /// Microseconds that making the keys took; zero when they were warm.
     pub keygen_micros: u64,
     /// The process's peak resident memory meanwhile, in bytes; 0 if the system does not report it.
     pub peak_bytes: u64,

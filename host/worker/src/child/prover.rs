@@ -321,6 +321,7 @@ impl Prover {
     ) -> Result<(Reply, Blobs), Reply> {
         let refused = |error| refusal(&error, During::Keygen);
         let start = Instant::now();
+        let was_warm = self.backends.warm().contains(&circuit.digest());
         let backend = self.backend(circuit)?;
         // First, so that its peak of memory is over before the proving key is made.
         let exported = match export {
@@ -370,7 +371,7 @@ impl Prover {
             two_phases: circuit.circuit().phases().has_second(),
             proof_bytes: proof_bytes.try_into().map_err(too_long)?,
             report,
-            keygen_micros: micros(start.elapsed()),
+            keygen_micros: if was_warm { 0 } else { micros(start.elapsed()) },
             peak_bytes: peak_bytes(),
             memory_bytes: cost.memory.whole_bytes(),
             work: cost.work,

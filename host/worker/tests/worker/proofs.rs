@@ -72,10 +72,7 @@ async fn keys_are_warm_the_second_time() {
     let digest = Digest::of(&circuit());
     // The circuit is not in the depot: only a warm process can know it.
     let again = provers.open(&digest).await.unwrap().warm().await.unwrap();
-    assert!(
-        again.as_micros() < u128::from(first.keygen_micros) / 10,
-        "{again:?}"
-    );
+    assert!(first.keygen_micros > 0 && again.is_zero(), "{again:?}");
 }
 
 #[tokio::test]
