@@ -23,7 +23,9 @@ impl Handle<GetBill> for Desk {
         let days = get.since.unwrap_or(0)..get.before.unwrap_or(u64::MAX);
         let end = days.end.saturating_mul(DAY_MS).min(self.coordinator.now());
         let (start, sums) = self.coordinator.read(|state| {
-            let start = days.start.saturating_mul(DAY_MS).max(state.billed_since());
+            let first = get.since.or_else(|| state.first_billed_day());
+            let start = first.map_or(end, |day| day.saturating_mul(DAY_MS));
+            let start = start.max(state.billed_since());
             (start, state.bill(days, get.tenant.as_ref()))
         });
         if sums.len() > LINES_MAX {

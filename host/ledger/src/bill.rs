@@ -122,6 +122,11 @@ impl State {
         self.facts().bills.since
     }
 
+    /// Returns the first day that has sums.
+    pub fn first_billed_day(&self) -> Option<u64> {
+        self.facts().bills.days.keys().next().copied()
+    }
+
     /// Returns the processor time of the attempt that ended a task, if its worker reported it.
     pub fn processor_ms(&self, task: &TaskId) -> Option<u64> {
         self.facts().bills.tasks.get(task).copied()

@@ -48,6 +48,8 @@ async fn a_bill_is_the_sum_of_its_tasks_agrees_with_the_kernel_and_survives_a_cr
         "{tasks_ms} of {kernel_ms}"
     );
 
+    let start = bill(&node)?["start"].to_string();
+    assert!(start.starts_with("\"2"), "the bill starts at {start}");
     let lines = bill(&node)?["lines"].clone();
     assert_eq!(lines[0]["processor_ms"], prepared + tasks_ms);
     let counts = ["proofs", "preparations", "unmeasured"].map(|name| &lines[0][name]);
