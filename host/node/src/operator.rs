@@ -296,11 +296,19 @@ impl Operator {
     }
 
     /// Adds a member, or updates the address of an existing one. While the member or a leader is
-    /// unreachable, it tries again for two minutes, and passes each reason to `retrying`.
+    /// unreachable, it tries again for two minutes.
     ///
     /// # Errors
     /// [`OperatorError::Refused`].
-    pub async fn add(
+    pub async fn add(&self, id: u64, address: &str) -> Result<ClusterReport, OperatorError> {
+        self.add_with_progress(id, address, drop).await
+    }
+
+    /// As [`Operator::add`], and passes the reason for each further try to `retrying`.
+    ///
+    /// # Errors
+    /// [`OperatorError::Refused`].
+    pub async fn add_with_progress(
         &self,
         id: u64,
         address: &str,

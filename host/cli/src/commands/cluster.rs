@@ -85,7 +85,7 @@ async fn add(
             shown = reason;
         }
     };
-    Ok(operator.add(id, address, retrying).await?)
+    Ok(operator.add_with_progress(id, address, retrying).await?)
 }
 
 fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
