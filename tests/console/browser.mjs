@@ -10,6 +10,7 @@ import path from "node:path";
 
 const FLAGS = ["--headless", "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"];
 const WIDE = { width: 1280, height: 900 };
+export const PHONE = { width: 390, height: 844 };
 export const NARROW = { width: 360, height: 740 };
 
 // Patience with anything that the page is to show: a slow machine, an unwarmed node.

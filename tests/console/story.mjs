@@ -10,7 +10,7 @@ import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { deflateSync, inflateSync } from "node:zlib";
 
-import { Browser, NARROW } from "./browser.mjs";
+import { Browser, NARROW, PHONE } from "./browser.mjs";
 
 const [url, pictures, merkle, workload, forEthereum, range] = process.argv.slice(2);
 const { AUREOLE_KEY: key, AUREOLE_BROWSER: executable, AUREOLE_BROWSER_TOOLS: tools } = process.env;
@@ -58,7 +58,9 @@ const logIn = async (with_) => {
 // The page on a desk and on a phone, light and dark. Nothing on a phone scrolls sideways.
 const everyWay = async (name) => {
   const wide = page.viewportSize();
-  for (const size of [NARROW, wide]) {
+  await page.setViewportSize(NARROW);
+  await browser.fits(name);
+  for (const size of [PHONE, wide]) {
     await page.setViewportSize(size);
     await browser.fits(name);
     for (const colorScheme of ["dark", "light"]) {
@@ -82,11 +84,7 @@ try {
     }
     await page.locator("#schema-Role > summary").click();
     await browser.isOpenToAll("the page of the API");
-    await browser.picture("docs");
-    const wide = page.viewportSize();
-    await page.setViewportSize(NARROW);
-    await browser.fits("the page of the API");
-    await page.setViewportSize(wide);
+    await everyWay("docs");
     await browser.isQuiet();
   });
 
