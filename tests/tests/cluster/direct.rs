@@ -2,15 +2,16 @@
 #![cfg(target_os = "linux")]
 
 use std::fs;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, ensure};
-use aureole_client::rest::TaskState;
+use aureole_client::rest::{TaskState, Timestamp};
 use aureole_servers::Minio;
 use aureole_store::{Blobs as _, Digest, SMALL_BLOB_BYTES_MAX};
 use aureole_tests::cluster::{Cluster, Layout, Store};
 use aureole_tests::{PATIENCE, eventually, fixture, params_dir};
 use serde_json::json;
+use tracing_subscriber::util::SubscriberInitExt as _;
 
 use crate::large::ALL_LARGE;
 
@@ -27,10 +28,13 @@ fn layout(workers: u8) -> Layout {
 }
 
 #[tokio::test]
-async fn a_workers_large_blob_is_stored_without_a_copy_on_a_coordinator() -> anyhow::Result<()> {
+async fn a_workers_large_blob_is_stored_and_read_without_a_coordinator() -> anyhow::Result<()> {
     let cluster = Cluster::start(layout(1)).await?;
     let large = (0..=250_u8).collect::<Vec<_>>().repeat(70_000);
     ensure!(large.len() as u64 > SMALL_BLOB_BYTES_MAX);
+    let log = tempfile::NamedTempFile::new()?;
+    let to_file = tracing_subscriber::fmt().with_writer(log.reopen()?);
+    let _logging = to_file.finish().set_default();
     let writer = cluster.blobs_at("c1").await?;
     let digest = writer.put(large.clone().into()).await?;
     let depot = cluster.server("c1")?.data_dir().join("depot");
@@ -42,6 +46,8 @@ async fn a_workers_large_blob_is_stored_without_a_copy_on_a_coordinator() -> any
     );
     let reader = cluster.blobs_at("c1").await?;
     ensure!(reader.get(&digest, u64::MAX).await? == large);
+    let log = fs::read_to_string(log.path())?;
+    ensure!(!log.contains("directly"), "a transfer fell back: {log}");
     Ok(())
 }
 
@@ -75,6 +81,27 @@ async fn prove_on(cluster: &mut Cluster, name: &str) -> anyhow::Result<String> {
         .lines()
         .filter(|it| it.contains("fetched a shared file"));
     Ok(lines.collect())
+}
+
+/// The kinds of the files that a worker wrote after its last fetch. A file that is made again replaces the old one.
+fn made_after_fetch(cluster: &Cluster, name: &str) -> anyhow::Result<Vec<String>> {
+    let worker = cluster.server(name)?;
+    let log = worker.log()?;
+    let line = log.lines().rfind(|it| it.contains("fetched a shared file"));
+    let time = line.and_then(|it| it.split_whitespace().next());
+    let fetched: Timestamp = time.context("nothing was fetched")?.parse()?;
+    let fetched = UNIX_EPOCH + Duration::from_millis(fetched.millis() + 1);
+    let mut files = vec![worker.data_dir().join("own-params").join(PARAMS)];
+    for key in fs::read_dir(worker.data_dir().join("proving-keys"))? {
+        files.push(key?.path());
+    }
+    let mut made = Vec::new();
+    for file in files {
+        if file.metadata()?.created()? > fetched {
+            made.extend(file.extension().map(|it| it.display().to_string()));
+        }
+    }
+    Ok(made)
 }
 
 /// Waits until the worker has shared so many files, and stops it.
@@ -120,6 +147,7 @@ async fn a_new_worker_gets_the_leaders_parameters_and_a_key_that_two_workers_mad
         fetched.contains(PARAMS) && !fetched.contains(".key"),
         "{fetched}"
     );
+    assert_eq!(made_after_fetch(&cluster, "w2")?, ["key"]);
     retire(&mut cluster, "w2", 1).await?;
 
     start_new(&mut cluster, "w3")?;
@@ -128,10 +156,6 @@ async fn a_new_worker_gets_the_leaders_parameters_and_a_key_that_two_workers_mad
         fetched.contains(PARAMS) && fetched.contains(".key"),
         "{fetched}"
     );
-    let log = cluster.server("w3")?.log()?;
-    let after_fetch = log.split(PARAMS).last().context("no log")?;
-    for word in ["generating", "stock"] {
-        ensure!(!after_fetch.contains(word), "{log}");
-    }
+    assert_eq!(made_after_fetch(&cluster, "w3")?, [""; 0]);
     Ok(())
 }
