@@ -27,4 +27,5 @@ mod world;
 pub use component::Component;
 pub use error::Error;
 pub use target::ensure_target;
+pub use wide::lower_wide_arithmetic;
 pub use workspace::{Locked, Package, Workspace};

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_build::{Component, Locked, Package, Workspace};
+use aureole_build::{Component, Locked, Package, Workspace, lower_wide_arithmetic};
 
 /// One plugin as it can be uploaded.
 #[derive(Clone, Debug)]
@@ -28,15 +28,24 @@ struct BuiltPlugin {
 fn main() -> anyhow::Result<()> {
     let workspace = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let workspace = fs::canonicalize(workspace).context("this checkout has been moved")?;
-    for what in std::env::args().skip(1) {
+    let mut arguments = std::env::args().skip(1);
+    while let Some(what) = arguments.next() {
         match what.as_str() {
             "first-party" => first_party(&workspace)?,
             "fixtures" => build(&workspace, "tests/fixtures", "target/plugins/fixtures")?,
             "bundle" => bundle(&workspace)?,
-            _ => bail!("unknown argument `{what}`: give first-party, fixtures or bundle"),
+            "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
+            _ => bail!("unknown argument `{what}`: give first-party, fixtures, bundle or lower"),
         }
     }
     Ok(())
+}
+
+/// Rewrites a module's file for engines without wide arithmetic, as `cargo xtask verifier` needs it.
+fn lower(path: &str) -> anyhow::Result<()> {
+    let module = fs::read(path).with_context(|| format!("could not read {path}"))?;
+    let lowered = lower_wide_arithmetic(&module).map_err(anyhow::Error::from_boxed)?;
+    fs::write(path, lowered).with_context(|| format!("could not write {path}"))
 }
 
 /// Builds the first-party plugins, says how large they are, and holds the components that the program

@@ -15,22 +15,34 @@
 //! can be recognised, because in correct code two live values never share a local. Each such read
 //! is repeated once the value is available. A module without such reads is unchanged.
 
+mod lower;
+
 use wasm_encoder::{Encode as _, Instruction, ValType};
 use wasmparser::{
-    FuncToValidate, FuncValidator, FuncValidatorAllocations, FunctionBody, Operator, Parser,
-    Payload, ValidPayload, Validator, ValidatorResources, WasmFeatures,
+    FuncValidator, FuncValidatorAllocations, FunctionBody, Operator, Parser, Payload, ValidPayload,
+    Validator, ValidatorResources, WasmFeatures,
 };
 
+pub use self::lower::lower_wide_arithmetic;
 use crate::error::Cause;
 
-/// A function's new body, and memory for the next function's check.
-type Mended = (Option<Vec<u8>>, FuncValidatorAllocations);
+/// Returns a function's new body, if it changes. The validator has read the function's locals.
+type Rewrite = fn(
+    &[u8],
+    &mut FuncValidator<ValidatorResources>,
+    &FunctionBody<'_>,
+) -> Result<Option<Vec<u8>>, Cause>;
 
 /// The module as its sources mean it, or `None` if nothing in it is wrong.
 pub(crate) fn mend(module: &[u8]) -> Result<Option<Vec<u8>>, Cause> {
+    rewrite(module, function_mended)
+}
+
+/// The module with new bodies of its functions, or `None` if none changes.
+fn rewrite(module: &[u8], each: Rewrite) -> Result<Option<Vec<u8>>, Cause> {
     let mut validator = Validator::new_with_features(WasmFeatures::all());
     let mut allocations = FuncValidatorAllocations::default();
-    let mut mended = wasm_encoder::Module::new();
+    let mut rewritten = wasm_encoder::Module::new();
     let mut code = wasm_encoder::CodeSection::new();
     let mut functions_left = 0;
     let mut changed = false;
@@ -38,34 +50,53 @@ pub(crate) fn mend(module: &[u8]) -> Result<Option<Vec<u8>>, Cause> {
         let payload = payload?;
         let checked = validator.payload(&payload)?;
         if let ValidPayload::Func(function, body) = checked {
-            let (new, reusable) = function_mended(module, function, &body, allocations)?;
-            allocations = reusable;
+            let mut state = function.into_validator(allocations);
+            state.read_locals(&mut body.get_binary_reader())?;
+            let new = each(module, &mut state, &body)?;
+            allocations = state.into_allocations();
             changed |= new.is_some();
             code.raw(new.as_deref().unwrap_or(&module[body.range()]));
             functions_left -= 1;
             if functions_left == 0 {
-                mended.section(&code);
+                rewritten.section(&code);
             }
         } else if let Payload::CodeSectionStart { count, .. } = payload {
             functions_left = count;
         } else if let Some((id, range)) = payload.as_section() {
             let data = &module[range];
-            mended.section(&wasm_encoder::RawSection { id, data });
+            rewritten.section(&wasm_encoder::RawSection { id, data });
         }
     }
-    Ok(changed.then(|| mended.finish()))
+    Ok(changed.then(|| rewritten.finish()))
+}
+
+/// A body with the locals of an old one, then these, and this code.
+fn body_with_locals(
+    module: &[u8],
+    old: &FunctionBody<'_>,
+    locals: &[ValType],
+    code: &[u8],
+) -> Result<Vec<u8>, Cause> {
+    let groups = old.get_locals_reader()?;
+    let end = old.get_operators_reader()?.original_position();
+    let mut new = Vec::new();
+    (groups.get_count() + u32::try_from(locals.len())?).encode(&mut new);
+    new.extend_from_slice(&module[groups.original_position()..end]);
+    for kind in locals {
+        1_u32.encode(&mut new);
+        kind.encode(&mut new);
+    }
+    new.extend_from_slice(code);
+    Ok(new)
 }
 
 fn function_mended(
     module: &[u8],
-    function: FuncToValidate<ValidatorResources>,
+    state: &mut FuncValidator<ValidatorResources>,
     body: &FunctionBody<'_>,
-    allocations: FuncValidatorAllocations,
-) -> Result<Mended, Cause> {
-    let mut state = function.into_validator(allocations);
-    let mut locals = body.get_binary_reader();
-    state.read_locals(&mut locals)?;
-    let begin = locals.original_position();
+) -> Result<Option<Vec<u8>>, Cause> {
+    let mut operators = body.get_operators_reader()?;
+    let begin = operators.original_position();
 
     // Reads of locals whose values wait on the stack: the place there, and the local.
     let mut waiting: Vec<(u32, u32)> = Vec::new();
@@ -73,11 +104,10 @@ fn function_mended(
     let mut code = Vec::new();
     let mut copied = begin;
     let mut after_wide = false;
-    let mut operators = body.get_operators_reader()?;
     while !operators.eof() {
         let (operator, offset) = operators.read_with_offset()?;
         let height = state.operand_stack_height();
-        let arity = operator.operator_arity(&state);
+        let arity = operator.operator_arity(&*state);
         let (taken, _) = arity.ok_or("an instruction takes an unknown number of values")?;
         waiting.retain(|(place, _)| place.saturating_add(taken) < height);
         state.op(offset, &operator)?;
@@ -87,7 +117,7 @@ fn function_mended(
                 for &(place, _) in waiting.iter().filter(|read| read.1 == local_index) {
                     code.extend_from_slice(&module[copied..operators.original_position()]);
                     copied = operators.original_position();
-                    spare.read_again(local_index, &above(&state, place)?, &mut code);
+                    spare.read_again(local_index, &above(state, place)?, &mut code);
                 }
             }
             _ => {}
@@ -102,19 +132,10 @@ fn function_mended(
         };
     }
     if copied == begin {
-        return Ok((None, state.into_allocations()));
+        return Ok(None);
     }
     code.extend_from_slice(&module[copied..body.range().end]);
-    let groups = body.get_locals_reader()?;
-    let mut new = Vec::new();
-    (groups.get_count() + u32::try_from(spare.types.len())?).encode(&mut new);
-    new.extend_from_slice(&module[groups.original_position()..begin]);
-    for kind in &spare.types {
-        1_u32.encode(&mut new);
-        kind.encode(&mut new);
-    }
-    new.append(&mut code);
-    Ok((Some(new), state.into_allocations()))
+    body_with_locals(module, body, &spare.types, &code).map(Some)
 }
 
 /// The types of the values above a place on the stack, the uppermost first.

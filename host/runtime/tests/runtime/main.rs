@@ -15,5 +15,6 @@ mod describe;
 mod first_party;
 mod fixture;
 mod hostile;
+mod lowering;
 mod pieces;
 mod scan;

@@ -1,0 +1,114 @@
+//! Replaces the instructions of 128-bit arithmetic by those of 64 bits, for engines that lack them.
+//!
+//! Without those instructions the compiler calls a function for each product, which returns through memory. A
+//! module that is compiled with them and then lowered verifies a proof in 0.6 of the time.
+
+use wasm_encoder::{InstructionSink, ValType};
+use wasmparser::{
+    FuncValidator, FunctionBody, Operator, Validator, ValidatorResources, WasmFeatures,
+};
+
+use super::{body_with_locals, mend, rewrite};
+use crate::error::Cause;
+
+/// Returns a module that computes the same without the wide-arithmetic proposal.
+///
+/// # Errors
+/// If the bytes are not a valid module.
+pub fn lower_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
+    let mended = mend(module)?;
+    let module = mended.as_deref().unwrap_or(module);
+    let lowered = rewrite(module, function_lowered)?.unwrap_or_else(|| module.to_vec());
+    let features = WasmFeatures::all().difference(WasmFeatures::WIDE_ARITHMETIC);
+    Validator::new_with_features(features).validate_all(&lowered)?;
+    Ok(lowered)
+}
+
+fn function_lowered(
+    module: &[u8],
+    state: &mut FuncValidator<ValidatorResources>,
+    body: &FunctionBody<'_>,
+) -> Result<Option<Vec<u8>>, Cause> {
+    let spare = [0, 1, 2, 3].map(|at| state.len_locals() + at);
+    let (mut code, mut changed) = (Vec::new(), false);
+    let mut operators = body.get_operators_reader()?;
+    while !operators.eof() {
+        let (operator, offset) = operators.read_with_offset()?;
+        let mut sink = InstructionSink::new(&mut code);
+        match operator {
+            Operator::I64Add128 => add(&mut sink, spare),
+            Operator::I64Sub128 => subtract(&mut sink, spare),
+            Operator::I64MulWideU => multiply(&mut sink, spare),
+            Operator::I64MulWideS => multiply_signed(&mut sink, spare),
+            _ => {
+                code.extend_from_slice(&module[offset..operators.original_position()]);
+                continue;
+            }
+        }
+        changed = true;
+    }
+    let lowered = || body_with_locals(module, body, &[ValType::I64; 4], &code);
+    changed.then(lowered).transpose()
+}
+
+// Each number of 128 bits stands on the stack as its low half, then its high half.
+
+fn add(code: &mut InstructionSink<'_>, [low, a_high, b_low, b_high]: [u32; 4]) {
+    code.local_set(b_high).local_set(b_low).local_set(a_high);
+    code.local_get(b_low).i64_add().local_tee(low);
+    code.local_get(a_high).local_get(b_high).i64_add();
+    // The carry.
+    code.local_get(low).local_get(b_low).i64_lt_u();
+    code.i64_extend_i32_u().i64_add();
+}
+
+fn subtract(code: &mut InstructionSink<'_>, [a_low, a_high, b_low, b_high]: [u32; 4]) {
+    code.local_set(b_high).local_set(b_low).local_set(a_high);
+    code.local_tee(a_low).local_get(b_low).i64_sub();
+    code.local_get(a_high).local_get(b_high).i64_sub();
+    // The borrow.
+    code.local_get(a_low).local_get(b_low).i64_lt_u();
+    code.i64_extend_i32_u().i64_sub();
+}
+
+/// With `a = a1 * 2^32 + a0`, and `b` likewise, no step below overflows:
+///
+/// ```text
+/// middle = a1 * b0 + (a0 * b0 >> 32)
+/// high   = (middle >> 32) + a1 * b1 + (a0 * b1 + middle % 2^32 >> 32)
+/// ```
+fn multiply(code: &mut InstructionSink<'_>, [a, b, middle, _]: [u32; 4]) {
+    let half = |code: &mut InstructionSink<'_>, local, which| {
+        match which {
+            0 => code.local_get(local).i64_const(0xffff_ffff).i64_and(),
+            _ => code.local_get(local).i64_const(32).i64_shr_u(),
+        };
+    };
+    let product = |code: &mut InstructionSink<'_>, of_a, of_b| {
+        half(code, a, of_a);
+        half(code, b, of_b);
+        code.i64_mul();
+    };
+    code.local_set(b).local_tee(a).local_get(b).i64_mul();
+
+    product(code, 1, 0);
+    product(code, 0, 0);
+    code.i64_const(32).i64_shr_u().i64_add().local_set(middle);
+
+    half(code, middle, 1);
+    product(code, 1, 1);
+    code.i64_add();
+    product(code, 0, 1);
+    half(code, middle, 0);
+    code.i64_add().i64_const(32).i64_shr_u().i64_add();
+}
+
+/// Without its sign, a negative factor is too large by 2^64. So the high half is too large by the other factor.
+fn multiply_signed(code: &mut InstructionSink<'_>, spare: [u32; 4]) {
+    multiply(code, spare);
+    let [a, b, ..] = spare;
+    for (factor, other) in [(a, b), (b, a)] {
+        code.local_get(factor).i64_const(63).i64_shr_s();
+        code.local_get(other).i64_and().i64_sub();
+    }
+}
