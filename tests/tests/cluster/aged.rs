@@ -9,9 +9,9 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, ensure};
 use aureole_client::rest::{TaskState, TenantRequest};
-use aureole_servers::Postgres;
+use aureole_servers::{Minio, Postgres};
 use aureole_store::Digest;
-use aureole_tests::cluster::{Cluster, Layout};
+use aureole_tests::cluster::{Cluster, Layout, Store};
 use aureole_tests::{PATIENCE, eventually, http, preimage_input};
 use serde_json::Value;
 
@@ -79,6 +79,10 @@ fn file_of(cluster: &Cluster, name: &str, proof: &[u8]) -> anyhow::Result<PathBu
     Ok(blobs.join(folder).join(file))
 }
 
+fn object_of(proof: &[u8]) -> String {
+    format!("{}/cluster/blobs/{}", Minio::BUCKET, Digest::of(proof))
+}
+
 /// Makes every blob old, and collects the unused ones.
 async fn collect(cluster: &Cluster) -> anyhow::Result<()> {
     for name in cluster.coordinators() {
@@ -129,11 +133,14 @@ async fn reports(cluster: &Cluster, name: &str, missing: u64, lost: u64) -> anyh
     .await
 }
 
-/// At the moment when a member reports no missing blobs, its disk has these proofs.
+/// At the moment when a member reports no missing blobs, its disk or the object store has these proofs.
 async fn has_all(cluster: &Cluster, name: &str, proofs: &Proofs) -> anyhow::Result<()> {
     reports(cluster, name, 0, 0).await?;
     for (task, proof) in proofs {
-        let stored = fs::read(file_of(cluster, name, proof)?);
+        let stored = match cluster.minio() {
+            Ok(minio) => minio.request("GET", &object_of(proof), b""),
+            Err(_) => fs::read(file_of(cluster, name, proof)?).map_err(Into::into),
+        };
         ensure!(
             stored.is_ok_and(|stored| stored == *proof),
             "{name} reports no missing blobs, and lacks the proof of {task}"
@@ -161,7 +168,7 @@ async fn old_proofs_outlive_the_replacement_of_every_coordinator() -> anyhow::Re
         }
         Ok(())
     };
-    each_round(&archive, story).await
+    each_round(&archive, archive.layout(), story).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -182,7 +189,12 @@ async fn a_member_that_was_down_or_full_gets_the_proofs_archived_meanwhile() -> 
         cluster.start_server(&away)?;
         has_all(cluster, &away, &proofs).await
     };
-    each_round(&archive, story).await
+    // With an object store, a member needs no copies.
+    let layout = Layout {
+        store: Store::Disks,
+        ..archive.layout()
+    };
+    each_round(&archive, layout, story).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -191,12 +203,19 @@ async fn a_proof_on_no_disk_is_reported_as_lost_until_a_copy_is_back() -> anyhow
     let story = async |cluster: &mut Cluster| {
         let proofs = archive.prove(cluster, &[1]).await?;
         let (task, proof) = proofs.first_key_value().context("no proof")?;
-        for name in cluster.coordinators() {
-            let file = file_of(cluster, &name, proof)?;
+        let mut holders = cluster.coordinators();
+        if cluster.minio().is_ok() {
+            holders.retain(|name| file_of(cluster, name, proof).is_ok_and(|file| file.exists()));
+        }
+        for name in &holders {
+            let file = file_of(cluster, name, proof)?;
             eventually("a copy", || async { Ok(file.exists().then_some(())) }).await?;
         }
-        for name in cluster.coordinators() {
-            fs::remove_file(file_of(cluster, &name, proof)?)?;
+        for name in &holders {
+            fs::remove_file(file_of(cluster, name, proof)?)?;
+        }
+        if let Ok(minio) = cluster.minio() {
+            minio.request("DELETE", &object_of(proof), b"")?;
         }
         let leader = cluster.leader().await?;
         let path = format!("/api/v1/tasks/{task}/proof");
@@ -211,18 +230,21 @@ async fn a_proof_on_no_disk_is_reported_as_lost_until_a_copy_is_back() -> anyhow
             .and_then(|check| check.detail.as_ref());
         ensure!(told.is_some_and(|told| told.contains("lost")), "{health:?}");
 
-        fs::write(file_of(cluster, &cluster.follower().await?, proof)?, proof)?;
+        let copy = file_of(cluster, &cluster.follower().await?, proof)?;
+        fs::create_dir_all(copy.parent().context("no folder")?)?;
+        fs::write(copy, proof)?;
         has_all(cluster, &leader, &proofs).await
     };
-    each_round(&archive, story).await
+    each_round(&archive, archive.layout(), story).await
 }
 
 /// Tells a story in each round with an empty archive.
 async fn each_round(
     archive: &Archive,
+    layout: Layout,
     story: impl AsyncFn(&mut Cluster) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
-    rounds(archive.layout(), async |cluster, _| {
+    rounds(layout, async |cluster, _| {
         story(cluster).await?;
         archive
             .postgres
