@@ -1,7 +1,7 @@
 //! A clock that jumps under the leader, forth and back: deadlines move, nothing else.
 #![cfg(target_os = "linux")]
 
-use aureole_tests::cluster::{Cluster, Layout};
+use aureole_tests::cluster::{Cluster, Layout, Store};
 use aureole_tests::{PATIENCE, cli, preimage_input};
 
 use crate::story::{calm, clients, ends_well, rounds};
@@ -15,8 +15,18 @@ fn wrong_looks(cluster: &Cluster, name: &str) -> anyhow::Result<u64> {
 
 #[tokio::test]
 async fn a_clock_that_jumps_under_the_leader_loses_and_doubles_nothing() -> anyhow::Result<()> {
+    jumps(Store::Disks).await
+}
+
+#[tokio::test]
+async fn a_leader_whose_clock_the_object_store_refuses_goes_on() -> anyhow::Result<()> {
+    jumps(Store::Minio).await
+}
+
+async fn jumps(store: Store) -> anyhow::Result<()> {
     let layout = Layout {
         faults: true,
+        store,
         ..Layout::default()
     };
     rounds(layout, async |cluster, random| {

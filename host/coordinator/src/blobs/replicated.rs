@@ -152,8 +152,10 @@ impl Replicated {
     pub(super) async fn keep(&self, incoming: Incoming) -> Result<(), DepotError> {
         let digest = incoming.digest();
         let file = self.local().keep(incoming).await?;
-        if let Some(bucket) = self.home_bucket() {
-            return bucket.upload(&digest, &file).await;
+        if let Some(bucket) = self.home_bucket()
+            && is_stored(bucket.upload(&digest, &file).await)?
+        {
+            return Ok(());
         }
         let bytes = file.bytes();
         self.replicate(bytes, move || {
@@ -199,6 +201,20 @@ impl Replicated {
     }
 }
 
+/// Whether the bucket took a blob. If it refuses this member's clock, a majority of the disks must take the blob
+/// instead: one wrong clock must not stop the cluster. The upkeep of another member then copies it to the bucket.
+fn is_stored<T>(answer: Result<T, DepotError>) -> Result<bool, DepotError> {
+    match answer {
+        Err(error) if error.is_clock_refused() => {
+            tracing::warn!(
+                "the object store refuses this machine's clock: correct it; until then new blobs go to the disks"
+            );
+            Ok(false)
+        }
+        answer => answer.map(|_| true),
+    }
+}
+
 /// The result of pulling a blob whose local copy, or the bucket, gave the error `seen`.
 fn replacement<T>(
     digest: &Digest,
@@ -227,8 +243,12 @@ impl Blobs for Replicated {
                 .0);
         }
         if let Some(bucket) = self.home_bucket() {
-            let (here, there) = tokio::join!(self.local().put(bytes.clone()), bucket.put(bytes));
-            return here.and(there);
+            let (here, there) =
+                tokio::join!(self.local().put(bytes.clone()), bucket.put(bytes.clone()));
+            let digest = here?;
+            if is_stored(there)? {
+                return Ok(digest);
+            }
         }
         let (digest, sent) = (Digest::of(&bytes), bytes.clone());
         let (here, there) = tokio::join!(

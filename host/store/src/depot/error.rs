@@ -134,6 +134,12 @@ impl DepotError {
         )
     }
 
+    /// Whether the object store refused a request because this machine's clock is wrong.
+    #[must_use]
+    pub fn is_clock_refused(&self) -> bool {
+        matches!(self, Self::ObjectStore { source, .. } if source.to_string().contains("RequestTimeTooSkewed"))
+    }
+
     /// The stable code that a caller of the platform sees.
     #[must_use]
     pub fn code(&self) -> &'static str {
