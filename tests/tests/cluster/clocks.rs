@@ -1,8 +1,10 @@
 //! A clock that jumps under the leader, forth and back: deadlines move, nothing else.
 #![cfg(target_os = "linux")]
 
+use aureole_servers::Minio;
+use aureole_store::Digest;
 use aureole_tests::cluster::{Cluster, Layout, Store};
-use aureole_tests::{PATIENCE, cli, preimage_input};
+use aureole_tests::{PATIENCE, cli, eventually, preimage_input};
 
 use crate::story::{calm, clients, ends_well, rounds};
 
@@ -14,19 +16,36 @@ fn wrong_looks(cluster: &Cluster, name: &str) -> anyhow::Result<u64> {
 }
 
 #[tokio::test]
-async fn a_clock_that_jumps_under_the_leader_loses_and_doubles_nothing() -> anyhow::Result<()> {
-    jumps(Store::Disks).await
+async fn a_proof_that_a_leader_with_a_wrong_clock_accepts_reaches_the_object_store()
+-> anyhow::Result<()> {
+    let layout = Layout {
+        workers: 1,
+        faults: true,
+        store: Store::Minio,
+        ..Layout::default()
+    };
+    rounds(layout, async |cluster, _| {
+        let name = cluster.leader().await?;
+        let (leader, client) = (cluster.server(&name)?, cluster.client(&name)?);
+        leader.faults()?.shift_clock(HOUR_MS)?;
+        let task = client.submit_to("preimage", &preimage_input(1)).await?;
+        client.wait_task(&task.id, PATIENCE, |_| {}).await?;
+        let proof = client.proof(&task.id).await?;
+        assert!(leader.log()?.contains("refuses this machine's clock"));
+        let object = format!("{}/cluster/blobs/{}", Minio::BUCKET, Digest::of(&proof));
+        let stored = eventually("the proof in the store", || async {
+            Ok(cluster.minio()?.request("GET", &object, b"").ok())
+        });
+        assert_eq!(stored.await?, proof);
+        Ok(())
+    })
+    .await
 }
 
 #[tokio::test]
-async fn a_leader_whose_clock_the_object_store_refuses_goes_on() -> anyhow::Result<()> {
-    jumps(Store::Minio).await
-}
-
-async fn jumps(store: Store) -> anyhow::Result<()> {
+async fn a_clock_that_jumps_under_the_leader_loses_and_doubles_nothing() -> anyhow::Result<()> {
     let layout = Layout {
         faults: true,
-        store,
         ..Layout::default()
     };
     rounds(layout, async |cluster, random| {
