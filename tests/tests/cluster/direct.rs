@@ -157,5 +157,7 @@ async fn a_new_worker_gets_the_leaders_parameters_and_a_key_that_two_workers_mad
         "{fetched}"
     );
     assert_eq!(made_after_fetch(&cluster, "w3")?, [""; 0]);
+    let log = cluster.server("w3")?.log()?;
+    ensure!(!log.contains("stock"), "the key gave a bad proof: {log}");
     Ok(())
 }
