@@ -1,6 +1,6 @@
 // What the console computes by itself, held to vectors that the Rust rooms made:
 //   node mathematics.mjs VECTORS.json
-// The log's proofs (host/receipts), and that spans of time and sizes are written as people write them.
+// The log's proofs (host/verify/receipts), and that spans of time and sizes are written as people write them.
 // Also how public inputs read, and that the programs beside a form send the form's input.
 
 import assert from "node:assert/strict";
@@ -8,11 +8,11 @@ import { execFileSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { readFile } from "node:fs/promises";
 
-import { bytes, span } from "../../host/gateway/console/format.js";
-import { checkpoint, compared, grew, isSigned, leafHash, rootOf } from "../../host/gateway/console/log.js";
-import { claim, readable } from "../../host/gateway/console/reading.js";
-import { hex, sha256, unhex } from "../../host/gateway/console/sha256.js";
-import { snippets } from "../../host/gateway/console/snippets.js";
+import { bytes, span } from "../../host/cluster/gateway/console/format.js";
+import { checkpoint, compared, grew, isSigned, leafHash, rootOf } from "../../host/cluster/gateway/console/log.js";
+import { claim, readable } from "../../host/cluster/gateway/console/reading.js";
+import { hex, sha256, unhex } from "../../host/cluster/gateway/console/sha256.js";
+import { snippets } from "../../host/cluster/gateway/console/snippets.js";
 
 const vectors = JSON.parse(await readFile(process.argv[2], "utf8"));
 

@@ -34,7 +34,7 @@ struct Ended {
 
 /// The published file for 2^8 rows.
 fn ceremony() -> PathBuf {
-    let file = "../kzg/tests/data/powersOfTau28_hez_final_08.ptau";
+    let file = "../prove/kzg/tests/data/powersOfTau28_hez_final_08.ptau";
     Path::new(env!("CARGO_MANIFEST_DIR")).join(file)
 }
 

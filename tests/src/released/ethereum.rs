@@ -19,7 +19,7 @@ use crate::wait::PATIENCE;
 /// The ceremony's smallest file, for circuits of up to 2^8 rows.
 const CEREMONY: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../host/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
+    "/../host/prove/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
 );
 
 /// The folder in which the release's program stored the ceremony's parameters.

@@ -11,7 +11,7 @@ use serde_json::json;
 /// The ceremony's smallest file, for circuits of up to 2^8 rows.
 pub(crate) const CEREMONY: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../host/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
+    "/../host/prove/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
 );
 
 pub(crate) fn element(value: u64) -> String {

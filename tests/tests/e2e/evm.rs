@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 /// The ceremony's smallest file, for circuits of up to 2^8 rows.
 const CEREMONY: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../host/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
+    "/../host/prove/kzg/tests/data/powersOfTau28_hez_final_08.ptau"
 );
 
 fn run(folder: &Path, line: &str) -> anyhow::Result<Value> {

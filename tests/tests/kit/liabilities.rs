@@ -58,8 +58,11 @@ fn a_second_run_proves_only_what_is_missing_and_refuses_a_changed_list() -> anyh
 fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_is_stopped()
 -> anyhow::Result<()> {
     let (mut node, custodian, _) = follow(PAGE, "worked example", false)?;
-    let (folder, scripts) = (custodian.path(), checkout()?.join("host/verify/tests"));
-    for vector in fs::read_dir(scripts.join("vectors"))? {
+    let (folder, scripts) = (
+        custodian.path(),
+        checkout()?.join("host/verify/verifier/tests"),
+    );
+    for vector in fs::read_dir(checkout()?.join("host/verify/tests/vectors"))? {
         let vector = vector?;
         fs::copy(vector.path(), folder.join(vector.file_name()))?;
     }
@@ -100,7 +103,7 @@ fn install_package(folder: &Path) -> anyhow::Result<()> {
         run(npm.args(["--offline", "--silent"]).current_dir(folder))
     };
     fs::write(folder.join("package.json"), "{}")?;
-    npm("pack", &checkout()?.join("host/verify-page/web"))?;
+    npm("pack", &checkout()?.join("host/verify/page/web"))?;
     let tarball = folder.join(format!("aureole-verify-{}.tgz", env!("CARGO_PKG_VERSION")));
     assert!(fs::metadata(&tarball)?.len() <= 1_000_000);
     npm("install --no-audit", &tarball)

@@ -64,12 +64,12 @@ fn the_page_in_the_repository_is_the_generated_one() {
 
 /// Crates that name codes as strings.
 const ROOMS: [&str; 7] = [
-    "../coordinator",
-    "../ledger",
-    "../prover",
-    "../runtime",
-    "../store",
-    "../worker",
+    "../cluster/coordinator",
+    "../cluster/ledger",
+    "../prove/prover",
+    "../sandbox/runtime",
+    "../cluster/store",
+    "../cluster/worker",
     "../../plugins/ir",
 ];
 

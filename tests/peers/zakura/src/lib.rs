@@ -11,7 +11,7 @@
 pub mod author;
 pub mod sha256;
 
-#[path = "../../../../host/ipa/src"]
+#[path = "../../../../host/prove/ipa/src"]
 mod product {
     pub(crate) mod rebuild;
 }

@@ -1,7 +1,7 @@
 //! An invalid proof is never accepted: no finished task has one, and the log of proofs has none. A
 //! worker that sends three gets no more leases.
 //!
-//! Here the simulation decides which proofs are valid. `host/coordinator` and
+//! Here the simulation decides which proofs are valid. `host/cluster/coordinator` and
 //! `tests/tests/hostile/liars.rs` show that the real verifier runs before the ledger accepts a
 //! proof.
 

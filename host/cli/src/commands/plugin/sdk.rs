@@ -98,7 +98,7 @@ mod tests {
         let (_, manifest) = FILES.iter().find(|file| file.0 == "Cargo.toml").unwrap();
         let written = workspace(manifest, "my_votes");
         assert!(written.contains("\nmembers = [\"plugins/*\"]\n"));
-        assert!(!written.contains("\"host/*\""));
+        assert!(!written.contains("\"host/prove/*\""));
         assert!(!written.contains("\nexclude = "));
         let version = concat!("\nversion = \"", env!("CARGO_PKG_VERSION"), "+my-votes\"\n");
         assert!(written.contains(version), "{written}");

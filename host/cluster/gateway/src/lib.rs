@@ -1,0 +1,41 @@
+//! The REST and gRPC server: it turns requests into verbs, and their results into responses.
+//!
+//! Start with [`Platform`], which performs the verbs of `host/cluster/verbs`, and [`serve`], the accept loop.
+//! A request passes `edge` (id, slot, panics, log line), `routes` (the table), `access` (roles), `extract` and
+//! `body` (text to types, within limits), the platform, and `answer` (results to responses). `grpc` turns a message
+//! into the same request, and the answer into a message.
+
+mod access;
+mod answer;
+mod body;
+mod budget;
+mod caller;
+mod client_address;
+mod config;
+mod console;
+mod edge;
+mod extract;
+mod grpc;
+mod json;
+mod limiter;
+pub mod limits;
+mod openapi;
+mod platform;
+mod routes;
+mod serve;
+mod shared;
+mod shares;
+mod submission;
+mod tenant_connections;
+mod verify_page;
+mod watch;
+
+pub use access::Access;
+pub use aureole_verbs::{ApiKey, Caller, Credential, KeyHash};
+pub use client_address::network;
+pub use config::Config;
+pub use limiter::{Limiter, MemoryLimiter, Rates};
+pub use openapi::{codes_of, document as openapi};
+pub use platform::Platform;
+pub use routes::table;
+pub use serve::serve;

@@ -1,0 +1,308 @@
+//! Verifying keys, and what identifies a key.
+
+use std::{fmt, fmt::Write as _, sync::Arc};
+
+use aureole_backend::split_public_inputs;
+use aureole_ir::{Backend, CheckedCircuit, Field, Witness};
+use halo2_axiom::{
+    halo2curves::bn256::{Fr, G1Affine},
+    plonk::VerifyingKey,
+};
+use rayon::prelude::*;
+use sha2::{Digest, Sha256};
+
+use crate::{
+    Ceremony, Error, Origin, Params, ProofFormat, halo2,
+    proof::{Parts, length},
+    values,
+};
+
+/// Begins the text that a key's digest is made of. If the meaning of a digest changes, this text must change.
+const DOMAIN: &str = "aureole key v1";
+
+/// The proof system, as named in a key's digest.
+const BACKEND: &str = "halo2-kzg bn254 shplonk";
+
+/// The crates whose code decides what a key means and what verifies under it; a test compares them
+/// with the lock file.
+pub const CRATES: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
+
+/// A batch of up to so many proofs is verified with one pairing.
+const SHARE_MIN: usize = 16;
+
+/// A verifying key with its circuit and parameters.
+///
+/// `O` is the origin of the parameters: keys that were made with forgeable ones are of another type.
+pub struct VerifyingKeys<O = Ceremony> {
+    pub(crate) circuit: Arc<CheckedCircuit>,
+    pub(crate) params: Arc<Params<O>>,
+    pub(crate) key: Arc<VerifyingKey<G1Affine>>,
+}
+
+/// A witness as field elements: the columns that halo2-axiom proves.
+pub(crate) struct Columns {
+    pub(crate) advice: Vec<Vec<Fr>>,
+    pub(crate) instance: Vec<Vec<Fr>>,
+}
+
+/// Looks at a witness's shape and turns it into field elements.
+pub(crate) fn columns<V: AsRef<[u8]>>(
+    circuit: &CheckedCircuit,
+    witness: &Witness<V>,
+) -> Result<Columns, Error> {
+    circuit.check_witness(witness)?;
+    let rows = circuit.shape().rows as usize;
+    Ok(Columns {
+        advice: values::advice(witness, rows)?,
+        instance: values::instance(circuit.circuit(), &witness.public_inputs)?,
+    })
+}
+
+/// Hashes the text of a pinned key.
+struct PinnedSink(Sha256);
+
+// === impl VerifyingKeys ===
+
+impl<O: Origin> VerifyingKeys<O> {
+    /// Runs stock `keygen_vk` on the rebuilt circuit.
+    ///
+    /// # Errors
+    /// When circuit and parameters are not for each other, or halo2-axiom fails.
+    pub fn new(circuit: Arc<CheckedCircuit>, params: Arc<Params<O>>) -> Result<Self, Error> {
+        let key = Arc::new(halo2::verifying_key(&circuit, params.halo2())?);
+        Ok(Self {
+            circuit,
+            params,
+            key,
+        })
+    }
+
+    /// Verifies one proof against flat public inputs, 32 bytes each.
+    ///
+    /// # Errors
+    /// [`Error::ProofLength`], [`Error::Refused`] for other public inputs than the circuit has, or
+    /// [`Error::Invalid`]. Lengths and encodings are looked at before anything is computed.
+    pub fn verify(
+        &self,
+        public_inputs: &[u8],
+        proof: &[u8],
+        format: ProofFormat,
+    ) -> Result<(), Error> {
+        self.verify_together(1, &[(public_inputs, proof)], format)
+    }
+
+    /// Verifies many proofs with a pairing for each thread, and returns a result for each proof, in order.
+    #[must_use]
+    pub fn verify_batch(
+        &self,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Vec<Result<(), Error>> {
+        self.verify_batch_of(1, proofs, format)
+    }
+
+    /// As [`VerifyingKeys::verify_batch`], for proofs of so many witnesses each. The public inputs of a proof's
+    /// witnesses follow one another.
+    #[must_use]
+    pub fn verify_batch_of(
+        &self,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Vec<Result<(), Error>> {
+        let share = proofs.len().div_ceil(rayon::current_num_threads());
+        let shares = proofs.par_chunks(share.max(SHARE_MIN));
+        let results = shares.flat_map_iter(|share| self.verify_share(witnesses, share, format));
+        results.collect()
+    }
+
+    /// Verifies proofs with one pairing. If some are invalid, halves are verified until those are found.
+    fn verify_share(
+        &self,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Vec<Result<(), Error>> {
+        match (self.verify_together(witnesses, proofs, format), proofs) {
+            (Ok(()), _) => proofs.iter().map(|_| Ok(())).collect(),
+            (Err(error), [_]) => vec![Err(error)],
+            (Err(_), _) => {
+                let (left, right) = proofs.split_at(proofs.len() / 2);
+                let mut results = self.verify_share(witnesses, left, format);
+                results.extend(self.verify_share(witnesses, right, format));
+                results
+            }
+        }
+    }
+
+    /// Returns whether all proofs are valid.
+    fn verify_together(
+        &self,
+        witnesses: u32,
+        proofs: &[(&[u8], &[u8])],
+        format: ProofFormat,
+    ) -> Result<(), Error> {
+        let mut checked = Vec::with_capacity(proofs.len());
+        for (public_inputs, proof) in proofs {
+            checked.push((self.check(witnesses, public_inputs, proof, format)?, *proof));
+        }
+        let verifier = halo2::Verifier {
+            circuit: &self.circuit,
+            params: self.params.halo2(),
+            key: &self.key,
+        };
+        verifier.verify(&checked, format)?;
+        let mut each = checked.iter().flat_map(|(public_inputs, _)| public_inputs);
+        each.try_for_each(|inputs| {
+            crate::accumulator::decide(self.circuit.circuit(), self.params.halo2(), inputs)
+        })
+    }
+
+    /// Checks lengths and encodings, and returns the public inputs of each witness.
+    pub(crate) fn check<'a>(
+        &self,
+        witnesses: u32,
+        public_inputs: &'a [u8],
+        proof: &[u8],
+        format: ProofFormat,
+    ) -> Result<Vec<&'a [u8]>, Error> {
+        check_length(proof, self.proof_bytes_of(witnesses, format))?;
+        Ok(split_public_inputs(
+            &self.circuit,
+            witnesses,
+            public_inputs,
+        )?)
+    }
+
+    /// Length of every proof of one witness under this key.
+    #[must_use]
+    pub fn proof_bytes(&self, format: ProofFormat) -> u64 {
+        self.proof_bytes_of(1, format)
+    }
+
+    /// Length of every proof of so many witnesses.
+    #[must_use]
+    pub fn proof_bytes_of(&self, witnesses: u32, format: ProofFormat) -> u64 {
+        Parts::of(&self.key, witnesses).bytes(format)
+    }
+
+    /// Identity of the key. It includes the parameters, because their secret allows forged proofs.
+    #[must_use]
+    pub fn digest(&self) -> [u8; 32] {
+        digest(&self.circuit, &self.params, &self.key)
+    }
+
+    /// SHA-256 of the key as halo2-axiom writes it.
+    #[must_use]
+    pub fn pinned_sha256(&self) -> [u8; 32] {
+        pinned_sha256(&self.key)
+    }
+
+    /// The circuit.
+    #[must_use]
+    pub fn circuit(&self) -> &CheckedCircuit {
+        &self.circuit
+    }
+
+    /// The parameters.
+    #[must_use]
+    pub fn params(&self) -> &Params<O> {
+        &self.params
+    }
+
+    /// The key itself, for code that calls halo2-axiom.
+    #[must_use]
+    pub fn halo2(&self) -> &VerifyingKey<G1Affine> {
+        &self.key
+    }
+}
+
+pub(crate) fn check_length(proof: &[u8], expected: u64) -> Result<(), Error> {
+    match length(proof.len()) {
+        found if found == expected => Ok(()),
+        found => Err(Error::ProofLength { expected, found }),
+    }
+}
+
+/// Refuses a circuit for another proof system or field than this crate's.
+///
+/// # Errors
+/// [`Error::Backend`].
+pub fn supports(circuit: &CheckedCircuit) -> Result<(), Error> {
+    compresses_selectors(circuit).map(|_| ())
+}
+
+pub(crate) fn compresses_selectors(circuit: &CheckedCircuit) -> Result<bool, Error> {
+    match (circuit.circuit().backend, circuit.circuit().field) {
+        (
+            Backend::Halo2Kzg {
+                compress_selectors, ..
+            },
+            Field::Bn254Scalar,
+        ) => Ok(compress_selectors),
+        (backend, field) => Err(Error::Backend {
+            found: format!("{} over {}", backend.name(), field.name()),
+        }),
+    }
+}
+
+/// SHA-256 of the key as halo2-axiom writes it.
+fn pinned_sha256(key: &VerifyingKey<G1Affine>) -> [u8; 32] {
+    let mut pinned = PinnedSink(Sha256::new());
+    // Writing to a hash cannot fail.
+    let _ = write!(pinned, "{:?}", key.pinned());
+    pinned.0.finalize().into()
+}
+
+/// SHA-256 over domain, proof system, crate versions, k, the digests of circuit and parameters, and the
+/// pinned verifying key.
+fn digest<O: Origin>(
+    circuit: &CheckedCircuit,
+    params: &Params<O>,
+    key: &VerifyingKey<G1Affine>,
+) -> [u8; 32] {
+    let mut hasher = Sha256::new();
+    for text in [DOMAIN, BACKEND, CRATES] {
+        hasher.update(u32::try_from(text.len()).unwrap_or(u32::MAX).to_le_bytes());
+        hasher.update(text);
+    }
+    hasher.update(circuit.shape().k.to_le_bytes());
+    hasher.update(circuit.digest().0);
+    hasher.update(params.digest().0);
+    hasher.update(pinned_sha256(key));
+    hasher.finalize().into()
+}
+
+// === impl PinnedSink ===
+
+impl fmt::Write for PinnedSink {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.0.update(text);
+        Ok(())
+    }
+}
+
+impl<O: Origin> fmt::Debug for VerifyingKeys<O> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("VerifyingKeys")
+            .field("circuit", &self.circuit.digest())
+            .field("params", &self.params)
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
+mod tests {
+    use super::CRATES;
+
+    #[test]
+    fn crates_named_in_the_key_digest_are_those_of_the_lock_file() {
+        let lock = include_str!("../../../../Cargo.lock");
+        for named in CRATES.split(", ") {
+            let (name, version) = named.split_once(' ').unwrap();
+            let entry = format!("name = \"{name}\"\nversion = \"{version}\"\n");
+            assert!(lock.contains(&entry), "{named} is not in Cargo.lock");
+        }
+    }
+}

@@ -1,0 +1,258 @@
+//! Writes the page of the platform's benchmarks: a section for each bench, and a row for each figure.
+
+mod promises;
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs;
+use std::path::Path;
+
+use anyhow::Context as _;
+use serde_json::Value;
+
+use promises::{PROMISES, Promise, Target};
+
+/// The page, relative to the workspace.
+const PAGE: &str = "docs/platform-benchmarks.md";
+
+/// The folder of the benches' results, relative to the workspace.
+const LINES: &str = "target/bench";
+
+/// A target with its measured figure.
+struct Row {
+    promise: &'static Promise,
+    figure: Option<f64>,
+}
+
+/// What one run of all benches measured.
+pub(super) struct Page {
+    rows: Vec<Row>,
+    /// Date and commit of each measured bench.
+    measured: BTreeMap<&'static str, String>,
+}
+
+// === impl Page ===
+
+impl Page {
+    /// Finds each figure in the benches' results.
+    pub(super) fn of(lines: &[Value]) -> Self {
+        let figure = |promise: &Promise| {
+            let line = lines.iter().find(|line| line["bench"] == promise.bench)?;
+            line.pointer(promise.pointer)?.as_f64()
+        };
+        let rows = PROMISES.iter().map(|promise| Row {
+            promise,
+            figure: figure(promise),
+        });
+        let measured = benches().filter_map(|bench| {
+            let line = lines.iter().find(|line| line["bench"] == bench)?;
+            Some((bench, measured(line)))
+        });
+        Self {
+            rows: rows.collect(),
+            measured: measured.collect(),
+        }
+    }
+
+    /// All figures as one table in Markdown.
+    pub(super) fn table(&self) -> String {
+        let mut table =
+            "| command | figure | measured | target | met |\n|---|---|---|---|---|\n".to_owned();
+        for row in &self.rows {
+            let _ = writeln!(
+                table,
+                "| `cargo xtask bench {}` | {} | {} | {} | {} |",
+                row.promise.bench,
+                row.promise.what,
+                row.shown(),
+                row.promise.target.shown(),
+                row.verdict()
+            );
+        }
+        table
+    }
+
+    /// A section for each bench: its command, when it was measured, a link to its method, and its figures.
+    fn sections(&self) -> String {
+        let mut text = String::new();
+        for bench in benches() {
+            let measured = self.measured.get(bench);
+            let measured = measured.map_or("Not measured.", String::as_str);
+            let _ = writeln!(
+                text,
+                "## {bench}\n\n`cargo xtask bench {bench}` ([method](../tests/BENCHES.md#{bench})). {measured}"
+            );
+            text.push_str("\n| figure | measured | how | target | met |\n|---|---|---|---|---|\n");
+            for row in self.rows.iter().filter(|row| row.promise.bench == bench) {
+                let _ = writeln!(
+                    text,
+                    "| {} | {} | {} | {} | {} |",
+                    row.promise.what,
+                    row.shown(),
+                    row.promise.way.shown(),
+                    row.promise.target.shown(),
+                    row.verdict()
+                );
+            }
+            text.push('\n');
+        }
+        text
+    }
+
+    /// Stores a bench's result. The page uses the newest result of each bench.
+    pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
+        let name = line["bench"]
+            .as_str()
+            .context("the bench's result has no name")?;
+        let folder = workspace.join(LINES);
+        fs::create_dir_all(&folder)
+            .and_then(|()| fs::write(folder.join(format!("{name}.json")), line.to_string()))
+            .with_context(|| format!("could not write to {LINES}"))
+    }
+
+    /// The page made from the stored results.
+    pub(super) fn kept(workspace: &Path) -> anyhow::Result<Self> {
+        let mut lines = Vec::new();
+        for bench in benches() {
+            let path = workspace.join(LINES).join(format!("{bench}.json"));
+            let line = fs::read_to_string(&path).with_context(|| {
+                format!("{bench} has not been measured yet: run `cargo xtask bench {bench}`")
+            })?;
+            lines.push(serde_json::from_str(&line)?);
+        }
+        Ok(Self::of(&lines))
+    }
+
+    /// Writes the page.
+    pub(super) fn write(&self, workspace: &Path) -> anyhow::Result<()> {
+        let page = format!(
+            "# Benchmarks of the platform\n\n\
+             These are figures of whole nodes and clusters. [The prover has its own page](benchmarks.md).\n\
+             Each figure comes from one run on one machine. Most are ratios of two things measured in the same run, because a ratio depends much less on the machine than a time does. `A / B` means A divided by B.\n\n\
+             | how | meaning |\n\
+             |---|---|\n\
+             | alternating | both sides in turns, so that noise on the machine affects both |\n\
+             | in sequence | first one side, then the other |\n\
+             | absolute | one value, in the unit given |\n\
+             | calculated | from other figures of the run |\n\n\
+             `cargo xtask bench` measures everything and writes this page. `cargo xtask bench NAME` measures one bench, `cargo xtask bench page` writes the page from the newest results, and `cargo xtask bench --quick` runs fewer rounds in a few minutes.\n\
+             [The benches' page](../tests/BENCHES.md) explains each bench, and why a target is missed.\n\n{}",
+            self.sections()
+        );
+        let page = format!("{}\n", page.trim_end());
+        fs::write(workspace.join(PAGE), page).with_context(|| format!("could not write {PAGE}"))
+    }
+}
+
+// === impl Row ===
+
+impl Row {
+    fn shown(&self) -> String {
+        self.figure.map_or_else(|| "–".to_owned(), shown)
+    }
+
+    fn verdict(&self) -> &'static str {
+        match (self.margin(), self.promise.target) {
+            (_, Target::Stated) => "",
+            (Some(margin), _) if margin >= 1.0 => "yes",
+            (Some(_), _) => "no",
+            (None, _) => "not measured",
+        }
+    }
+
+    /// How many times better than the target the figure is.
+    fn margin(&self) -> Option<f64> {
+        let figure = self.figure?;
+        match self.promise.target {
+            // Less than nothing added is as good as a hair's breadth.
+            Target::AtMost(most) => Some(most / figure.max(most / 16.0)),
+            Target::AtLeast(least) => Some((figure / least).max(1.0 / 16.0)),
+            Target::Stated => None,
+        }
+    }
+}
+
+/// The names of the benches, in the page's order.
+fn benches() -> impl Iterator<Item = &'static str> {
+    let together = PROMISES.chunk_by(|one, next| one.bench == next.bench);
+    together.filter_map(|promises| Some(promises.first()?.bench))
+}
+
+/// When, at which commit and where a bench's line was measured.
+pub(super) fn measured(line: &Value) -> String {
+    let stamp = ["date", "commit", "machine"].map(|field| line[field].as_str());
+    match stamp {
+        [Some(date), Some(commit), Some(machine)] => {
+            format!("Measured on {date} at {commit}, on {machine}.")
+        }
+        [Some(date), Some(commit), None] => format!("Measured on {date} at {commit}."),
+        _ => "Measured before dates and commits were recorded.".to_owned(),
+    }
+}
+
+fn shown(figure: f64) -> String {
+    if figure >= 100.0 {
+        format!("{figure:.0}")
+    } else {
+        format!("{figure:.3}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    //! Tests of the page's rows and sections.
+
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_figure_is_held_to_its_promise_and_a_missing_one_is_said_to_be_missing() {
+        let page = Page::of(&[
+            json!({"bench": "scale", "ratio": 1.95}),
+            json!({"bench": "witness", "ratio": 1.5}),
+        ]);
+        let table = page.table();
+        let row = |bench: &str| {
+            let line = table
+                .lines()
+                .find(|line| line.contains(&format!("bench {bench}`")));
+            line.unwrap_or_default().to_owned()
+        };
+        assert!(
+            row("scale").ends_with("| 1.950 | at least 1.9 | yes |"),
+            "{}",
+            row("scale")
+        );
+        assert!(row("witness").ends_with("| 1.500 | at most 1.3 | no |"));
+        assert!(row("throughput").ends_with("| – | at least 1 | not measured |"));
+    }
+
+    #[test]
+    fn each_bench_has_the_section_that_its_figures_link_to() {
+        let methods = include_str!("../../../../../tests/BENCHES.md");
+        for bench in benches() {
+            assert!(methods.contains(&format!("\n## {bench}\n")), "{bench}");
+        }
+    }
+
+    #[test]
+    fn each_bench_has_one_section_which_says_when_it_was_measured_and_how() {
+        let page = Page::of(&[
+            json!({"bench": "scale", "ratio": 1.95, "date": "2026-11-24", "commit": "0123abcd"}),
+            json!({"bench": "failover", "median_s": 1.6}),
+        ]);
+        let sections = page.sections();
+        assert!(sections.contains("## scale\n\n`cargo xtask bench scale` ([method]("));
+        assert!(sections.contains("#scale)). Measured on 2026-11-24 at 0123abcd.\n"));
+        assert!(sections.contains("| 1.950 | alternating | at least 1.9 | yes |"));
+        assert!(sections.contains("#failover)). Measured before dates"));
+        assert!(sections.contains("#witness)). Not measured."));
+        let mut names: Vec<_> = benches().collect();
+        let count = names.len();
+        assert_eq!(sections.matches("\n| figure |").count(), count);
+        names.sort_unstable();
+        names.dedup();
+        assert_eq!(names.len(), count, "a bench's promises stand together");
+    }
+}

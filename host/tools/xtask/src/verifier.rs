@@ -1,0 +1,131 @@
+//! `cargo xtask verifier`: builds the verifier for browsers and Node, and packs it.
+//!
+//! halo2curves links a table of the numbers below 2^16 as field elements: 2 MiB that do not
+//! compress. The packed file leaves the table out, and `worker.js` computes it again. The file is a
+//! zlib stream of the table's offset, as four little-endian bytes, and the rest of the module.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+use anyhow::{Context as _, ensure};
+
+use crate::shell;
+
+const TARGET: &str = "wasm32-wasip1";
+const PACKED: &str = "host/verify/page/web/verifier.bin";
+
+/// Browsers lack these instructions, so `aureole-build` replaces them afterwards. That is faster than the
+/// compiler's code without them.
+const WIDE: &str = "-Ctarget-feature=+wide-arithmetic";
+
+/// Starts rustc. halo2-base turns on threads in halo2-axiom, and cargo cannot turn them off.
+const WITHOUT_THREADS: &str = "host/sandbox/build/src/without-threads.sh";
+
+/// Bytes of the packed file. With the scripts, the package stays below 1 MB.
+const PACKED_BYTES_MAX: usize = 980_000;
+
+/// The modulus of BN254's scalar field, and 1 in Montgomery form: the low half, then the high one.
+const MODULUS: [u128; 2] = [
+    0x2833_e848_79b9_7091_43e1_f593_f000_0001,
+    0x3064_4e72_e131_a029_b850_45b6_8181_585d,
+];
+const ONE: [u128; 2] = [
+    0x36fc_7695_9f60_cd29_ac96_341c_4fff_fffb,
+    0x0e0a_77c1_9a07_df2f_666e_a36f_7879_462e,
+];
+
+/// Writes the packed module, or with `check` only compares it.
+pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
+    let packed = pack(&build(workspace)?)?;
+    let (path, bytes) = (workspace.join(PACKED), packed.len());
+    ensure!(
+        bytes <= PACKED_BYTES_MAX,
+        "the packed verifier has {bytes} bytes, the limit is {PACKED_BYTES_MAX}"
+    );
+    if check {
+        let is_same = fs::read(&path).is_ok_and(|committed| committed == packed);
+        ensure!(
+            is_same,
+            "{PACKED} is out of date: run `cargo xtask verifier`"
+        );
+        return Ok(());
+    }
+    fs::write(&path, packed).with_context(|| format!("could not write {PACKED}"))?;
+    println!("{PACKED}: {bytes} bytes");
+    Ok(())
+}
+
+/// Builds the module, without any path of this machine in it.
+fn build(workspace: &Path) -> anyhow::Result<Vec<u8>> {
+    shell::step("building the verifier as WebAssembly");
+    let rustc = |arguments: &[&str]| {
+        shell::output(Command::new("rustc").args(arguments).current_dir(workspace))
+    };
+    let sysroot = PathBuf::from(rustc(&["--print", "sysroot"])?.trim());
+    if !sysroot.join("lib/rustlib").join(TARGET).is_dir() {
+        let mut rustup = Command::new("rustup");
+        shell::run(
+            rustup
+                .args(["target", "add", TARGET])
+                .current_dir(workspace),
+        )?;
+    }
+    let version = rustc(&["-vV"])?;
+    let mut lines = version.lines();
+    let commit = lines.find_map(|line| line.strip_prefix("commit-hash: "));
+    let commit = commit.context("rustc does not say its commit")?;
+    let home = env::var_os("CARGO_HOME").map(PathBuf::from);
+    let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
+    let flags = format!(
+        "{WIDE}\u{1f}--remap-path-prefix={}=/cargo\u{1f}--remap-path-prefix={}=/rustc/{commit}",
+        home.context("set CARGO_HOME")?.display(),
+        sysroot.join("lib/rustlib/src/rust").display()
+    );
+    let folder = workspace.join("target");
+    let mut cargo = shell::cargo(workspace);
+    cargo.args(["build", "--locked", "--package", "aureole-verify-wasm"]);
+    cargo.args(["--profile", "verifier", "--target", TARGET, "--target-dir"]);
+    cargo.env("RUSTC_WRAPPER", workspace.join(WITHOUT_THREADS));
+    shell::run(cargo.arg(&folder).env("CARGO_ENCODED_RUSTFLAGS", flags))?;
+    let module = folder
+        .join(TARGET)
+        .join("verifier/aureole-verify-wasm.wasm");
+    let lowered = tempfile::NamedTempFile::new()?;
+    fs::copy(&module, &lowered).with_context(|| format!("could not copy {}", module.display()))?;
+    let mut lower = shell::cargo(workspace);
+    lower.args(["run", "--package", "aureole-build", "--", "lower"]);
+    shell::run(lower.arg(lowered.path()))?;
+    Ok(fs::read(&lowered)?)
+}
+
+fn pack(module: &[u8]) -> anyhow::Result<Vec<u8>> {
+    let table = table();
+    let offset = memchr::memmem::find(module, &table).context(
+        "the module lacks halo2curves' table: remove its handling here and in worker.js",
+    )?;
+    let head = u32::try_from(offset)?.to_le_bytes();
+    let rest = [&head, &module[..offset], &module[offset + table.len()..]].concat();
+    Ok(miniz_oxide::deflate::compress_to_vec_zlib(&rest, 9))
+}
+
+/// The table as the module has it.
+fn table() -> Vec<u8> {
+    let entries = std::iter::successors(Some([0_u128; 2]), |[low, high]| {
+        let (low, carry) = low.overflowing_add(ONE[0]);
+        let high = high + ONE[1] + u128::from(carry);
+        let (less, borrow) = low.overflowing_sub(MODULUS[0]);
+        let reduced = high.checked_sub(MODULUS[1] + u128::from(borrow));
+        Some(reduced.map_or([low, high], |high| [less, high]))
+    });
+    let halves = entries.take(1 << 16).flatten();
+    halves.flat_map(u128::to_le_bytes).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_committed_verifier_is_the_one_that_the_sources_give() -> anyhow::Result<()> {
+        super::run(&crate::workspace()?, true)
+    }
+}

@@ -1,0 +1,37 @@
+// @ts-check
+// Uses the installed package aureole-verify as an application does. Its argument is a folder with the vectors,
+// a customer's file and a proof for Ethereum.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+
+const PACKAGE = "aureole-verify";
+/** @type {typeof import("../../page/web/types.js")} */
+const { verify } = await import(PACKAGE);
+const vector = (/** @type {string} */ name) => readFileSync(`${process.argv[2]}/${name}.json`);
+
+const range = await verify(vector("range"), { expect: { lo: 18, hi: 99n } });
+assert.deepEqual([range.outcome, range.first_party?.plugin], ["verified", "range"]);
+assert.equal((await verify(vector("range"), { expect: { lo: 19 } })).reason?.code, "expectation");
+assert.equal((await verify(vector("look-alike-range").toString())).outcome, "unknown_key");
+assert.equal((await verify(vector("look-alike-range"), { key: range.key_digest })).reason?.code, "other_key");
+assert.equal((await verify(vector("forgeable"))).reason?.code, "forgeable");
+
+const ethereum = JSON.parse(vector("ethereum").toString());
+const verdict = await verify(ethereum);
+assert.deepEqual([verdict.outcome, verdict.ceremony], ["verified", { name: "hermez", known: true }]);
+ethereum.public_inputs[0].values[0] = "7";
+assert.equal((await verify(ethereum)).reason?.code, "proof");
+
+const customer = JSON.parse(vector("customer").toString());
+const expect = { account: "ada@example.org", balance: "1250.50", total: "11050.57" };
+assert.equal((await verify(customer, { expect })).outcome, "verified");
+customer.public_inputs[1].values[0] = "125051";
+assert.equal((await verify(customer)).reason?.code, "proof");
+for (const name of ["look-alike-liabilities", "look-alike-preimage-evm"]) {
+  assert.equal((await verify(vector(name))).outcome, "unknown_key");
+}
+
+await assert.rejects(verify("hello"), /not a proof file/);
+await assert.rejects(verify(vector("range"), Object({ keys: "00" })), /unknown option `keys`/);
+await assert.rejects(verify(vector("range"), { signal: AbortSignal.abort() }), /abort/);

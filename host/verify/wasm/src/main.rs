@@ -1,0 +1,55 @@
+//! The verifier as a WASI command, which `host/verify/page/web/worker.js` runs.
+//!
+//! Its input is a [`Recipient`] as one line of JSON, then the proof file. Its output is
+//! `{"verdict": …}` or `{"error": "…"}`. WASI gives halo2-axiom the randomness and the environment
+//! variable that it needs.
+
+use std::io::{self, Read as _, Write as _};
+use std::sync::Arc;
+
+use aureole_ipa::params_in_memory;
+use aureole_ir::CheckedCircuit;
+use aureole_proof_file::ProofFile;
+use aureole_verify::{Cause, Computed, Parameters, PastaParams, Recipient, Verdict, verify};
+use serde_json::json;
+
+/// The files of the parameters over Pasta from [`SHIPPED_K_MIN`] on, one after another. Computing
+/// those for 2^10 rows would take seconds. Each is used only if it has its known digest.
+const SHIPPED: &[u8] = include_bytes!("../pasta.params");
+const SHIPPED_K_MIN: u32 = 4;
+
+struct Shipped;
+
+impl Parameters for Shipped {
+    fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
+        let k = circuit.shape().k;
+        // A file has k, two points for each row and two more.
+        let bytes = |k: u32| 4 + 32 * ((2_usize << k) + 2);
+        let start: usize = (SHIPPED_K_MIN..k).map(bytes).sum();
+        match SHIPPED.get(start..).and_then(|rest| rest.get(..bytes(k))) {
+            Some(file) => Ok(Arc::new(params_in_memory(k, file)?)),
+            None => Computed.pasta(circuit),
+        }
+    }
+}
+
+fn main() -> io::Result<()> {
+    let answer = match judge() {
+        Ok(verdict) => json!({ "verdict": verdict }),
+        Err(error) => {
+            let first: &dyn std::error::Error = &*error;
+            let chain = std::iter::successors(Some(first), |&error| error.source());
+            json!({ "error": Vec::from_iter(chain.map(ToString::to_string)).join(": ") })
+        }
+    };
+    writeln!(io::stdout(), "{answer}")
+}
+
+fn judge() -> Result<Verdict, Cause> {
+    let (mut line, mut file) = (String::new(), Vec::new());
+    io::stdin().read_line(&mut line)?;
+    io::stdin().read_to_end(&mut file)?;
+    let recipient: Recipient = serde_json::from_str(&line)
+        .map_err(|error| format!("the options are malformed: {error}"))?;
+    Ok(verify(&ProofFile::read(&file)?, &recipient, &Shipped)?)
+}
