@@ -27,7 +27,7 @@ use aureole_client::{
 };
 use aureole_ir::{Backend, Circuit, FieldElement, parse_element};
 use aureole_proof_file::ProofFile;
-use aureole_worker::together;
+use aureole_worker_engine::together;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -12,8 +12,8 @@ use aureole_node::Schema;
 use aureole_prover::{K_MAX, LARGE_KEY_CELLS, check_unused_rows, circuit_limits, key_cells};
 use aureole_runtime::{Description, ScanReport};
 use aureole_store::{Digest, Secret};
-use aureole_worker::together::{self, BadInput};
-use aureole_worker::{
+use aureole_worker_engine::together::{self, BadInput};
+use aureole_worker_engine::{
     Pipeline, Prepared, Problem, Proved, ProvedInput, Sandboxes, Stage, Unsatisfied, clean_problem,
     clean_problem_at,
 };
@@ -350,7 +350,7 @@ pub(crate) fn nondeterministic(what: &str) -> Problem {
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "it is handed to map_err")]
-pub(crate) fn refused(error: aureole_worker::Error) -> Problem {
+pub(crate) fn refused(error: aureole_worker_engine::Error) -> Problem {
     match error.needed_memory() {
         // There is no larger worker to wait for.
         Some(_) => clean_problem("limits.cost", &error),

@@ -32,10 +32,10 @@ fn main() -> ExitCode {
     }
     // A child process of a node has no runtime, no log and no business with the rest.
     if let Command::Child(child) = &arguments.command {
-        return aureole_worker::child::run(match child {
-            Child::Compile => aureole_worker::child::Kind::Compile,
-            Child::Sandbox => aureole_worker::child::Kind::Sandbox,
-            Child::Prover => aureole_worker::child::Kind::Prover,
+        return aureole_worker_engine::child::run(match child {
+            Child::Compile => aureole_worker_engine::child::Kind::Compile,
+            Child::Sandbox => aureole_worker_engine::child::Kind::Sandbox,
+            Child::Prover => aureole_worker_engine::child::Kind::Prover,
         });
     }
     #[cfg(feature = "evm")]

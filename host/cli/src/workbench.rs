@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use aureole_store::Depot;
-use aureole_worker::{
+use aureole_worker_engine::{
     ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig, Setup, cores, memory_bytes,
 };
 

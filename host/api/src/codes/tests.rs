@@ -63,12 +63,13 @@ fn the_page_in_the_repository_is_the_generated_one() {
 }
 
 /// Crates that name codes as strings.
-const ROOMS: [&str; 7] = [
+const ROOMS: [&str; 8] = [
     "../cluster/coordinator",
     "../cluster/ledger",
     "../prove/prover",
     "../sandbox/runtime",
     "../cluster/store",
+    "../cluster/engine",
     "../cluster/worker",
     "../../plugins/ir",
 ];

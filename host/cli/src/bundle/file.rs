@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail, ensure};
 use aureole_proof_file::limits::FILE_BYTES_MAX;
 use aureole_proof_file::{CircuitBytes, Error, ProofFile, PublicInput, Revocation};
 use aureole_receipts::Digest;
-use aureole_worker::together;
+use aureole_worker_engine::together;
 
 use super::{Bundle, Manifest, read_bounded};
 use crate::print;

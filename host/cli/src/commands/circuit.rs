@@ -166,7 +166,7 @@ async fn check(
         (
             report,
             bytes.and_then(|bytes| {
-                Recording::decode(aureole_worker::together::split(&bytes).1).ok()
+                Recording::decode(aureole_worker_engine::together::split(&bytes).1).ok()
             }),
         )
     };
@@ -189,7 +189,7 @@ async fn check(
 }
 
 fn local_report(broken: Option<aureole_prover::Unsatisfied>) -> CheckReport {
-    let Some(broken) = broken.map(aureole_worker::Unsatisfied) else {
+    let Some(broken) = broken.map(aureole_worker_engine::Unsatisfied) else {
         return CheckReport {
             satisfied: true,
             code: None,

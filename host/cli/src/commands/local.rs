@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::bail;
 use aureole_client::ceremony;
 use aureole_proof_file::{Bytes, Presentation};
-use aureole_worker::Stage;
+use aureole_worker_engine::Stage;
 use serde_json::{Value, json};
 
 use super::recorded::Recorded;
@@ -114,7 +114,7 @@ pub(crate) async fn run(
     let contract = prepared.report.contract;
     let mut calldata = None;
     if let Some(contract) = &contract {
-        let bytes = aureole_worker::together::calldata(
+        let bytes = aureole_worker_engine::together::calldata(
             &circuit.public_inputs,
             &proved.public_inputs,
             &proved.proof,

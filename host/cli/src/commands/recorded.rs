@@ -10,7 +10,7 @@ use aureole_ir::{Annotations, Witness};
 use aureole_prover::K_MAX;
 use aureole_runtime::Description;
 use aureole_store::Secret;
-use aureole_worker::{SecondPhase, together};
+use aureole_worker_engine::{SecondPhase, together};
 use serde_json::Value;
 
 use super::{Context, read_json};

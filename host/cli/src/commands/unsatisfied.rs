@@ -15,7 +15,10 @@ pub(crate) fn refusal(output: Output, broken: Unsatisfied, circuit: &Circuit) ->
     if output == Output::Text {
         print(&failures(&broken), broken.more, Some(circuit));
     }
-    anyhow::anyhow!("{}", aureole_worker::Unsatisfied(broken).to_problem())
+    anyhow::anyhow!(
+        "{}",
+        aureole_worker_engine::Unsatisfied(broken).to_problem()
+    )
 }
 
 /// Prints failures; the circuit gives formulas where it is at hand.

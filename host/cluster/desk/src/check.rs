@@ -11,7 +11,7 @@ use aureole_ledger::{Digest, TenantId};
 use aureole_prover::{Failure, Fault, Values};
 use aureole_store::Secret;
 use aureole_verbs::{Caller, CheckInput, DrawCircuit};
-use aureole_worker::{Provers, Sandboxes, SecondPhase, Unsatisfied};
+use aureole_worker_engine::{Provers, Sandboxes, SecondPhase, Unsatisfied};
 
 use super::{Desk, Handle, blocking, circuits::usable, permits::Permits, storage};
 
@@ -58,7 +58,10 @@ impl Checker {
         }
     }
 
-    async fn run(&self, job: Job) -> Result<Result<Duration, Unsatisfied>, aureole_worker::Error> {
+    async fn run(
+        &self,
+        job: Job,
+    ) -> Result<Result<Duration, Unsatisfied>, aureole_worker_engine::Error> {
         let Job {
             component,
             circuit,
@@ -95,14 +98,14 @@ impl Checker {
         circuit: Digest,
         title: String,
         plugin: Option<(Digest, Vec<u8>)>,
-    ) -> Result<rest::Drawing, aureole_worker::Error> {
+    ) -> Result<rest::Drawing, aureole_worker_engine::Error> {
         let mut names = None;
         if let Some((component, params)) = plugin {
             let size = self.provers.open(&circuit).await?.size().await?;
             let sandboxes = self.sandboxes.for_cells(size.advice_cells);
             match sandboxes.annotate(&component, &params).await {
                 // A plugin that cannot name its regions still has a circuit.
-                Err(aureole_worker::Error::Refused(_)) => {}
+                Err(aureole_worker_engine::Error::Refused(_)) => {}
                 annotated => names = Some(annotated?.value),
             }
         }
@@ -190,7 +193,7 @@ impl Handle<CheckInput> for Desk {
                 more: 0,
             }),
             Ok(Err(unsatisfied)) => Ok(report(&unsatisfied)),
-            Err(aureole_worker::Error::Refused(problem))
+            Err(aureole_worker_engine::Error::Refused(problem))
                 if problem.code == "witness.unsatisfied" =>
             {
                 Ok(rest::CheckReport::of_accumulator(problem.detail))
@@ -206,7 +209,7 @@ impl Desk {
         let read = self.depot.get(digest, PARAMS_BYTES_MAX).await;
         let params =
             read.map_err(|error| storage(&error, "the circuit's parameters cannot be read"))?;
-        Ok(aureole_worker::together::split(&params).1.to_vec())
+        Ok(aureole_worker_engine::together::split(&params).1.to_vec())
     }
 
     /// Converts a problem and adds the failures from the report that the worker stored in the

@@ -7,7 +7,7 @@ use aureole_ledger::{
 };
 use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, DownloadCircuit, GetCircuit, PutCircuit};
-use aureole_worker::together;
+use aureole_worker_engine::together;
 use serde_json::Value;
 
 use super::{Desk, Handle, api_problem, blocking, intake::Incoming, plugins::sees, storage};

@@ -24,7 +24,7 @@ impl Handle<GetContract> for Desk {
             return Err(Problem::new(codes::circuit::NO_CONTRACT, detail));
         }
         let written = self.verifications.contract(&caller.tenant, &facts);
-        let aureole_worker::Contract {
+        let aureole_worker_engine::Contract {
             solidity,
             abi,
             solc_version,
@@ -96,7 +96,7 @@ impl Desk {
                 .map_err(|error| storage(&error, "a task's public inputs are damaged"))?;
             flat.extend(element.0);
         }
-        let calldata = aureole_worker::together::calldata(&inputs, &flat, bytes);
+        let calldata = aureole_worker_engine::together::calldata(&inputs, &flat, bytes);
         proof.calldata = Some(format!("0x{}", hex::encode(calldata)));
         // A task that an older version archived has no mark yet.
         proof.forgeable = contract.forgeable;

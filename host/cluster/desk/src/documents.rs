@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use aureole_api::{Problem, codes};
 use aureole_ledger::Digest;
 use aureole_store::SharedBlobs;
-use aureole_worker::together;
+use aureole_worker_engine::together;
 use serde_json::Value;
 
 use crate::storage;

@@ -40,7 +40,7 @@ impl Desk {
         let (desk, tenant, input) = (self.clone(), tenant.clone(), Arc::clone(input));
         let taken = blocking(move || {
             let plain = match input.as_array().filter(|_| is_list) {
-                Some(inputs) => aureole_worker::together::lines(inputs),
+                Some(inputs) => aureole_worker_engine::together::lines(inputs),
                 None => Private::new(input.to_string().into_bytes()),
             };
             let idempotency = circuit.and_then(|circuit| {

@@ -10,7 +10,7 @@ use aureole_proof_file::limits::CIRCUIT_BYTES_MAX;
 use aureole_proof_file::{Bytes, CircuitBytes, Presentation, ProofFile, PublicInput, Revocation};
 use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, GetProof, GetProofFile, GetReceipt, GetTask, Perform};
-use aureole_worker::together;
+use aureole_worker_engine::together;
 
 use super::{Desk, Handle, blocking, contracts::is_forgeable, storage};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use aureole_coordinator::blobs::{KeyRing, Links};
 use aureole_coordinator::{Coordinator, DialNothing, SystemClock};
 use aureole_store::{Depot, InputVault, SharedBlobs};
-use aureole_worker::{ChildCommand, Provers, ProversConfig};
+use aureole_worker_engine::{ChildCommand, Provers, ProversConfig};
 use tempfile::TempDir;
 
 use crate::verifier::ChildVerifier;

@@ -4,7 +4,7 @@
 use aureole_api::{Problem, rest};
 use aureole_ledger::{CircuitId, Digest, PluginRecord};
 use aureole_verbs::{Caller, Target};
-use aureole_worker::together;
+use aureole_worker_engine::together;
 use serde_json::Value;
 
 use super::{Desk, circuits::usable};

@@ -1,5 +1,5 @@
 //! One proof for many inputs. The number of inputs is a parameter of the circuit (see
-//! [`aureole_worker::together`]), so the ledger has an ordinary circuit and an ordinary task.
+//! [`aureole_worker_engine::together`]), so the ledger has an ordinary circuit and an ordinary task.
 
 use aureole_api::{Problem, codes, internal::TOGETHER, rest};
 use aureole_ledger::{CircuitId, State};

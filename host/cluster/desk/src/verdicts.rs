@@ -10,7 +10,7 @@ use aureole_api::{Problem, rest};
 use aureole_coordinator::{Claim, Verdict, Verifier as _, VerifyError};
 use aureole_ledger::{CircuitFacts, TenantId};
 use aureole_verbs::{Caller, VerifyProofs};
-use aureole_worker::Contract;
+use aureole_worker_engine::Contract;
 
 use super::{
     Desk, Handle,
@@ -158,7 +158,7 @@ mod tests {
 
     use aureole_api::codes;
     use aureole_store::Depot;
-    use aureole_worker::{ChildCommand, Provers, ProversConfig};
+    use aureole_worker_engine::{ChildCommand, Provers, ProversConfig};
     use tokio::sync::oneshot;
 
     use super::*;

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use async_trait::async_trait;
 use aureole_coordinator::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
 use aureole_ledger::{CircuitFacts, Digest};
-use aureole_worker::{Contract, Provers};
+use aureole_worker_engine::{Contract, Provers};
 
 /// The program, as receipts name it.
 const PROGRAM: &str = concat!("aureole ", env!("CARGO_PKG_VERSION"));
@@ -150,7 +150,7 @@ impl Verifier for ChildVerifier {
 #[allow(clippy::unwrap_used, reason = "tests")]
 mod tests {
     use aureole_store::Depot;
-    use aureole_worker::{ChildCommand, ProversConfig};
+    use aureole_worker_engine::{ChildCommand, ProversConfig};
 
     use super::*;
 

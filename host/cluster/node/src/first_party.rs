@@ -59,7 +59,7 @@ const LIABILITIES: (&str, &[u8]) = (
 );
 
 /// The plugins that are registered on demand, so that they do not slow a node's start.
-const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker::USES_CEREMONY {
+const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker_engine::USES_CEREMONY {
     true => &[
         (
             "lean-imt",

@@ -1,6 +1,6 @@
 //! How much memory there is for proofs.
 
-use aureole_worker::memory_bytes;
+use aureole_worker_engine::memory_bytes;
 
 use crate::config::Config;
 

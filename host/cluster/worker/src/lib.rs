@@ -1,52 +1,17 @@
-//! The worker of a node: gets tasks, builds witnesses and makes proofs in child processes.
+//! The worker of a node: takes leases from the coordinators, has the engine prove them, and reports the results.
 //!
 //! ```text
-//!  coordinators ══ leases, results ══ Worker ──┬── Sandboxes ── sandbox and compile children
-//!                                              └── Provers ──── prover children
+//!  coordinators ══ leases, results, blobs ══ Worker ── the engine's sandboxes and provers
 //! ```
 //!
-//! Plugins and halo2 run only in child processes of the same binary, with low priority and limited
-//! memory and processor time. A crash becomes a typed error, cancelling kills the process, and the
-//! node keeps running. [`child::run`] is the main program of such a process.
+//! A worker is built from the engine's types, so this crate exports them too.
 
-mod capacity;
-mod ceremony;
-pub mod child;
 mod connect;
-mod error;
-mod frame;
-mod lent;
 mod limits;
-mod message;
-mod phase;
-mod pipeline;
-mod pool;
-mod problem;
-mod process;
-mod processor_time;
-mod provers;
 mod remote;
-mod sandboxes;
-mod spans;
-pub mod together;
-mod transit;
-mod unsatisfied;
 mod worker;
 
-pub use aureole_prover::{CeremonyFile, Contract, ProverKind, USES_CEREMONY, ceremony_files};
-pub use capacity::{cores, memory_bytes};
-pub use ceremony::fetch_ceremony;
+pub use aureole_worker_engine::*;
 pub use connect::{Connect, ConnectError};
-pub use error::{Error, Seen};
-pub use limits::VERIFY_BATCH_MAX;
-pub use message::{CircuitLimits, Prepared, Setup, Size, Stage};
-pub use phase::SecondPhase;
-pub use pipeline::{Pipeline, ProvedInput};
-pub use problem::{Problem, clean_problem, clean_problem_at};
-pub use process::ChildCommand;
-pub use provers::{Proved, Provers, ProversConfig, Session, Verdicts};
 pub use remote::{RemoteBlobs, RemoteConfig};
-pub use sandboxes::{Sandboxes, SandboxesConfig, Timed};
-pub use transit::{Transit, Witnessed};
-pub use unsatisfied::Unsatisfied;
 pub use worker::{Worker, WorkerConfig, WorkerMonitor};

@@ -12,7 +12,7 @@
 //! the object store: see `direct.rs`.
 
 mod cache;
-pub(crate) mod direct;
+mod direct;
 mod home;
 
 use std::collections::BTreeMap;

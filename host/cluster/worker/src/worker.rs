@@ -39,11 +39,11 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use zeroize::Zeroize as _;
 
+use crate::Error;
+use crate::Provers;
+use crate::Sandboxes;
 use crate::connect::Connect;
-use crate::error::Error;
 use crate::limits::{EXIT_TIMEOUT, HAND_BACK_TIMEOUT};
-use crate::provers::Provers;
-use crate::sandboxes::Sandboxes;
 use caller::Caller;
 use heartbeat::{Beats, Heartbeat};
 use report::Reporter;

@@ -41,7 +41,7 @@ const TOP_LEVEL: [&str; 13] = [
 ];
 
 /// Which crates of ours a crate may import; a crate that is not listed may import any.
-const ARROWS: [(&str, &[&str]); 43] = [
+const ARROWS: &[(&str, &[&str])] = &[
     ("plugins/ir", &[]),
     ("plugins/bn254", &[]),
     ("plugins/sdk", &["ir", "bn254"]),
@@ -84,7 +84,7 @@ const ARROWS: [(&str, &[&str]); 43] = [
         &["ledger", "receipts", "store", "api", "telemetry"],
     ),
     (
-        "host/cluster/worker",
+        "host/cluster/engine",
         &[
             "api",
             "draw",
@@ -94,6 +94,18 @@ const ARROWS: [(&str, &[&str]); 43] = [
             "prover",
             "store",
             "telemetry",
+        ],
+    ),
+    (
+        "host/cluster/worker",
+        &[
+            "api",
+            "ir",
+            "ledger",
+            "prover",
+            "store",
+            "telemetry",
+            "worker-engine",
         ],
     ),
     ("host/cluster/verbs", &["ledger", "api"]),
@@ -121,7 +133,7 @@ const ARROWS: [(&str, &[&str]); 43] = [
             "telemetry",
             "verbs",
             "webhooks",
-            "worker",
+            "worker-engine",
         ],
     ),
     ("host/client", &["api"]),

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use aureole_ir::Lint;
 use aureole_prover::K_MAX;
 use aureole_runtime::{Description, ScanReport};
-use aureole_worker::Problem;
+use aureole_worker_engine::Problem;
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};

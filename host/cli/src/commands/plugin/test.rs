@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
 use aureole_prover::K_MAX;
-use aureole_worker::Problem;
+use aureole_worker_engine::Problem;
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};

@@ -133,7 +133,7 @@ pub(super) fn judge(
 
 /// Refuses a verifying key that this machine cannot hold.
 fn check_memory(needed: u64) -> anyhow::Result<()> {
-    let there = aureole_worker::memory_bytes();
+    let there = aureole_worker_engine::memory_bytes();
     ensure!(
         needed <= there,
         "the circuit's verifying key needs about {needed} bytes of memory, this machine has {there}: use --on-node"

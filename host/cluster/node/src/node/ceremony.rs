@@ -15,7 +15,7 @@ use aureole_coordinator::Coordinator;
 use aureole_ledger::CeremonyParams;
 use aureole_store::{BLOB_BYTES_MAX, Digest, SharedBlobs};
 use aureole_verbs::{KeepCeremony, KeepParams};
-use aureole_worker::{CeremonyFile, ceremony_files, fetch_ceremony};
+use aureole_worker_engine::{CeremonyFile, ceremony_files, fetch_ceremony};
 use tokio_util::sync::CancellationToken;
 
 use crate::relay::Relay;

@@ -17,7 +17,7 @@ use aureole_receipts::SignerKey;
 use aureole_store::{ArchivePlace, Cache, Depot, DepotConfig, InputVault, SharedBlobs};
 use aureole_telemetry::LeaderMeters;
 use aureole_webhooks::{Courier, Sender, SystemResolver};
-use aureole_worker::{Provers, ProversConfig, Sandboxes};
+use aureole_worker_engine::{Provers, ProversConfig, Sandboxes};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;

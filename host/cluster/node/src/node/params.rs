@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use aureole_prover::ParamsDir;
 use aureole_store::SharedBlobs;
-use aureole_worker::{Provers, ProversConfig, cores};
+use aureole_worker_engine::{Provers, ProversConfig, cores};
 use tokio_util::sync::CancellationToken;
 
 use super::{StartError, provers_config};

@@ -30,7 +30,7 @@ use aureole_verbs::{
     Caller, CancelTask, Condition, Credential, GetTask, KeyHash, Perform as _, PutTenant,
     entity_tag,
 };
-use aureole_worker::{ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig};
+use aureole_worker_engine::{ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig};
 use futures::Stream;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

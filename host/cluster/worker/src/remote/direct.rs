@@ -14,21 +14,22 @@ use tonic::{Code, Status};
 
 use super::RemoteBlobs;
 use crate::limits::BLOB_PUT_TIMEOUT;
+use crate::{FileGroup, SharedFiles};
 
 /// Why a transfer failed. It is only logged.
-pub(crate) type Failure = Box<dyn StdError + Send + Sync>;
+type Failure = Box<dyn StdError + Send + Sync>;
 
 /// A shared file that a coordinator has checked.
 #[derive(Debug)]
-pub(crate) struct Offered {
-    pub(crate) name: SharedName,
-    pub(crate) bytes: u64,
+struct Offered {
+    name: SharedName,
+    bytes: u64,
     digest: Digest,
     address: Address,
 }
 
 /// Logs a failure, unless the cluster only has no direct transfers.
-pub(crate) fn noted<T>(what: &str, result: Result<T, Failure>) -> Option<T> {
+fn noted<T>(what: &str, result: Result<T, Failure>) -> Option<T> {
     let is_off = |status: &Status| status.code() == Code::Unimplemented;
     let result = result.inspect_err(|error| {
         if !error.downcast_ref().is_some_and(is_off) {
@@ -61,7 +62,7 @@ impl RemoteBlobs {
     }
 
     /// The shared files whose names begin with `prefix`.
-    pub(crate) async fn offered(&self, prefix: &str) -> Result<Vec<Offered>, Failure> {
+    async fn offered(&self, prefix: &str) -> Result<Vec<Offered>, Failure> {
         let request = v1::SharedRequest {
             prefix: prefix.to_owned(),
         };
@@ -81,19 +82,14 @@ impl RemoteBlobs {
     }
 
     /// Fetches a shared file, and checks its digest.
-    pub(crate) async fn fetch_shared(&self, file: &Offered) -> Result<BlobFile, Failure> {
+    async fn fetch_shared(&self, file: &Offered) -> Result<BlobFile, Failure> {
         let depot = self.inner.cache.depot();
         let fetched = file.address.download(depot, &file.digest, file.bytes);
         Ok(fetched.await?.file())
     }
 
     /// Says that this worker has made a file, and stores it if the store lacks it.
-    pub(crate) async fn share(
-        &self,
-        worker: &str,
-        folder: &Path,
-        name: &SharedName,
-    ) -> Result<(), Failure> {
+    async fn share(&self, worker: &str, folder: &Path, name: &SharedName) -> Result<(), Failure> {
         let source = Box::pin(tokio::fs::File::open(folder.join(name.as_str())).await?);
         let depot = self.inner.cache.depot();
         let copy = depot.receive_stream(source, BLOB_BYTES_MAX).await?;
@@ -136,6 +132,41 @@ impl RemoteBlobs {
         let client = home.ok_or("no coordinator is known")?.direct();
         let reply = timeout(BLOB_PUT_TIMEOUT, call(client, request)).await??;
         Ok(reply.into_inner())
+    }
+}
+
+#[async_trait::async_trait]
+impl SharedFiles for RemoteBlobs {
+    async fn fetch(&self, group: &FileGroup) {
+        let fetched = async {
+            let (here, files) = (group.here(), self.offered(&group.prefix).await?);
+            for file in files {
+                if here.contains(&file.name) {
+                    continue;
+                }
+                group
+                    .add(&file.name, file.bytes, self.fetch_shared(&file))
+                    .await?;
+                let name = file.name.as_str();
+                tracing::info!(name, bytes = file.bytes, "fetched a shared file");
+            }
+            Ok(())
+        };
+        noted("fetch shared keys", fetched.await);
+    }
+
+    async fn offer(&self, worker: &str, group: &FileGroup) -> bool {
+        let offered = async {
+            let there = self.offered(&group.prefix).await?;
+            for name in group.here() {
+                if there.iter().all(|file| file.name != name) {
+                    self.share(worker, &group.folder, &name).await?;
+                    tracing::info!(name = name.as_str(), "shared a file");
+                }
+            }
+            Ok(())
+        };
+        noted("share keys", offered.await).is_some()
     }
 }
 

@@ -8,11 +8,11 @@ use aureole_store::Digest;
 
 use super::Context;
 use super::running::AttemptKey;
-use crate::error::Error;
+use crate::Error;
+use crate::Problem;
+use crate::Size;
+use crate::Timed;
 use crate::limits::RECORDING_KEPT;
-use crate::message::Size;
-use crate::problem::Problem;
-use crate::sandboxes::Timed;
 use crate::together;
 
 /// The last recording whose attempt had too little memory set aside. Its task usually returns to this worker.

@@ -15,15 +15,15 @@ use super::report::Done;
 use super::running::AttemptKey;
 use super::waits::Waits;
 use super::{Context, admission};
-use crate::error::Error;
+use crate::Error;
+use crate::Problem;
+use crate::Unsatisfied;
 use crate::limits::{PARAMS_BYTES_MAX, REPORT_TIMEOUT, SEALED_BYTES_MAX};
-use crate::message::{Prepared, Size, Stage};
-use crate::pipeline::{Pipeline, ProvedInput};
-use crate::problem::Problem;
 use crate::remote::may_pass;
 use crate::spans;
 use crate::together::{self, BadInput};
-use crate::unsatisfied::Unsatisfied;
+use crate::{Pipeline, ProvedInput};
+use crate::{Prepared, Size, Stage};
 
 type Timings = Vec<(Stage, Duration)>;
 

@@ -17,10 +17,10 @@ use super::caller::Caller;
 use super::join::warm;
 use super::route::{Leader, Route};
 use super::running::{AttemptKey, Ended, Running};
+use crate::Error;
+use crate::Provers;
 use crate::connect::Connect;
-use crate::error::Error;
 use crate::limits::{HEARTBEAT_TIMEOUT, HEARTBEATS_MISSED_MAX};
-use crate::provers::Provers;
 
 /// The heartbeat thread.
 #[derive(Debug)]
@@ -167,9 +167,9 @@ mod tests {
     use tonic::transport::Channel;
 
     use super::*;
+    use crate::ChildCommand;
+    use crate::ProversConfig;
     use crate::connect::ConnectError;
-    use crate::process::ChildCommand;
-    use crate::provers::ProversConfig;
 
     #[test]
     fn the_thread_ends_while_a_name_is_still_being_resolved() {

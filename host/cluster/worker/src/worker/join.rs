@@ -19,8 +19,8 @@ use tracing::Instrument as _;
 use super::running::{AttemptKey, Ended, Guard};
 use super::waits::Waits;
 use super::{Context, name, run_attempt};
+use crate::Provers;
 use crate::limits::{CALL_TIMEOUT, JOIN_TIMEOUT, STEADY, WARM_ANNOUNCED_MAX};
-use crate::provers::Provers;
 use crate::spans;
 
 /// The names of this build's proving backends.

@@ -21,10 +21,10 @@ use super::caller::Caller;
 use super::route::Route;
 use super::running::{AttemptKey, Ended, Guard, Running};
 use super::waits::Waits;
-use crate::error::Error;
+use crate::Error;
+use crate::Problem;
+use crate::Stage;
 use crate::limits::{CALL_TIMEOUT, COMPLETE_TIMEOUT, REPORT_TIMEOUT};
-use crate::message::Stage;
-use crate::problem::Problem;
 
 /// Most stages queued for reporting. An attempt has six, and each is sent within a millisecond.
 const STAGES_MAX: usize = 256;
@@ -92,7 +92,7 @@ impl Reporter {
         let request = v1::ProgressRequest {
             worker_id: self.worker_id.clone(),
             attempt: Some(key.to_proto()),
-            stage: stage.to_proto().into(),
+            stage: stage_to_proto(stage).into(),
         };
         if self.stages.try_send(request).is_err() {
             tracing::debug!(task = %key.task, stage = stage.name(), "could not report a stage");
@@ -117,7 +117,7 @@ impl Reporter {
                 .timings
                 .iter()
                 .map(|(stage, time)| v1::StageTiming {
-                    stage: stage.to_proto().into(),
+                    stage: stage_to_proto(*stage).into(),
                     micros: u64::try_from(time.as_micros()).unwrap_or(u64::MAX),
                 })
                 .collect(),
@@ -320,17 +320,13 @@ async fn tell_stages(
     }
 }
 
-// === impl Stage ===
-
-impl Stage {
-    fn to_proto(self) -> v1::Stage {
-        match self {
-            Self::Compile => v1::Stage::Compile,
-            Self::Inspect => v1::Stage::Inspect,
-            Self::Keygen => v1::Stage::Keygen,
-            Self::Witness => v1::Stage::Witness,
-            Self::Check => v1::Stage::Check,
-            Self::Prove => v1::Stage::Prove,
-        }
+fn stage_to_proto(stage: Stage) -> v1::Stage {
+    match stage {
+        Stage::Compile => v1::Stage::Compile,
+        Stage::Inspect => v1::Stage::Inspect,
+        Stage::Keygen => v1::Stage::Keygen,
+        Stage::Witness => v1::Stage::Witness,
+        Stage::Check => v1::Stage::Check,
+        Stage::Prove => v1::Stage::Prove,
     }
 }

@@ -9,8 +9,8 @@ use aureole_api::internal::v1;
 use aureole_store::TaskId;
 use tokio::sync::watch;
 
+use crate::Stage;
 use crate::limits::{HEARTBEAT, HEARTBEAT_MIN};
-use crate::message::Stage;
 
 /// A task and its attempt number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

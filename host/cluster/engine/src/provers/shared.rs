@@ -4,25 +4,35 @@
 //! Afterwards it offers those that it had to make. The coordinators decide which files are handed on.
 
 use std::collections::BTreeSet;
+use std::error::Error;
+use std::fmt::Debug;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use aureole_prover::KeyFiles;
-use aureole_store::SharedName;
+use aureole_store::{BlobFile, SharedName};
 use tokio::sync::Mutex;
 
 use super::{Inner, Provers};
 use crate::ceremony::write;
 use crate::limits::PARAMS_AT_START_K_MAX;
 use crate::message::Size;
-use crate::remote::RemoteBlobs;
-use crate::remote::direct::{Failure, noted};
+
+/// Moves files between this machine and the other workers. A failure is only logged: the files are made here then.
+#[async_trait::async_trait]
+pub trait SharedFiles: Debug + Send + Sync {
+    /// Fetches the files of the group that this machine lacks.
+    async fn fetch(&self, group: &FileGroup);
+
+    /// Offers the group's files under a worker's name, and returns whether that succeeded.
+    async fn offer(&self, worker: &str, group: &FileGroup) -> bool;
+}
 
 /// This worker's way to the shared files.
 #[derive(Debug)]
 pub(super) struct Sharing {
-    remote: Arc<RemoteBlobs>,
+    remote: Arc<dyn SharedFiles>,
     worker: String,
     /// Held during a fetch, so that two slots do not fetch one file.
     fetching: Mutex<()>,
@@ -31,9 +41,12 @@ pub(super) struct Sharing {
 }
 
 /// The files of a folder whose names begin alike: one circuit's keys, or the parameters for one k.
-struct Group {
-    folder: PathBuf,
-    prefix: String,
+#[derive(Debug)]
+pub struct FileGroup {
+    /// Where prover processes look for the files.
+    pub folder: PathBuf,
+    /// How their names begin.
+    pub prefix: String,
     /// The folder's limit, if it has one.
     room: Option<KeyFiles>,
 }
@@ -42,7 +55,7 @@ struct Group {
 
 impl Provers {
     /// Shares keys and parameters under this worker's name, if the coordinators allow it.
-    pub fn share_files(&self, remote: Arc<RemoteBlobs>, worker: String) {
+    pub fn share_files(&self, remote: Arc<impl SharedFiles + 'static>, worker: String) {
         self.inner.sharing.get_or_init(|| Sharing {
             remote,
             worker,
@@ -61,7 +74,10 @@ impl Inner {
             return;
         };
         for group in self.groups(size) {
-            noted("fetch shared keys", sharing.fetch(&group).await);
+            if group.here().is_empty() {
+                let _turn = sharing.fetching.lock().await;
+                sharing.remote.fetch(&group).await;
+            }
         }
     }
 
@@ -72,21 +88,23 @@ impl Inner {
         }
         for group in self.groups(size) {
             let inner = Arc::clone(self);
-            tokio::spawn(
-                async move { noted("share keys", inner.sharing.get()?.offer(&group).await) },
-            );
+            tokio::spawn(async move {
+                if let Some(sharing) = inner.sharing.get() {
+                    sharing.offer(group).await;
+                }
+            });
         }
     }
 
-    fn groups(&self, size: &Size) -> Vec<Group> {
+    fn groups(&self, size: &Size) -> Vec<FileGroup> {
         let params = size.pasta_k.filter(|k| *k > PARAMS_AT_START_K_MAX);
-        let params = params.map(|k| Group {
+        let params = params.map(|k| FileGroup {
             folder: self.config.params_dir.clone(),
             prefix: format!("halo2-ipa-vesta-k{k}."),
             room: None,
         });
         let has_files = size.is_large && self.config.key_files_bytes > 0;
-        let keys = has_files.then(|| Group {
+        let keys = has_files.then(|| FileGroup {
             folder: self.config.keys_dir.clone(),
             prefix: format!("{}-", hex::encode(size.key_prefix.0)),
             room: Some(self.config.key_files()),
@@ -98,50 +116,38 @@ impl Inner {
 // === impl Sharing ===
 
 impl Sharing {
-    async fn fetch(&self, group: &Group) -> Result<(), Failure> {
-        if !group.here().is_empty() {
-            return Ok(());
-        }
-        let _turn = self.fetching.lock().await;
-        let (here, mut files) = (group.here(), self.remote.offered(&group.prefix).await?);
-        files.retain(|file| !here.contains(&file.name));
-        for file in files {
-            if let Some(room) = group.room.clone() {
-                let bytes = file.bytes;
-                tokio::task::spawn_blocking(move || room.make_room(bytes)).await??;
-            }
-            let blob = self.remote.fetch_shared(&file).await?;
-            let path = group.folder.join(file.name.as_str());
-            tokio::task::spawn_blocking(move || write(&path, |to| blob.copy_to(to))).await??;
-            let name = file.name.as_str();
-            tracing::info!(name, bytes = file.bytes, "fetched a shared file");
-        }
-        Ok(())
-    }
-
-    async fn offer(&self, group: &Group) -> Result<(), Failure> {
+    async fn offer(&self, group: FileGroup) {
         let mut offered = self.offered.lock().await;
-        if offered.contains(&group.prefix) {
-            return Ok(());
+        if !offered.contains(&group.prefix) && self.remote.offer(&self.worker, &group).await {
+            offered.insert(group.prefix);
         }
-        let there = self.remote.offered(&group.prefix).await?;
-        for name in group.here() {
-            if there.iter().all(|file| file.name != name) {
-                let shared = self.remote.share(&self.worker, &group.folder, &name);
-                shared.await?;
-                tracing::info!(name = name.as_str(), "shared a file");
-            }
-        }
-        offered.insert(group.prefix.clone());
-        Ok(())
     }
 }
 
-// === impl Group ===
+// === impl FileGroup ===
 
-impl Group {
+impl FileGroup {
+    /// Makes room for a file of so many bytes, then awaits it and puts it into the folder.
+    ///
+    /// # Errors
+    /// If the file does not arrive, or the folder cannot take it.
+    pub async fn add(
+        &self,
+        name: &SharedName,
+        bytes: u64,
+        file: impl Future<Output = Result<BlobFile, Box<dyn Error + Send + Sync>>>,
+    ) -> Result<(), Box<dyn Error + Send + Sync>> {
+        if let Some(room) = self.room.clone() {
+            tokio::task::spawn_blocking(move || room.make_room(bytes)).await??;
+        }
+        let (blob, path) = (file.await?, self.folder.join(name.as_str()));
+        tokio::task::spawn_blocking(move || write(&path, |to| blob.copy_to(to))).await??;
+        Ok(())
+    }
+
     /// Its finished files on this machine.
-    fn here(&self) -> Vec<SharedName> {
+    #[must_use]
+    pub fn here(&self) -> Vec<SharedName> {
         let entries = fs::read_dir(&self.folder).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| SharedName::new(entry.file_name().to_str()?));
         let is_finished = |name: &str| {

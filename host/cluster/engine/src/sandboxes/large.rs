@@ -89,7 +89,7 @@ impl Sandboxes {
     }
 
     /// The same sandboxes, whose memory is raised to so many bytes at most.
-    pub(crate) fn up_to(&self, bytes: u64) -> Self {
+    pub fn up_to(&self, bytes: u64) -> Self {
         let mut lowered = self.clone();
         lowered.room.ceiling = self.room.ceiling.min(bytes);
         lowered

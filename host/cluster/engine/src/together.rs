@@ -191,7 +191,8 @@ impl Pipeline<'_> {
     }
 }
 
-pub(crate) fn placed(index: usize, error: Error) -> Error {
+/// Makes an error name the input that caused it.
+pub fn placed(index: usize, error: Error) -> Error {
     match error {
         Error::Refused(problem) => Error::Refused(of_input(index, problem)),
         error => error,

@@ -13,7 +13,7 @@ use crate::child::Kind;
 use crate::message::Stage;
 
 /// The span of an attempt, in the trace that its lease names. An empty traceparent names no trace.
-pub(crate) fn attempt(task: TaskId, attempt: u32, work: &'static str, traceparent: &str) -> Span {
+pub fn attempt(task: TaskId, attempt: u32, work: &'static str, traceparent: &str) -> Span {
     if !is_on() {
         return Span::none();
     }
@@ -23,7 +23,7 @@ pub(crate) fn attempt(task: TaskId, attempt: u32, work: &'static str, traceparen
 }
 
 /// The span of a stage, as a child of `within`.
-pub(crate) fn stage(within: &Span, stage: Stage) -> Span {
+pub fn stage(within: &Span, stage: Stage) -> Span {
     if !is_on() {
         return Span::none();
     }

@@ -15,7 +15,7 @@ tokio::task_local! {
 
 /// Runs the work, and returns its result with the milliseconds that children reported for it. Requests
 /// of tasks that the work spawns are left out.
-pub(crate) async fn measure<T>(work: impl Future<Output = T>) -> (T, u64) {
+pub async fn measure<T>(work: impl Future<Output = T>) -> (T, u64) {
     let measured = async {
         let result = work.await;
         (

@@ -19,7 +19,11 @@ use tokio::time::{Instant, sleep};
 use tracing::Instrument as _;
 
 use self::session::Keys;
-pub use self::{config::ProversConfig, session::Session};
+pub use self::{
+    config::ProversConfig,
+    session::Session,
+    shared::{FileGroup, SharedFiles},
+};
 use crate::ceremony::fetch_ceremony;
 use crate::child::Kind;
 use crate::error::Error;
@@ -123,7 +127,7 @@ impl Provers {
     }
 
     /// The threads of an attempt whose lease names `leased`, while `running` attempts run with it included.
-    pub(crate) fn threads_among(&self, leased: u32, running: usize) -> u32 {
+    pub fn threads_among(&self, leased: u32, running: usize) -> u32 {
         let config = &self.inner.config;
         let share = config.threads / u32::try_from(running).unwrap_or(u32::MAX).max(1);
         match config.shares_cores {
@@ -133,7 +137,7 @@ impl Provers {
     }
 
     /// Whether proofs are made by Aureole's own prover, so that stock halo2 is a second way.
-    pub(crate) fn has_own_prover(&self) -> bool {
+    pub fn has_own_prover(&self) -> bool {
         self.inner.config.prover == ProverKind::Aureole
     }
 
@@ -212,7 +216,7 @@ impl Provers {
     }
 
     /// Takes a process, and has it check a circuit that may not be in the depot yet.
-    pub(crate) async fn load(&self, circuit: &[u8]) -> Result<Session, Error> {
+    pub async fn load(&self, circuit: &[u8]) -> Result<Session, Error> {
         let mut session = self.open(&Digest::of(circuit)).await?;
         session.measure(Some(circuit)).await?;
         Ok(session)

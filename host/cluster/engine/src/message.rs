@@ -335,7 +335,7 @@ impl Default for CircuitLimits {
 
 impl Size {
     /// The factor by which the circuit's timeouts are longer than a small circuit's.
-    pub(crate) fn patience(self) -> u32 {
+    pub fn patience(self) -> u32 {
         u16::try_from(self.work / TIMEOUT_WORK)
             .unwrap_or(u16::MAX)
             .max(1)

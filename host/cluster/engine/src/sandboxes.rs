@@ -238,7 +238,7 @@ impl Sandboxes {
     }
 
     /// The second half of [`Sandboxes::recorded`].
-    pub(crate) async fn confirmed(
+    pub async fn confirmed(
         &self,
         first: Timed<Vec<u8>>,
         component: &Digest,

@@ -1,0 +1,47 @@
+//! Builds witnesses, and makes and verifies proofs, in child processes. Workers, the desk and the local
+//! commands all use it. It knows nothing of leases or coordinators.
+//!
+//! ```text
+//!  Pipeline ──┬── Sandboxes ── sandbox and compile children
+//!             └── Provers ──── prover children
+//! ```
+//!
+//! Plugins and halo2 run only in child processes of the same binary, with low priority and limited
+//! memory and processor time. A crash becomes a typed error, cancelling kills the process, and the
+//! node keeps running. [`child::run`] is the main program of such a process.
+
+mod capacity;
+mod ceremony;
+pub mod child;
+mod error;
+mod frame;
+mod lent;
+mod limits;
+mod message;
+mod phase;
+mod pipeline;
+mod pool;
+mod problem;
+mod process;
+pub mod processor_time;
+mod provers;
+mod sandboxes;
+pub mod spans;
+pub mod together;
+mod transit;
+mod unsatisfied;
+
+pub use aureole_prover::{CeremonyFile, Contract, ProverKind, USES_CEREMONY, ceremony_files};
+pub use capacity::{cores, memory_bytes};
+pub use ceremony::fetch_ceremony;
+pub use error::{Error, Seen};
+pub use limits::VERIFY_BATCH_MAX;
+pub use message::{CircuitLimits, Prepared, Setup, Size, Stage};
+pub use phase::SecondPhase;
+pub use pipeline::{Pipeline, ProvedInput};
+pub use problem::{Problem, clean_problem, clean_problem_at};
+pub use process::ChildCommand;
+pub use provers::{FileGroup, Proved, Provers, ProversConfig, Session, SharedFiles, Verdicts};
+pub use sandboxes::{Sandboxes, SandboxesConfig, Timed};
+pub use transit::{Transit, Witnessed};
+pub use unsatisfied::Unsatisfied;
