@@ -26,9 +26,11 @@ pub const KEY_DOMAIN: &str = "aureole key v1";
 /// The proof system, as named in a key's digest.
 const BACKEND: &str = "halo2-ipa vesta blake2b challenge255";
 
-/// The crates whose code decides what a key means and what verifies under it; a test compares them
-/// with the lock file.
-pub const CRATES: &str = "halo2_proofs 0.4.1, pasta_curves 0.6.1";
+/// Part of every key's digest, which users have pinned. It only looks like versions: never update it.
+const LABEL: &str = "halo2_proofs 0.4.1, pasta_curves 0.6.1";
+
+/// The crates that verify proofs in this build, as receipts name them. A test compares them with the lock file.
+pub const CRATES: &str = "halo2_proofs 0.4.2, pasta_curves 0.6.4";
 
 /// How much of a pinned key is kept to find its column count: it stands in the first 600 bytes.
 const PINNED_HEAD_BYTES: usize = 2048;
@@ -167,7 +169,7 @@ pub(crate) fn facts(
 
 fn key_digest(k: u32, circuit: CircuitDigest, pinned: [u8; 32]) -> KeyDigest {
     let mut hasher = Sha256::new();
-    for text in [KEY_DOMAIN, BACKEND, CRATES] {
+    for text in [KEY_DOMAIN, BACKEND, LABEL] {
         hasher.update(u32::try_from(text.len()).unwrap_or(u32::MAX).to_le_bytes());
         hasher.update(text);
     }
@@ -209,7 +211,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn crates_named_in_the_key_digest_are_those_of_the_lock_file() {
+    fn crates_named_in_receipts_are_those_of_the_lock_file() {
         let lock = include_str!("../../../../Cargo.lock");
         for named in CRATES.split(", ") {
             let (name, version) = named.split_once(' ').unwrap();
@@ -224,7 +226,14 @@ mod tests {
         assert_ne!(base, key_digest(6, CircuitDigest([1; 32]), [2; 32]));
         assert_ne!(base, key_digest(5, CircuitDigest([3; 32]), [2; 32]));
         assert_ne!(base, key_digest(5, CircuitDigest([1; 32]), [3; 32]));
-        assert_eq!(base.to_string().len(), 64);
+    }
+
+    #[test]
+    fn a_key_digest_is_the_released_one_whatever_the_lock_file_has() {
+        assert_eq!(
+            key_digest(5, CircuitDigest([1; 32]), [2; 32]).to_string(),
+            "4d89bd8eff3191035e7d75f4f8504418f2b4a761da75aa35ae5da53e8caf69cd"
+        );
     }
 
     #[test]

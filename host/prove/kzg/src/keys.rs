@@ -23,8 +23,10 @@ const DOMAIN: &str = "aureole key v1";
 /// The proof system, as named in a key's digest.
 const BACKEND: &str = "halo2-kzg bn254 shplonk";
 
-/// The crates whose code decides what a key means and what verifies under it; a test compares them
-/// with the lock file.
+/// Part of every key's digest, which users have pinned. It only looks like versions: never update it.
+const LABEL: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
+
+/// The crates that verify proofs in this build, as receipts name them. A test compares them with the lock file.
 pub const CRATES: &str = "halo2-axiom 0.5.3, halo2curves-axiom 0.7.3";
 
 /// A batch of up to so many proofs is verified with one pairing.
@@ -254,7 +256,7 @@ fn pinned_sha256(key: &VerifyingKey<G1Affine>) -> [u8; 32] {
     pinned.0.finalize().into()
 }
 
-/// SHA-256 over domain, proof system, crate versions, k, the digests of circuit and parameters, and the
+/// SHA-256 over domain, proof system, label, k, the digests of circuit and parameters, and the
 /// pinned verifying key.
 fn digest<O: Origin>(
     circuit: &CheckedCircuit,
@@ -262,7 +264,7 @@ fn digest<O: Origin>(
     key: &VerifyingKey<G1Affine>,
 ) -> [u8; 32] {
     let mut hasher = Sha256::new();
-    for text in [DOMAIN, BACKEND, CRATES] {
+    for text in [DOMAIN, BACKEND, LABEL] {
         hasher.update(u32::try_from(text.len()).unwrap_or(u32::MAX).to_le_bytes());
         hasher.update(text);
     }
@@ -297,7 +299,7 @@ mod tests {
     use super::CRATES;
 
     #[test]
-    fn crates_named_in_the_key_digest_are_those_of_the_lock_file() {
+    fn crates_named_in_receipts_are_those_of_the_lock_file() {
         let lock = include_str!("../../../../Cargo.lock");
         for named in CRATES.split(", ") {
             let (name, version) = named.split_once(' ').unwrap();
