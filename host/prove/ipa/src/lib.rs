@@ -38,3 +38,9 @@ pub use params::{ParamsDir, PastaParams, params_in_memory};
 pub use processor::processor;
 pub use proving::ProvingKeys;
 pub use speed::{Speed, proof_work};
+
+/// A point of the curve that proofs are made over, in affine coordinates.
+pub type Vesta = pasta_curves::EqAffine;
+
+/// A point of that curve in projective coordinates.
+pub type VestaPoint = pasta_curves::Eq;

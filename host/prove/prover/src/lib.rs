@@ -24,8 +24,11 @@ pub use aureole_check::{
 };
 pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
-    estimate, mock, processor, proof_work, verifying_bytes,
+    Vesta, VestaPoint, estimate, mock, processor, proof_work, verifying_bytes,
 };
 pub use registry::{
     BACKENDS, Backends, CeremonyFile, Setup, USES_CEREMONY, ceremony_files, crates,
 };
+
+/// A witness on its way into [`Backend::create_proof`].
+pub type Assigned = JobWitness<'static>;
