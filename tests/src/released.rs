@@ -6,6 +6,7 @@
 //! - [`Caller::remember`] fills a node or cluster, [`Caller::everything`] reads it back as a document.
 //! - [`ReleasedData`] is the data in an archive, [`Interfaces`] are the documents.
 //! - [`record_components`] and [`check_components`] cover what the program makes of components without a node.
+//! - [`record_stored`] and [`check_stored`] cover a node with an object store, and proof files.
 //! - [`lost()`] is the one comparison: everything in the old document is still in the new one.
 
 mod components;
@@ -15,11 +16,13 @@ mod generics;
 mod interfaces;
 mod keepsakes;
 mod kept;
+mod libraries;
 mod lost;
 mod openapi;
 mod outline;
 mod output;
 mod respelled;
+mod stored;
 mod story;
 
 pub use components::{check_components, record_components};
@@ -30,4 +33,5 @@ pub use kept::{LocalPaths, ReleasedData, releases};
 pub use lost::lost;
 pub use output::of_node;
 pub use respelled::respelled;
+pub use stored::{check_stored, record_stored};
 pub use story::{RECEIVER, TENANT};

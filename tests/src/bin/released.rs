@@ -15,7 +15,7 @@ use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout};
 use aureole_tests::released::{
     Caller, LocalPaths, ReleasedData, TENANT, import_ceremony, of_node, of_program, of_sources,
-    record_components,
+    record_components, record_stored,
 };
 use aureole_tests::{KEY, Node, Options, binary, params_dir};
 use serde_json::{Value, json};
@@ -44,10 +44,11 @@ async fn main() -> anyhow::Result<()> {
     let mut interfaces = of_sources(sources.as_deref().unwrap_or(&root))?;
     interfaces.extend(of_program(&binary()?)?);
     if sources.is_none() {
+        record(&out.join("components.tar.xz"), components).await?;
+        record(&out.join("store.tar.xz"), stored).await?;
+        record(&out.join("node.tar.xz"), node).await?;
+        record(&out.join("cluster.tar.xz"), cluster).await?;
         interfaces.extend(of_node().await?);
-        components(&out.join("components.tar.xz")).await?;
-        node(&out.join("node.tar.xz")).await?;
-        cluster(&out.join("cluster.tar.xz")).await?;
     }
     for (name, interface) in interfaces {
         fs::write(
@@ -58,10 +59,28 @@ async fn main() -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Writes an archive unless it exists, so that a second run goes on where the first one failed.
+async fn record(
+    out: &Path,
+    write: impl AsyncFnOnce(&Path) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    match out.exists() {
+        true => Ok(()),
+        false => write(out).await,
+    }
+}
+
 /// Writes components, and what the program makes of them without a node.
 async fn components(out: &Path) -> anyhow::Result<()> {
     let kept = ReleasedData::new().await?;
     record_components(kept.path())?;
+    kept.pack(out)
+}
+
+/// Writes the data of a node with an object store.
+async fn stored(out: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::new().await?;
+    record_stored(&kept).await?;
     kept.pack(out)
 }
 

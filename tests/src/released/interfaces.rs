@@ -65,6 +65,7 @@ pub fn of_sources(root: &Path) -> anyhow::Result<Interfaces> {
             "client-typescript",
             outline::typescript(&outline::read(&types)),
         ),
+        ("libraries", super::libraries::libraries(root)?),
         ("client-python", python(&root.join("host/client/python"))?),
         (
             "sdk",
@@ -228,12 +229,12 @@ fn run(program: &Path, arguments: &[&str]) -> anyhow::Result<String> {
     Ok(String::from_utf8(ran.stdout)?)
 }
 
-fn read(path: &Path) -> anyhow::Result<String> {
+pub(super) fn read(path: &Path) -> anyhow::Result<String> {
     fs::read_to_string(path).with_context(|| format!("could not read {}", path.display()))
 }
 
 /// The files of a kind in a folder and below it, in their order; a file is itself.
-fn files(place: &Path, kind: &str) -> anyhow::Result<Vec<PathBuf>> {
+pub(super) fn files(place: &Path, kind: &str) -> anyhow::Result<Vec<PathBuf>> {
     if place.is_file() {
         return Ok(vec![place.to_owned()]);
     }

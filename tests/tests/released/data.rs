@@ -1,5 +1,6 @@
 //! This build opens the data of a released version: all of it reads back, old proofs and receipts
-//! verify, and waiting tasks are proved.
+//! verify, and waiting tasks are proved. Its components give the same circuit digests, key digests and calldata,
+//! and so do this build's first-party plugins.
 #![cfg(target_os = "linux")]
 
 use std::collections::BTreeMap;
@@ -12,64 +13,83 @@ use aureole_preimage::Preimage;
 use aureole_servers::Postgres;
 use aureole_tests::cluster::{Cluster, Layout, Recorded};
 use aureole_tests::linear::History;
-use aureole_tests::released::{Caller, LocalPaths, RECEIVER, ReleasedData, TENANT, lost};
+use aureole_tests::released::{
+    Caller, LocalPaths, RECEIVER, ReleasedData, TENANT, check_components, check_stored, lost,
+    releases,
+};
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,
 };
 use aureole_webhooks::{SigningKey, verify};
 use serde_json::{Map, Value, json};
 
-use crate::{each, nothing};
+use crate::nothing;
 
-#[tokio::test]
-async fn a_node_opens_what_every_release_wrote() -> anyhow::Result<()> {
-    for release in each()? {
-        let kept = ReleasedData::open(&release.join("node.tar.xz")).await?;
-        // A new node gives its place to the old one.
-        let mut node = Node::start_with(Options {
-            config: fs::read_to_string(kept.path().join("node.toml"))?,
-            first_key: true,
-            first_party: true,
-            ..Options::default()
-        })?;
-        node.kill()?;
-        let data = node.data_dir();
-        fs::remove_dir_all(&data)?;
-        kept.put_back(data.parent().context("the data stand in no folder")?, None)?;
-        node.restart()?;
-        all_is_there(&kept, node.url())
-            .await
-            .with_context(|| release.display().to_string())?;
-    }
+/// A module of tests for a release, with one test for each of its archives.
+macro_rules! release {
+    ($module:ident: $($test:ident),+) => {
+        mod $module {
+            $(#[tokio::test]
+            async fn $test() -> anyhow::Result<()> {
+                let commit = stringify!($module).trim_start_matches("of_");
+                super::$test(&super::releases().join(commit)).await
+            })+
+        }
+    };
+}
+
+release!(of_646502ce: a_node_opens, a_cluster_opens);
+release!(of_0672a703: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay);
+release!(of_9baaa238: a_node_opens, a_cluster_opens, digests_bundles_and_contracts_stay, objects_bills_and_proof_files_open);
+
+async fn digests_bundles_and_contracts_stay(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("components.tar.xz")).await?;
+    check_components(kept.path())
+}
+
+async fn objects_bills_and_proof_files_open(release: &Path) -> anyhow::Result<()> {
+    check_stored(&ReleasedData::open(&release.join("store.tar.xz")).await?)
+}
+
+async fn a_node_opens(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("node.tar.xz")).await?;
+    // A new node gives its place to the old one.
+    let mut node = Node::start_with(Options {
+        config: fs::read_to_string(kept.path().join("node.toml"))?,
+        first_key: true,
+        first_party: true,
+        ..Options::default()
+    })?;
+    node.kill()?;
+    let data = node.data_dir();
+    fs::remove_dir_all(&data)?;
+    kept.put_back(data.parent().context("the data stand in no folder")?, None)?;
+    node.restart()?;
+    all_is_there(&kept, node.url()).await?;
     Ok(())
 }
 
-#[tokio::test]
-async fn a_cluster_opens_what_every_release_wrote() -> anyhow::Result<()> {
-    for release in each()? {
-        let kept = ReleasedData::open(&release.join("cluster.tar.xz")).await?;
-        let postgres = Postgres::start()?;
-        let archive = postgres.database()?;
-        let layout = Layout {
-            workers: 1,
-            lasting: true,
-            ..Layout::default()
-        };
-        let mut cluster =
-            Cluster::start_over(layout, |folder| put_back(&kept, folder, &archive)).await?;
-        all_is_there(&kept, cluster.url("c2")?)
-            .await
-            .with_context(|| release.display().to_string())?;
-        let nobody = Recorded {
-            history: History::default(),
-            acknowledged: BTreeMap::new(),
-            moments: Vec::new(),
-            refused: 0,
-            broken: 0,
-        };
-        // The coordinators agree, and each has the whole log of proofs.
-        cluster.audit(&nobody).await?.holds()?;
-    }
+async fn a_cluster_opens(release: &Path) -> anyhow::Result<()> {
+    let kept = ReleasedData::open(&release.join("cluster.tar.xz")).await?;
+    let postgres = Postgres::start()?;
+    let archive = postgres.database()?;
+    let layout = Layout {
+        workers: 1,
+        lasting: true,
+        ..Layout::default()
+    };
+    let mut cluster =
+        Cluster::start_over(layout, |folder| put_back(&kept, folder, &archive)).await?;
+    all_is_there(&kept, cluster.url("c2")?).await?;
+    let nobody = Recorded {
+        history: History::default(),
+        acknowledged: BTreeMap::new(),
+        moments: Vec::new(),
+        refused: 0,
+        broken: 0,
+    };
+    // The coordinators agree, and each has the whole log of proofs.
+    cluster.audit(&nobody).await?.holds()?;
     Ok(())
 }
 

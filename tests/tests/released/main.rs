@@ -1,6 +1,5 @@
 //! Backward compatibility: checks this build against each folder of `tests/released/`.
 
-mod components;
 mod data;
 mod interfaces;
 
