@@ -6,14 +6,12 @@
     reason = "a test fails by panicking"
 )]
 
-mod common;
-
+use crate::common::{circuit, element, witness};
 use aureole_ir::{
     Annotations, Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, Copy,
     DecodeError, Denominator, Expression, Field, FieldElement, Fill, FixedCell, Gate, Layout,
     Limits, Lookup, PublicInput, Query, Region, Selector, SelectorRow, Witness, flat,
 };
-use common::{circuit, element, witness};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -21,7 +19,7 @@ fn annotations() -> Annotations {
     Annotations {
         regions: vec![Region {
             name: "hash/round \"1\"".into(),
-            columns: vec![common::column(ColumnKind::Advice, 0)],
+            columns: vec![crate::common::column(ColumnKind::Advice, 0)],
             first_row: 3,
             rows: 2,
         }],

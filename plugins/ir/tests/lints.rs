@@ -6,14 +6,12 @@
     reason = "a test fails by panicking"
 )]
 
-mod common;
-
 use std::time::{Duration, Instant};
 
+use crate::common::{circuit, column, element, query};
 use aureole_ir::{
     Circuit, ColumnKind, Constraint, Copy, Expression, Gate, Limits, Lint, PublicInput, SelectorRow,
 };
-use common::{circuit, column, element, query};
 
 fn lints(change: impl FnOnce(&mut Circuit)) -> Vec<Lint> {
     let mut circuit = circuit();
@@ -212,7 +210,8 @@ fn a_public_quotient_is_computed_and_a_public_factor_is_not() {
             }
             let place = u32::try_from(cs.permutation.len()).unwrap();
             if column == 1 {
-                cs.permutation.push(crate::column(ColumnKind::Advice, 1));
+                cs.permutation
+                    .push(crate::common::column(ColumnKind::Advice, 1));
             }
             circuit.public_inputs.push(PublicInput::new("it", 0, 1));
             circuit.layout.copies.push(Copy {

@@ -5,11 +5,9 @@
     reason = "a test stops at the first broken fact"
 )]
 
-mod common;
-
 use aureole_ir::{Backend, Circuit, Expression, Field, FieldElement, Limits, Phases, Witness};
 
-use common::{circuit, element};
+use crate::common::{circuit, element};
 
 /// The sample circuit for KZG, with these phases.
 fn with_phases(columns: &[u8], challenges: &[u8]) -> Circuit {
@@ -113,7 +111,7 @@ fn two_phases_join_to_the_whole_witness() {
     let checked = with_phases(&[0, 1], &[0])
         .check(&Limits::default())
         .unwrap();
-    let whole = common::witness();
+    let whole = crate::common::witness();
     let phase = |phase: u8| {
         let phases = checked.circuit().phases();
         let mut part: Witness = Witness {

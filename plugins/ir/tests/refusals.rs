@@ -6,13 +6,13 @@
     reason = "a test fails by panicking"
 )]
 
-mod common;
-
+use crate::common::{
+    assert_refused, circuit, column, element, modulus, query, refusal, refusal_within,
+};
 use aureole_ir::{
     Circuit, ColumnKind, Constraint, Copy, Expression, Fill, FixedCell, Gate, Limits, Lookup,
     PublicInput, Selector, SelectorRow,
 };
-use common::{assert_refused, circuit, column, element, modulus, query, refusal, refusal_within};
 
 fn nodes(circuit: &mut Circuit) -> &mut Vec<Expression> {
     &mut circuit.constraint_system.expressions

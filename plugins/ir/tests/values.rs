@@ -6,10 +6,8 @@
     reason = "a test fails by panicking"
 )]
 
-mod common;
-
+use crate::common::{assert_refused, circuit, element, modulus, witness};
 use aureole_ir::{CheckedCircuit, Denominator, Field, FieldElement, Limits, Refusal, Witness};
-use common::{assert_refused, circuit, element, modulus, witness};
 use proptest::prelude::*;
 
 fn checked() -> CheckedCircuit {

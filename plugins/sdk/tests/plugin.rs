@@ -6,15 +6,13 @@
     reason = "a test fails by panicking"
 )]
 
-mod common;
-
+use crate::common::{CopiesOnly, Everything};
 use aureole_sdk::halo2_proofs::circuit::SimpleFloorPlanner;
 use aureole_sdk::native::{self, Error};
 use aureole_sdk::schemars::JsonSchema;
 use aureole_sdk::serde::{Deserialize, Serialize};
 use aureole_sdk::serde_json::{self, Value as Json};
 use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput};
-use common::{CopiesOnly, Everything};
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(crate = "aureole_sdk::serde", deny_unknown_fields)]

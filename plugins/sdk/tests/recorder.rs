@@ -6,8 +6,7 @@
     reason = "a test fails by panicking"
 )]
 
-mod common;
-
+use crate::common::{AWKWARD, Careless, CopiesOnly, Empty, Everything, FixedFromWitness};
 use aureole_sdk::ff::PrimeField;
 use aureole_sdk::halo2_proofs::circuit::floor_planner::V1;
 use aureole_sdk::halo2_proofs::circuit::{Layouter, SimpleFloorPlanner, Value};
@@ -19,7 +18,6 @@ use aureole_sdk::ir::{
 };
 use aureole_sdk::record::{self, RecordError};
 use aureole_sdk::{Fp, K, PublicInput};
-use common::{AWKWARD, Careless, CopiesOnly, Empty, Everything, FixedFromWitness};
 
 fn public_inputs() -> Vec<PublicInput> {
     vec![

@@ -1,5 +1,5 @@
 //! A small circuit that keeps every rule, with a gate, a lookup, constants and copies.
-#![allow(dead_code, reason = "each test binary uses a part of it")]
+#![allow(clippy::panic, reason = "a test that cannot go on fails")]
 
 use aureole_ir::{
     Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, Copy, Expression, Field,

@@ -1,5 +1,4 @@
 //! Small circuits that between them use everything a recorder meets.
-#![allow(dead_code, reason = "each test binary uses a part of it")]
 
 use std::marker::PhantomData;
 
