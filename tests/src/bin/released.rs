@@ -1,7 +1,7 @@
 //! Records a release, so that all later versions can be checked against it: the data of a node and
 //! of a cluster, components with their bundles and contracts, and every interface.
 //!
-//! `AUREOLE_BINARY=PROGRAM cargo run -p aureole-tests --bin released -- tests/released/NAME`, in the checkout
+//! `AUREOLE_BINARY=PROGRAM cargo run -p aureole-tests -F programs --bin released -- tests/released/NAME`, in the checkout
 //! that the program was built of, once `cargo xtask test` has made its plugins. A second argument names another
 //! checkout to read the interfaces in; then no data are written.
 

@@ -240,7 +240,7 @@ fn build(workspace: &Path) -> anyhow::Result<()> {
     shell::step("building the node and the benches in release");
     // One set of packages for all: another set could have other features, and be built anew.
     let mut cargo = shell::cargo(workspace);
-    cargo.args(["build", "--release", "--bins"]);
+    cargo.args(["build", "--release", "--bins", test::PROGRAMS]);
     for package in ["cli", "tests", "conformance"] {
         cargo.args(["-p", &format!("aureole-{package}")]);
     }

@@ -20,7 +20,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     test::build_plugins(workspace, &["first-party"])?;
     shell::step("building the node and the testkit");
     // The whole workspace, as the tests build it: a part of it has other features, and is built anew.
-    shell::run(shell::cargo(workspace).args(["build", "--workspace", "--bins"]))?;
+    shell::run(shell::cargo(workspace).args(["build", "--workspace", "--bins", test::PROGRAMS]))?;
     shell::step("running chaos");
     let seed = match options.seed {
         Some(seed) => seed,

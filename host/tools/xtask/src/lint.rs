@@ -48,7 +48,12 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     }
     shell::step("linting Rust");
     let mut clippy = shell::cargo(workspace);
-    clippy.args(["clippy", "--workspace", "--all-targets"]);
+    clippy.args([
+        "clippy",
+        "--workspace",
+        "--all-targets",
+        crate::test::PROGRAMS,
+    ]);
     shell::run_beside(clippy.args(["--", "--deny", "warnings"]), lint_scripts)
 }
 

@@ -21,6 +21,9 @@ const THREADS: &str = "RUST_TEST_THREADS";
 /// For a run with the long tests, whose simulations spend minutes in the ledger.
 const FAST_LEDGER: &str = "--config=profile.dev.package.aureole-ledger.opt-level=1";
 
+/// Makes cargo build the benches and the other programs of `tests/src/bin`, which no test starts.
+pub(crate) const PROGRAMS: &str = "--features=aureole-tests/programs";
+
 /// What to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
