@@ -6,6 +6,7 @@
 //! names of its public inputs. It does not bind the plugin's name, parameters or presentation: a
 //! [`Verdict`] takes those from the verifier's own table, or reports them as the sender's words.
 
+pub mod amount;
 mod check;
 mod error;
 #[cfg(feature = "evm")]

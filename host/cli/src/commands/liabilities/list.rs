@@ -4,9 +4,10 @@ use std::collections::HashMap;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use aureole_liabilities::{Account, DEPTH_MAX, SUM_BITS};
+use aureole_verify::amount::Written;
 use csv::{ReaderBuilder, StringRecord, Trim};
 
-use super::amount::{Mark, Written};
+use super::amount::{self, Mark};
 
 /// Rows in which the headings are sought. A title may stand above them.
 const HEADING_ROWS: usize = 50;
@@ -55,7 +56,10 @@ pub(super) fn read(text: &str, format: &Format<'_>) -> anyhow::Result<Vec<Custom
     let below = || rows(&text, headings.separator).filter(|(line, _)| *line > headings.line);
     let shown_mark =
         |(_, row): (u64, StringRecord)| Written::new(row.get(headings.balance)?).ok()?.mark();
-    let mark = format.mark.or_else(|| below().find_map(shown_mark));
+    let mark = format
+        .mark
+        .map(Into::into)
+        .or_else(|| below().find_map(shown_mark));
 
     let (mut customers, mut lines, mut currency, mut total) = (Vec::new(), HashMap::new(), None, 0);
     for (line, row) in below() {
@@ -71,12 +75,11 @@ pub(super) fn read(text: &str, format: &Format<'_>) -> anyhow::Result<Vec<Custom
             bail!("line {line} repeats the account of line {first}: add the balances in one row");
         }
         let fault = |error| anyhow!("line {line}: the balance {error}");
-        let written = Written::new(cell).map_err(fault)?;
-        let balance = written.units(mark, format.decimals).map_err(fault)?;
-        if !written.currency.is_empty() {
-            let (first, at) = currency.get_or_insert((written.currency.clone(), line));
+        let (balance, own) = amount::read(cell, mark, format.decimals).map_err(fault)?;
+        if !own.is_empty() {
+            let (first, at) = currency.get_or_insert((own.clone(), line));
             ensure!(
-                *first == written.currency,
+                *first == own,
                 "line {line} has another currency than line {at}: make a list for each currency"
             );
         }
