@@ -364,9 +364,9 @@ fn deadline(text: &str) -> Result<Deadline, String> {
 /// Verify proofs from their bundles: on this machine without a network, or on a node.
 ///
 /// The verdict says which key it trusted: the one of --key, a first-party one, or none. With none,
-/// the proof holds for a circuit of the sender's choice. With --on-node, the node uses its own
-/// verifying key, and verifies proofs of the same circuit together. Exits 0 if all proofs are
-/// valid, 1 otherwise.
+/// the proof holds for a circuit of the sender's choice, and fails --expect and --published. With
+/// --on-node, the node uses its own verifying key, and verifies proofs of the same circuit
+/// together. Exits 0 if all proofs are valid, 1 otherwise.
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
     /// Files or folders written by `aureole prove` or `aureole task bundle`
@@ -378,6 +378,12 @@ pub(crate) struct Verify {
     /// Accept only this value of a public input, such as lo=18; may be given several times
     #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]
     pub(crate) expect: Vec<aureole_verify::Expectation>,
+    /// Accept only a proof of this list or group: a custodian's published.json, or a group's folder
+    #[arg(long, value_name = "PATH", conflicts_with = "on_node")]
+    pub(crate) published: Option<PathBuf>,
+    /// Refuse a circuit that is not first-party and needs more work, in estimated seconds of one core
+    #[arg(long, value_name = "SECONDS", default_value_t = aureole_verify::limits::WORK_DEFAULT, conflicts_with = "on_node")]
+    pub(crate) max_work: u64,
     /// Accept only a file whose receipt this log signed: a key as `aureole receipts key` shows it
     #[arg(long, value_name = "VKEY", conflicts_with = "on_node")]
     pub(crate) log_key: Vec<String>,

@@ -1,29 +1,32 @@
 //! `aureole verify`: verifies bundles offline against their own circuits, or on a node.
 
-mod here;
+pub(super) mod here;
 mod on_node;
 mod words;
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::process::ExitCode;
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use aureole_client::rest::{ProvedInput, Revocation};
-use aureole_verify::Verdict;
+use aureole_verify::{Outcome, Verdict};
 use serde::Serialize;
 use serde_json::json;
 
 use super::Context;
 use crate::arguments::Verify;
-use crate::bundle::Bundle;
 use crate::order::InputOrder;
 use crate::print;
 
 /// The result of verifying a bundle.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct BundleVerdict {
+    /// The path as it was given.
+    file: String,
     valid: bool,
+    /// Whether an error came before the verdict. Only `reason` then says more.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unchecked: bool,
     revoked: Option<Revocation>,
     reason: Option<String>,
     /// Whether anybody could have made the proof. Without a node, such a proof is refused.
@@ -47,41 +50,48 @@ struct BundleVerdict {
     order: InputOrder,
 }
 
-/// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
-pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<ExitCode> {
-    let bundles: anyhow::Result<Vec<Bundle>> = options
-        .bundles
-        .iter()
-        .map(|dir| Bundle::read(dir))
-        .collect();
-    let bundles = bundles?;
-    let judged = if options.on_node {
-        on_node::judge(context, options, bundles).await?
-    } else {
-        let each = bundles.into_iter().zip(&options.bundles);
-        let judged = each.map(|(bundle, dir)| {
-            let judged = here::judge(context, options, bundle);
-            // Which one it is goes without saying while there is one.
-            match options.bundles.len() {
-                1 => judged,
-                _ => judged.with_context(|| print::foreign(dir.display())),
-            }
-        });
-        judged.collect::<anyhow::Result<_>>()?
-    };
-    show(context, options, &judged)
+impl BundleVerdict {
+    /// The first words for a proof that does not pass. Only a checked one is called invalid.
+    fn refusal(&self) -> &'static str {
+        let outcome = self.verdict.as_ref().map(|it| it.outcome);
+        match self.unchecked || outcome == Some(Outcome::UnknownKey) {
+            true => "NOT verified",
+            false => "NOT valid",
+        }
+    }
 }
 
-fn show(context: &Context, options: &Verify, judged: &[BundleVerdict]) -> anyhow::Result<ExitCode> {
+/// Verifies; a proof that does not hold is an answer with exit code 1, not an error.
+pub(crate) async fn run(context: &Context, options: &Verify) -> anyhow::Result<ExitCode> {
+    let results = match options.on_node {
+        true => on_node::judge(context, options).await?,
+        false => here::judge(context, options)?,
+    };
+    let mut judged = Vec::new();
+    for (result, path) in results.into_iter().zip(&options.bundles) {
+        let mut one = match result {
+            // Anybody can send a bad file, so it must not end the run for the others.
+            Err(error) if options.bundles.len() > 1 => BundleVerdict {
+                unchecked: true,
+                reason: Some(format!("{error:#}")),
+                ..BundleVerdict::default()
+            },
+            result => result?,
+        };
+        one.file = path.display().to_string();
+        judged.push(one);
+    }
+    show(context, &judged)
+}
+
+fn show(context: &Context, judged: &[BundleVerdict]) -> anyhow::Result<ExitCode> {
     let valid = judged.iter().all(|one| one.valid);
     if let [one] = judged {
         print::result(context.output, one, in_full)?;
     } else {
         let document = json!({"valid": valid, "verdicts": judged});
         print::result(context.output, &document, |_| {
-            for (dir, one) in options.bundles.iter().zip(judged) {
-                in_short(dir, one);
-            }
+            judged.iter().for_each(in_short);
         })?;
     }
     Ok(match valid {
@@ -93,7 +103,7 @@ fn show(context: &Context, options: &Verify, judged: &[BundleVerdict]) -> anyhow
 fn in_full(judged: &BundleVerdict) {
     if !judged.valid {
         let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
-        print::line(format_args!("NOT valid: {reason}"));
+        print::line(format_args!("{}: {reason}", judged.refusal()));
         return;
     }
     print::line("valid");
@@ -123,11 +133,11 @@ fn in_full(judged: &BundleVerdict) {
     }
 }
 
-fn in_short(dir: &Path, judged: &BundleVerdict) {
-    let dir = print::foreign(dir.display());
+fn in_short(judged: &BundleVerdict) {
+    let dir = print::foreign(&judged.file);
     if !judged.valid {
         let reason = print::foreign(judged.reason.as_deref().unwrap_or_default());
-        return print::line(format_args!("NOT valid  {dir}: {reason}"));
+        return print::line(format_args!("{}  {dir}: {reason}", judged.refusal()));
     }
     let ceremony = judged.trusted_ceremony.as_deref();
     let remarks = [
@@ -137,6 +147,11 @@ fn in_short(dir: &Path, judged: &BundleVerdict) {
             .verdict
             .as_ref()
             .map(|verdict| words::unknown_key(verdict).unwrap_or_else(|| verdict.trust_sentence())),
+        judged
+            .verdict
+            .as_ref()
+            .and_then(words::publication)
+            .map(|(_, text)| text.to_owned()),
     ];
     match Vec::from_iter(remarks.into_iter().flatten()).join("; ") {
         remarks if remarks.is_empty() => print::line(format_args!("valid  {dir}")),

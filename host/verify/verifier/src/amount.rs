@@ -30,7 +30,7 @@ pub enum Fault {
     /// It is below zero.
     #[error("is negative")]
     Negative,
-    /// It has an exponent, and is not zero.
+    /// It has a positive exponent, and is not zero.
     #[error("has an exponent, so digits may be lost")]
     Exponent,
     /// It has no digits, or other words than a currency.
@@ -51,6 +51,8 @@ pub enum Fault {
 #[derive(Clone, Debug)]
 pub struct Written<'a> {
     number: &'a str,
+    /// The places by which a negative exponent moves the mark.
+    shift: u8,
     /// A sign, a code such as `EUR`, or nothing.
     pub currency: String,
 }
@@ -73,6 +75,13 @@ impl<'a> Written<'a> {
             number = mantissa;
             currency.retain(|c| !NEGATIVE.contains(&c));
         }
+        // Java and Python write a satoshi as `1E-8`.
+        let shift = exponent
+            .strip_prefix('-')
+            .and_then(|it| it.parse::<u8>().ok());
+        if shift.is_some() {
+            number = mantissa;
+        }
         let is_code = currency.len() >= 3 && currency.bytes().all(|c| c.is_ascii_uppercase());
         if cell.is_empty() {
             Err(Fault::Empty)
@@ -83,7 +92,11 @@ impl<'a> Written<'a> {
         } else if number.contains(['e', 'E']) {
             Err(Fault::Exponent)
         } else if is_code || SIGNS.contains(&currency) {
-            Ok(Self { number, currency })
+            Ok(Self {
+                number,
+                shift: shift.unwrap_or(0),
+                currency,
+            })
         } else {
             Err(Fault::NotANumber)
         }
@@ -104,6 +117,31 @@ impl<'a> Written<'a> {
     /// # Errors
     /// [`Fault::Ambiguous`], [`Fault::Separators`] or [`Fault::Places`].
     pub fn units(&self, mark: Option<Mark>, decimals: u32) -> Result<String, Fault> {
+        let (whole, fraction) = self.parts(mark)?;
+        let width = decimals as usize;
+        if fraction.len() > width {
+            return Err(Fault::Places(fraction.len()));
+        }
+        let units = format!("{whole}{fraction:0<width$}");
+        Ok(format!("{:0>1}", units.trim_start_matches('0')))
+    }
+
+    /// The decimal places that the amount needs.
+    ///
+    /// # Errors
+    /// [`Fault::Ambiguous`] or [`Fault::Separators`].
+    pub fn places(&self, mark: Option<Mark>) -> Result<usize, Fault> {
+        Ok(self.parts(mark)?.1.len())
+    }
+
+    /// Whether it is written with decimal places, even if they are zeros.
+    pub(crate) fn has_fraction(&self) -> bool {
+        let digits = self.mark().and_then(|mark| self.digits(mark));
+        self.shift > 0 || digits.is_some_and(|(_, fraction)| !fraction.is_empty())
+    }
+
+    /// The whole part, and the fraction without its last zeros.
+    fn parts(&self, mark: Option<Mark>) -> Result<(String, String), Fault> {
         let mark = mark.or_else(|| self.mark());
         let marks = mark.map_or([Mark::Point, Mark::Comma], |mark| [mark; 2]);
         let (whole, fraction) = match marks.map(|mark| self.digits(mark)) {
@@ -111,12 +149,10 @@ impl<'a> Written<'a> {
             [Some(_), Some(_)] => return Err(Fault::Ambiguous),
             _ => return Err(Fault::Separators),
         };
-        let (fraction, width) = (fraction.trim_end_matches('0'), decimals as usize);
-        if fraction.len() > width {
-            return Err(Fault::Places(fraction.len()));
-        }
-        let units = format!("{whole}{fraction:0<width$}");
-        Ok(format!("{:0>1}", units.trim_start_matches('0')))
+        let shift = usize::from(self.shift);
+        let mut whole = format!("{whole:0>shift$}");
+        let fraction = whole.split_off(whole.len() - shift) + fraction;
+        Ok((whole, fraction.trim_end_matches('0').to_owned()))
     }
 
     /// The digits before and after the mark, if the separators of thousands stand where they may.
@@ -130,7 +166,8 @@ impl<'a> Written<'a> {
         let is_grouped = match groups.as_slice() {
             // In India all groups but the last have two digits.
             [first, middle @ .., last] => {
-                (1..=3).contains(&first.len())
+                self.shift == 0
+                    && (1..=3).contains(&first.len())
                     && !first.starts_with('0')
                     && middle.iter().all(|group| matches!(group.len(), 2 | 3))
                     && last.len() == 3

@@ -6,12 +6,17 @@ use aureole_ir::{Backend, CheckedCircuit, Circuit};
 use aureole_proof_file::{Presentation, ProofFile};
 use serde_json::Value;
 
+use crate::comparison::{Comparison, Unmet};
 use crate::error::quoted;
+use crate::limits::WORK_DEFAULT;
 use crate::public_inputs::PublicInputs;
 use crate::{
-    About, CeremonyUsed, Error, Outcome, Parameters, Reason, ReasonCode, Recipient, Trust, Verdict,
-    known, reading, receipt,
+    About, CeremonyUsed, Error, Options, Outcome, Parameters, Publication, Reason, ReasonCode,
+    Recipient, Trust, Verdict, holding, known, published, reading, receipt, work,
 };
+
+const UNKNOWN_KEY: &str = "the key is unknown, and a circuit of the sender's choice can show any value that you \
+                           expect: name the key that you trust";
 
 /// What a proof system is asked.
 pub(crate) struct Statement<'a> {
@@ -38,15 +43,35 @@ pub(crate) struct Finding {
 /// For a circuit over BN254 of a degree above 5, halo2-axiom needs `MAX_DEGREE=129` in the environment.
 ///
 /// # Errors
-/// When the file cannot be checked: it is malformed, or its parameters cannot be had.
+/// When the file cannot be checked: it is malformed or too much work, its parameters cannot be had, or an
+/// expectation cannot be read.
 pub fn verify(
     file: &ProofFile,
     recipient: &Recipient,
     parameters: &dyn Parameters,
 ) -> Result<Verdict, Error> {
+    verify_with(file, recipient, &Options::default(), parameters)
+}
+
+/// As [`verify`], with a published list or group, or another limit on the work.
+///
+/// # Errors
+/// As [`verify`].
+pub fn verify_with(
+    file: &ProofFile,
+    recipient: &Recipient,
+    options: &Options,
+    parameters: &dyn Parameters,
+) -> Result<Verdict, Error> {
     file.check()?;
     let log_keys = receipt::log_keys(&recipient.log_keys)?;
-    let circuit = Circuit::decode(&file.circuit.bytes()?)?.check(&circuit_limits(K_MAX))?;
+    let max_work = options.max_work.unwrap_or(WORK_DEFAULT);
+    let circuit = {
+        let bytes = file.circuit.bytes()?;
+        work::admit(work::of_reading(&bytes), max_work)?;
+        Circuit::decode(&bytes)?
+    };
+    let circuit = circuit.check(&circuit_limits(K_MAX))?;
     let witnesses = witness_count(&circuit, file.inputs.unwrap_or(1) as usize);
     let public_inputs = PublicInputs::read(file, circuit.circuit())?;
     let flat = public_inputs.flat();
@@ -56,7 +81,7 @@ pub fn verify(
         witnesses: witnesses.map_err(Error::key)?,
         flat: &flat,
     };
-    let found = check_proof(&statement, recipient, parameters)?;
+    let found = check_proof(&statement, recipient, max_work, parameters)?;
 
     let known = found.key_digest.as_deref().and_then(|key| {
         let key_from_file = found.is_key_from_file.then_some(key);
@@ -68,22 +93,41 @@ pub fn verify(
         _ => Trust::None,
     };
     let presentation = known.map_or(&file.presentation, |(plugin, _)| &plugin.presentation);
-    let inputs = public_inputs.shown(circuit.circuit(), presentation);
-
-    let unmet = || {
-        let mut each = recipient.expect.iter();
-        each.find_map(|expected| inputs.iter().find_map(|input| expected.fault(input)))
+    let plugin = known.map(|(plugin, _)| plugin.name.as_str());
+    let mut inputs = public_inputs.shown(circuit.circuit(), presentation);
+    let opened = match plugin {
+        Some("liabilities") => holding::open(file.attachment.as_ref(), &mut inputs),
+        _ => Ok(false),
     };
-    let checked = match found.fault.or_else(|| revocation(file)).or_else(unmet) {
+    let has_holdings = opened == Ok(true);
+    let proof = Comparison {
+        inputs: &inputs,
+        plugin,
+        presentation,
+    };
+
+    let changed = opened.err().map(|it| Reason::new(ReasonCode::Proof, it));
+    let checked = match found.fault.or(changed).or_else(|| revocation(file)) {
         Some(reason) => Err(reason),
-        None => receipt::check(file, &flat, log_keys.as_ref()),
+        None => match difference(&proof, recipient, options)? {
+            Some(reason) => Err(reason),
+            None => receipt::check(file, &flat, log_keys.as_ref()),
+        },
     };
     let holds = checked.is_ok();
+    let is_verified = holds && trust != Trust::None;
+    let expects = !recipient.expect.is_empty() || options.published.is_some();
+    let unmet =
+        (expects && !is_verified).then(|| Reason::new(ReasonCode::Expectation, UNKNOWN_KEY));
     let about = |plugin: &str, params: Option<&Value>, how: &Presentation| {
-        let claim = how.claim.as_deref().filter(|_| holds);
-        let claims = inputs
-            .iter()
-            .filter_map(|input| Some(reading::claim(claim?, input, params)));
+        let claims = inputs.iter().filter(|_| holds).filter_map(|input| {
+            let own = has_holdings.then(|| holding::claim(input));
+            Some(reading::claim(
+                own.as_ref().or(how.claim.as_ref())?,
+                input,
+                params,
+            ))
+        });
         About {
             plugin: plugin.to_owned(),
             params: params.cloned(),
@@ -96,17 +140,48 @@ pub fn verify(
             (true, Trust::None) => Outcome::UnknownKey,
             (true, _) => Outcome::Verified,
         },
-        reason: checked.clone().err(),
+        reason: checked.clone().err().or(unmet),
         trust,
         key_digest: found.key_digest.unwrap_or_else(|| file.key_digest.clone()),
         first_party: known
             .map(|(plugin, it)| about(&plugin.name, Some(&it.params), &plugin.presentation)),
         sender: about(&file.plugin, file.params.as_ref(), &file.presentation),
-        expected: Vec::from_iter(recipient.expect.iter().filter(|_| holds).cloned()),
+        expected: Vec::from_iter(recipient.expect.iter().filter(|_| is_verified).cloned()),
+        published: publication(&proof, recipient, options).filter(|_| is_verified),
         ceremony: found.ceremony,
         receipt: checked.ok().flatten(),
-        attachment: file.attachment.clone(),
+        attachment: file.attachment.clone().filter(|_| !has_holdings),
         inputs,
+    })
+}
+
+/// The first value that is not the published or the expected one.
+fn difference(
+    proof: &Comparison<'_>,
+    recipient: &Recipient,
+    options: &Options,
+) -> Result<Option<Reason>, Error> {
+    let published = options.published.iter().try_for_each(|it| it.check(proof));
+    match published.and_then(|()| proof.check(&recipient.expect)) {
+        Ok(()) => Ok(None),
+        Err(Unmet::Differs(message)) => Ok(Some(Reason::new(ReasonCode::Expectation, message))),
+        Err(Unmet::Unreadable(message)) => Err(Error::Recipient(message)),
+    }
+}
+
+fn publication(
+    proof: &Comparison<'_>,
+    recipient: &Recipient,
+    options: &Options,
+) -> Option<Publication> {
+    let expects = |name: &str| recipient.expect.iter().any(|it| it.name == name);
+    let is_compared = options.published.is_some()
+        || (expects(published::measure_of(proof.plugin?)?)
+            && expects("root")
+            && !proof.has_assets());
+    Some(match is_compared {
+        true => Publication::Matches,
+        false => Publication::NotCompared,
     })
 }
 
@@ -114,14 +189,24 @@ pub fn verify(
 fn check_proof(
     statement: &Statement<'_>,
     recipient: &Recipient,
+    max_work: u64,
     parameters: &dyn Parameters,
 ) -> Result<Finding, Error> {
     let said = &statement.file.key_digest;
     if let Some(named) = &recipient.key
         && !named.trim().eq_ignore_ascii_case(said)
     {
+        if named.trim().len() != 64 || !named.trim().bytes().all(|it| it.is_ascii_hexdigit()) {
+            return Err(Error::Recipient(
+                "the key that you named is not a digest: write its 64 hex digits".to_owned(),
+            ));
+        }
         let message = format!("the proof's key is {}, not the one asked for", quoted(said));
         return Ok(Finding::refused(ReasonCode::OtherKey, message));
+    }
+    // A named key bounds nothing: only the work shows whether the circuit has that key.
+    if known::find(&statement.circuit.digest().to_string(), None).is_none() {
+        work::admit(work::of_verifying(statement, parameters), max_work)?;
     }
     let found = match statement.circuit.circuit().backend {
         Backend::Halo2Ipa => with_ipa(statement, parameters)?,

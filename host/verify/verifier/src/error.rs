@@ -22,6 +22,16 @@ pub enum Error {
     /// A key or an expectation of the recipient is malformed.
     #[error("{0}")]
     Recipient(String),
+    /// The file costs more than the recipient allows.
+    #[error(
+        "the file's circuit needs an estimated {needed} seconds of work, and the limit is {limit}"
+    )]
+    Work {
+        /// The estimate, in seconds of one core.
+        needed: u64,
+        /// The recipient's limit.
+        limit: u64,
+    },
     /// This build lacks the circuit's proof system.
     #[error(
         "this program cannot verify proofs of {0}: for Ethereum, build it with the feature `evm`"

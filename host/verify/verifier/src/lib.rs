@@ -8,23 +8,31 @@
 
 pub mod amount;
 mod check;
+mod comparison;
 mod error;
 #[cfg(feature = "evm")]
 mod evm;
+mod holding;
 mod known;
+pub mod limits;
 mod parameters;
 mod public_inputs;
+mod published;
 mod reading;
 mod receipt;
 mod recipient;
 mod verdict;
+mod work;
 
 pub use aureole_ipa::PastaParams;
-pub use check::verify;
+pub use check::{verify, verify_with};
 pub use error::{Cause, Error};
+pub use holding::Holding;
 pub use known::{KnownCircuit, KnownPlugin, known_plugins};
 pub use parameters::{Computed, Parameters};
-pub use recipient::{Expectation, Recipient};
+pub use published::Published;
+pub use recipient::{Expectation, Options, Recipient};
 pub use verdict::{
-    About, CeremonyUsed, Outcome, PublicValue, Reason, ReasonCode, ReceiptFacts, Trust, Verdict,
+    About, CeremonyUsed, Outcome, PublicValue, Publication, Reason, ReasonCode, ReceiptFacts,
+    Trust, Verdict,
 };

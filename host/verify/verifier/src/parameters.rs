@@ -19,6 +19,11 @@ pub trait Parameters {
     /// When they cannot be had, or the circuit is too large.
     fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause>;
 
+    /// Whether those for 2^k rows are at hand. If not, computing them counts as the file's work.
+    fn has_pasta(&self, _k: u32) -> bool {
+        false
+    }
+
     /// The parameters of a circuit's ceremony, for a file without a verifying key.
     ///
     /// # Errors

@@ -15,7 +15,7 @@ const SECONDS_END: u64 = 253_402_300_800;
 const CLAIM_ELEMENTS_MAX: usize = 4;
 
 /// Decimal places of an amount: as many as 128 bits have.
-const DECIMALS_MAX: u64 = 38;
+pub(crate) const DECIMALS_MAX: u64 = 38;
 
 /// The elements of one public input. A sender may choose the reading, so values that do not fit it are shown in
 /// full. `decimals` is the public input of that name.
@@ -81,7 +81,7 @@ pub(crate) fn time(seconds: u64) -> String {
     humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(seconds)).to_string()
 }
 
-fn decimal(element: &FieldElement) -> String {
+pub(crate) fn decimal(element: &FieldElement) -> String {
     let (mut rest, mut digits) = (element.0, Vec::new());
     while digits.is_empty() || rest != [0; 32] {
         let mut remainder = 0_u16;

@@ -2,11 +2,10 @@
 
 use std::str::FromStr;
 
-use aureole_ir::parse_element;
 use serde::{Deserialize, Serialize};
 
 use crate::error::quoted;
-use crate::{Error, PublicValue, Reason, ReasonCode, reading};
+use crate::{Error, Published};
 
 /// What the recipient knows from elsewhere than the file.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -22,67 +21,25 @@ pub struct Recipient {
     pub log_keys: Vec<String>,
 }
 
+/// Further demands of a recipient, for [`verify_with`](crate::verify_with).
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// The list or group that the proof must be of.
+    pub published: Option<Published>,
+    /// Replaces [`WORK_DEFAULT`](crate::limits::WORK_DEFAULT).
+    pub max_work: Option<u64>,
+}
+
 /// A value that a public input must have, for each input of the proof. As text it is `lo=18`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Expectation {
     /// The public input's name.
     pub name: String,
-    /// A number, or the value as a verdict shows it. Commas separate the elements of a list.
+    /// The value as a verdict shows it or as a list writes it, or its element with `0x`.
+    /// Commas separate the elements of a list.
     pub value: String,
-}
-
-// === impl Expectation ===
-
-impl Expectation {
-    /// Says why the public inputs of one input do not meet it.
-    pub(crate) fn fault(&self, input: &[PublicValue]) -> Option<Reason> {
-        let (name, value) = (quoted(&self.name), quoted(&self.value));
-        let message = match input.iter().find(|found| found.name == self.name) {
-            Some(found) if self.is_met_by(found) => return None,
-            Some(found) => {
-                // The verifier wrote these values, and escaped what is text.
-                let found = found.values.join(", ");
-                let hint = match found.parse::<f64>().is_ok()
-                    && found.contains('.')
-                    && !value.contains('.')
-                {
-                    true => " of the smallest unit",
-                    false => "",
-                };
-                format!("`{name}` is {found}, and you expected {value}{hint}")
-            }
-            None => {
-                let names = Vec::from_iter(input.iter().map(|found| found.name.as_str()));
-                let names = names.join(", ");
-                format!("you expected `{name}`, and the proof's public inputs are: {names}")
-            }
-        };
-        Some(Reason::new(ReasonCode::Expectation, message))
-    }
-
-    /// Whole numbers are compared with the elements themselves, whatever reading the sender chose.
-    fn is_met_by(&self, found: &PublicValue) -> bool {
-        let wanted = Vec::from_iter(self.value.split(',').map(str::trim));
-        let numbers = wanted
-            .iter()
-            .map(|it| Some(parse_element(it).ok()?.to_hex()));
-        match numbers.collect::<Option<Vec<_>>>() {
-            Some(hex) if hex.len() == found.hex.len() => hex == found.hex,
-            _ => {
-                let shown = found.values.iter().map(|it| without_last_zeros(it));
-                shown.eq(wanted.into_iter().map(without_last_zeros))
-                    || found.values == [reading::quote(&self.value)]
-            }
-        }
-    }
-}
-
-fn without_last_zeros(value: &str) -> &str {
-    match value.contains('.') {
-        true => value.trim_end_matches('0'),
-        false => value,
-    }
 }
 
 impl FromStr for Expectation {

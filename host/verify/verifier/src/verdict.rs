@@ -10,7 +10,7 @@ use crate::Expectation;
 pub struct Verdict {
     /// Whether the recipient can rely on the proof.
     pub outcome: Outcome,
-    /// Why the proof is invalid.
+    /// Why the proof is invalid, or why an unknown key meets no expectation.
     pub reason: Option<Reason>,
     /// Why the key was trusted.
     pub trust: Trust,
@@ -22,8 +22,10 @@ pub struct Verdict {
     pub sender: About,
     /// The public inputs of each input, in the circuit's order. The key binds their names.
     pub inputs: Vec<Vec<PublicValue>>,
-    /// The recipient's expectations, if the proof holds and meets them.
+    /// The recipient's expectations, if the proof meets them under a trusted key.
     pub expected: Vec<Expectation>,
+    /// For a verified proof of a list or a group: whether it is of the published one.
+    pub published: Option<Publication>,
     /// For Ethereum: the ceremony that the proof relies on.
     pub ceremony: Option<CeremonyUsed>,
     /// The file's receipt, if it is that of this proof.
@@ -42,6 +44,16 @@ pub enum Outcome {
     UnknownKey,
     /// The proof must not be accepted.
     Invalid,
+}
+
+/// Whether a proof was compared with the published list or group. A difference makes it invalid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Publication {
+    /// It has the published values, which the recipient gave as a file or as expectations.
+    Matches,
+    /// The sender may have made up the list or the group.
+    NotCompared,
 }
 
 /// Why a key was trusted.
@@ -75,7 +87,7 @@ pub enum ReasonCode {
     KeyDigest,
     /// The key is not the one that the recipient named.
     OtherKey,
-    /// A public input has another value than the recipient expects.
+    /// A public input has another value than the recipient expects, or its key is unknown.
     Expectation,
     /// The file says that its key was revoked.
     Revoked,
@@ -130,10 +142,10 @@ pub struct ReceiptFacts {
 }
 
 impl Verdict {
-    /// Whether the proof holds under its key, trusted or not.
+    /// Whether the proof holds under its key, trusted or not. With an expectation, the key must be trusted.
     #[must_use]
     pub fn holds(&self) -> bool {
-        self.outcome != Outcome::Invalid
+        self.outcome != Outcome::Invalid && self.reason.is_none()
     }
 
     /// Says which key was trusted. It has no text of the sender.

@@ -1,8 +1,8 @@
 //! The verifier as a WASI command, which `host/verify/page/web/worker.js` runs.
 //!
-//! Its input is a [`Recipient`] as one line of JSON, then the proof file. Its output is
-//! `{"verdict": …}` or `{"error": "…"}`. WASI gives halo2-axiom the randomness and the environment
-//! variable that it needs.
+//! Its input is one line of JSON, `[recipient, published file, limit on the work]`, then the proof file.
+//! Its output is `{"verdict": …}` or `{"error": "…", "work": …}`. WASI gives halo2-axiom the randomness
+//! and the environment variable that it needs.
 
 use std::io::{self, Read as _, Write as _};
 use std::sync::Arc;
@@ -10,7 +10,9 @@ use std::sync::Arc;
 use aureole_ipa::params_in_memory;
 use aureole_ir::CheckedCircuit;
 use aureole_proof_file::ProofFile;
-use aureole_verify::{Cause, Computed, Parameters, PastaParams, Recipient, Verdict, verify};
+use aureole_verify::{
+    Cause, Computed, Error, Options, Parameters, PastaParams, Recipient, Verdict, verify_with,
+};
 use serde_json::json;
 
 /// The files of the parameters over Pasta from [`SHIPPED_K_MIN`] on, one after another. Computing
@@ -20,13 +22,21 @@ const SHIPPED_K_MIN: u32 = 4;
 
 struct Shipped;
 
+fn shipped(k: u32) -> Option<&'static [u8]> {
+    // A file has k, two points for each row and two more.
+    let bytes = |k: u32| 4 + 32 * ((2_usize << k) + 2);
+    let start: usize = (SHIPPED_K_MIN..k).map(bytes).sum();
+    SHIPPED.get(start..)?.get(..bytes(k))
+}
+
 impl Parameters for Shipped {
+    fn has_pasta(&self, k: u32) -> bool {
+        shipped(k).is_some()
+    }
+
     fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
         let k = circuit.shape().k;
-        // A file has k, two points for each row and two more.
-        let bytes = |k: u32| 4 + 32 * ((2_usize << k) + 2);
-        let start: usize = (SHIPPED_K_MIN..k).map(bytes).sum();
-        match SHIPPED.get(start..).and_then(|rest| rest.get(..bytes(k))) {
+        match shipped(k) {
             Some(file) => Ok(Arc::new(params_in_memory(k, file)?)),
             None => Computed.pasta(circuit),
         }
@@ -39,7 +49,11 @@ fn main() -> io::Result<()> {
         Err(error) => {
             let first: &dyn std::error::Error = &*error;
             let chain = std::iter::successors(Some(first), |&error| error.source());
-            json!({ "error": Vec::from_iter(chain.map(ToString::to_string)).join(": ") })
+            let work = match error.downcast_ref::<Error>() {
+                Some(Error::Work { needed, .. }) => Some(needed),
+                _ => None,
+            };
+            json!({ "error": Vec::from_iter(chain.map(ToString::to_string)).join(": "), "work": work })
         }
     };
     writeln!(io::stdout(), "{answer}")
@@ -49,7 +63,12 @@ fn judge() -> Result<Verdict, Cause> {
     let (mut line, mut file) = (String::new(), Vec::new());
     io::stdin().read_line(&mut line)?;
     io::stdin().read_to_end(&mut file)?;
-    let recipient: Recipient = serde_json::from_str(&line)
-        .map_err(|error| format!("the options are malformed: {error}"))?;
-    Ok(verify(&ProofFile::read(&file)?, &recipient, &Shipped)?)
+    let (recipient, published, max_work): (Recipient, Option<String>, Option<u64>) =
+        serde_json::from_str(&line)
+            .map_err(|error| format!("the options are malformed: {error}"))?;
+    let mut options = Options::default();
+    options.published = published.as_deref().map(str::parse).transpose()?;
+    options.max_work = max_work;
+    let file = ProofFile::read(&file)?;
+    Ok(verify_with(&file, &recipient, &options, &Shipped)?)
 }

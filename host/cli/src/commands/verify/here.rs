@@ -1,5 +1,6 @@
 //! Verifies a bundle on this machine with `aureole-verify`, and this user's parameters.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
@@ -8,7 +9,7 @@ use aureole_ir::CheckedCircuit;
 use aureole_proof_file::Bytes;
 use aureole_prover::{LARGE_KEY_CELLS, ParamsDir, key_cells, verifying_bytes};
 use aureole_receipts::Digest;
-use aureole_verify::{Cause, Parameters, PastaParams, ReasonCode, Recipient};
+use aureole_verify::{Cause, Options, Parameters, PastaParams, Published, ReasonCode, Recipient};
 
 use super::BundleVerdict;
 use crate::arguments::Verify;
@@ -18,7 +19,7 @@ use crate::commands::Context;
 use crate::commands::evm;
 use crate::order::InputOrder;
 use crate::workbench::params_dir;
-use crate::{print, progress};
+use crate::{files, print, progress};
 
 /// The parameters in this user's cache.
 struct UserParameters {
@@ -28,10 +29,41 @@ struct UserParameters {
     has_stored_key: bool,
 }
 
-/// Verifies a file or a folder. A key other than the expected one is an error, not a verdict.
+/// Verifies each bundle. Only one is in memory at a time.
 pub(super) fn judge(
     context: &Context,
     options: &Verify,
+) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
+    let mut demands = Options::default();
+    demands.published = options.published.as_deref().map(published).transpose()?;
+    demands.max_work = Some(options.max_work);
+    let each = options.bundles.iter();
+    Ok(each
+        .map(|path| judge_one(context, options, &demands, Bundle::read(path)?))
+        .collect())
+}
+
+/// Reads a published file, or that of a folder.
+pub(crate) fn published(path: &Path) -> anyhow::Result<Published> {
+    let mut file = path.to_owned();
+    if path.is_dir() {
+        file.push("published.json");
+        if !file.exists() {
+            // Each member's path has the group's root and last index too.
+            let mut entries = path.read_dir().into_iter().flatten().flatten();
+            let member = entries.find(|it| it.file_name().as_encoded_bytes().starts_with(b"0x"));
+            file = member.map_or(file, |it| it.path());
+        }
+    }
+    let published = files::text(&file)?.parse::<Published>();
+    published.with_context(|| print::foreign(file.display()))
+}
+
+/// Verifies a file or a folder. A key other than the expected one is an error, not a verdict.
+fn judge_one(
+    context: &Context,
+    options: &Verify,
+    demands: &Options,
     mut bundle: Bundle,
 ) -> anyhow::Result<BundleVerdict> {
     let digest = Digest::of(&bundle.circuit).to_string();
@@ -71,11 +103,14 @@ pub(super) fn judge(
     };
 
     let spinner = progress::spinner(context.output, "verifying");
-    let verdict = aureole_verify::verify(&file, &recipient, &parameters);
+    let verdict = aureole_verify::verify_with(&file, &recipient, demands, &parameters);
     spinner.finish_and_clear();
     let mut verdict = match verdict {
         Err(error @ aureole_verify::Error::Key(_)) if reads_stored => {
             return Err(error).with_context(unusable);
+        }
+        Err(error @ aureole_verify::Error::Work { needed, .. }) => {
+            bail!("{error}: if you expect so large a circuit, give --max-work {needed}")
         }
         verdict => verdict?,
     };
@@ -128,6 +163,7 @@ pub(super) fn judge(
         public_inputs,
         order: InputOrder::default(),
         verdict: Some(verdict),
+        ..BundleVerdict::default()
     })
 }
 
@@ -165,6 +201,10 @@ impl UserParameters {
 }
 
 impl Parameters for UserParameters {
+    fn has_pasta(&self, k: u32) -> bool {
+        params_dir().is_ok_and(|dir| ParamsDir::open(dir).is_ok_and(|it| !it.lacks(k..=k)))
+    }
+
     fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
         self.announce_keygen(circuit)?;
         Ok(ParamsDir::open(params_dir()?)?.get(circuit.shape().k)?)

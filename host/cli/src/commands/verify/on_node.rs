@@ -4,6 +4,7 @@
 //! bundle's plugin name and parameters, or by `--circuit`. Its bytes must equal those in the bundle.
 
 use std::collections::{BTreeMap, btree_map::Entry};
+use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use aureole_client::Client;
@@ -24,99 +25,122 @@ use crate::progress;
 /// What is asked of the node, by circuit: the places of the bundles, and their proofs.
 type Claims = BTreeMap<String, Vec<(usize, ProofClaim)>>;
 
+/// The node's circuits by name, parameters and number of inputs.
+type Circuits = BTreeMap<(String, Option<String>, Option<u32>), Circuit>;
+
 /// Has the node verify; proofs of one circuit go together.
 pub(super) async fn judge(
     context: &Context,
     options: &Verify,
-    bundles: Vec<Bundle>,
-) -> anyhow::Result<Vec<BundleVerdict>> {
+) -> anyhow::Result<Vec<anyhow::Result<BundleVerdict>>> {
     let client = context.client()?;
-    let mut circuits: BTreeMap<(String, Option<String>, Option<u32>), Circuit> = BTreeMap::new();
-    let (mut claims, mut known) = (Claims::new(), Vec::new());
-    for (place, mut bundle) in bundles.into_iter().enumerate() {
-        let manifest = &bundle.manifest;
-        let name = options.circuit.as_deref().unwrap_or(&manifest.plugin);
-        // A circuit's id includes its parameters.
-        let params = bundle.params.as_ref().filter(|_| !name.starts_with("cir_"));
-        let inputs = bundle.inputs();
-        let circuit =
-            match circuits.entry((name.to_owned(), params.map(ToString::to_string), inputs)) {
-                Entry::Occupied(known) => known.into_mut(),
-                Entry::Vacant(new) => {
-                    let found = circuit::ready_for(context, name, params.cloned()).await?;
-                    new.insert(circuit::together(context, found, inputs).await?)
-                }
-            };
-        check_circuit(circuit, name, &bundle)?;
-        check_key(&manifest.key_digest, options.key.as_deref())?;
-        let calldata_fault = bundle.calldata_fault()?;
-        let claim = ProofClaim {
-            public_inputs: public_inputs(manifest),
-            proof: BASE64_STANDARD.encode(&bundle.proof),
-        };
-        let of_circuit = claims.entry(circuit.id.clone()).or_default();
-        of_circuit.push((place, claim));
-        let forgeable = circuit.contract.as_ref().is_some_and(|cost| cost.forgeable);
-        bundle.manifest.order = InputOrder::of_view(circuit);
-        known.push((
-            circuit.plugin.clone(),
-            forgeable,
-            bundle.manifest,
-            calldata_fault,
-            inputs,
-        ));
+    let (mut circuits, mut claims, mut prepared) = (Circuits::new(), Claims::new(), Vec::new());
+    for (place, path) in options.bundles.iter().enumerate() {
+        let one = of_bundle(prepare(context, options, path, &mut circuits).await)?;
+        prepared.push(one.map(|(circuit, claim, known)| {
+            claims.entry(circuit).or_default().push((place, claim));
+            known
+        }));
     }
     let spinner = progress::spinner(context.output, "verifying on the node");
-    let verdicts = ask(&client, claims).await?;
+    let mut verdicts = ask(&client, claims).await?;
     spinner.finish_and_clear();
-    let judged = known.into_iter().enumerate();
-    let judged = judged.map(
-        |(place, (plugin, forgeable, manifest, calldata_fault, inputs))| {
-            let verdict = verdicts.get(&place);
-            let verdict =
-                verdict.context("the node returned fewer verdicts than proofs were sent")?;
-            Ok(BundleVerdict {
-                valid: verdict.valid && calldata_fault.is_none(),
-                revoked: verdict.revoked.clone(),
-                reason: verdict.reason.clone().or(calldata_fault),
-                forgeable,
-                trusted_ceremony: verdict.trusted_ceremony.clone(),
-                plugin,
-                claimed_plugin: manifest.plugin,
-                key_digest: manifest.key_digest,
-                order: manifest.order,
-                together: of_each_input(&manifest.public_inputs, inputs),
-                public_inputs: manifest.public_inputs,
-                verdict: None,
-            })
-        },
-    );
-    judged.collect()
+    let judged = prepared.into_iter().enumerate().map(|(place, known)| {
+        let (known, verdict) = (known?, verdicts.remove(&place));
+        let verdict =
+            verdict.context("the node returned fewer verdicts than proofs were sent")??;
+        Ok(BundleVerdict {
+            valid: verdict.valid && known.reason.is_none(),
+            revoked: verdict.revoked,
+            reason: verdict.reason.or(known.reason),
+            trusted_ceremony: verdict.trusted_ceremony,
+            ..known
+        })
+    });
+    Ok(judged.collect())
+}
+
+/// Keeps an error as one bundle's result, unless the node is unreachable or refuses the API key.
+fn of_bundle<T>(result: anyhow::Result<T>) -> anyhow::Result<anyhow::Result<T>> {
+    let ends_all =
+        |error: &aureole_client::Error| error.problem().is_none_or(|it| it.status() == 401);
+    match result {
+        Err(error) if error.downcast_ref().is_some_and(ends_all) => Err(error),
+        result => Ok(result),
+    }
+}
+
+/// Reads a bundle. Returns its circuit's id, the question for the node, and the rest of its verdict.
+async fn prepare(
+    context: &Context,
+    options: &Verify,
+    path: &Path,
+    circuits: &mut Circuits,
+) -> anyhow::Result<(String, ProofClaim, BundleVerdict)> {
+    let bundle = Bundle::read(path)?;
+    let manifest = &bundle.manifest;
+    let name = options.circuit.as_deref().unwrap_or(&manifest.plugin);
+    // A circuit's id includes its parameters.
+    let params = bundle.params.as_ref().filter(|_| !name.starts_with("cir_"));
+    let inputs = bundle.inputs();
+    let circuit = match circuits.entry((name.to_owned(), params.map(ToString::to_string), inputs)) {
+        Entry::Occupied(known) => known.into_mut(),
+        Entry::Vacant(new) => {
+            let found = circuit::ready_for(context, name, params.cloned()).await?;
+            new.insert(circuit::together(context, found, inputs).await?)
+        }
+    };
+    check_circuit(circuit, name, &bundle)?;
+    check_key(&manifest.key_digest, options.key.as_deref())?;
+    let claim = ProofClaim {
+        public_inputs: public_inputs(manifest),
+        proof: BASE64_STANDARD.encode(&bundle.proof),
+    };
+    let known = BundleVerdict {
+        reason: bundle.calldata_fault()?,
+        forgeable: circuit.contract.as_ref().is_some_and(|cost| cost.forgeable),
+        plugin: circuit.plugin.clone(),
+        order: InputOrder::of_view(circuit),
+        together: of_each_input(&manifest.public_inputs, inputs),
+        claimed_plugin: bundle.manifest.plugin,
+        key_digest: bundle.manifest.key_digest,
+        public_inputs: bundle.manifest.public_inputs,
+        ..BundleVerdict::default()
+    };
+    Ok((circuit.id.clone(), claim, known))
 }
 
 /// The verdicts by the places of the bundles.
-async fn ask(client: &Client, claims: Claims) -> anyhow::Result<BTreeMap<usize, Verdict>> {
+async fn ask(
+    client: &Client,
+    claims: Claims,
+) -> anyhow::Result<BTreeMap<usize, anyhow::Result<Verdict>>> {
     let mut verdicts = BTreeMap::new();
     for (circuit, claims) in claims {
         for together in claims.chunks(BATCH_PROOFS_MAX as usize) {
-            let told = match together {
-                [(_, claim)] => {
-                    let request = VerifyRequest {
-                        circuit: circuit.clone(),
-                        public_inputs: claim.public_inputs.clone(),
-                        proof: claim.proof.clone(),
-                    };
-                    vec![client.verify(&request).await?]
+            if together.len() > 1 {
+                let request = VerifyBatchRequest {
+                    circuit: circuit.clone(),
+                    proofs: together.iter().map(|(_, claim)| claim.clone()).collect(),
+                };
+                // The node refuses a whole batch for one malformed claim. Each then goes alone.
+                if let Ok(told) =
+                    of_bundle(client.verify_batch(&request).await.map_err(Into::into))?
+                {
+                    let places = together.iter().map(|(place, _)| *place);
+                    verdicts.extend(places.zip(told.verdicts.into_iter().map(Ok)));
+                    continue;
                 }
-                claims => {
-                    let request = VerifyBatchRequest {
-                        circuit: circuit.clone(),
-                        proofs: claims.iter().map(|(_, claim)| claim.clone()).collect(),
-                    };
-                    client.verify_batch(&request).await?.verdicts
-                }
-            };
-            verdicts.extend(together.iter().map(|(place, _)| *place).zip(told));
+            }
+            for (place, claim) in together {
+                let request = VerifyRequest {
+                    circuit: circuit.clone(),
+                    public_inputs: claim.public_inputs.clone(),
+                    proof: claim.proof.clone(),
+                };
+                let told = client.verify(&request).await.map_err(Into::into);
+                verdicts.insert(*place, of_bundle(told)?);
+            }
         }
     }
     Ok(verdicts)

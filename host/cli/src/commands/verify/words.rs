@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use aureole_verify::{About, Trust, Verdict};
+use aureole_verify::{About, Publication, Trust, Verdict};
 
 use crate::print;
 
@@ -13,11 +13,25 @@ pub(super) fn unknown_key(verdict: &Verdict) -> Option<String> {
         .then(|| format!("{sentence}; name the key that you trust with --key"))
 }
 
+/// Says whether the proof is of the published list or group: a label and a sentence.
+pub(super) fn publication(verdict: &Verdict) -> Option<(&'static str, &'static str)> {
+    Some(match verdict.published? {
+        Publication::Matches => ("published", "the proof has the published values"),
+        Publication::NotCompared => (
+            "warning",
+            "not compared with the published list or group, so the sender may have made one up: give --published",
+        ),
+    })
+}
+
 /// The lines below `valid`.
 pub(super) fn facts(verdict: &Verdict) {
     match unknown_key(verdict) {
         Some(warning) => fact("warning", warning),
         None => fact("trusted", verdict.trust_sentence()),
+    }
+    if let Some((label, text)) = publication(verdict) {
+        fact(label, text);
     }
     fact("key", &verdict.key_digest);
     match &verdict.first_party {

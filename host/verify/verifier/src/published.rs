@@ -1,0 +1,140 @@
+//! Compares a proof with what a custodian or a group's organiser has published.
+
+use std::collections::BTreeSet;
+use std::str::FromStr;
+
+use serde::Deserialize;
+
+use crate::comparison::{Comparison, Unmet, shown};
+use crate::error::quoted;
+use crate::limits::PUBLISHED_BYTES_MAX;
+use crate::{Error, PublicValue, reading};
+
+/// A list's `published.json`, or any file of a group's folder. Parse it from the file's text.
+#[derive(Clone, Debug)]
+pub struct Published {
+    /// The public input that is published beside the root.
+    measure: &'static str,
+    date: Option<String>,
+    trees: Vec<Tree>,
+}
+
+#[derive(Clone, Debug, Deserialize)]
+struct Tree {
+    asset: Option<String>,
+    root: String,
+    #[serde(rename = "total")]
+    measure: String,
+}
+
+#[derive(Deserialize)]
+#[serde(expecting = "an object")]
+struct Document {
+    root: Option<String>,
+    total: Option<String>,
+    last_index: Option<u32>,
+    date: Option<String>,
+    #[serde(default)]
+    assets: Vec<Tree>,
+}
+
+/// The public input that a first-party application publishes beside its root.
+pub(crate) fn measure_of(plugin: &str) -> Option<&'static str> {
+    match plugin {
+        "liabilities" => Some("total"),
+        "member" | "member-evm" => Some("last_index"),
+        _ => None,
+    }
+}
+
+impl Published {
+    /// Checks that each input is of the published list or group.
+    pub(crate) fn check(&self, proof: &Comparison<'_>) -> Result<(), Unmet> {
+        // `lean-imt` has a root too, and needs no member's secret.
+        if let Some(plugin) = proof
+            .plugin
+            .filter(|it| measure_of(it) != Some(self.measure))
+        {
+            return Err(Unmet::Differs(format!(
+                "the published file is not for proofs of the plugin `{plugin}`"
+            )));
+        }
+        proof
+            .inputs
+            .iter()
+            .try_for_each(|input| self.check_input(proof, input))
+    }
+
+    fn check_input(&self, proof: &Comparison<'_>, input: &[PublicValue]) -> Result<(), Unmet> {
+        let has = |name, text: Option<&str>| shown(input, name) == text.map(reading::quote);
+        let differs = |name| {
+            let found = shown(input, name).unwrap_or_else(|| "missing".to_owned());
+            Unmet::Differs(format!("`{name}` is {found}, unlike in the published file"))
+        };
+        if !has("date", self.date.as_deref()) {
+            return Err(differs("date"));
+        }
+        let tree = self
+            .trees
+            .iter()
+            .find(|it| has("asset", it.asset.as_deref()));
+        let tree = tree.ok_or_else(|| differs("asset"))?;
+        let source = "the published file has";
+        proof.compare(input, self.measure, &tree.measure, source)?;
+        proof.compare(input, "root", &tree.root, source)
+    }
+
+    fn read(text: &str) -> Result<Self, String> {
+        if text.len() > PUBLISHED_BYTES_MAX {
+            return Err(format!("it has more than {PUBLISHED_BYTES_MAX} bytes"));
+        }
+        let document = serde_json::from_str(text.trim_start_matches('\u{feff}'));
+        let Document {
+            root,
+            total,
+            last_index,
+            date,
+            assets,
+        } = document.map_err(|error| quoted(&error.to_string()))?;
+        // With two totals for one asset, a custodian could split its customers.
+        let names = assets
+            .iter()
+            .filter_map(|it| Some(it.asset.as_ref()?.trim().to_uppercase()));
+        if BTreeSet::from_iter(names).len() != assets.len() {
+            return Err("each of its assets needs a name of its own".to_owned());
+        }
+        let single = |root, measure| {
+            vec![Tree {
+                asset: None,
+                root,
+                measure,
+            }]
+        };
+        let (measure, trees) = match (root, total, last_index, assets.as_slice()) {
+            (Some(root), None, Some(last), []) => ("last_index", single(root, last.to_string())),
+            (Some(root), Some(total), None, []) => ("total", single(root, total)),
+            (Some(root), Some(total), None, [one]) if one.root == root && one.measure == total => {
+                ("total", assets)
+            }
+            (None, None, None, [_, ..]) => ("total", assets),
+            _ => return Err("it needs one root for each total or last index".to_owned()),
+        };
+        Ok(Self {
+            measure,
+            date,
+            trees,
+        })
+    }
+}
+
+impl FromStr for Published {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        Self::read(text).map_err(|fault| {
+            Error::Recipient(format!(
+                "the published file cannot be read: {fault}; give a list's published.json, or a file of a group's folder"
+            ))
+        })
+    }
+}
