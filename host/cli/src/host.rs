@@ -328,9 +328,12 @@ impl Schemas {
         )
     }
 
-    /// Checks an input as a node does before it takes a task.
-    pub(crate) fn check_input(&self, input: &Value) -> Answer<()> {
-        check(&self.input, input, "input.schema")
+    /// Checks an input as a node does before it takes a task, and returns it as the plugin gets it.
+    pub(crate) fn check_input(&self, input: &Value) -> Answer<Value> {
+        let mut input = input.clone();
+        let admitted = self.input.admit(&mut input);
+        admitted.map_err(|it| clean_problem_at("input.schema", &it.message, Some(&it.path)))?;
+        Ok(input)
     }
 }
 

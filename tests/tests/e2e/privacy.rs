@@ -204,7 +204,7 @@ async fn a_secret_in_a_refused_input_is_found_nowhere() -> anyhow::Result<()> {
     for input in [
         json!({"message": [secret.hex(), too_large]}),
         json!({"message": [secret.hex()]}),
-        json!({"message": [secret.hex(), 7]}),
+        json!({"message": [secret.hex(), 7.5]}),
         json!({"message": format!("{}00", secret.hex())}),
     ] {
         let request = TaskRequest {

@@ -31,7 +31,7 @@ pub(crate) async fn run(
     to: &Destination,
 ) -> anyhow::Result<()> {
     let recorded = Recorded::record(context, component, params, Purpose::Real).await?;
-    let (count, inputs, lines) = match input {
+    let (count, mut inputs, lines) = match input {
         Inputs::One(input) => (None, vec![input], Lines::default()),
         Inputs::Example => {
             let input = example(&recorded.label(), &recorded.description().input_schema)?;
@@ -53,8 +53,8 @@ pub(crate) async fn run(
         ),
         _ => {}
     }
-    for (index, input) in inputs.iter().enumerate() {
-        recorded
+    for (index, input) in inputs.iter_mut().enumerate() {
+        *input = recorded
             .check_input(input)
             .map_err(|error| lines.at(index, error))?;
     }

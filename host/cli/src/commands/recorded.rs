@@ -102,13 +102,13 @@ impl Recorded {
     }
 
     /// Refuses an input that the plugin's schema forbids, as a node does.
-    pub(crate) fn check_input(&self, input: &Value) -> anyhow::Result<()> {
+    pub(crate) fn check_input(&self, input: &Value) -> anyhow::Result<Value> {
         self.schemas.check_input(input).map_err(failure)
     }
 
     /// The witness of an input, to be checked. Challenges have the values of their placeholders.
     pub(crate) async fn witness(&self, input: &Value) -> anyhow::Result<Witness> {
-        self.check_input(input)?;
+        let input = &self.check_input(input)?;
         let (input, circuit) = (secret(input), &self.recording.circuit);
         let first = self.host.witness(&self.recording, &input).await;
         let first = decode(&first.map_err(failure)?)?;

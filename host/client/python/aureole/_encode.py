@@ -42,6 +42,9 @@ def _plain(value: Any, path: str, depth: int) -> Any:
     if isinstance(value, (bytes, bytearray, memoryview)):
         return "0x" + value.hex()
     if isinstance(value, int):
+        # A field element must not have 64 decimal digits, which could be hexadecimal.
+        if 10**63 <= value < 10**64:
+            return hex(value)
         # The node reads numbers of up to 64 bits, and longer ones as strings of their digits.
         return int(value) if -(2**63) <= value < 2**64 else str(int(value))
     if isinstance(value, float):

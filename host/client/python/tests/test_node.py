@@ -54,6 +54,12 @@ class Node(unittest.TestCase):
             self.assertEqual(failed.exception().task.error.code, "input.invalid")
             self.assertEqual(proved.result().state, "done")
 
+    def test_an_int_of_any_size_is_a_field_element(self):
+        node, message = aureole.Aureole(), [123, 10**63]
+        numbers = node.prove("preimage", {"message": message})
+        texts = node.prove("preimage", {"message": map(hex, message)})
+        self.assertEqual(numbers.public_inputs, texts.public_inputs)
+
     def test_a_message_names_the_wrong_value(self):
         with self.assertRaisesRegex(aureole.AureoleError, "/leaves/3"):
             aureole.Aureole().prove("merkle", {"leaves": [*LEAVES, "an address"], "leaf_index": 0})

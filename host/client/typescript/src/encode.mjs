@@ -15,6 +15,8 @@ export function written(value, path = "", depth = 0) {
     throw new RangeError(`${path.slice(0, 80)}...: the value contains itself, or has more than ${DEPTH_MAX} levels`);
   }
   if (typeof value === "bigint") {
+    // A field element must not have 64 decimal digits, which could be hexadecimal.
+    if (value >= 10n ** 63n && value < 10n ** 64n) return `"0x${value.toString(16)}"`;
     // The API takes numbers of up to 64 bits, and longer ones as strings of their digits.
     return BigInt.asIntN(64, value) === value || BigInt.asUintN(64, value) === value ? `${value}` : `"${value}"`;
   }

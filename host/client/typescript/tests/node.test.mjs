@@ -25,6 +25,14 @@ test("a proof is valid as the task has it, and invalid when it is changed", asyn
   assert.deepEqual((await node.check(task.circuit, { leaves, leaf_index: 0 })).failures, []);
 });
 
+test("an integer of any size is a field element", async () => {
+  const task = await node.prove("preimage", { message: [123, 2n ** 212n] });
+  const texts = await node.prove("preimage", { message: ["0x7b", `0x1${"0".repeat(53)}`] });
+  assert.deepEqual(task.public_inputs, texts.public_inputs);
+  assert.equal((await node.check(task.circuit, { message: [0n, 2n ** 64n - 1n] })).satisfied, true);
+  for (const wrong of [-1, 1.5]) await assert.rejects(node.prove("preimage", { message: [1, wrong] }), /\/message\/1/);
+});
+
 test("a message names the wrong value or field", async () => {
   await assert.rejects(node.prove("merkle", { leaves: [...leaves, "an address"], leaf_index: 0 }), /\/leaves\/3/);
   const misplaced = node.submit({ plugin: "merkle", input: { leaves, leaf_index: 0 }, depth: 4 });

@@ -168,8 +168,7 @@ impl Handle<CheckInput> for Desk {
         // A retired plugin's component may have been deleted.
         let reference = rest::PluginRef::Digest(*record.plugin.as_bytes());
         usable(&self.plugin_record(caller, &reference)?, &reference)?;
-        let input = Arc::new(input);
-        self.check_input(caller, &circuit, &input, false).await?;
+        let (input, _) = self.check_input(caller, &circuit, input, false).await?;
         let input = blocking(move || Secret::new(input.to_string().into_bytes())).await?;
         let job = Job {
             component: record.plugin,

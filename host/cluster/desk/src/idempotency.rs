@@ -39,24 +39,13 @@ impl Desk {
     ) -> Result<(Private, Option<Idempotency>), Problem> {
         let (desk, tenant, input) = (self.clone(), tenant.clone(), Arc::clone(input));
         let taken = blocking(move || {
-            let plain = match input.as_array().filter(|_| is_list) {
-                Some(inputs) => aureole_worker_engine::together::lines(inputs),
-                None => Private::new(input.to_string().into_bytes()),
-            };
+            let plain = plain_input(&input, is_list)?;
             let idempotency = circuit.and_then(|circuit| {
                 idempotency(&desk.secret, &tenant, &circuit, &options, plain.expose())
             });
-            (plain, idempotency)
+            Ok((plain, idempotency))
         });
-        let (plain, idempotency) = taken.await?;
-        if plain.len() > INPUT_BYTES_MAX {
-            let detail = format!(
-                "the input has {} bytes, the limit is {INPUT_BYTES_MAX}",
-                plain.len()
-            );
-            return Err(Problem::new(codes::witness::INPUT_TOO_LARGE, detail));
-        }
-        Ok((plain, idempotency))
+        taken.await?
     }
 
     /// Returns the task of an earlier identical request with the same key. That task already has
@@ -75,6 +64,22 @@ impl Desk {
             first.map_err(|refusal| refused(&refusal))
         })
     }
+}
+
+/// An input, or a list of them, as the bytes that are sealed.
+pub(super) fn plain_input(input: &Value, is_list: bool) -> Result<Private, Problem> {
+    let plain = match input.as_array().filter(|_| is_list) {
+        Some(inputs) => aureole_worker_engine::together::lines(inputs),
+        None => Private::new(input.to_string().into_bytes()),
+    };
+    if plain.len() > INPUT_BYTES_MAX {
+        let detail = format!(
+            "the input has {} bytes, the limit is {INPUT_BYTES_MAX}",
+            plain.len()
+        );
+        return Err(Problem::new(codes::witness::INPUT_TOO_LARGE, detail));
+    }
+    Ok(plain)
 }
 
 /// Computes the digests of a submission's key and request. `None` if it has no key.

@@ -3,6 +3,7 @@
 //! The schema comes from an untrusted plugin, so it may not refer to the network or to files, and
 //! its patterns run on a linear-time engine. An error message never contains the rejected value.
 
+mod elements;
 mod first_error;
 mod words;
 
@@ -24,6 +25,8 @@ pub struct Schema {
     explainer: Option<Arc<Validator>>,
     /// The rewritten schema's JSON, for describing the allowed forms in an error message.
     source: Arc<Value>,
+    /// The JSON as the plugin wrote it.
+    original: Arc<Value>,
 }
 
 /// The first place where a document breaks its schema.
@@ -54,7 +57,17 @@ impl Schema {
             validator,
             explainer,
             source: Arc::new(source),
+            original: Arc::new(schema.clone()),
         })
+    }
+
+    /// Checks an input, in which a field element may be a whole number. Returns whether it has put such numbers
+    /// in quotes for the plugin.
+    pub fn admit(&self, input: &mut Value) -> Result<bool, Mismatch> {
+        match self.check(input) {
+            Err(_) if elements::quote(&self.original, input) => self.check(input).map(|()| true),
+            checked => checked.map(|()| false),
+        }
     }
 
     /// Checks a document. The memory for a refusal does not grow with the number of wrong values.
@@ -245,6 +258,30 @@ mod tests {
             wanted(json!({"y": "secret"})),
             "/y: expected an integer from 1, or null, or an array"
         );
+    }
+
+    #[test]
+    fn a_number_is_quoted_only_where_a_field_element_must_stand() {
+        let element = json!({"$ref": "#/$defs/element"});
+        let schema = json!({
+            "properties": {
+                "pair": {"prefixItems": [{"type": "integer"}, element]},
+                "either": {"anyOf": [element, {"type": "integer"}]},
+                "next": {"anyOf": [{"$ref": "#"}, {"type": "null"}]},
+            },
+            "additionalProperties": {"items": element},
+            "$defs": {"element": {"type": "string", "pattern": ELEMENT_PATTERN}},
+        });
+        let mut input = json!({"pair": [1, 2], "either": 3, "next": {"list": [4]}});
+        assert_eq!(
+            Schema::compile(&schema).unwrap().admit(&mut input),
+            Ok(true)
+        );
+        assert_eq!(
+            input,
+            json!({"pair": [1, "2"], "either": 3, "next": {"list": ["4"]}})
+        );
+        assert!(!super::elements::quote(&json!({"$ref": "#"}), &mut input));
     }
 
     #[test]

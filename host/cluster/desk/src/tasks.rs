@@ -17,7 +17,7 @@ use tracing::{Instrument as _, Span};
 
 use super::{
     Desk, Handle, blocking,
-    idempotency::SubmissionOptions,
+    idempotency::{SubmissionOptions, plain_input},
     intake::{Incoming, SubmissionId},
     no_history, storage, together,
 };
@@ -234,7 +234,7 @@ impl Desk {
         };
         let (input, is_list) = (Arc::new(input), inputs.is_some());
         let taken = self.take_input(&caller.tenant, resolved.circuit(), options, &input, is_list);
-        let (plain, idempotency) = taken.await?;
+        let (mut plain, idempotency) = taken.await?;
         // Look for a repetition before the checks for new tasks: by now the plugin may be retired
         // or the archive down.
         if let Some(first) = self.repeated(caller, idempotency)? {
@@ -247,8 +247,10 @@ impl Desk {
         self.history.admit(finished, members, known)?;
         let circuit = self.ensure_circuit(caller, &resolved).await?;
         self.admit_proof(caller, &circuit)?;
-        self.check_input(caller, &circuit, &input, is_list).await?;
-        drop(input);
+        let input = Arc::unwrap_or_clone(input);
+        if let (input, true) = self.check_input(caller, &circuit, input, is_list).await? {
+            plain = blocking(move || plain_input(&input, is_list)).await??;
+        }
         self.admit_deadline(deadline)?;
         let input_bytes = plain.len() as u64;
         let incoming = Incoming::Input {
@@ -336,14 +338,14 @@ impl Desk {
     }
 
     /// Checks an input, or each of a list, against its plugin's schema. Runs on a blocking thread,
-    /// because an input may have 8 MiB.
+    /// because an input may have 8 MiB. Returns the input for the plugin, and whether it has changed.
     pub(super) async fn check_input(
         &self,
         caller: &Caller,
         circuit: &CircuitId,
-        input: &Arc<Value>,
+        mut input: Value,
         is_list: bool,
-    ) -> Result<(), Problem> {
+    ) -> Result<(Value, bool), Problem> {
         let plugin = self.circuit_record(caller, circuit)?.plugin;
         let description = self.coordinator.read(|state| {
             state
@@ -359,10 +361,12 @@ impl Desk {
             ));
         };
         let schema = self.schema(&description, "input_schema").await?;
-        let input = Arc::clone(input);
-        let checked = blocking(move || match is_list {
-            true => together::check_each(&schema, &input),
-            false => schema.check(&input),
+        let checked = blocking(move || {
+            let changed = match is_list {
+                true => together::admit_each(&schema, &mut input),
+                false => schema.admit(&mut input),
+            };
+            changed.map(|changed| (input, changed))
         })
         .await?;
         checked.map_err(|mismatch| {

@@ -113,13 +113,14 @@ impl Desk {
     }
 }
 
-/// Checks each input of a list, and names the first that breaks the schema.
-pub(super) fn check_each(schema: &Schema, inputs: &Value) -> Result<(), Mismatch> {
-    let mut inputs = inputs.as_array().into_iter().flatten().enumerate();
-    inputs.try_for_each(|(index, input)| {
-        schema.check(input).map_err(|mut mismatch| {
+/// [`Schema::admit`] for each input of a list. Names the first that breaks the schema.
+pub(super) fn admit_each(schema: &Schema, inputs: &mut Value) -> Result<bool, Mismatch> {
+    let mut changed = false;
+    for (index, input) in inputs.as_array_mut().into_iter().flatten().enumerate() {
+        changed |= schema.admit(input).map_err(|mut mismatch| {
             mismatch.path.insert_str(0, &format!("/inputs/{index}"));
             mismatch
-        })
-    })
+        })?;
+    }
+    Ok(changed)
 }

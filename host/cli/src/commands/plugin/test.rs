@@ -144,10 +144,10 @@ impl Bench {
         let Some(made) = self.circuits.get(&key) else {
             return Err(Problem::new("circuit.unknown", "the circuit was not kept"));
         };
-        self.schemas.check_input(&example.input)?;
+        let input = self.schemas.check_input(&example.input)?;
         let made = &made.recording;
-        self.host.check_repeatable(made, &example.input).await?;
-        let verified = self.host.prove(made, &example.input, |_| {}).await?;
+        self.host.check_repeatable(made, &input).await?;
+        let verified = self.host.prove(made, &input, |_| {}).await?;
         let verified = verified.map_err(|broken| broken.to_problem())?;
         let proved = &verified.proved;
         let words = format!(
