@@ -70,6 +70,27 @@ async fn a_file_from_the_api_verifies_alone_and_its_verdict_names_the_key() -> a
     })?;
     assert!(!alone("verify changed.json")?.text()?.contains("rich"));
 
+    edit(folder, |file| {
+        file["public_inputs"][1]["name"] = "low".into()
+    })?;
+    for place in ["", " --on-node"] {
+        let names = ["input.json", "changed.json", "missing", "proof.json"];
+        let ran = run(&format!("verify {}{place} --output json", names.join(" ")))?;
+        assert_eq!(ran.code, Some(1));
+        let report: Value = serde_json::from_str(&ran.stdout)?;
+        for (at, name) in names.into_iter().enumerate() {
+            assert_eq!(report["verdicts"][at]["file"], name);
+            assert_eq!(report["verdicts"][at]["valid"], name == "proof.json");
+        }
+    }
+    let forged = include_str!("../../../host/verify/tests/vectors/look-alike-range.json");
+    fs::write(folder.join("forged.json"), forged)?;
+    let forged = alone("verify forged.json --expect lo=99")?;
+    assert!(
+        forged.code == Some(1) && forged.stdout.contains("key is unknown"),
+        "{forged:?}"
+    );
+
     let text = run("prove range --example --file example.json")?.text()?;
     assert!(text.contains("aureole verify example.json"), "{text}");
     Ok(())

@@ -78,12 +78,18 @@ fn page_and_package_verify_a_customers_file_and_one_for_ethereum_while_the_node_
 
     let (program, browser) = (Need::Node.require()?, Need::Browser.require()?);
     let mut page = Command::new(&program);
-    page.args([scripts.join("page.mjs"), browser, Need::Browser.folder()]);
+    page.args([
+        scripts.join("page.mjs"),
+        browser.clone(),
+        Need::Browser.folder(),
+    ]);
     run(page
         .arg(folder)
         .arg(checkout()?.join("target/pictures/verify")))?;
 
     install_package(folder)?;
+    let sites = [scripts.join("sites.mjs"), browser, Need::Browser.folder()];
+    run(Command::new(&program).args(sites).arg(folder))?;
     let script = folder.join("package.mjs");
     fs::copy(scripts.join("package.mjs"), &script)?;
     run(Command::new(program).arg(script).arg(folder))

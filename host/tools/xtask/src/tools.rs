@@ -10,8 +10,13 @@ use aureole_servers::Need;
 
 use crate::shell;
 
-/// The npm packages that drive the browser and check accessibility.
-const BROWSER: [&str; 2] = ["playwright-core@1.65.1", "axe-core@4.14.1"];
+/// The npm packages that drive the browser, check accessibility and bundle the verifier.
+const BROWSER: [&str; 4] = [
+    "playwright-core@1.65.1",
+    "axe-core@4.14.1",
+    "esbuild@0.28.2",
+    "vite@8.4.6",
+];
 
 pub(crate) const SOLC: &str = "solc@0.8.39";
 pub(crate) const VIEM: &str = "viem@2.58.13";

@@ -53,8 +53,14 @@ const table = (rows) => element("dl", ...rows.flatMap(([name, value]) => [elemen
  */
 const list = (title, lines) => [element("h2", title), element("ul", ...lines.map((line) => line && element("li", line)))];
 
+/**
+ * @param {string} label
+ * @param {() => void} onclick
+ */
+const button = (label, onclick) => Object.assign(element("button", label), { onclick });
+
 /** @param {Verdict} verdict */
-function answer({ outcome, reason, trust, first_party }) {
+function answer({ outcome, reason, trust, first_party, published }) {
   const section = `section.answer.${outcome}`;
   if (outcome === "invalid") {
     return element(section, element("h2", "Not valid"), element("p", `Do not accept this proof: ${reason?.message}.`));
@@ -66,7 +72,13 @@ function answer({ outcome, reason, trust, first_party }) {
   }
   const key = trust === "named" ? "the key that you named" : `the key of Aureole's own plugin “${first_party?.plugin}”`;
   const claims = (first_party?.claims ?? []).map((claim) => element("p.claim", claim));
-  return element(section, element("h2", "Verified"), ...claims, element("p", `The proof holds under ${key}.`));
+  if (published === "not_compared") {
+    const why = `The proof holds under ${key}, but its sender may have made up the list or the group.`;
+    const next = button("Choose the published file", () => byId("published").click());
+    return element("section.answer.not_compared", element("h2", "Not yet compared with what was published"), ...claims, element("p", why), next);
+  }
+  const holds = `The proof holds under ${key}${published ? ", and has the published values" : ""}.`;
+  return element(section, element("h2", "Verified"), ...claims, element("p", holds));
 }
 
 /** @param {Verdict} verdict */
@@ -79,7 +91,7 @@ function values({ outcome, inputs }) {
 }
 
 /** @param {Verdict} verdict */
-function checks({ key_digest, trust, first_party, expected, ceremony, receipt }) {
+function checks({ key_digest, trust, first_party, expected, published, ceremony, receipt }) {
   const params = JSON.stringify(first_party?.params);
   const checked = list("What this page checked", [
     `The proof fits these values and the key ${key_digest}.`,
@@ -91,7 +103,9 @@ function checks({ key_digest, trust, first_party, expected, ceremony, receipt })
   ]);
   const open = list("What it cannot tell", [
     trust === "none" && "What the circuit proves. The sender chose it, and the names of its values.",
-    "Whether these are the values that matter to you. Compare them with those that were published or agreed.",
+    published === "matches"
+      ? "Whether everybody sees the same published values, and whether the others are yours: account and balance, or scope."
+      : "Whether these are the values that matter to you. Compare them with those that were published or agreed.",
     "Who made the proof, and whether its key has been revoked since.",
   ]);
   return [element("section", ...checked), element("section", ...open)];
@@ -123,12 +137,15 @@ function show(state, ...parts) {
 /** @param {Answer} given */
 function report(given) {
   if ("error" in given) {
-    show("error", element("section.answer.error", element("h2", "Could not be checked"), element("p", short(given.error))));
+    const { work } = given;
+    const anyway = work ? button("Check it anyway", () => check(work)) : null;
+    show("error", element("section.answer.error", element("h2", "Could not be checked"), element("p", short(given.error)), anyway));
     return;
   }
   const { verdict } = given;
   const checked = verdict.outcome === "invalid" ? [] : checks(verdict);
-  show(verdict.outcome, answer(verdict), values(verdict), ...checked, sendersWords(verdict));
+  const state = verdict.published === "not_compared" ? verdict.published : verdict.outcome;
+  show(state, answer(verdict), values(verdict), ...checked, sendersWords(verdict));
 }
 
 /** What the form asks for, or why it cannot be read. */
@@ -143,13 +160,15 @@ function wanted() {
   return { key: key || null, expect, log_keys: log ? [log] : [] };
 }
 
-async function check() {
+/** @param {number} [maxWork] */
+async function check(maxWork) {
   if (!chosen) return;
   worker?.terminate();
   worker = undefined;
   const recipient = wanted();
   if (typeof recipient === "string") return report({ error: recipient });
-  show("busy", element("section", element("h2", "Checking…"), "Most proofs take a second. A large circuit can take minutes."));
+  const stop = button("Stop", () => finish({ error: "you stopped the check" }));
+  show("busy", element("section", element("h2", "Checking…"), element("p", "Most proofs take a second."), stop));
   window.scrollTo(0, 0);
   const own = new Worker(script);
   worker = own;
@@ -162,7 +181,8 @@ async function check() {
   own.onerror = () => finish({ error: "the verifier could not start: use a current browser" });
   try {
     const file = new Uint8Array(await chosen.blob.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
-    own.postMessage({ packed, recipient, file });
+    const published = await byId("published").files?.[0]?.slice(0, FILE_BYTES_MAX).text();
+    own.postMessage({ packed, recipient: [recipient, published, maxWork], file });
   } catch {
     finish({ error: "the file could not be read: choose it again, and not a folder" });
   }
@@ -180,6 +200,15 @@ byId("file").addEventListener("change", () => {
   // The same file can then be chosen again after a change.
   byId("file").value = "";
 });
+function publishedChanged() {
+  byId("forget").hidden = !byId("published").value;
+  check();
+}
+byId("published").addEventListener("change", publishedChanged);
+byId("forget").addEventListener("click", () => {
+  byId("published").value = "";
+  publishedChanged();
+});
 byId("wanted").addEventListener("submit", (event) => {
   event.preventDefault();
   if (chosen) check();
@@ -189,7 +218,10 @@ window.addEventListener("dragover", (event) => event.preventDefault());
 window.addEventListener("drop", (event) => {
   if (!event.dataTransfer?.files.length) return;
   event.preventDefault();
-  choose(event.dataTransfer.files[0]);
+  const { files } = event.dataTransfer;
+  if (event.target !== byId("published") && files[0].name !== "published.json") return choose(files[0]);
+  byId("published").files = files;
+  publishedChanged();
 });
 
 const carried = embedded("proof");

@@ -11,6 +11,18 @@ const PLACE = '<script type="text/plain" id="proof">';
 
 /** @type {Promise<Uint8Array> | undefined} */
 let packed;
+/** @type {string | undefined} The worker's script, where it cannot start from its own file. */
+let source;
+
+/**
+ * For inline.js.
+ * @param {Uint8Array} module
+ * @param {Uint8Array} worker
+ */
+export function useFiles(module, worker) {
+  packed = Promise.resolve(module);
+  source = new TextDecoder().decode(worker);
+}
 
 /**
  * @param {ProofFile} file
@@ -18,8 +30,13 @@ let packed;
  * @returns {Promise<Verdict>}
  */
 export async function verify(file, options = {}) {
-  const { signal, ...wanted } = options;
-  const recipient = recipientOf(wanted);
+  const { signal, published, maxWork, ...wanted } = options;
+  if (maxWork !== undefined && !(maxWork > 0)) throw new TypeError("`maxWork` must be a number of seconds above 0");
+  const recipient = [
+    recipientOf(wanted),
+    published === undefined ? null : new TextDecoder().decode(await bytesOf(published)),
+    maxWork && Math.min(Math.ceil(maxWork), Number.MAX_SAFE_INTEGER),
+  ];
   packed ??= load().catch((error) => {
     packed = undefined;
     throw error;
@@ -37,7 +54,9 @@ export async function verify(file, options = {}) {
     };
   });
   const answer = await answered.finally(stop);
-  if ("error" in answer) throw new Error(answer.error);
+  if ("error" in answer) {
+    throw new Error(answer.error + (answer.work ? `: if you expect so large a circuit, pass maxWork: ${answer.work}` : ""));
+  }
   return answer.verdict;
 }
 
@@ -55,11 +74,11 @@ export function selfVerifyingPage(page, file) {
 
 /**
  * A misspelt option would switch a check off, so it is an error.
- * @param {Omit<Options, "signal">} options
+ * @param {Omit<Options, "signal" | "published" | "maxWork">} options
  */
 function recipientOf({ key, expect = {}, ceremonies, logKeys, ...other }) {
   const [unknown] = Object.keys(other);
-  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, expect, ceremonies, logKeys or signal`);
+  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use key, expect, published, ceremonies, logKeys, maxWork or signal`);
   if (Object.prototype.toString.call(expect) !== "[object Object]") {
     throw new TypeError("`expect` must be an object, such as { lo: 18 }");
   }
@@ -83,9 +102,16 @@ async function bytesOf(file) {
 async function load() {
   const url = new URL("./verifier.bin", import.meta.url);
   if (node) return node.getBuiltinModule("node:fs/promises").readFile(url);
+  // Browsers start no worker from another origin, such as a CDN.
+  if (globalThis.location && url.origin !== location.origin) source = await (await get(new URL("./worker.js", import.meta.url))).text();
+  return new Uint8Array(await (await get(url)).arrayBuffer());
+}
+
+/** @param {URL} url */
+async function get(url) {
   const response = await fetch(url);
   if (!response.ok) throw new Error(`could not load ${url}: status ${response.status}`);
-  return new Uint8Array(await response.arrayBuffer());
+  return response;
 }
 
 /**
@@ -99,13 +125,17 @@ function start(job, resolve, reject) {
   if (node) {
     const threads = node.getBuiltinModule("node:worker_threads");
     // Flags such as --input-type are for the main script only.
-    const thread = new threads.Worker(new URL("./worker.js", import.meta.url), { execArgv: [] });
+    const thread = new threads.Worker(source ?? new URL("./worker.js", import.meta.url), { execArgv: [], eval: Boolean(source) });
     thread.on("message", resolve).on("error", reject).postMessage(job);
     return () => thread.terminate();
   }
-  const worker = new Worker(new URL("./worker.js", import.meta.url));
+  const blob = source && URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
+  const worker = blob ? new Worker(blob) : new Worker(new URL("./worker.js", import.meta.url));
   worker.onmessage = (event) => resolve(event.data);
   worker.onerror = (event) => reject(new Error(event.message ?? "the verifier's worker could not start"));
   worker.postMessage(job);
-  return () => worker.terminate();
+  return () => {
+    worker.terminate();
+    if (blob) URL.revokeObjectURL(blob);
+  };
 }

@@ -6,13 +6,17 @@ type Value = string | number | bigint;
 export interface Options {
   /** The digest of the one key to accept. */
   key?: string;
-  /** Values that the public inputs must have, by name. */
+  /** Values that the public inputs must have, by name. Amounts are in whole units, as a verdict shows them. */
   expect?: Record<string, Value | Value[]>;
+  /** A list's `published.json`, or any file of a group's folder, in the same forms as a proof file. */
+  published?: ProofFile;
+  /** Estimated seconds that a circuit may cost unless it is first-party: 20 by default. */
+  maxWork?: number;
   /** Fingerprints of ceremonies to trust, besides the known ones. */
   ceremonies?: string[];
   /** Keys of the log of proofs. With any, the file needs a receipt that one of them signed. */
   logKeys?: string[];
-  /** Stops the work. A sender can choose a circuit that takes minutes. */
+  /** Stops the work. */
   signal?: AbortSignal;
 }
 
@@ -50,8 +54,10 @@ export interface Verdict {
   sender: About;
   /** The public inputs of each input, in the circuit's order. */
   inputs: PublicValue[][];
-  /** The expectations that were met. */
+  /** The expectations that were met under a trusted key. */
   expected: { name: string; value: string }[];
+  /** For a verified proof of a list or a group. With `not_compared`, the sender may have made that up. */
+  published: "matches" | "not_compared" | null;
   ceremony: { name: string; known: boolean } | null;
   /** Without `signed_by`, time and index are the sender's words. */
   receipt: { accepted_at: string; index: number; signed_by: string | null } | null;
@@ -69,4 +75,4 @@ export function verify(file: ProofFile, options?: Options): Promise<Verdict>;
 export function selfVerifyingPage(page: string, file: string | Uint8Array): string;
 
 /** The answer of worker.js. */
-export type Answer = { verdict: Verdict } | { error: string };
+export type Answer = { verdict: Verdict } | { error: string; work?: number | null };

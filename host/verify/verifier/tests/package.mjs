@@ -26,6 +26,14 @@ assert.equal((await verify(ethereum)).reason?.code, "proof");
 const customer = JSON.parse(vector("customer").toString());
 const expect = { account: "ada@example.org", balance: "1250.50", total: "11050.57" };
 assert.equal((await verify(customer, { expect })).outcome, "verified");
+assert.equal((await verify(customer, { expect: { balance: 125050 } })).reason?.code, "expectation");
+await assert.rejects(verify(customer, { expect: { balance: "much" } }), /not a number/);
+const published = vector("december/published");
+assert.equal((await verify(customer, { published, expect: { balance: "1,250.50" } })).published, "matches");
+assert.equal((await verify(vector("liabilities"), { published })).reason?.code, "expectation");
+const forged = await verify(vector("look-alike-range"), { expect: { lo: 99 } });
+assert.deepEqual([forged.outcome, forged.reason?.code, forged.expected], ["unknown_key", "expectation", []]);
+await assert.rejects(verify(vector("look-alike-liabilities"), { maxWork: 1 }), /the limit is 1: .*maxWork/);
 customer.public_inputs[1].values[0] = "125051";
 assert.equal((await verify(customer)).reason?.code, "proof");
 for (const name of ["look-alike-liabilities", "look-alike-preimage-evm"]) {

@@ -5,6 +5,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { deflateSync, inflateSync } from "node:zlib";
 
 const [executablePath, tools, folder, pictures] = process.argv.slice(2);
 const { chromium } = createRequire(`${tools}/package.json`)("playwright-core");
@@ -51,8 +52,13 @@ try {
   console.log(`merkle: ${Math.round(performance.now() - start)} ms from choosing the file to the verdict`);
   assert.match(await give(vector("ethereum")), /^verified: .*public ceremony “hermez”/s);
   const customer = vector("customer");
-  assert.match(await give(customer), /^verified: .*"ada@example.org" is 1250.50.*total 11050.57.*plugin “liabilities”/s);
+  assert.match(await give(customer), /^not_compared: .*made up the list/s);
+  await picture("not-compared");
+  await page.setInputFiles("#published", `${folder}/december/published.json`);
+  assert.match(await verdict(), /^verified: .*"ada@example.org" is 1250.50.*total 11050.57.*plugin “liabilities”/s);
   await picture("verified");
+  assert.match(await give(vector("liabilities")), /^invalid: .*the published file has/s);
+  await page.getByRole("button", { name: "Remove" }).click();
   customer.public_inputs[1].values[0] = "125051";
   assert.match(await give(customer), /^invalid: /);
   await picture("invalid");
@@ -65,6 +71,13 @@ try {
     file.public_inputs.at(-1).values[0] = "7";
     assert.match(await give(file), /^invalid: /);
   }
+
+  // Byte 18 of a circuit is its k.
+  const large = inflateSync(Buffer.from(vector("range").circuit, "base64")).fill(16, 18, 19);
+  assert.match(await give({ ...vector("range"), circuit: deflateSync(large).toString("base64") }), /^error: .*seconds of work/s);
+  await page.getByRole("button", { name: "Check it anyway" }).click();
+  await page.getByRole("button", { name: "Stop" }).click();
+  assert.match(await verdict(), /^error: .*you stopped/s);
 
   const lookAlike = { ...vector("look-alike-range"), attachment: '<img src="x">\u202e' };
   assert.match(await give(lookAlike), /^unknown_key: .*sender's choice.*sender's words.*range.*<img src=.*\ufffd/s);

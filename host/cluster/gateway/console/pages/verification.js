@@ -46,7 +46,7 @@ const ofReceipt = async (task, circuit, receipt, signal) => {
 
 const verified = async (task, signal) => {
   const [written, circuit] = await Promise.all([text(`tasks/${task.id}/bundle`, signal), get(`circuits/${task.circuit}`, signal)]);
-  const verdict = await verdictOf(written, { key: circuit.key_digest, ceremonies: [task.proof.trusted_ceremony].filter(Boolean), signal });
+  const verdict = await verdictOf(written, { key: circuit.key_digest, ceremonies: [task.proof.trusted_ceremony].filter(Boolean), maxWork: Infinity, signal });
   const { proof, receipt } = JSON.parse(written);
   return { verdict, checks: [...ofProof(task, unbase64(proof), verdict), ...(receipt ? await ofReceipt(task, circuit, receipt, signal) : [])] };
 };

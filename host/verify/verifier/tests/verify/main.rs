@@ -7,6 +7,7 @@
 )]
 
 mod bundled;
+mod demands;
 mod files;
 mod verdicts;
 

@@ -81,32 +81,6 @@ fn an_expectation_holds_for_every_input_or_the_proof_is_invalid() {
 }
 
 #[test]
-fn an_amount_is_expected_with_its_point_or_in_the_smallest_unit() {
-    let file = vector("liabilities");
-    let outcome = |text: &str| {
-        let expect = vec![text.parse().unwrap()];
-        judge(
-            &file,
-            &Recipient {
-                expect,
-                ..anybody()
-            },
-        )
-        .outcome
-    };
-    for met in [
-        "balance=1250.5",
-        "balance=125050",
-        "account=ada@example.org",
-    ] {
-        assert_eq!(outcome(met), Outcome::Verified, "{met}");
-    }
-    for unmet in ["balance=1250", "balance=125.05", "account=ada@example.or"] {
-        assert_eq!(outcome(unmet), Outcome::Invalid, "{unmet}");
-    }
-}
-
-#[test]
 fn public_inputs_must_be_exactly_those_of_the_circuit() {
     let (mut twice, mut missing) = (vector("range"), vector("range"));
     twice.public_inputs.push(twice.public_inputs[1].clone());
