@@ -9,14 +9,15 @@ use aureole_ir::{Backend, Query};
 use crate::check::Statement;
 use crate::{Error, Parameters};
 
-// Nanoseconds on one core of an EPYC at 2.45 GHz.
+// Rough nanoseconds on one core of an EPYC at 2.45 GHz.
 const BYTE: u128 = 20;
 const MULTIPLICATION: u128 = 50;
+const EXTENDED_ROW: u128 = 500;
 const EXPRESSION_NODE: u128 = 2_000;
 const COMMITTED_CELL: u128 = 15_000;
 const POINT: u128 = 40_000;
 /// For each row and each step of k.
-const COMPUTED_PARAMETER: u128 = 40_000;
+const COMPUTED_PARAMETER: u128 = 30_000;
 
 /// WebAssembly has no wide multiplication.
 const SLOWDOWN: u128 = if cfg!(target_family = "wasm") { 4 } else { 1 };
@@ -57,7 +58,7 @@ pub(crate) fn of_verifying(statement: &Statement<'_>, parameters: &dyn Parameter
         _ => key,
     };
     // halo2 compares each pair of selectors row by row, and then multiplies constraints by those that share a column.
-    let layout = rows * (each_row + selectors.pow(2)) + (MULTIPLICATION << shape.extended_k);
+    let layout = rows * (each_row + selectors.pow(2)) + (EXTENDED_ROW << shape.extended_k);
     let factors = wide(shape.constraints) * selectors.min(wide(shape.degree));
     let nodes = u128::from(shape.expanded_expressions) + 5 * factors;
     let expressions = nodes * (EXPRESSION_NODE + inputs * MULTIPLICATION);
