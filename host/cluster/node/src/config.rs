@@ -477,7 +477,7 @@ mod tests {
         config.cluster.heartbeat_ms = Some(200);
         config.tls.dir = path();
         let depot = "reserve_bytes = 1\n[s3]\nurl = 'x'\nendpoint = 'x'\nregion = 'x'\n\
-                     access_key_id = 'x'\nsecret_key_file = 'x'";
+                     access_key_id = 'x'\naccess_key_id_file = 'x'\nsecret_key_file = 'x'";
         config.depot = toml::from_str(depot).unwrap();
         config.worker.name = Some(String::new());
         let services = "[archive]\nurl = \"x\"\npassword_file = \"x\"\nkeep = \"1d\"\n\

@@ -6,6 +6,7 @@
 //! PREFIX/members/ID     a coordinator that is configured with this prefix
 //! PREFIX/home           present once new blobs go here; names the history that may remove blobs
 //! PREFIX/clock          written to learn the store's time
+//! PREFIX/health/ID      written by that coordinator to test the store
 //! PREFIX/keys/..        files that workers share: see `direct.rs`
 //! ```
 //!
@@ -13,7 +14,10 @@
 //! digest. No blob is touched before the owner mark was checked.
 
 mod address;
+#[cfg(feature = "services")]
+mod credentials;
 mod direct;
+mod health;
 mod inventory;
 mod marks;
 mod objects;
@@ -40,6 +44,7 @@ use objects::{Body, Objects};
 
 pub use address::Address;
 pub use direct::{SharedFile, SharedName};
+pub use health::RequestCounts;
 pub use objects::{AccessKey, S3Config};
 
 /// The folder of the blobs below the prefix.

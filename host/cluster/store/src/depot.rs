@@ -181,6 +181,21 @@ impl Depot {
         blocking(move || remove_file(&path)).await
     }
 
+    /// Checks that the depot's folders can be used, and that the disk has room.
+    ///
+    /// # Errors
+    /// [`DepotError::Io`], [`DepotError::DiskFull`].
+    pub async fn check(&self) -> Result<(), DepotError> {
+        let inner = Arc::clone(&self.inner);
+        blocking(move || {
+            for folder in [&inner.blobs, &inner.temp] {
+                durable::check_folder(folder).map_err(failed("use", folder))?;
+            }
+            inner.room.admit(0)
+        })
+        .await
+    }
+
     /// How much room there is, and how much of it is kept back.
     ///
     /// # Errors

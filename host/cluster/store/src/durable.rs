@@ -9,6 +9,8 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use rustix::fs::Access;
+
 /// Names temporary files of this process apart.
 static NEXT_TEMP: AtomicU64 = AtomicU64::new(0);
 
@@ -17,6 +19,12 @@ static NEXT_TEMP: AtomicU64 = AtomicU64::new(0);
 pub(crate) struct TempFile {
     path: PathBuf,
     kept: bool,
+}
+
+/// Fails if a folder is gone, read-only or closed to this user. It writes nothing.
+pub(crate) fn check_folder(folder: &Path) -> io::Result<()> {
+    let access = Access::READ_OK | Access::WRITE_OK;
+    Ok(rustix::fs::access(folder.join("."), access)?)
 }
 
 // === impl TempFile ===

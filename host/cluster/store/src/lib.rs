@@ -36,7 +36,7 @@ pub use archive::{
 };
 pub use aureole_ledger::{Digest, TaskId};
 pub use blobs::{BlobSource, BlobStore, Blobs, IsReferenced, SharedBlobs};
-pub use bucket::{AccessKey, Address, Bucket, S3Config, SharedFile, SharedName};
+pub use bucket::{AccessKey, Address, Bucket, RequestCounts, S3Config, SharedFile, SharedName};
 pub use cache::{Admission, Cache, CacheConfig, CacheError, Lock, RateLimit};
 pub use depot::{
     BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Probe,

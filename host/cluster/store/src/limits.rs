@@ -134,6 +134,15 @@ pub(crate) const S3_TRANSFER_TIMEOUT: &str = "40m";
 /// Retries of a request: enough for a closed connection or a single 503. Callers retry too.
 pub(crate) const S3_RETRIES: usize = 2;
 
+/// The pause after a write was refused with 429. Some stores take one write to a name each second.
+pub(crate) const S3_THROTTLE_PAUSE: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// How long the files of an access key are not read again, so that a busy store costs few reads.
+pub(crate) const S3_KEY_VALID_FOR: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// The size of the object that tests a store: that of a proof, which a nearly full store refuses too.
+pub(crate) const S3_PROBE_BYTES: usize = 4096;
+
 /// A part of an upload. S3 asks for at least 5 MiB, and for at most 10,000 parts.
 pub(crate) const S3_PART_BYTES: u64 = 8 << 20;
 

@@ -129,6 +129,17 @@ impl InputVault {
         })
     }
 
+    /// Checks that the vault's folders can be used.
+    ///
+    /// # Errors
+    /// [`VaultError::Io`].
+    pub fn check(&self) -> Result<(), VaultError> {
+        for folder in [&self.inner.keys, &self.inner.temp] {
+            durable::check_folder(folder).map_err(failed("use", folder))?;
+        }
+        Ok(())
+    }
+
     /// Stores the key of a sealed input; when this returns it is on disk. Storing it again changes
     /// nothing.
     ///
@@ -155,7 +166,13 @@ impl InputVault {
         let path = self.inner.path(task, input);
         let mut file = match File::open(&path) {
             Ok(file) => file,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                // Without the folder, as on a volume that is unmounted, the key may still exist.
+                let folder = fs::metadata(&self.inner.keys);
+                return folder
+                    .map(|_| None)
+                    .map_err(failed("open", &self.inner.keys));
+            }
             Err(source) => return Err(failed("open", &path)(source)),
         };
         let bytes = file.metadata().map_err(failed("read", &path))?.len();

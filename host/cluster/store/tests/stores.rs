@@ -2,6 +2,9 @@
 #![cfg(feature = "services")]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "stores/providers.rs"]
+mod providers;
+
 use std::io::Cursor;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -47,6 +50,8 @@ fn config(minio: &Minio, prefix: &str) -> S3Config {
         key: Some(AccessKey {
             id: Minio::KEY_ID.to_owned(),
             secret: Minio::SECRET.to_owned(),
+            id_file: None,
+            secret_file: None,
         }),
     }
 }

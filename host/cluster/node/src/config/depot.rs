@@ -32,7 +32,9 @@ pub struct S3 {
     pub region: Option<String>,
     /// The id of an access key. Default: the `AWS_*` variables, or the role of the pod or machine.
     pub access_key_id: Option<String>,
-    /// A file that holds only that key's secret.
+    /// A file that holds only the id, for keys whose id changes with a rotation.
+    pub access_key_id_file: Option<PathBuf>,
+    /// A file that holds only that key's secret. Changes of both files take effect without a restart.
     pub secret_key_file: Option<PathBuf>,
     /// Whether workers get short-lived addresses for large blobs, proving keys and parameters.
     #[serde(default)]
@@ -58,9 +60,19 @@ impl S3 {
             return Err(refuse("depot.s3.region", reason));
         }
         let secret = password(self.secret_key_file.as_deref())?;
-        let key = match (self.access_key_id.clone(), secret) {
+        if self.access_key_id.is_some() && self.access_key_id_file.is_some() {
+            let reason = "set either this or depot.s3.access_key_id";
+            return Err(refuse("depot.s3.access_key_id_file", reason));
+        }
+        let id = password(self.access_key_id_file.as_deref())?;
+        let key = match (id.or_else(|| self.access_key_id.clone()), secret) {
             (Some(id), Some(secret)) if id.chars().all(|c| c.is_ascii_graphic()) => {
-                Some(AccessKey { id, secret })
+                Some(AccessKey {
+                    id,
+                    secret,
+                    id_file: self.access_key_id_file.clone(),
+                    secret_file: self.secret_key_file.clone(),
+                })
             }
             (None, None) => None,
             _ => {
@@ -98,6 +110,10 @@ mod tests {
             ("endpoint = 'http://me:hunter2@minio'", "endpoint"),
             ("region = 'eu central'", "region"),
             ("access_key_id = 'me'", "access_key_id"),
+            (
+                "access_key_id = 'me'\naccess_key_id_file = 'id'",
+                "access_key_id_file",
+            ),
         ] {
             let s3: S3 = toml::from_str(&format!("url = 's3://b/p'\n{line}")).unwrap();
             let told = s3.resolve().unwrap_err().to_string();

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::io;
 use std::ops::Range;
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 use async_trait::async_trait;
@@ -11,6 +12,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 
 use super::address::Address;
+use super::health::Requests;
 use crate::depot::{BlobFile, DepotError};
 
 /// The address of a prefix in S3, or in a store that is compatible with it.
@@ -33,6 +35,10 @@ pub struct AccessKey {
     pub id: String,
     /// Its secret.
     pub secret: String,
+    /// A file whose content replaces the id when it changes.
+    pub id_file: Option<PathBuf>,
+    /// A file whose content replaces the secret when it changes.
+    pub secret_file: Option<PathBuf>,
 }
 
 /// An object, as a listing describes it.
@@ -53,7 +59,8 @@ pub(super) type Body = BoxStream<'static, io::Result<Bytes>>;
 pub(super) trait Objects: Send + Sync + fmt::Debug {
     async fn put(&self, key: &str, bytes: Bytes) -> io::Result<()>;
 
-    /// Writes an object unless it exists. Some stores ignore the condition.
+    /// Writes an object unless it exists. Some stores ignore or lack the condition: there, the last of two
+    /// concurrent writers wins.
     async fn create(&self, key: &str, bytes: Bytes) -> io::Result<()>;
 
     async fn put_in_parts(&self, key: &str, file: &BlobFile) -> io::Result<()>;
@@ -71,6 +78,8 @@ pub(super) trait Objects: Send + Sync + fmt::Debug {
 
     /// Returns an address for reading, or for storing bytes with this digest.
     async fn sign(&self, key: &str, put: Option<&Digest>) -> io::Result<Address>;
+
+    fn requests(&self) -> &Requests;
 }
 
 impl fmt::Debug for AccessKey {

@@ -6,6 +6,7 @@ use std::fmt;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -13,22 +14,24 @@ use aureole_ledger::Digest;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
-use futures::stream::{self, BoxStream, StreamExt as _};
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, AwsCredential};
+use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::path::Path;
 use object_store::signer::{HeaderName, Method, SignedUrlOptions, Signer as _};
 use object_store::{
     BackoffConfig, ClientConfigKey, MultipartUpload, ObjectMeta, ObjectStore as _,
-    ObjectStoreExt as _, PutMode, RetryConfig, StaticCredentialProvider,
+    ObjectStoreExt as _, PutMode, RetryConfig, RetryError,
 };
 use tokio_rustls::rustls::crypto::ring;
 
 use super::address::Address;
+use super::credentials::RotatingKey;
+use super::health::Requests;
 use super::objects::{Body, Object, Objects, S3Config};
 use crate::depot::BlobFile;
 use crate::limits::{
     ADDRESS_VALID_FOR, S3_ERROR_CHARS_MAX, S3_PART_BYTES, S3_PARTS_AT_ONCE, S3_PATIENCE,
-    S3_RETRIES, S3_SLOW_PATIENCE, S3_TRANSFER_TIMEOUT,
+    S3_RETRIES, S3_SLOW_PATIENCE, S3_THROTTLE_PAUSE, S3_TRANSFER_TIMEOUT,
 };
 
 /// The header with the digest that the store compares an upload with.
@@ -37,7 +40,11 @@ const CHECKSUM: &str = "x-amz-checksum-sha256";
 /// A prefix of a bucket.
 pub(super) struct S3 {
     store: AmazonS3,
+    /// Sends a checksum with each write. A bucket with Object Lock demands one, and some stores refuse it.
+    with_checksums: AmazonS3,
+    needs_checksums: AtomicBool,
     prefix: Path,
+    requests: Requests,
 }
 
 // === impl S3 ===
@@ -71,16 +78,68 @@ impl S3 {
             builder = builder.with_region(region);
         }
         if let Some(key) = &config.key {
-            let key = StaticCredentialProvider::new(AwsCredential {
-                key_id: key.id.clone(),
-                secret_key: key.secret.clone(),
-                token: None,
-            });
-            builder = builder.with_credentials(Arc::new(key));
+            builder = builder.with_credentials(Arc::new(RotatingKey::new(key.clone())));
         }
-        let store = builder.build();
-        let store = store.map_err(|error| format!("depot.s3: {}", describe(&error)))?;
-        Ok(Self { store, prefix })
+        let invalid = |error| format!("depot.s3: {}", describe(&error));
+        let store = builder.clone().build().map_err(invalid)?;
+        let with_checksums = builder
+            .with_credentials(Arc::clone(store.credentials()))
+            .with_checksum_algorithm(Checksum::SHA256);
+        Ok(Self {
+            store,
+            with_checksums: with_checksums.build().map_err(invalid)?,
+            needs_checksums: AtomicBool::new(false),
+            prefix,
+            requests: Requests::new(),
+        })
+    }
+
+    /// Makes a write. If the store calls it malformed but takes it with a checksum, later writes have one.
+    async fn write<'a, F>(&'a self, send: impl Fn(&'a AmazonS3) -> F) -> io::Result<()>
+    where
+        F: Future<Output = io::Result<()>>,
+    {
+        if self.needs_checksums.load(Ordering::Relaxed) {
+            return send(&self.with_checksums).await;
+        }
+        match send(&self.store).await {
+            Err(error) if error.kind() == io::ErrorKind::InvalidInput => {
+                let sent = send(&self.with_checksums).await;
+                self.needs_checksums
+                    .fetch_or(sent.is_ok(), Ordering::Relaxed);
+                sent
+            }
+            sent => sent,
+        }
+    }
+
+    async fn put_whole(&self, key: &str, bytes: &Bytes, mode: &PutMode) -> io::Result<()> {
+        let path = &self.path(key);
+        let put = self.write(|store| async move {
+            let send = || store.put_opts(path, bytes.clone().into(), mode.clone().into());
+            match send().await {
+                Err(error) if status(&error) == Some(429) => {
+                    tokio::time::sleep(S3_THROTTLE_PAUSE).await;
+                    send().await
+                }
+                sent => sent,
+            }
+            .map(drop)
+            .map_err(|error| to_io(&error))
+        });
+        let put = tokio::time::timeout(S3_PATIENCE, put).await;
+        put.map_err(|_| late(S3_PATIENCE))?
+    }
+
+    /// Makes a small request, and counts it.
+    async fn ask<T>(
+        &self,
+        operation: &'static str,
+        request: impl Future<Output = object_store::Result<T>>,
+    ) -> io::Result<T> {
+        self.requests
+            .count(operation, within(S3_PATIENCE, request))
+            .await
     }
 
     fn path(&self, key: &str) -> Path {
@@ -97,52 +156,82 @@ impl fmt::Debug for S3 {
 #[async_trait]
 impl Objects for S3 {
     async fn put(&self, key: &str, bytes: Bytes) -> io::Result<()> {
-        let path = self.path(key);
-        let put = self.store.put(&path, bytes.into());
-        within(S3_PATIENCE, put).await.map(drop)
+        let put = self.put_whole(key, &bytes, &PutMode::Overwrite);
+        self.requests.count("put", put).await
     }
 
     async fn create(&self, key: &str, bytes: Bytes) -> io::Result<()> {
-        let (path, mode) = (self.path(key), PutMode::Create.into());
-        match within(S3_PATIENCE, self.store.put_opts(&path, bytes.into(), mode)).await {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-            created => created.map(drop),
-        }
+        let create = async {
+            let Err(error) = self.put_whole(key, &bytes, &PutMode::Create).await else {
+                return Ok(());
+            };
+            match error.kind() {
+                io::ErrorKind::AlreadyExists => Ok(()),
+                // The store lacks conditional writes.
+                io::ErrorKind::Unsupported | io::ErrorKind::InvalidInput => {
+                    match self.head(key).await? {
+                        Some(_) => Ok(()),
+                        None => self.put_whole(key, &bytes, &PutMode::Overwrite).await,
+                    }
+                }
+                _ => Err(error),
+            }
+        };
+        self.requests.count("put", create).await
     }
 
     async fn put_in_parts(&self, key: &str, file: &BlobFile) -> io::Result<()> {
-        let path = self.path(key);
-        let mut upload = within(S3_PATIENCE, self.store.put_multipart(&path)).await?;
+        let path = &self.path(key);
+        let put = self.write(|store| async move {
+        let mut upload = within(S3_PATIENCE, store.put_multipart(path)).await?;
         let sent = send_parts(&mut *upload, file).await;
         if sent.is_err()
             && let Err(error) = within(S3_PATIENCE, upload.abort()).await
         {
-            tracing::warn!(%error, key, "the parts of a failed upload stay in the object store");
+                tracing::warn!(%error, key, "the parts of a failed upload stay in the object store");
         }
         sent
+        });
+        self.requests.count("put", put).await
     }
 
     async fn get(&self, key: &str) -> io::Result<Option<(u64, Body)>> {
-        let found = optional(within(S3_PATIENCE, self.store.get(&self.path(key))).await)?;
-        Ok(found.map(|found| (found.meta.size, paced(S3_PATIENCE, found.into_stream()))))
+        let found = optional(self.ask("get", self.store.get(&self.path(key))).await)?;
+        let requests = self.requests.clone();
+        Ok(found.map(|found| {
+            let (bytes, body) = (found.meta.size, paced(S3_PATIENCE, found.into_stream()));
+            let body = body.inspect_err(move |_| requests.count_break("get"));
+            (bytes, body.boxed())
+        }))
     }
 
     async fn get_range(&self, key: &str, range: Range<u64>) -> io::Result<Bytes> {
-        within(S3_PATIENCE, self.store.get_range(&self.path(key), range)).await
+        self.ask("get", self.store.get_range(&self.path(key), range))
+            .await
     }
 
     async fn head(&self, key: &str) -> io::Result<Option<Object>> {
-        let found = optional(within(S3_PATIENCE, self.store.head(&self.path(key))).await)?;
+        let found = optional(self.ask("head", self.store.head(&self.path(key))).await)?;
         Ok(found.as_ref().map(object))
     }
 
     fn list(&self, folder: &str) -> BoxStream<'static, io::Result<Object>> {
-        let listing = paced(S3_SLOW_PATIENCE, self.store.list(Some(&self.path(folder))));
-        listing.map(|meta| Ok(object(&meta?))).boxed()
+        let mut listing = paced(S3_SLOW_PATIENCE, self.store.list(Some(&self.path(folder)))).fuse();
+        let requests = self.requests.clone();
+        let counted = stream::once(async move {
+            let first = requests.count("list", listing.try_next()).await?;
+            let rest = listing.inspect_err(move |_| requests.count_break("list"));
+            io::Result::Ok(stream::iter(first.map(Ok)).chain(rest))
+        });
+        counted.try_flatten().map_ok(|meta| object(&meta)).boxed()
     }
 
     async fn delete(&self, key: &str) -> io::Result<()> {
-        optional(within(S3_PATIENCE, self.store.delete(&self.path(key))).await).map(drop)
+        optional(self.ask("delete", self.store.delete(&self.path(key))).await).map(drop)
+    }
+
+    fn requests(&self) -> &Requests {
+        &self.requests
     }
 
     async fn sign(&self, key: &str, put: Option<&Digest>) -> io::Result<Address> {
@@ -200,22 +289,39 @@ async fn within<T>(
     patience: Duration,
     request: impl Future<Output = object_store::Result<T>>,
 ) -> io::Result<T> {
-    let Ok(answer) = tokio::time::timeout(patience, request).await else {
-        let late = format!("no answer within {} s", patience.as_secs());
-        return Err(io::Error::new(io::ErrorKind::TimedOut, late));
-    };
-    answer.map_err(|error| {
-        let text = describe(&error);
-        let kind = match error {
-            // A missing bucket is a mistake of the operator, and says nothing about the object.
-            object_store::Error::NotFound { .. } if !text.contains("NoSuchBucket") => {
-                io::ErrorKind::NotFound
-            }
-            object_store::Error::AlreadyExists { .. } => io::ErrorKind::AlreadyExists,
+    let answer = tokio::time::timeout(patience, request).await;
+    answer
+        .map_err(|_| late(patience))?
+        .map_err(|error| to_io(&error))
+}
+
+fn late(patience: Duration) -> io::Error {
+    let text = format!("no answer within {} s", patience.as_secs());
+    io::Error::new(io::ErrorKind::TimedOut, text)
+}
+
+/// The HTTP status with which the store refused.
+fn status(error: &object_store::Error) -> Option<u16> {
+    let mut causes = std::iter::successors(error.source(), |cause| (*cause).source());
+    let refusal = causes.find_map(|cause| cause.downcast_ref::<RetryError>())?;
+    Some(refusal.status()?.as_u16())
+}
+
+fn to_io(error: &object_store::Error) -> io::Error {
+    let text = describe(error);
+    let kind = match error {
+        // A missing bucket is a mistake of the operator, and says nothing about the object.
+        object_store::Error::NotFound { .. } if !text.contains("NoSuchBucket") => {
+            io::ErrorKind::NotFound
+        }
+        object_store::Error::AlreadyExists { .. } => io::ErrorKind::AlreadyExists,
+        _ => match status(error) {
+            Some(400) => io::ErrorKind::InvalidInput,
+            Some(501) => io::ErrorKind::Unsupported,
             _ => io::ErrorKind::Other,
-        };
-        io::Error::new(kind, text)
-    })
+        },
+    };
+    io::Error::new(kind, text)
 }
 
 /// Gives each item of a stream a timeout.

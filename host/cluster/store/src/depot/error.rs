@@ -134,6 +134,12 @@ impl DepotError {
         )
     }
 
+    /// Whether the storage failed rather than this blob, so that the same call succeeds after a repair.
+    #[must_use]
+    pub fn is_outage(&self) -> bool {
+        !self.is_lost() && !matches!(self, Self::TooLarge { .. })
+    }
+
     /// Whether the object store refused a request because this machine's clock is wrong.
     #[must_use]
     pub fn is_clock_refused(&self) -> bool {
