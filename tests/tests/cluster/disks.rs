@@ -233,7 +233,7 @@ async fn disks_without_room_refuse_by_name_until_there_is_room_again() -> anyhow
             ..calm(submissions)
         };
         let first = clients(cluster, habits(10), random).finish()?;
-        // All of them are done before: a proof finds no room either, and costs its task an attempt.
+        // All of them are done before: a proof would find no room either.
         ends_well(cluster, &first).await?;
         let done = first.acknowledged.values().next();
         let done = done.context("ten were acknowledged")?.id.clone();

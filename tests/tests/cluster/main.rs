@@ -25,6 +25,7 @@ mod large;
 mod losses;
 mod network;
 mod object_store;
+mod outages;
 mod pauses;
 mod power;
 mod races;

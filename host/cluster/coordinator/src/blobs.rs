@@ -38,7 +38,7 @@ pub use collect::{
 };
 pub use direct::DirectService;
 pub(crate) use keeper::UpkeepSeen;
-pub use keeper::{ArchivedBlobs, ArchivedPage, Keeper, KeeperConfig, Upkeep};
+pub use keeper::{ArchivedBlobs, ArchivedPage, Keeper, KeeperConfig, StorageFault, Upkeep};
 pub use keys::{InputStatus, KeyRing, KeysError};
 pub use limits::COLLECTED_LISTED_MAX;
 pub use moving::{MoveError, move_blobs};

@@ -19,13 +19,14 @@ use crate::limits::{FAILED_TASKS_MAX, SET_ASIDE_FIRST_MS, SET_ASIDE_MAX_MS};
 const WORKER_FAILED: &str = "task.worker_failed";
 
 /// Failures that are the worker's fault if the task succeeds elsewhere.
-const SUSPICIOUS: [&str; 6] = [
+const SUSPICIOUS: [&str; 7] = [
     "task.prover_crashed",
     "task.sandbox_crashed",
     "task.timeout",
     "task.result_missing",
     "circuit.key_mismatch",
     "node.storage",
+    "node.disk_full",
 ];
 
 /// A worker's failures since its last success.
@@ -119,9 +120,16 @@ impl Inner {
     /// Returns a task's attempts that ended as attempts on a broken worker do.
     fn failed_attempts(&self, task: &TaskId) -> Vec<Attempt> {
         let counts = |it: &&Attempt| code(it) == WORKER_FAILED || SUSPICIOUS.contains(&code(it));
+        // While the leader's storage failed too, the fault was not the worker's.
+        let failed_at = self.upkeep.get().and_then(|it| it.borrow().fault_seen_at);
+        let is_excused = |it: &Attempt| it.outage().is_some() && failed_at >= Some(it.leased_at);
         self.facts.read(|state| {
             let attempts = state.task(task).into_iter().flat_map(|task| &task.attempts);
-            attempts.filter(counts).cloned().collect()
+            attempts
+                .filter(counts)
+                .filter(|it| !is_excused(it))
+                .cloned()
+                .collect()
         })
     }
 

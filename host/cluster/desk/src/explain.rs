@@ -1,7 +1,9 @@
 //! Explains why a task is waiting, and refuses proofs that are too large for every worker.
 
 use aureole_api::{Problem, codes, rest};
-use aureole_ledger::{Basis, CircuitId, Explanation, Lack, TaskPhase, Wait, admit, explain};
+use aureole_ledger::{
+    Basis, CircuitId, Explanation, Lack, Outage, State, TaskPhase, Wait, admit, explain,
+};
 use aureole_verbs::{Caller, ExplainTask};
 
 use super::{Desk, Handle, api_problem};
@@ -21,7 +23,18 @@ impl Handle<ExplainTask> for Desk {
             .coordinator
             .read(|state| explain(state, now, &id, &workers, &backends));
         if let Some(explanation) = explanation.filter(|_| self.owns(caller, &id)) {
-            return Ok(view(&explanation));
+            let mut view = view(&explanation);
+            if let Some(cause) = self.storage_wait(&explanation) {
+                view.summary = match explanation.wait {
+                    Wait::BackOff { until, .. } => {
+                        let until = rest::Timestamp::from_millis(until);
+                        format!("{cause}; the next attempt starts at {until}")
+                    }
+                    _ => format!("{}; {cause}", view.summary),
+                };
+                view.ends_in_ms = None;
+            }
+            return Ok(view);
         }
         let task = self.task_anywhere(caller, id).await?;
         let detail = format!("task {id} has ended already: {}", task.state);
@@ -30,6 +43,25 @@ impl Handle<ExplainTask> for Desk {
 }
 
 impl Desk {
+    /// Names the storage that holds a task up: by the leader's own test, or by the task's last attempt.
+    fn storage_wait(&self, explanation: &Explanation) -> Option<String> {
+        let fault = self.upkeep.borrow().fault;
+        let last = |state: &State| state.task(&explanation.task)?.attempts.last()?.outage();
+        let cause = match (&explanation.wait, fault) {
+            (Wait::Ended, _) => return None,
+            (_, Some(fault)) => fault.to_string(),
+            (Wait::BackOff { .. }, None) => match self.coordinator.read(last)? {
+                Outage::Storage => "the object store or a disk failed",
+                Outage::DiskFull => "a disk was full",
+                Outage::NoMajority => "too few coordinators could store its result",
+                Outage::Vault => "the key of its input could not be read",
+            }
+            .to_owned(),
+            _ => return None,
+        };
+        Some(format!("it waits for the cluster's storage: {cause}"))
+    }
+
     /// Refuses a proof that no joined worker has the memory for, or that is above its tenant's limits.
     pub(super) fn admit_proof(&self, caller: &Caller, circuit: &CircuitId) -> Result<(), Problem> {
         let workers = self.coordinator.worker_views();

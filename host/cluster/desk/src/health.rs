@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use aureole_api::Problem;
 use aureole_api::rest::{Check, Health};
-use aureole_coordinator::blobs::Upkeep;
+use aureole_coordinator::blobs::{StorageFault, Upkeep};
 use aureole_coordinator::{Coordinator, MemberStatus, WorkerStatus};
 use aureole_store::{Depot, Space};
 use aureole_verbs::{Gateway, GetChecks};
@@ -24,7 +24,7 @@ use crate::{Desk, Handle};
 const LEDGER: &str = "ledger";
 /// Every coordinator answers the leader. With one down, the next failure may cost the majority.
 const MEMBERS: &str = "members";
-/// The disk has room for blobs.
+/// The disk, the vault and the object store take new data.
 const DEPOT: &str = "depot";
 /// Everything that the ledger or the archive refers to is stored.
 const BLOBS: &str = "blobs";
@@ -148,7 +148,12 @@ pub async fn of_disk(
     upkeep: &watch::Receiver<Upkeep>,
     coordinator: &Coordinator,
 ) -> Vec<Check> {
-    vec![depot(disk).await, blobs(upkeep), receipts(coordinator)]
+    let fault = upkeep.borrow().fault;
+    let depot = match fault {
+        None | Some(StorageFault::DiskFull) => depot(disk).await,
+        Some(fault) => check(DEPOT, false, format!("{fault}: see the coordinator's log")),
+    };
+    vec![depot, blobs(upkeep), receipts(coordinator)]
 }
 
 /// The failed archive check of a follower that could not use the archive if it became the leader.

@@ -168,6 +168,12 @@ impl Error {
             }
             Self::TooLarge { .. } => (clean_problem("limits.cost", self), false),
             Self::TooSmall { .. } => (clean_problem("task.worker_too_small", self), true),
+            Self::Ceremony(error) if error.kind() == io::ErrorKind::StorageFull => {
+                (clean_problem("node.disk_full", self), true)
+            }
+            // A task would wait for ever if a lost blob counted as an outage.
+            Self::Depot(error) if error.is_lost() => (clean_problem("node.data_lost", error), true),
+            Self::Depot(error) if error.is_outage() => (clean_problem(error.code(), self), true),
             // The remaining errors are this node's own. Its log has the details.
             Self::Spawn { .. }
             | Self::Protocol { .. }
@@ -175,9 +181,9 @@ impl Error {
             | Self::KeyPending
             | Self::Lease { .. }
             | Self::Thread(_)
+            | Self::Depot(_)
             | Self::Ceremony(_)
             | Self::CodeCache(_) => (clean_problem("task.worker_failed", self), true),
-            Self::Depot(error) => (clean_problem(error.code(), self), true),
             Self::Stopped => (clean_problem("task.handed_back", self), true),
         }
     }

@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 14;
+const STATE_VERSION: u16 = 15;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -45,7 +45,7 @@ const fn lacking(version: u16) -> Option<&'static [u8]> {
         11 => Some(&[0; 6]),
         12 => Some(&[0; 4]),
         13 => Some(&[0; 3]),
-        STATE_VERSION => Some(&[]),
+        14 | STATE_VERSION => Some(&[]),
         _ => None,
     }
 }

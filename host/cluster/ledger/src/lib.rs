@@ -21,6 +21,7 @@ mod ids;
 mod key;
 mod level;
 pub mod limits;
+mod outage;
 mod outcome;
 mod place;
 mod plan;
@@ -53,6 +54,7 @@ pub use ids::{
 };
 pub use key::KeyRecord;
 pub use level::LEVEL;
+pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
 pub use place::{WorkerHealth, WorkerView};
 pub use plan::{PlanOptions, plan};

@@ -37,6 +37,8 @@ mod kit;
 mod log;
 #[path = "ledger/long.rs"]
 mod long;
+#[path = "ledger/outages.rs"]
+mod outages;
 #[path = "ledger/outgrown.rs"]
 mod outgrown;
 #[path = "ledger/plan.rs"]

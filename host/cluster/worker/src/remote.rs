@@ -419,7 +419,7 @@ fn backoff() -> ExponentialBuilder {
 }
 
 /// Whether a retry, perhaps at another coordinator, may succeed.
-pub(crate) fn may_pass(error: &DepotError) -> bool {
+fn may_pass(error: &DepotError) -> bool {
     matches!(
         error,
         DepotError::Unreachable { .. } | DepotError::NoMajority { .. }

@@ -6,6 +6,7 @@
 //!              └ missed some, snapshot ──▶ all of it again
 //! time   ──▶ scrub: re-reads every blob; damaged ones are fetched again
 //!        ──▶ archived: fetches the blobs of archived tasks
+//!        ──▶ probe: tests the depot, the vault and the object store
 //!        ──▶ collect: removes unused blobs
 //! ```
 //!
@@ -14,6 +15,7 @@
 //! All of this may happen late or twice. Only the state of the disk depends on it.
 
 mod archived;
+mod probe;
 mod pull;
 mod scrub;
 
@@ -22,7 +24,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use aureole_ledger::{Digest, State, TaskId, TaskKind};
+use aureole_ledger::{Digest, Millis, State, TaskId, TaskKind};
 use aureole_store::Blobs;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
@@ -31,6 +33,7 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::archived::{ArchivedBlobs, ArchivedPage};
+pub use self::probe::StorageFault;
 use super::collect::Collector;
 use super::keys::{InputStatus, KeyRing, KeysError};
 use super::limits::{
@@ -79,6 +82,10 @@ pub struct Upkeep {
     pub rotten: u64,
     /// Full checks that were completed after this member had caught up with the group.
     pub rounds: u64,
+    /// The part of this member's storage that fails now.
+    pub fault: Option<StorageFault>,
+    /// When a part was last seen to fail, by the cluster's clock.
+    pub fault_seen_at: Option<Millis>,
 }
 
 /// The upkeep's counters, for other parts of the process. Set when the upkeep starts.
@@ -184,6 +191,7 @@ impl Keeper {
         let mut tasks = vec![
             tokio::spawn(watch_events(Arc::clone(&shared), events, named)),
             tokio::spawn(pull::run(Arc::clone(&shared), queue)),
+            tokio::spawn(probe::run(Arc::clone(&shared))),
             tokio::spawn(scrub::run(Arc::clone(&shared))),
             tokio::spawn(switch(Arc::clone(&shared))),
             tokio::spawn(collect(Arc::clone(&shared))),

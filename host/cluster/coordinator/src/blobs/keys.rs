@@ -254,6 +254,12 @@ impl KeyRing {
         failed.map_or(Ok(destroyed), Err)
     }
 
+    /// Checks that this member's vault can be used.
+    pub(super) async fn check(&self) -> Result<(), KeysError> {
+        let vault = self.inner.vault.clone();
+        blocking(move || vault.check()).await
+    }
+
     /// Every key that this member has.
     pub(super) async fn all(&self) -> Result<Vec<KeyInfo>, KeysError> {
         let vault = self.inner.vault.clone();

@@ -121,3 +121,10 @@ pub(super) const KEY_MAKERS_MIN: usize = 2;
 
 /// How long `move-blobs` waits for members that have not connected to the object store.
 pub(super) const MEMBERS_PATIENCE: Duration = Duration::from_secs(6);
+
+/// How often a member tests its folders, and an object store that has just failed a request.
+pub(super) const PROBE_EVERY: Duration = Duration::from_secs(2);
+
+/// How often a member tests an object store without failures. Each test is a write, which costs
+/// money and leaves a version in a bucket that keeps them.
+pub(super) const QUIET_PROBE_EVERY: Duration = Duration::from_secs(60);

@@ -2,7 +2,7 @@
 
 use std::io::Cursor;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -44,6 +44,8 @@ struct Inner {
     patience: Duration,
     /// Whether a blob was found lost or damaged since the upkeep last asked.
     missed: AtomicBool,
+    /// Damaged blobs that readers have met on this disk since the upkeep last asked.
+    rotten: AtomicU64,
 }
 
 // === impl Replicated ===
@@ -64,6 +66,7 @@ impl Replicated {
                 breakers: Breakers::default(),
                 patience,
                 missed: AtomicBool::new(false),
+                rotten: AtomicU64::new(0),
             }),
             bucket: None,
         }
@@ -75,7 +78,8 @@ impl Replicated {
         Self { bucket, ..self }
     }
 
-    pub(super) fn bucket(&self) -> Option<&Bucket> {
+    /// The object store of this member's configuration.
+    pub fn bucket(&self) -> Option<&Bucket> {
         self.bucket.as_ref()
     }
 
@@ -172,6 +176,21 @@ impl Replicated {
     /// Returns whether [`Self::note_miss`] was called since the last call.
     pub(super) fn take_miss(&self) -> bool {
         self.inner.missed.swap(false, Ordering::Relaxed)
+    }
+
+    /// Counts a local read that found damage. The reader replaces the blob, so the scrub never sees it.
+    pub(super) fn note_rot(&self, seen: &DepotError) {
+        if matches!(
+            seen,
+            DepotError::Corrupt { .. } | DepotError::Unreadable { .. }
+        ) {
+            self.inner.rotten.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Returns the count of [`Self::note_rot`] since the last call.
+    pub(super) fn take_rot(&self) -> u64 {
+        self.inner.rotten.swap(0, Ordering::Relaxed)
     }
 
     /// Sends a blob to the peers, until a majority including this member has it.
@@ -271,6 +290,7 @@ impl Blobs for Replicated {
             Err(seen) if seen.is_lost() => seen,
             answer => return answer,
         };
+        self.note_rot(&seen);
         if let Some(bucket) = self.bucket() {
             // Not cached: a client that downloads all of history would fill the disk.
             seen = match bucket.get(digest, max).await {

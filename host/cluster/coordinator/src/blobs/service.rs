@@ -215,11 +215,9 @@ impl blobs_server::Blobs for BlobsService {
         let request = request.into_inner();
         let (gates, replicated) = (&self.gates, &self.replicated);
         match gates.send(replicated, &request).await {
-            Err(DepotErrorOrStatus::Depot(
-                DepotError::NotFound { digest }
-                | DepotError::Corrupt { digest, .. }
-                | DepotError::Unreadable { digest, .. },
-            )) => {
+            Err(DepotErrorOrStatus::Depot(seen)) if seen.is_lost() => {
+                replicated.note_rot(&seen);
+                let digest = digest(&request.digest)?;
                 // Fetching a large blob would outlast the call.
                 let parts = match replicated.fetch_up_to(&digest, SMALL_BLOB_BYTES_MAX).await {
                     Ok(_) => gates.send(replicated, &request).await?,

@@ -26,7 +26,7 @@ use crate::inner::Inner;
 use crate::limits::PUBLIC_INPUT_BYTES_MAX;
 use crate::proposer::ProposeError;
 use crate::turns::ProofGuard;
-use crate::verify::{Claim, Verdict};
+use crate::verify::{Claim, Verdict, VerifyError};
 use crate::wire;
 
 /// A blob that a result names is missing or damaged.
@@ -265,10 +265,9 @@ impl Inner {
     }
 
     /// Returns the verifier's build and a new salt, for the proof's leaf in the log of proofs.
-    async fn acceptance(&self, circuit: Digest) -> Result<Acceptance, Problem> {
-        let verifier = self.verifier.build_for(circuit).await;
-        let verifier =
-            verifier.map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))?;
+    async fn acceptance(&self, facts: &CircuitFacts) -> Result<Acceptance, Problem> {
+        let verifier = self.verifier.build_for(facts.circuit_digest).await;
+        let verifier = self.verifiers_answer(facts, verifier).await?;
         let mut salt = [0; 32];
         getrandom::fill(&mut salt).map_err(|error| {
             Problem::new(
@@ -280,6 +279,24 @@ impl Inner {
             verifier,
             salt: Salt::from_bytes(salt),
         })
+    }
+
+    /// Reports a verifier's failure as an outage if the blobs that it needs are unavailable.
+    async fn verifiers_answer<T>(
+        &self,
+        facts: &CircuitFacts,
+        answer: Result<T, VerifyError>,
+    ) -> Result<T, Problem> {
+        if answer.is_err() {
+            for (name, digest) in [("circuit", facts.circuit_digest), ("report", facts.report)] {
+                if let Err(error) = self.depot.file(&digest).await
+                    && error.is_outage()
+                {
+                    return Err(missing(name, &error));
+                }
+            }
+        }
+        answer.map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))
     }
 
     /// Reads the proof and verifies it under the circuit's key.
@@ -311,12 +328,9 @@ impl Inner {
             proof: proof.to_vec(),
         };
         self.verifier.expect_key(facts);
-        let verdict = self.verifier.verify(facts.circuit_digest, claim);
-        let verdict = verdict
-            .await
-            .map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))?;
-        match verdict {
-            Verdict::Valid => self.acceptance(facts.circuit_digest).await,
+        let verdict = self.verifier.verify(facts.circuit_digest, claim).await;
+        match self.verifiers_answer(facts, verdict).await? {
+            Verdict::Valid => self.acceptance(facts).await,
             Verdict::Invalid { reason } => Err(invalid(&reason)),
         }
     }
@@ -344,11 +358,8 @@ impl Inner {
     /// first proof.
     async fn check_key(&self, facts: &CircuitFacts) -> Result<(), Problem> {
         self.verifier.expect_key(facts);
-        let key = self
-            .verifier
-            .key(facts.circuit_digest)
-            .await
-            .map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))?;
+        let key = self.verifier.key(facts.circuit_digest).await;
+        let key = self.verifiers_answer(facts, key).await?;
         if (key.digest, key.proof_bytes) == (facts.key_digest, facts.proof_bytes) {
             return Ok(());
         }
@@ -436,7 +447,11 @@ fn invalid(reason: &str) -> Problem {
 }
 
 pub(super) fn missing(name: &str, error: &DepotError) -> Problem {
-    Problem::new(RESULT_MISSING, format!("the {name} of the result: {error}"))
+    let code = match error.is_outage() {
+        true => error.code(),
+        false => RESULT_MISSING,
+    };
+    Problem::new(code, format!("the {name} of the result: {error}"))
 }
 
 fn micros_since(started: Instant) -> u64 {

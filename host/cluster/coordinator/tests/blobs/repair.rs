@@ -139,7 +139,8 @@ async fn what_a_bad_sector_has_taken_comes_from_another_member() {
         std::fs::read(&file).is_ok_and(|bytes| bytes == b"precious bytes")
     })
     .await;
-    assert_eq!(keeper.upkeep().borrow().rotten, 1);
+    // The read above counts too.
+    until("counted", async || keeper.upkeep().borrow().rotten == 2).await;
     keeper.stop().await;
 }
 

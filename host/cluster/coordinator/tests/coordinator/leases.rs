@@ -285,7 +285,12 @@ async fn a_task_without_its_inputs_key_fails_and_one_whose_key_is_unreadable_is_
     let lost = node.until(66, |task| task.is_finished()).await;
     assert_eq!(lost.problem().unwrap().code, "task.input_lost");
     let _ = node.submit(67).await;
-    let retried = node.until(67, |task| task.strikes == 1).await;
+    let retried = node
+        .until(67, |task| {
+            task.attempts.iter().any(|it| it.ended_at.is_some())
+        })
+        .await;
+    assert_eq!(retried.phase(), TaskPhase::Queued);
     let problem = retried.attempts[0].problem.clone().unwrap();
     assert_eq!(problem.code, "node.input_key");
     assert!(

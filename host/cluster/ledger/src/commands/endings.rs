@@ -7,8 +7,8 @@ use super::Step;
 use super::attempts::others;
 use crate::limits::{ATTEMPTS_MAX, BACKOFF_FIRST_MS, BACKOFF_MAX_MS, RETURNS_AT_ONCE, RETURNS_MAX};
 use crate::{
-    AttemptRef, Lease, Millis, Outcome, Problem, Refusal, State, TaskId, TaskKind, TaskRecord,
-    TaskState, WorkerId, codes,
+    AttemptRef, Lease, Millis, Outage, Outcome, Problem, Refusal, State, TaskId, TaskKind,
+    TaskRecord, TaskState, WorkerId, codes,
 };
 
 /// Ends an attempt without a result.
@@ -21,6 +21,7 @@ pub struct FailAttempt {
     /// The worker that held the lease.
     pub worker: WorkerId,
     /// The reason for the failure. The code `task.handed_back` counts as a return, not a strike.
+    /// An [`Outage`] counts as neither.
     pub problem: Problem,
     /// Whether another attempt could end differently.
     pub retryable: bool,
@@ -111,6 +112,8 @@ enum Cost {
     Return,
     /// Counts towards this limit of lost workers, with a back-off.
     Loss(u32),
+    /// Counts towards no limit and no quota, with a back-off.
+    Outage,
 }
 
 // === impl FailAttempt ===
@@ -119,8 +122,10 @@ impl FailAttempt {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let attempt = AttemptRef::new(self.task, self.attempt);
         state.check_holder(attempt, &self.worker)?;
+        let is_outage = state.level() >= Outage::LEVEL && Outage::of(&self.problem).is_some();
         let cost = match (self.retryable, self.problem.code.as_str()) {
             (true, codes::HANDED_BACK) => Cost::Return,
+            (true, _) if is_outage => Cost::Outage,
             (true, _) => Cost::Strike,
             (false, _) => Cost::Final,
         };
@@ -247,7 +252,10 @@ impl State {
         now: Millis,
     ) -> Outcome {
         let id = &attempt.task;
-        self.settle_attempt(attempt, now);
+        match cost {
+            Cost::Outage => self.waive(attempt, now),
+            _ => self.settle_attempt(attempt, now),
+        }
         self.end_attempt_record(attempt, Some(problem.clone()), now);
         let Some(task) = self.task(id) else {
             return Outcome::AttemptEnded {
@@ -262,6 +270,7 @@ impl State {
         let verdict = match cost {
             // A second attempt that still runs may succeed.
             Cost::Loss(most) => (losses >= most && stop.is_empty()).then(|| lost(losses, problem)),
+            Cost::Outage => None,
             Cost::Final => Some(problem.clone()),
             Cost::Strike | Cost::Return => exhausted(strikes, returns, problem),
         };
@@ -275,6 +284,7 @@ impl State {
                 let failures = match cost {
                     Cost::Strike => strikes,
                     Cost::Loss(_) => losses,
+                    Cost::Outage => attempt.attempt,
                     Cost::Return | Cost::Final => returns.saturating_sub(RETURNS_AT_ONCE),
                 };
                 let wait = backoff_ms(failures).map_or(0, |wait| now.saturating_add(wait));

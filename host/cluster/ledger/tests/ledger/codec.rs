@@ -214,7 +214,7 @@ fn the_log_of_a_release_still_gives_its_snapshot() {
 #[test]
 fn a_state_is_written_as_the_oldest_build_reads_it_that_its_cluster_may_have() {
     let mut ledger = Ledger::with_proof();
-    for (level, version) in (0..=LEVEL).zip([6_u16, 8, 9, 10, 11, 12, 13, 14]) {
+    for (level, version) in (0..=LEVEL).zip([6_u16, 8, 9, 10, 11, 12, 13, 14, 15]) {
         let _ = ledger.apply(&RaiseLevel { level }.into());
         let bytes = ledger.state.encode().unwrap();
         assert_eq!(bytes[8..10], version.to_be_bytes());
@@ -247,8 +247,8 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// `Command::level`.
 #[test]
 fn each_level_has_its_commands_and_what_stands_in_them() {
-    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43]);
-    has_variants::<Act>([12, 13, 13, 13, 13, 13, 13, 13]);
+    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 43]);
+    has_variants::<Act>([12, 13, 13, 13, 13, 13, 13, 13, 13]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
     has_variants::<Failure>([9; LEVELS]);
@@ -256,7 +256,7 @@ fn each_level_has_its_commands_and_what_stands_in_them() {
     has_variants::<Settlement>([2; LEVELS]);
     has_variants::<Stage>([8; LEVELS]);
     has_variants::<Visibility>([3; LEVELS]);
-    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3]);
+    has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use aureole_coordinator::blobs::Upkeep;
 use aureole_coordinator::{ClusterStatus, DiskUse};
 use aureole_ledger::{Backlog, Millis, TenantId, Usage};
-use aureole_store::Space;
+use aureole_store::{RequestCounts, Space};
 
 /// All values of one scrape.
 #[derive(Clone, Debug, Default)]
@@ -34,6 +34,8 @@ pub(super) struct MemberFacts {
     pub(super) leaves: u64,
     /// Counts of missing, fetched and corrupt blobs.
     pub(super) upkeep: Upkeep,
+    /// Requests to the object store, by operation.
+    pub(super) store: BTreeMap<&'static str, RequestCounts>,
     pub(super) leader: Option<LeaderFacts>,
 }
 

@@ -9,7 +9,7 @@ use aureole_coordinator::Coordinator;
 use aureole_coordinator::blobs::Upkeep;
 use aureole_gateway::Platform;
 use aureole_ledger::{Millis, State};
-use aureole_store::Depot;
+use aureole_store::{Bucket, Depot};
 use aureole_telemetry::{MeterError, Meters};
 use aureole_worker::{Provers, RemoteBlobs, WorkerMonitor};
 use tokio::sync::watch;
@@ -40,6 +40,7 @@ pub(crate) struct MemberSource {
     pub(crate) coordinator: Coordinator,
     pub(crate) history: History,
     pub(crate) disk: Depot,
+    pub(crate) bucket: Option<Bucket>,
     pub(crate) upkeep: watch::Receiver<Upkeep>,
 }
 
@@ -147,6 +148,7 @@ impl MemberSource {
             space: self.disk.space().await.ok(),
             leaves: self.coordinator.log().size(),
             upkeep: *self.upkeep.borrow(),
+            store: self.bucket.iter().flat_map(Bucket::requests).collect(),
             leader: self.coordinator.is_leading().then(|| self.leader()),
         }
     }

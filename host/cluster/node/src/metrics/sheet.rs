@@ -1,6 +1,7 @@
 //! Turns a snapshot into metric families. Units are seconds and bytes, as is usual for Prometheus.
 
 use aureole_coordinator::blobs::Upkeep;
+use aureole_store::RequestCounts;
 use aureole_telemetry::limits::{MEMBERS_MAX, OTHER, TENANTS_MAX, WORKERS_MAX};
 use aureole_telemetry::{Kind::Counter, Kind::Gauge, MeterError, Sheet};
 
@@ -16,6 +17,7 @@ pub(super) fn of(facts: &Facts) -> Result<Sheet, MeterError> {
         raft(&mut sheet, member)?;
         clock(&mut sheet, member.clock_off_ms)?;
         disk(&mut sheet, member)?;
+        object_store(&mut sheet, member)?;
         if let Some(leader) = &member.leader {
             queue(&mut sheet, leader)?;
             history(&mut sheet, leader)?;
@@ -177,6 +179,29 @@ fn disk(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
         "aureole_receipts_stored",
         help,
         figure(member.leaves),
+    )
+}
+
+fn object_store(sheet: &mut Sheet, member: &MemberFacts) -> SheetResult {
+    let mut write = |name: &str, help: &str, of: fn(&RequestCounts) -> f64| {
+        let rows = member.store.iter();
+        let rows = rows.map(|(operation, counts)| (vec![(*operation).to_owned()], of(counts)));
+        sheet.family(Counter, (name, help), &["operation"], rows)
+    };
+    write(
+        "aureole_store_requests_total",
+        "Requests to the object store, each with its retries.",
+        |counts| figure(counts.total),
+    )?;
+    write(
+        "aureole_store_failures_total",
+        "Requests that the object store refused or did not answer.",
+        |counts| figure(counts.failed),
+    )?;
+    write(
+        "aureole_store_request_seconds_total",
+        "Time spent waiting for the object store's answers.",
+        |counts| counts.time.as_secs_f64(),
     )
 }
 

@@ -334,6 +334,7 @@ impl Member {
         MemberSource {
             coordinator: self.coordinator.clone(),
             history: self.history.clone(),
+            bucket: self.replicated.bucket().cloned(),
             disk: self.replicated.local().clone(),
             upkeep: self.keeper.upkeep(),
         }

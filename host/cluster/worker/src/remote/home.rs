@@ -136,6 +136,8 @@ impl Holder for Home {
         match self.call(BLOB_CALL_TIMEOUT, read).await {
             Ok((total, bytes)) => Ok(Some(Part { total, bytes })),
             Err(status) if status.code() == Code::NotFound => Ok(None),
+            // The coordinator found only damaged copies. That is a loss, not an outage to wait for.
+            Err(status) if status.code() == Code::DataLoss && !is_failure(&status) => Ok(None),
             Err(status) => Err(HolderError {
                 reason: status.message().to_owned(),
             }),

@@ -19,7 +19,6 @@ use crate::Error;
 use crate::Problem;
 use crate::Unsatisfied;
 use crate::limits::{PARAMS_BYTES_MAX, REPORT_TIMEOUT, SEALED_BYTES_MAX};
-use crate::remote::may_pass;
 use crate::spans;
 use crate::together::{self, BadInput};
 use crate::{Pipeline, ProvedInput};
@@ -299,13 +298,13 @@ async fn prove(
 }
 
 /// Stores a part of a result in the depot. Making it may have taken half an hour, so an outage of
-/// the coordinators is retried for as long as the report of the result itself would be.
+/// the storage is retried for as long as the report of the result itself would be.
 async fn keep(context: &Context, bytes: Bytes) -> Result<Digest, DepotError> {
     let deadline = Instant::now() + REPORT_TIMEOUT;
     let mut waits = Waits::new();
     loop {
         let error = match context.depot.put(bytes.clone()).await {
-            Err(error) if may_pass(&error) => error,
+            Err(error) if error.is_outage() => error,
             done => return done,
         };
         let next = Instant::now() + waits.next();

@@ -239,7 +239,7 @@ async fn a_circuit_that_nobody_has_is_an_error_of_the_depot() {
         matches!(error, Error::Depot(DepotError::NotFound { .. })),
         "{error}"
     );
-    assert_eq!(error.to_problem().0.code, "node.storage");
+    assert_eq!(error.to_problem().0.code, "node.data_lost");
 }
 
 #[tokio::test]

@@ -1,0 +1,94 @@
+//! Tests a member's storage in the background, so that a health check never waits for it.
+
+use std::error::Error;
+use std::fmt;
+use std::sync::Arc;
+
+use aureole_store::{Bucket, DepotError};
+use tokio::time::{Instant, sleep};
+
+use super::Shared;
+use crate::blobs::limits::{PROBE_EVERY, QUIET_PROBE_EVERY};
+
+/// The part of a member's storage that fails. Its text names no path or address: clients see it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StorageFault {
+    /// The disk has reached its reserve.
+    DiskFull,
+    /// The folder of blobs cannot be used.
+    Depot,
+    /// The folder of the inputs' keys cannot be used.
+    Vault,
+    /// The object store refuses requests, or does not answer.
+    ObjectStore,
+}
+
+/// When the object store last passed its test, and how many of its requests had failed by then.
+type Passed = Option<(Instant, u64)>;
+
+impl fmt::Display for StorageFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::DiskFull => "the coordinator's disk is full",
+            Self::Depot => "the coordinator cannot use its folder of blobs",
+            Self::Vault => "the coordinator cannot use its vault of input keys",
+            Self::ObjectStore => "the object store is down, full or refuses the coordinator",
+        })
+    }
+}
+
+/// Runs until it is stopped.
+pub(super) async fn run(shared: Arc<Shared>) {
+    let work = async {
+        let (mut passed, mut before) = (None, None);
+        loop {
+            let found = probe(&shared, &mut passed).await.err();
+            let fault = found.as_ref().map(|(fault, _)| *fault);
+            match found {
+                _ if fault == before => {}
+                Some((fault, error)) => tracing::error!(error = &*error as &dyn Error, "{fault}"),
+                None => tracing::info!("the storage works again"),
+            }
+            // The fault may have lasted until this test.
+            let seen_at = fault.or(before).map(|_| shared.coordinator.now());
+            let rotten = shared.replicated.take_rot();
+            if seen_at.is_some() || rotten > 0 {
+                shared.upkeep.send_modify(|upkeep| {
+                    upkeep.fault = fault;
+                    upkeep.fault_seen_at = seen_at.or(upkeep.fault_seen_at);
+                    upkeep.rotten += rotten;
+                });
+            }
+            before = fault;
+            sleep(PROBE_EVERY).await;
+        }
+    };
+    shared.stop.run_until_cancelled(work).await;
+}
+
+async fn probe(
+    shared: &Shared,
+    passed: &mut Passed,
+) -> Result<(), (StorageFault, Box<dyn Error + Send + Sync>)> {
+    let depot = shared.replicated.local().check().await;
+    depot.map_err(|error| match error {
+        DepotError::DiskFull { .. } => (StorageFault::DiskFull, error.into()),
+        _ => (StorageFault::Depot, error.into()),
+    })?;
+    let vault = shared.keys.check().await;
+    vault.map_err(|error| (StorageFault::Vault, error.into()))?;
+    if let Some(bucket) = shared.replicated.bucket() {
+        let store = probe_store(bucket, shared.coordinator.id(), passed).await;
+        store.map_err(|error| (StorageFault::ObjectStore, error.into()))?;
+    }
+    Ok(())
+}
+
+async fn probe_store(bucket: &Bucket, member: u64, passed: &mut Passed) -> Result<(), DepotError> {
+    let failed: u64 = bucket.requests().values().map(|it| it.failed).sum();
+    if passed.is_none_or(|(at, before)| failed > before || at.elapsed() >= QUIET_PROBE_EVERY) {
+        bucket.check_health(member).await?;
+        *passed = Some((Instant::now(), failed));
+    }
+    Ok(())
+}

@@ -1,0 +1,44 @@
+//! Failures of the cluster's own storage. They say nothing about a task, so the task waits for the
+//! repair, until its deadline.
+
+use crate::{Attempt, Problem};
+
+/// The part of the storage that failed an attempt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outage {
+    /// The object store or a disk failed.
+    Storage,
+    /// A disk is full.
+    DiskFull,
+    /// Too few coordinators stored a blob.
+    NoMajority,
+    /// The key of the input could not be read.
+    Vault,
+}
+
+// === impl Outage ===
+
+impl Outage {
+    /// Below this level, an outage is a strike against the task.
+    pub(crate) const LEVEL: u32 = 8;
+
+    /// Recognises an outage. Commands depend on this list, so a change needs a new level.
+    pub fn of(problem: &Problem) -> Option<Self> {
+        match problem.code.as_str() {
+            "node.storage" => Some(Self::Storage),
+            "node.disk_full" => Some(Self::DiskFull),
+            "node.no_majority" => Some(Self::NoMajority),
+            "node.input_key" => Some(Self::Vault),
+            _ => None,
+        }
+    }
+}
+
+// === impl Attempt ===
+
+impl Attempt {
+    /// Returns the outage that ended this attempt.
+    pub fn outage(&self) -> Option<Outage> {
+        self.problem.as_ref().and_then(Outage::of)
+    }
+}
