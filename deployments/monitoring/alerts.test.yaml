@@ -128,6 +128,43 @@ tests:
             exp_annotations:
               summary: "the cluster has no leader and cannot serve requests"
               runbook: "docs/operating/symptoms.md#aureolenoleader"
+  - name: only a gateway is left
+    interval: 1m
+    input_series:
+      - {series: 'aureole_raft_is_leader{instance="c1"}', values: "1x5 stale"}
+      - {series: 'aureole_build_info{instance="g1"}', values: "1x20"}
+    alert_rule_test:
+      - alertname: AureoleNoLeader
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: "page"}
+            exp_annotations:
+              summary: "the cluster has no leader and cannot serve requests"
+              runbook: "docs/operating/symptoms.md#aureolenoleader"
+  - name: the archive is down, and the store refuses a tenth of the writes and one read
+    interval: 1m
+    input_series:
+      - {series: 'aureole_health_check{instance="c1", check="archive"}', values: "1 0x20"}
+      - {series: 'aureole_store_requests_total{instance="c1", operation="put"}', values: "0+100x20"}
+      - {series: 'aureole_store_failures_total{instance="c1", operation="put"}', values: "0+10x20"}
+      - {series: 'aureole_store_requests_total{instance="c1", operation="get"}', values: "0+1x20"}
+      - {series: 'aureole_store_failures_total{instance="c1", operation="get"}', values: "0x8 1x12"}
+    alert_rule_test:
+      - {alertname: AureoleArchiveAway, eval_time: 5m, exp_alerts: []}
+      - alertname: AureoleArchiveAway
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: "ticket"}
+            exp_annotations:
+              summary: "a coordinator cannot use the archive"
+              runbook: "docs/operating/symptoms.md#aureolearchiveaway"
+      - alertname: AureoleStoreErrors
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {instance: "c1", operation: "put", severity: "ticket"}
+            exp_annotations:
+              summary: "the object store fails put requests of c1"
+              runbook: "docs/operating/symptoms.md#aureolestoreerrors"
   - name: one election after the other
     interval: 1m
     input_series:
@@ -385,7 +422,7 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "c1", check: "depot", severity: "page"}
             exp_annotations:
-              summary: "c1 cannot store more data, or its disk is unresponsive"
+              summary: "c1 cannot store more data, or its disk or object store fails"
               runbook: "docs/operating/symptoms.md#aureoledepotrefuses"
   - name: a database that is not the one that history is in
     interval: 1m

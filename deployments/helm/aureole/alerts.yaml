@@ -18,8 +18,9 @@ groups:
         annotations:
           summary: "Prometheus has no metrics from any node of the cluster"
           runbook: "docs/operating/symptoms.md#aureolenothingcollected"
+      # The second part holds when only gateways or workers are left.
       - alert: AureoleNoLeader
-        expr: max(aureole_raft_is_leader) < 1
+        expr: (max(aureole_raft_is_leader) or 0 * max(aureole_build_info)) < 1
         for: 1m
         labels: {severity: page}
         annotations:
@@ -54,7 +55,7 @@ groups:
           summary: "tasks are queued, but no worker is available"
           runbook: "docs/operating/symptoms.md#aureolenoworkers"
       - alert: AureoleQueueLong
-        expr: sum(aureole_queue_seconds) / clamp_min(sum(aureole_worker_joined_slots), 1) > 600
+        expr: sum(aureole_queue_seconds) / clamp_min(sum(aureole_worker_joined_slots) or vector(0), 1) > 600
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -104,6 +105,13 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of task attempts are lost and retried"
           runbook: "docs/operating/symptoms.md#aureoleattemptslost"
+      - alert: AureoleArchiveAway
+        expr: min(aureole_health_check{check="archive"}) < 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a coordinator cannot use the archive"
+          runbook: "docs/operating/symptoms.md#aureolearchiveaway"
       - alert: AureoleArchiveBehind
         expr: max(aureole_archive_lag_seconds) > 600
         for: 5m
@@ -166,8 +174,15 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} cannot store more data, or its disk is unresponsive"
+          summary: "{{ $labels.instance }} cannot store more data, or its disk or object store fails"
           runbook: "docs/operating/symptoms.md#aureoledepotrefuses"
+      - alert: AureoleStoreErrors
+        expr: rate(aureole_store_failures_total[5m]) / rate(aureole_store_requests_total[5m]) > 0.05
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the object store fails {{ $labels.operation }} requests of {{ $labels.instance }}"
+          runbook: "docs/operating/symptoms.md#aureolestoreerrors"
       - alert: AureoleCacheAway
         expr: aureole_health_check{check="cache"} == 0
         for: 5m

@@ -6,7 +6,7 @@ use std::fs;
 use anyhow::Context as _;
 use aureole_api::internal::v1::{self, complete_request, workers_client::WorkersClient};
 use aureole_store::{Digest, TaskId};
-use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
+use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Identity};
 
 use super::Cluster;
 
@@ -26,9 +26,6 @@ impl Cluster {
         task: &str,
         attempt: u32,
     ) -> anyhow::Result<Option<String>> {
-        let leader = self.leader().await?;
-        let address = self.server(&leader)?.internal.as_deref();
-        let address = address.context("a leader without an address")?;
         let task: TaskId = task.parse()?;
         let proved = v1::Proved {
             proof: Digest::of(b"a proof that is nowhere").as_bytes().to_vec(),
@@ -45,10 +42,21 @@ impl Cluster {
             result: Some(complete_request::Result::Proved(proved)),
             ..v1::CompleteRequest::default()
         };
+        let reply = self.as_worker(worker).await?.complete(request).await?;
+        Ok(reply.into_inner().refused.map(|problem| problem.code))
+    }
+
+    /// Connects to the leader with a worker's certificate.
+    ///
+    /// # Errors
+    /// When the leader does not answer.
+    pub async fn as_worker(&self, worker: &str) -> anyhow::Result<WorkersClient<Channel>> {
+        let leader = self.leader().await?;
+        let address = self.server(&leader)?.internal.as_deref();
+        let address = address.context("a leader without an address")?;
         let endpoint = Endpoint::from_shared(format!("https://{address}"))?;
         let channel = endpoint.tls_config(self.tls_of(worker)?)?.connect().await?;
-        let reply = WorkersClient::new(channel).complete(request).await?;
-        Ok(reply.into_inner().refused.map(|problem| problem.code))
+        Ok(WorkersClient::new(channel))
     }
 
     /// What a worker shows to coordinators, and whom it trusts.

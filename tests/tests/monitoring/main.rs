@@ -1,13 +1,15 @@
 //! Tests `deployments/monitoring` with a real Prometheus that scrapes a real cluster: each alert
 //! fires when it should, and no dashboard query is empty.
 
+mod alerts;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use aureole_servers::{Postgres, Prometheus, promtool};
-use aureole_tests::cluster::{Cluster, Layout};
+use aureole_tests::cluster::{Cluster, Layout, Store};
 use aureole_tests::{eventually, fixture, http, preimage_input};
 use serde_json::{Value, json};
 
@@ -34,11 +36,11 @@ fn targets(cluster: &Cluster) -> anyhow::Result<Vec<String>> {
     targets.collect()
 }
 
-/// A Prometheus that collects these every second, with our alerts.
-fn collector(targets: &[String]) -> anyhow::Result<Prometheus> {
+/// A Prometheus that collects these at an interval, with these alerts.
+fn collector(targets: &[String], rules: &Path, interval: &str) -> anyhow::Result<Prometheus> {
     let config = json!({
-        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-        "rule_files": [monitoring().join("alerts.yaml").canonicalize()?],
+        "global": {"scrape_interval": interval, "evaluation_interval": "1s"},
+        "rule_files": [rules.canonicalize()?],
         "scrape_configs": [{
             "job_name": "aureole",
             "static_configs": [{"targets": targets}],
@@ -170,12 +172,14 @@ fn every_alert_has_a_test_and_a_line_in_the_handbook() -> anyhow::Result<()> {
     let rules = read(monitoring().join("alerts.yaml"))?;
     let tests = read(monitoring().join("alerts.test.yaml"))?;
     let handbook = read(monitoring().join("../../docs/operating/symptoms.md"))?;
+    let faults = include_str!("alerts.rs");
     let names: Vec<&str> = rules
         .lines()
         .filter_map(|line| line.trim().strip_prefix("- alert: "))
         .collect();
     ensure!(names.len() > 10, "{names:?}");
     for name in names {
+        ensure!(faults.contains(name), "no real fault fires {name}");
         ensure!(
             tests.contains(&format!("alertname: {name}\n")),
             "{name} has no test"
@@ -194,13 +198,14 @@ async fn every_query_of_every_dashboard_returns_data_of_a_real_cluster() -> anyh
     let layout = Layout {
         metrics: true,
         slow_prover: true,
+        store: Store::Minio,
         services: format!("[archive]\nurl = \"{}\"\n", postgres.database()?),
         ..Layout::default()
     };
     let cluster = Cluster::with_plugins(layout, &["preimage"]).await?;
     let targets = targets(&cluster)?;
     ensure!(targets.len() == PROCESSES, "{targets:?}");
-    let prometheus = collector(&targets)?;
+    let prometheus = collector(&targets, &monitoring().join("alerts.yaml"), "1s")?;
     work(&cluster, &postgres).await?;
     let ask_for = |text: &str| query(&prometheus, text);
     let queries = queries()?;
