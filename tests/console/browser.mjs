@@ -14,7 +14,7 @@ export const PHONE = { width: 390, height: 844 };
 export const NARROW = { width: 360, height: 740 };
 
 // Patience with anything that the page is to show: a slow machine, an unwarmed node.
-const PATIENCE = 90_000;
+export const PATIENCE = 90_000;
 
 export class Browser {
   // Starts it; `tools` has the packages, `executable` is the browser, pictures go to `pictures`.

@@ -10,7 +10,7 @@ import path from "node:path";
 import { pathToFileURL } from "node:url";
 import { deflateSync, inflateSync } from "node:zlib";
 
-import { Browser, NARROW, PHONE } from "./browser.mjs";
+import { Browser, NARROW, PATIENCE, PHONE } from "./browser.mjs";
 
 const [url, pictures, merkle, workload, forEthereum, range] = process.argv.slice(2);
 const { AUREOLE_KEY: key, AUREOLE_BROWSER: executable, AUREOLE_BROWSER_TOOLS: tools } = process.env;
@@ -49,6 +49,14 @@ const downloaded = async (name) => {
   return readFile(await download.path());
 };
 
+// Presses a button that copies, and returns the clipboard's text.
+const copied = async (name) => {
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await button(`Copy ${name}`).click();
+  await button(`Copy ${name}`).getByText("Copied").waitFor();
+  return page.evaluate(() => navigator.clipboard.readText());
+};
+
 const logIn = async (with_) => {
   await page.getByLabel("Key", { exact: true }).fill(with_);
   await page.keyboard.press("Enter");
@@ -57,6 +65,8 @@ const logIn = async (with_) => {
 
 // The page on a desk and on a phone, light and dark. Nothing on a phone scrolls sideways.
 const everyWay = async (name) => {
+  const lines = (await page.locator("body").innerText()).split("\n");
+  assert.deepEqual(lines.filter((line) => /`|\b1 (codes|threads)/.test(line)), []);
   const wide = page.viewportSize();
   await page.setViewportSize(NARROW);
   await browser.fits(name);
@@ -159,7 +169,13 @@ try {
     await box("value").fill("42");
     await browser.isOpenToAll("form");
     await everyWay("form");
-    const curl = await page.locator("#request").textContent();
+    const wide = page.viewportSize();
+    await page.setViewportSize({ ...PHONE, height: 500 });
+    await page.evaluate(() => scrollTo(0, 0));
+    const [options, prove] = [await page.getByText("Options", { exact: true }).boundingBox(), await button("Prove").boundingBox()];
+    assert.ok(prove.y >= options.y + options.height, "the button covers the form");
+    await page.setViewportSize(wide);
+    const curl = await copied("the request");
     assert.ok(!curl.includes(key), "the request shows the key");
     assert.equal(JSON.parse(execFileSync("sh", ["-c", curl], { encoding: "utf8" })).state, "done");
     await button("Prove").click();
@@ -170,6 +186,8 @@ try {
     const tile = (name) => page.locator(".tile", { hasText: name }).locator(".tile-value").textContent();
     assert.equal(await tile("Failed, last hour"), "0");
     assert.notEqual(await tile("Refused, last hour"), "0");
+    assert.deepEqual(await page.locator(".ticks.y span").allTextContents(), ["2", "1", "0"]);
+    assert.match(await page.locator(".ticks.x").textContent(), /^(\d\d:\d\d){3}$/);
     assert.equal(await page.getByText("Make your first proof").count(), 0);
     await browser.goto("#/plugins", "Plugins");
   });
@@ -223,6 +241,9 @@ try {
     await state("done").waitFor();
     done = page.url().split("/").at(-1);
     await page.getByRole("table", { name: "Stages of the task" }).getByText("prove").waitFor();
+    await page.getByRole("heading", { level: 1, name: "Task of merkle" }).waitFor();
+    assert.match(await page.locator(".claim").textContent(), /with the root 0x\w{6}…\w{4}\.$/);
+    assert.equal(await copied("the task's id"), done);
   });
 
   await step("proof and receipt are downloaded and verified in the page", async () => {
@@ -243,9 +264,11 @@ try {
   await step("the exported page has the proof file, and verifies it offline", async () => {
     const file = await downloaded("Download the proof file");
     assert.equal(JSON.parse(file).receipt.leaf.task, done);
+    assert.equal(await copied("the command"), `aureole verify ${done}.json --key ${JSON.parse(file).key_digest}`);
     const saved = path.resolve(pictures, "exported.html");
     await writeFile(saved, await downloaded("Export as a web page"));
     const recipient = await browser.chromium.newPage({ offline: true });
+    recipient.setDefaultTimeout(PATIENCE);
     await recipient.goto(pathToFileURL(saved).href);
     await recipient.getByRole("heading", { name: "Verified", exact: true }).waitFor();
     await recipient.close();

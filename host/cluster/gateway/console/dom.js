@@ -33,6 +33,11 @@ export const h = (name, attributes, ...children) =>
 export const svg = (name, attributes, ...children) =>
   fill(set(document.createElementNS(SVG, name), attributes), children);
 
+// A text whose `quoted` parts are set as code.
+export const prose = (text) => (typeof text === "string" && text.includes("`")
+  ? h("span", {}, text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 1 ? h("code", {}, part) : part)))
+  : text);
+
 // Identifies a control across redraws.
 const trait = (element) => [element.localName, element.id, element.getAttribute("href"), element.getAttribute("aria-label"), element.matches("a, button") && element.textContent].join("\n");
 

@@ -4,7 +4,7 @@
 // and depth are limited. Patterns are shown but not run, because a malicious one could block the page. The node
 // checks the input and names the wrong field. Numbers are sent as the typed digits, so they lose no precision.
 
-import { fresh, h, put } from "./dom.js";
+import { fresh, h, prose, put } from "./dom.js";
 import { Exact } from "./exact.js";
 import { badge, button, choice, field } from "./ui.js";
 
@@ -86,7 +86,7 @@ const chosen = (name, schema, options, given, required) => {
 const flag = (name, schema, given) => {
   const control = h("input", { type: "checkbox", id: fresh("field"), checked: (given ?? schema.default) === true });
   const element = h("div", { class: "field" }, h("label", { class: "flag", for: control.id }, control, ` ${name}`),
-    schema.description && h("p", { class: "hint" }, schema.description));
+    schema.description && h("p", { class: "hint" }, prose(schema.description)));
   return { element, text: () => String(control.checked), controls: [control] };
 };
 
@@ -125,7 +125,7 @@ const listed = (name, schema, given, context) => {
   const start = Array.isArray(given) ? given.slice(0, most) : [];
   for (let index = 0; index < Math.max(least, start.length); index += 1) add(start[index]);
   const more = button("Add", () => { add(); items.at(-1)?.element.querySelector("input, select, textarea")?.focus(); }, "small");
-  const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, schema.description), place, more);
+  const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, prose(schema.description)), place, more);
   const text = () => `[${items.map((item) => item.text() ?? "null").join(",")}]`;
   const example = () => {
     if (items.length === 0) add();
@@ -156,7 +156,7 @@ const grouped = (name, schema, given, needed, context) => {
   }
   const inside = parts.map(([, part]) => part.element);
   const element = context.depth === 0 ? h("div", {}, inside)
-    : h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, schema.description), inside);
+    : h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, prose(schema.description)), inside);
   const at = (rest) => {
     const part = parts.find(([key]) => key === rest[0])?.[1];
     return part?.at?.(rest.slice(1)) ?? part?.element ?? element;
@@ -193,7 +193,7 @@ const varied = (name, schema, given, required, context) => {
     put(place, current.element);
   };
   show(given);
-  const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, schema.description), field("Variant", control), place);
+  const element = h("fieldset", {}, h("legend", {}, name), schema.description && h("p", { class: "hint" }, prose(schema.description)), field("Variant", control), place);
   return { element, text: () => current.text(), example: () => current.example?.() };
 };
 

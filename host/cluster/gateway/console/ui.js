@@ -1,7 +1,7 @@
 // Building blocks of pages: tables, badges, errors, dialogs, meters. They keep no state.
 
 import { explained } from "./api.js";
-import { fresh, h, put } from "./dom.js";
+import { fresh, h, prose, put } from "./dom.js";
 
 // The colour of each state. A badge always shows the state's name too.
 const TONES = {
@@ -54,6 +54,33 @@ export const button = (text, onclick, kind, more) =>
 // A dialog's main button: Enter in one of its fields presses it too.
 export const submit = (text, onclick, kind) => button(text, onclick, kind, { type: "submit" });
 
+// How long a button says that it has copied, in milliseconds.
+const COPIED = 2_000;
+
+// A button that copies an element's text. `name` tells screen readers which text.
+export const copy = (name, source, kind = "small") => {
+  const control = button("Copy", async () => {
+    let isCopied = true;
+    try {
+      await navigator.clipboard.writeText(source.textContent);
+    } catch {
+      // Browsers have that clipboard only over HTTPS and on localhost.
+      getSelection().selectAllChildren(source);
+      isCopied = document.execCommand("copy");
+    }
+    control.textContent = isCopied ? "Copied" : "Copy the selection by hand";
+    say(control.textContent);
+    setTimeout(() => { control.textContent = "Copy"; }, COPIED);
+  }, kind, { "aria-label": `Copy ${name}` });
+  return control;
+};
+
+// An id, a digest or a command, with a button that copies it.
+export const copyable = (name, content, kind) => {
+  const code = h("code", { class: kind }, content);
+  return h("span", { class: "copyable" }, code, copy(name, code));
+};
+
 export const link = (text, place) => h("a", { href: `#/${place}` }, text);
 
 // An error of the API: what is wrong, where, and what to do.
@@ -61,12 +88,12 @@ export const problemBox = (problem) => {
   const body = problem.body ?? { code: "console.fault", title: "an error in this page", detail: String(problem?.message ?? problem) };
   const advice = h("p", { class: "advice" });
   if (body.code && !body.code.startsWith("console."))
-    explained(body.code).then((code) => { if (code) put(advice, h("strong", {}, "What to do: "), code.what_to_do); });
+    explained(body.code).then((code) => { if (code) put(advice, h("strong", {}, "What to do: "), prose(code.what_to_do)); });
   else if (body.code === "console.network") put(advice, h("strong", {}, "What to do: "), "Check that the node is running and that this browser can reach it, then try again.");
   else if (body.code === "console.verifier") put(advice, h("strong", {}, "What to do: "), "Download the proof file, and run ", h("code", {}, "aureole verify FILE"), ".");
   return h("div", { class: "problem", role: "alert" },
-    h("p", {}, h("strong", {}, body.title ?? "refused"), " ", h("code", {}, body.code ?? "")),
-    body.detail && body.detail !== body.title && h("p", {}, body.detail),
+    h("p", {}, h("strong", {}, prose(body.title ?? "refused")), " ", h("code", {}, body.code ?? "")),
+    body.detail && body.detail !== body.title && h("p", {}, prose(body.detail)),
     body.path && h("p", {}, "At ", h("code", {}, body.path)),
     advice,
     body.task && h("p", {}, "The task: ", link(h("code", {}, body.task), `tasks/${body.task}`)),
@@ -126,7 +153,7 @@ export const field = (name, control, hint) => {
   const note = hint && fresh("hint");
   if (note) control.setAttribute("aria-describedby", note);
   return h("div", { class: "field" }, h("label", { for: control.id }, name), control,
-    hint && h("p", { class: "hint", id: note }, hint));
+    hint && h("p", { class: "hint", id: note }, prose(hint)));
 };
 
 export const choice = (options, chosen, onchange) => h("select", { onchange },
@@ -155,7 +182,7 @@ export const checklist = (checks) => h("ul", { class: "checks" }, checks.map(({ 
   h("li", { class: ok === true ? "good" : ok === false ? "bad" : "wait" },
     h("span", { class: "mark", "aria-hidden": "true" }, ok === true ? "✓" : ok === false ? "✗" : "–"),
     h("span", {}, h("span", { class: "hidden-text" }, ok === true ? "passed: " : ok === false ? "failed: " : "not checked: "), name,
-      note && h("span", { class: "quiet" }, ` ${note}`)))));
+      note && h("span", { class: "quiet" }, prose(` ${note}`))))));
 
 // Indented JSON in a collapsed section.
 export const folded = (title, value) => h("details", {}, h("summary", {}, title),
@@ -163,4 +190,4 @@ export const folded = (title, value) => h("details", {}, h("summary", {}, title)
 
 // The warnings about a plugin or circuit.
 export const lints = (list) => list?.length > 0 && h("ul", { class: "lints" }, list.map((lint) =>
-  h("li", {}, h("code", {}, lint.code), " ", h("strong", {}, lint.item), ": ", lint.detail)));
+  h("li", {}, h("code", {}, lint.code), " ", h("strong", {}, prose(lint.item)), ": ", prose(lint.detail))));

@@ -1,9 +1,9 @@
 // A circuit: its shape, gates and layout, what it costs, its key, and a form to try it.
 
 import { get, getPlugin, post, replace, withQuery } from "../api.js";
-import { h, put } from "../dom.js";
+import { h, prose, put } from "../dom.js";
 import { bytes, number, quantile, span, when, words } from "../format.js";
-import { badge, button, dialog, doing, facts, field, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
+import { badge, button, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, save, section, submit, table, tile } from "../ui.js";
 import { STAGES, newest } from "./overview.js";
 import { trial } from "./trial.js";
 
@@ -126,7 +126,7 @@ const keySection = (circuit, context) => {
       const key = await get(`circuits/${circuit.id}/key`, context.signal);
       put(place,
         key.revoked && h("div", { class: "problem" }, h("p", {}, badge("revoked"), " ", when(key.revoked.at), ": ", key.revoked.reason)),
-        facts(["Key", h("code", {}, key.key_digest)], ["Circuit digest", h("code", {}, key.circuit_digest)],
+        facts(["Key", copyable("the key's digest", key.key_digest)], ["Circuit digest", h("code", {}, key.circuit_digest)],
           ["Published as", key.names.length > 0 ? key.names.join(", ") : "not published"]),
         h("div", { class: "buttons" },
           context.may("admin", "author") && button("Publish under a name", () => publish(circuit, context, look)),
@@ -144,7 +144,7 @@ const ready = (circuit, plugin, tasks, context) => [
   section("Shape", shapeTiles(circuit), circuit.lints?.length > 0 && lints(circuit.lints),
     table("Public inputs", [
       ["Public input", (each) => h("code", {}, each.name)],
-      ["Meaning", (each) => plugin?.public_inputs?.find((named) => named.name === each.name)?.summary ?? "", "wide"],
+      ["Meaning", (each) => prose(plugin?.public_inputs?.find((named) => named.name === each.name)?.summary), "wide"],
       ["Column", (each) => `i${each.column}`],
       ["Elements", (each) => number(each.rows), "right"],
     ], circuit.public_inputs ?? [], "No public inputs.")),
@@ -167,7 +167,7 @@ export const show = async (context) => {
   const place = h("div", {});
   const fill = (shown, tasks) => put(place,
     heading("Circuit", badge(shown.state)),
-    facts(["Id", h("code", {}, shown.id)], ["Plugin", link(shown.plugin ?? "its plugin", `plugins/${shown.component}`)],
+    facts(["Id", copyable("the circuit's id", shown.id)], ["Plugin", link(shown.plugin ?? "its plugin", `plugins/${shown.component}`)],
       ["Parameters", h("code", {}, JSON.stringify(shown.params))], ["Registered", when(shown.registered_at)]),
     shown.problem && problemBox({ body: shown.problem }),
     shown.state === "preparing" && h("p", {}, "A worker is building the circuit and its keys. This page updates automatically."),

@@ -1,6 +1,6 @@
 // The table of constraints that an input does not satisfy.
 
-import { h } from "../dom.js";
+import { h, prose } from "../dom.js";
 import { number } from "../format.js";
 import { table } from "../ui.js";
 
@@ -19,5 +19,5 @@ export const failures = (list) => table("Failed constraints", [
   ["Row", (failure) => (failure.rows > 1 ? `${number(failure.row)} and ${number(failure.rows - 1)} more` : number(failure.row))],
   ["Region", (failure) => (failure.region ? `${failure.region.name}, offset ${failure.region.offset}` : "–")],
   ["Cells", (failure) => (failure.cells ?? []).map(cell), "wide"],
-  ["Details", (failure) => failure.message, "wide"],
+  ["Details", (failure) => prose(failure.message), "wide"],
 ], list, "No further details.");

@@ -3,7 +3,7 @@
 import { get, post, remove, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { when } from "../format.js";
-import { ask, badge, button, choice, dialog, doing, field, link, problemBox, section, submit, table, unseen } from "../ui.js";
+import { ask, badge, button, choice, copyable, dialog, doing, field, link, problemBox, section, submit, table, unseen } from "../ui.js";
 
 const ROLES = [["submitter", "submitter: uses plugins"], ["author", "author: publishes plugins too"], ["auditor", "auditor: reads only, including the audit trail"], ["admin", "admin: manages the cluster"]];
 const ENDS = [["", "never"], ["30", "after 30 days"], ["90", "after 90 days"], ["365", "after a year"]];
@@ -15,19 +15,10 @@ const state = (key) => {
 };
 
 // Shows the new key. The API never returns it again.
-const shown = (made) => dialog("The new key", (close) => {
-  const told = h("span", { class: "quiet", role: "status" });
-  const copy = button("Copy", async () => {
-    try {
-      await navigator.clipboard.writeText(made.secret);
-      put(told, "copied");
-    } catch {
-      put(told, "copying failed: select the key and copy it");
-    }
-  });
-  return [h("p", {}, "The key is shown only now: the cluster stores only its hash."), h("p", {}, h("code", { class: "secret" }, made.secret)),
-    h("div", { class: "buttons" }, copy, button("I have saved it", close, "main"), told)];
-});
+const shown = (made) => dialog("The new key", (close) => [
+  h("p", {}, "The key is shown only now: the cluster stores only its hash."),
+  h("p", {}, copyable("the key", made.secret, "secret")),
+  h("div", { class: "buttons" }, button("I have saved it", close, "main"))]);
 
 const make = (tenant, context, again) => dialog("New key", (close) => {
   const whose = h("input", { type: "text", required: true, value: tenant ?? "", autocomplete: "off", readonly: tenant !== undefined });

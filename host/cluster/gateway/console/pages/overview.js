@@ -2,7 +2,7 @@
 
 import { get, health } from "../api.js";
 import { bars } from "../charts.js";
-import { h, put } from "../dom.js";
+import { h, prose, put } from "../dom.js";
 import { number, quantile, short, span, when } from "../format.js";
 import { Recent } from "../recent.js";
 import { badge, heading, link, problemBox, section, table, tile, unseen } from "../ui.js";
@@ -27,7 +27,7 @@ const firstProof = (context) => {
     if (usable.length === 0)
       return put(place, h("p", {}, "A proof needs a plugin, and this tenant has none that is ready. An author uploads one on the page ", link("Plugins", "plugins"), "."));
     return put(place, h("p", {}, "Choose a plugin. Its page has a form with an example, and the button Prove."),
-      h("div", { class: "starts" }, usable.map((plugin) => link([h("strong", {}, plugin.name), h("span", {}, plugin.summary)], `plugins/${plugin.digest}`))));
+      h("div", { class: "starts" }, usable.map((plugin) => link([h("strong", {}, plugin.name), h("span", {}, prose(plugin.summary))], `plugins/${plugin.digest}`))));
   }, (problem) => put(place, problemBox(problem)));
   return section("Make your first proof", place);
 };
@@ -59,11 +59,13 @@ const throughput = (recent) => {
   }
   const [done, failed] = ["done", "failed"].map((state) => minutes.reduce((sum, minute) => sum + minute[state], 0));
   const most = Math.max(...minutes.map((minute) => minute.done + minute.failed));
+  const clock = (minute) => new Date(minute * MINUTE).toTimeString().slice(0, 5);
   return h("figure", {},
     bars(`Proofs and failures in each of the last 60 minutes: ${done} done, ${failed} failed`,
       minutes.map((minute) => [["good", minute.done], ["bad", minute.failed]]),
-      minutes.map((minute) => `${new Date(minute.at * MINUTE).toTimeString().slice(0, 5)}: ${minute.done} done, ${minute.failed} failed`)),
-    h("figcaption", {}, `Per minute in the last hour. In total: ${number(done)} done, ${number(failed)} failed; peak: ${number(most)} in a minute.`));
+      minutes.map((minute) => `${clock(minute.at)}: ${minute.done} done, ${minute.failed} failed`),
+      [60, 30, 0].map((ago) => clock(now + 1 - ago))),
+    h("figcaption", {}, `Tasks per minute in the last hour. In total: ${number(done)} done, ${number(failed)} failed; peak: ${number(most)} in a minute.`));
 };
 
 const latency = (recent) => {
@@ -118,7 +120,7 @@ export const newest = (tasks) => table("Tasks", [
 const checksOf = (state) => table("What the node depends on", [
   ["Check", (check) => check.name],
   ["State", (check) => badge(check.ok ? "ok" : "missing")],
-  ["Details", (check) => check.detail ?? ""],
+  ["Details", (check) => prose(check.detail)],
 ], state.checks);
 
 export const show = async (context) => {

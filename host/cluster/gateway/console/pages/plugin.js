@@ -1,10 +1,10 @@
 // The page of one plugin: the form that makes a proof, then description, versions, circuits and sharing.
 
 import { call, get, getPlugin, remove, replace, withQuery } from "../api.js";
-import { h, put } from "../dom.js";
+import { h, prose, put } from "../dom.js";
 import { bytes, short, when } from "../format.js";
 import { schemaForm } from "../schema-form.js";
-import { ask, badge, button, choice, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
+import { ask, badge, button, choice, copyable, dialog, doing, facts, field, folded, heading, link, lints, problemBox, section, submit, table, unseen } from "../ui.js";
 import { pluginName } from "./plugins.js";
 import { trial } from "./trial.js";
 
@@ -97,11 +97,11 @@ export const show = async (context) => {
   };
   const page = (shown) => [
     heading(pluginName(shown), badge(shown.state)),
-    h("p", {}, shown.summary ?? ""),
+    h("p", {}, prose(shown.summary)),
     shown.problem && problemBox({ body: shown.problem }),
     shown.state === "ready" && mayProve && section("Make a proof", standard ? trial(standard, shown, context)
       : [h("p", {}, "Choose the parameters of a circuit first."), register(shown, context)]),
-    section("Component", facts(["Digest", h("code", {}, shown.digest)], ["Size", bytes(shown.bytes)], ["Proof system", shown.backend], ["Field", shown.field],
+    section("Component", facts(["Digest", copyable("the plugin's digest", shown.digest)], ["Size", bytes(shown.bytes)], ["Proof system", shown.backend], ["Field", shown.field],
       ["Uploaded", when(shown.registered_at)], ["Signed by", shown.signer && short(shown.signer, 24)],
       ["Visibility", shown.sharing ? [shown.sharing.visibility, shown.sharing.with && `: ${shown.sharing.with.join(", ")}`] : "shared with you by another tenant"]),
     acts(shown, context, again)),
@@ -114,7 +114,7 @@ export const show = async (context) => {
       ["Uploaded", (each) => when(each.registered_at)],
     ], others, "There are no other versions.")),
     section("Description",
-      table("Public inputs", [["Public input", (each) => h("code", {}, each.name)], ["Meaning", (each) => each.summary, "wide"]], shown.public_inputs ?? [], "No public inputs."),
+      table("Public inputs", [["Public input", (each) => h("code", {}, each.name)], ["Meaning", (each) => prose(each.summary), "wide"]], shown.public_inputs ?? [], "No public inputs."),
       shown.input_schema && folded("Schema of the input", shown.input_schema),
       shown.params_schema && folded("Schema of the parameters", shown.params_schema)),
   ];

@@ -1,7 +1,7 @@
 // Plugins: upload by drag and drop with the inspection's progress and verdict, and every version.
 
 import { events, get, upload, withQuery } from "../api.js";
-import { h, put } from "../dom.js";
+import { h, prose, put } from "../dom.js";
 import { bytes, span, when } from "../format.js";
 import { badge, button, heading, link, lints, problemBox, say, section, table } from "../ui.js";
 
@@ -25,7 +25,7 @@ const versions = (plugins) => {
     ["Name", (plugin) => link(plugin.name ?? pluginName(plugin), `plugins/${plugin.digest}`)],
     ["Version", (plugin) => plugin.version ?? "–"],
     ["State", (plugin) => badge(plugin.state)],
-    ["Summary", (plugin) => plugin.summary ?? plugin.problem?.title ?? "", "wide"],
+    ["Summary", (plugin) => prose(plugin.summary ?? plugin.problem?.title), "wide"],
     ["Size", (plugin) => bytes(plugin.bytes), "right"],
     ["Visibility", visibility],
     ["Uploaded", (plugin) => when(plugin.registered_at)],
@@ -63,7 +63,7 @@ const inspected = async (plugin, told, signal) => {
 const verdict = (plugin) => {
   if (plugin.state === "rejected") return problemBox({ body: plugin.problem ?? { title: "rejected without a reason" } });
   if (plugin.state === "inspecting") return h("p", {}, "The inspection is still running; the list below will show the result.");
-  return [h("p", {}, badge(plugin.state), " ", link(pluginName(plugin), `plugins/${plugin.digest}`), " ", plugin.summary ?? ""), lints(plugin.lints)];
+  return [h("p", {}, badge(plugin.state), " ", link(pluginName(plugin), `plugins/${plugin.digest}`), " ", prose(plugin.summary)), lints(plugin.lints)];
 };
 
 const send = async (file, list, context, refresh) => {

@@ -1,10 +1,10 @@
 // The page of one task: first what it proved or why it failed, then its stages live and why it waits.
 
 import { blob, events, get, remove, text } from "../api.js";
-import { h, put } from "../dom.js";
-import { bytes, number, short, span, when, words } from "../format.js";
+import { h, prose, put } from "../dom.js";
+import { bytes, counted, number, short, span, when, words } from "../format.js";
 import { claim, readable } from "../reading.js";
-import { ask, badge, button, doing, facts, folded, heading, link, problemBox, save, say, section, table, unseen } from "../ui.js";
+import { ask, badge, button, copyable, doing, facts, folded, heading, link, problemBox, save, say, section, table, unseen } from "../ui.js";
 import { onChain } from "./circuit.js";
 import { failures } from "./failures.js";
 import { isRefused, STAGES } from "./overview.js";
@@ -51,18 +51,19 @@ const timeline = (task, clock) => {
   return [table("Stages of the task", [
     ["Stage", (row) => (live && row.stage === clock.current ? [badge("running"), " ", row.stage] : row.stage)],
     ["Took", (row) => span(row.took), "right"],
-    [unseen("When"), (row) => h("span", { class: "track" }, h("span", { class: `bar stage-${row.stage}`, from: `${(100 * row.from) / whole}%`, share: `${(100 * row.took) / whole}%` })), "bars"],
+    [h("span", { class: "ticks" }, unseen("When: "), h("span", {}, "0"), unseen(" to "), h("span", {}, span(whole))), (row) => h("span", { class: "track" }, h("span", { class: `bar stage-${row.stage}`, from: `${(100 * row.from) / whole}%`, share: `${(100 * row.took) / whole}%` })), "bars"],
   ], rows, live ? "Not started yet." : "No times were recorded."),
-  live && clock.endsAt !== undefined && timeLeft(clock.endsAt),
+  // The estimate is for making the proof, and says nothing about its verification.
+  live && task.stage !== "verify" && clock.endsAt !== undefined && timeLeft(clock.endsAt),
   task.timings_ms?.total !== undefined && task.timings_ms?.total !== null && h("p", {}, "Total time from submission: ", h("strong", {}, span(task.timings_ms.total)))];
 };
 
 const explanation = (told) => [
-  h("p", { class: "summary" }, told.summary),
+  h("p", { class: "summary" }, prose(told.summary)),
   told.wait !== "ended" && facts(["Waits for", words(told.wait)], ["Tasks ahead", told.ahead !== undefined && told.ahead !== null ? `${number(told.ahead)}${told.ahead_is_more ? " or more" : ""}` : undefined],
     ["Queued in total", number(told.queued)], ["Starts in", told.starts_in_ms !== undefined && told.starts_in_ms !== null ? span(told.starts_in_ms) : undefined],
     ["Tenant's share", `${told.tenant}: weight ${told.weight}, ${number(told.tenant_running)} running`],
-    ["Expected per attempt", told.estimate && `${span(told.estimate.duration_ms)}, ${bytes(told.estimate.memory_bytes)}, ${told.estimate.threads} threads (${told.estimate.basis})`]),
+    ["Expected per attempt", told.estimate && `${span(told.estimate.duration_ms)}, ${bytes(told.estimate.memory_bytes)}, ${counted(told.estimate.threads, "thread")} (${told.estimate.basis})`]),
 ];
 
 const attempts = (task) => table("Attempts at the task", [
@@ -70,7 +71,7 @@ const attempts = (task) => table("Attempts at the task", [
   ["Worker", (each) => short(each.worker, 24)],
   ["Started", (each) => when(each.leased_at)],
   ["Ended", (each) => (each.ended_at ? when(each.ended_at) : "running")],
-  ["Error", (each) => (each.problem ? [h("code", {}, each.problem.code), " ", each.problem.detail ?? ""] : ""), "wide"],
+  ["Error", (each) => (each.problem ? [h("code", {}, each.problem.code), " ", prose(each.problem.detail)] : ""), "wide"],
 ], task.attempts ?? [], "None yet.");
 
 // The task's circuit and plugin. An archived task may outlive both.
@@ -80,6 +81,10 @@ const sourcesOf = async (task, signal) => {
   return { circuit, plugin };
 };
 
+// Shortens the hashes in a claim. The table below it has them in full.
+const headline = (sentence) => sentence.split(/\b(0x[0-9a-f]{64})\b/).map((part, at) =>
+  (at % 2 === 1 ? h("code", { title: part }, `${part.slice(0, 8)}…${part.slice(-4)}`) : part));
+
 // The claim for each input, and the public inputs. The task has them by the alphabet, and the circuit knows their order.
 const statement = (task, { circuit, plugin }) => {
   const schema = plugin?.params_schema;
@@ -87,14 +92,14 @@ const statement = (task, { circuit, plugin }) => {
     .map((each) => claim(readable(each.public_inputs ?? {}, schema), schema, circuit?.params)).filter(Boolean);
   const place = ([name]) => circuit?.public_inputs?.findIndex((input) => input.name === name) ?? 0;
   const rows = [...readable(task.public_inputs ?? {}, schema)].sort((a, b) => place(a) - place(b));
-  const said = claims.length > 0 ? claims : [plugin?.summary].filter(Boolean);
+  const said = claims.length > 0 ? claims.map(headline) : [prose(plugin?.summary)].filter(Boolean);
   return [said.map((each) => h("p", { class: "claim" }, each)),
     said.length > 0 && h("p", { class: "quiet" }, "In the words of the plugin ", link(task.plugin, `plugins/${plugin.digest}`), "."),
     table("Public inputs", [
       ["Public input", ([name]) => h("code", {}, name)],
       ["Value", ([, values]) => [values.slice(0, VALUES_MAX).map((each) => h("div", {}, h("code", { class: "formula" }, each))),
         values.length > VALUES_MAX && `and ${number(values.length - VALUES_MAX)} more`], "wide"],
-      ["Meaning", ([name]) => plugin?.public_inputs?.find((each) => each.name === name)?.summary ?? "", "wide"],
+      ["Meaning", ([name]) => prose(plugin?.public_inputs?.find((each) => each.name === name)?.summary), "wide"],
     ], rows, "No public inputs.")];
 };
 
@@ -103,7 +108,7 @@ const exported = async (task, signal) => {
   return selfVerifyingPage(page, file);
 };
 
-const downloads = (task, { signal }) => {
+const downloads = (task, circuit, { signal }) => {
   const told = h("div", {});
   const offer = (label, ending, content, kind) => {
     const control = button(label, () => doing(control, told, async () => save(`${task.id}.${ending}`, await content())), kind);
@@ -117,6 +122,7 @@ const downloads = (task, { signal }) => {
       offer("Export as a web page", "html", () => exported(task, signal)),
       offer("Download the bare proof", "proof", () => blob(`tasks/${task.id}/proof`, signal)),
       task.receipt && offer("Download the receipt", "receipt.json", async () => `${JSON.stringify(await get(`tasks/${task.id}/receipt`, signal), null, 2)}\n`)),
+    h("p", {}, copyable("the command", `aureole verify ${task.id}.json${circuit?.key_digest ? ` --key ${circuit.key_digest}` : ""}`, "command")),
     told];
 };
 
@@ -130,9 +136,9 @@ const proved = (task, sources, context) => [
     task.proof.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this proof was made with --unsafe-setup, and anybody can forge such proofs.")),
     statement(task, sources)),
   section("Proof",
-    facts(["Size", bytes(task.proof.bytes)], ["SHA-256", h("code", {}, task.proof.digest)],
+    facts(["Size", bytes(task.proof.bytes)], ["SHA-256", copyable("the proof's digest", task.proof.digest)],
       ["In the log", task.receipt ? [`leaf ${number(task.receipt.leaf)}, `, link("the log", "receipts")] : "not yet"]),
-    downloads(task, context), verification(task, context)),
+    downloads(task, sources.circuit, context), verification(task, context)),
   task.proof.calldata && ethereum(task, sources.circuit, context)];
 
 const failureSection = (task, context) => section(isRefused(task) ? "Why it was refused" : "Why it failed", problemBox({ body: task.error }),
@@ -170,9 +176,9 @@ export const show = async (context) => {
     clock.see(task);
     put(title, badge(task.state));
     put(cancel, acts(task, context));
-    put(head, facts(["Id", h("code", {}, task.id)], ["Kind", task.kind],
+    put(head, facts(["Id", copyable("the task's id", task.id)], ["Kind", task.kind],
       ["Plugin", task.plugin && link(task.plugin.length > 40 ? short(task.plugin) : task.plugin, `plugins/${encodeURIComponent(task.plugin)}`)],
-      ["Circuit", task.circuit && link(h("code", {}, task.circuit), `circuits/${task.circuit}`)],
+      ["Circuit", task.circuit && copyable("the circuit's id", link(task.circuit, `circuits/${task.circuit}`))],
       ["Tenant", task.tenant], ["Priority", task.priority], ["Submitted", when(task.submitted_at)],
       ["Deadline", task.deadline && when(task.deadline)], ["Ended", task.finished_at && when(task.finished_at)]));
     put(stages, timeline(task, clock));
@@ -205,5 +211,7 @@ export const show = async (context) => {
     follow(id, () => changed().catch(() => false), context);
     context.every(TICK, () => { if (!ended) put(stages, timeline(task, clock)); });
   }
-  return [heading("Task", title, cancel), answer, section("Stages", stages), explained, section("Details", head), rest];
+  const name = sources.plugin?.name ? `Task of ${sources.plugin.name}` : "Task";
+  context.title(name);
+  return [heading(name, title, cancel), answer, section("Stages", stages), explained, section("Details", head), rest];
 };

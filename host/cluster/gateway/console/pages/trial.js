@@ -5,7 +5,7 @@ import { call, get, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
 import { schemaForm } from "../schema-form.js";
 import { indented, snippets } from "../snippets.js";
-import { button, choice, doing, field, problemBox, say } from "../ui.js";
+import { button, choice, copy, doing, field, problemBox } from "../ui.js";
 import { failures } from "./failures.js";
 
 const PRIORITIES = ["9", "8", "7", "6", "5", "4", "3", "2", "1", "0"];
@@ -83,11 +83,8 @@ const programs = (target, draft) => {
     }
   };
   const tabs = ["curl", "Python", "TypeScript"].map((name) => button(name, () => { language = name; draw(); }, "small"));
-  // Browsers have a clipboard only over HTTPS and on localhost.
-  const copy = navigator.clipboard && button("Copy", () => navigator.clipboard.writeText(code.textContent)
-    .then(() => say("Copied"), () => getSelection().selectAllChildren(code)), "small last");
   draw();
-  const element = h("div", { role: "group", "aria-label": "The request as a program" }, h("div", { class: "buttons tools" }, tabs, copy), code,
+  const element = h("div", { role: "group", "aria-label": "The request as a program" }, h("div", { class: "buttons tools" }, tabs, copy("the request", code, "small last")), code,
     h("p", { class: "hint" }, "The same request from a program. Set ", h("code", {}, "AUREOLE_KEY"), " to your API key."));
   return { element, draw };
 };
@@ -137,7 +134,7 @@ export const trial = (circuit, plugin, context) => {
     h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input."),
     h("details", {}, h("summary", {}, "Options"), field("Priority", priority),
       h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input"))),
-    told, h("div", { class: "buttons pinned" }, prove, check), answer);
+    told, h("div", { class: "buttons" }, prove, check), answer);
   whole.addEventListener("submit", async (event) => {
     event.preventDefault();
     const task = await ask(prove, "tasks", { circuit: circuit.id, priority: Number(priority.value) }, accepted);

@@ -3,7 +3,7 @@
 import { get, post, remove, withQuery } from "../api.js";
 import { h, put } from "../dom.js";
 import { number, short, span, when } from "../format.js";
-import { ask, badge, button, dialog, doing, facts, field, heading, link, problemBox, section, submit, table, unseen } from "../ui.js";
+import { ask, badge, button, copyable, dialog, doing, facts, field, heading, link, problemBox, section, submit, table, unseen } from "../ui.js";
 
 const REFRESH = 5_000;
 const EVENTS = [["task.done", "a proof was made"], ["task.failed", "a task failed"], ["task.cancelled", "a task was stopped"]];
@@ -21,7 +21,7 @@ const mayChange = (context) => context.may("admin", "author", "submitter");
 const shown = (made) => dialog("The webhook's new secret", (close) => [
   h("p", {}, "The receiver needs this secret to check signatures (Standard Webhooks). It is shown only now."),
   made.previous_secret_until && h("p", {}, "Until ", when(made.previous_secret_until), ", events are also signed with the previous secret."),
-  h("p", {}, h("code", { class: "secret" }, made.secret)),
+  h("p", {}, copyable("the secret", made.secret, "secret")),
   h("div", { class: "buttons" }, button("I have saved it", close, "main"))]);
 
 const make = (context, again) => dialog("New webhook", (close) => {

@@ -1,7 +1,7 @@
 // The cluster: this node's health checks and, for administrators, the coordinators and workers.
 
 import { get, health, remove } from "../api.js";
-import { h, put } from "../dom.js";
+import { h, prose, put } from "../dom.js";
 import { number, when } from "../format.js";
 import { ask, badge, button, facts, heading, problemBox, section, table } from "../ui.js";
 
@@ -53,7 +53,7 @@ export const show = async (context) => {
     put(checks, table("What it depends on", [
       ["Check", (check) => check.name],
       ["State", (check) => badge(check.ok ? "ok" : "missing")],
-      ["Details", (check) => check.detail ?? "", "wide"],
+      ["Details", (check) => prose(check.detail), "wide"],
     ], found.checks));
     if (context.may("admin")) {
       const overview = await get("admin/overview", signal);

@@ -9,6 +9,9 @@ const element = (name, attributes = {}, ...children) => {
 };
 const byId = (id) => document.getElementById(id);
 
+// The nodes of a text whose `quoted` parts are set as code.
+const prose = (text = "") => text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 1 ? element("code", {}, part) : part));
+
 // A schema in one line. A reference shows its name, which the list of schemas at the end explains.
 const brief = (schema) => {
   if (!schema || Object.keys(schema).length === 0) return "any";
@@ -31,9 +34,9 @@ const fields = (schema) => {
     return element("tr", {},
       element("td", {}, element("code", {}, name), needed),
       element("td", {}, element("code", {}, brief(field))),
-      element("td", {}, field.description || ""));
+      element("td", {}, ...prose(field.description)));
   });
-  return rows.length ? element("table", {}, ...rows) : element("pre", { tabindex: "0" }, JSON.stringify(schema, null, 2));
+  return rows.length ? element("table", {}, ...rows) : element("pre", { tabindex: "0" }, JSON.stringify({ ...schema, description: undefined }, null, 2));
 };
 
 const parameters = (operation) => {
@@ -42,7 +45,7 @@ const parameters = (operation) => {
       element("td", {}, element("code", {}, parameter.name), parameter.required ? " *" : ""),
       element("td", {}, parameter.in),
       element("td", {}, element("code", {}, brief(parameter.schema))),
-      element("td", {}, parameter.description || "")));
+      element("td", {}, ...prose(parameter.description))));
   return rows.length ? element("table", {}, ...rows) : undefined;
 };
 
@@ -50,9 +53,9 @@ const responses = (operation) =>
   element("table", {}, ...Object.entries(operation.responses).map(([status, response]) => {
     const lines = response.description.split("\n");
     const text = lines[0].startsWith("- ")
-      ? element("details", {}, element("summary", {}, `${lines.length} codes`),
-          element("ul", {}, ...lines.map((line) => element("li", {}, line.slice(2)))))
-      : response.description;
+      ? element("details", {}, element("summary", {}, lines.length === 1 ? "1 code" : `${lines.length} codes`),
+          element("ul", {}, ...lines.map((line) => element("li", {}, ...prose(line.slice(2))))))
+      : element("span", {}, ...prose(response.description));
     const kinds = Object.entries(response.content || {})
       .filter(([kind]) => kind !== "application/problem+json")
       .map(([kind, media]) => `${kind}: ${brief(media.schema)}`);
@@ -113,8 +116,8 @@ const show = (path, method, operation) => {
   const made = element("details", { id: operation.operationId },
     element("summary", {},
       element("span", { class: "method" }, method.toUpperCase()),
-      element("span", { class: "path" }, path), ` ${operation.summary}`),
-    operation.description ? element("p", {}, operation.description) : undefined,
+      element("span", { class: "path" }, path), " ", ...prose(operation.summary)),
+    operation.description ? element("p", {}, ...prose(operation.description)) : undefined,
     role,
     parameters(operation),
     body ? element("p", {}, "Body: ", element("code", {}, body)) : undefined,
@@ -126,7 +129,7 @@ const show = (path, method, operation) => {
 
 const start = async () => {
   const api = await (await fetch("/openapi.json")).json();
-  byId("about").textContent = `${api.info.summary} Version ${api.info.version}. ${api.info.description}`;
+  byId("about").replaceChildren(...prose(`${api.info.summary} Version ${api.info.version}. ${api.info.description}`));
   const groups = new Map(api.tags.map((tag) => [tag.name, []]));
   for (const [path, methods] of Object.entries(api.paths))
     for (const [method, operation] of Object.entries(methods))
@@ -136,7 +139,7 @@ const start = async () => {
   byId("schemas").replaceChildren(element("h2", {}, "schemas"),
     ...Object.entries(api.components.schemas).map(([name, schema]) =>
       element("details", { id: `schema-${name}` }, element("summary", {}, element("code", {}, name)),
-        schema.description ? element("p", {}, schema.description) : undefined, fields(schema))));
+        schema.description ? element("p", {}, ...prose(schema.description)) : undefined, fields(schema))));
   byId("find").addEventListener("input", (event) => {
     const wanted = event.target.value.toLowerCase();
     for (const made of document.querySelectorAll("#operations details[id]"))
