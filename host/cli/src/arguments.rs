@@ -160,9 +160,9 @@ pub(crate) enum Command {
 /// It listens only on the loopback interface and keeps its data in `./.aureole`. Stop it with
 /// Ctrl-C: it finishes running proofs or queues them again, and loses no accepted task.
 ///
-/// A new node has the first-party plugins merkle, preimage and range, which all its tenants may
-/// use. `aureole plugin retire` removes one for good. `aureole serve` adds no plugins: in
-/// production the operator uploads them.
+/// A new node has the first-party plugins, which all its tenants may use. `aureole plugin list`
+/// shows them, and `aureole plugin retire` removes one for good. `aureole serve` adds no plugins:
+/// in production the operator uploads them.
 #[derive(Debug, Args)]
 pub(crate) struct Dev {
     /// Run a cluster with this many coordinators as separate processes: 1, 3, 5 or 7. Its data is

@@ -14,6 +14,7 @@ mod inputs;
 mod order;
 mod print;
 mod progress;
+mod statement;
 mod workbench;
 
 use arguments::{Arguments, Child, Command};

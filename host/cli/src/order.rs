@@ -1,8 +1,6 @@
 //! Lists public inputs in their circuit's order. The API's maps have them by the alphabet.
 
-use std::time::Duration;
-
-use aureole_client::{Client, rest};
+use aureole_client::rest;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
@@ -32,17 +30,6 @@ impl InputOrder {
                 .map(|input| input.name.clone())
                 .collect(),
         )
-    }
-
-    /// Asks the node, if the task has several public inputs. An archived task may outlive its circuit.
-    pub(crate) async fn of_task(client: &Client, task: &rest::Task) -> Self {
-        match (&task.circuit, &task.public_inputs) {
-            (Some(circuit), Some(inputs)) if inputs.len() > 1 => {
-                let circuit = client.circuit(circuit, Duration::ZERO).await;
-                circuit.as_ref().map(Self::of_view).unwrap_or_default()
-            }
-            _ => Self::default(),
-        }
     }
 
     pub(crate) fn sorted<'a, T>(

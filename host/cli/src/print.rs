@@ -260,8 +260,8 @@ pub(crate) fn circuit(circuit: &rest::Circuit) {
     fact("problem", circuit.problem.as_ref());
 }
 
-/// A task in full.
-pub(crate) fn task(task: &rest::Task, order: &InputOrder) {
+/// A task in full, with the lines of its [statement](crate::statement).
+pub(crate) fn task(task: &rest::Task, statement: &[String]) {
     say!("{}  {}", task.id, task.state);
     fact("plugin", task.plugin.as_deref());
     fact("circuit", task.circuit.as_deref());
@@ -285,14 +285,7 @@ pub(crate) fn task(task: &rest::Task, order: &InputOrder) {
         fact("times", Some(shown.join(", ")));
     }
     fact("processor", task.processor_ms.map(|ms| format!("{ms} ms")));
-    together(&task.together, order);
-    let named = task.public_inputs.iter().flatten();
-    for (name, elements) in order.sorted(named.filter(|_| task.together.is_empty())) {
-        fact(
-            "public",
-            Some(format!("{name} = {}", elements.texts().join(", "))),
-        );
-    }
+    statement.iter().for_each(line);
     if let Some(proof) = &task.proof {
         fact(
             "proof",
@@ -334,9 +327,10 @@ pub(crate) fn explanation(told: &rest::Explanation) {
     fact("tenant", Some(share));
     let estimate = &told.estimate;
     let takes = format!(
-        "{} ms on {} threads, {} MiB ({})",
+        "{} ms on {} thread{}, {} MiB ({})",
         estimate.duration_ms,
         estimate.threads,
+        if estimate.threads == 1 { "" } else { "s" },
         estimate.memory_bytes >> 20,
         estimate.basis
     );

@@ -3,6 +3,7 @@
 use std::io::IsTerminal as _;
 use std::time::Duration;
 
+use aureole_client::rest::Stage;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::arguments::Output;
@@ -19,12 +20,14 @@ fn target(output: Output) -> ProgressDrawTarget {
 }
 
 /// The node's estimate of a task's remaining time. It stays at zero once the task has outrun it.
-pub(crate) fn time_left(millis: u64) -> String {
-    match millis.div_ceil(1000) {
+/// It is for making the proof, and says nothing about its verification.
+pub(crate) fn time_left(stage: Option<Stage>, millis: Option<u64>) -> Option<String> {
+    let millis = millis.filter(|_| stage != Some(Stage::Verify))?;
+    Some(match millis.div_ceil(1000) {
         0 => "taking longer than estimated".to_owned(),
         seconds @ ..60 => format!("about {seconds} s left"),
         seconds => format!("about {} min {} s left", seconds / 60, seconds % 60),
-    }
+    })
 }
 
 /// A spinner with a message.
@@ -68,10 +71,18 @@ pub(crate) fn bytes(output: Output, total: u64, message: &str) -> ProgressBar {
 
 #[cfg(test)]
 mod tests {
+    use super::{Stage, time_left};
+
+    #[test]
+    fn a_proof_that_ends_early_does_not_pass_its_time_left_to_the_verification() {
+        assert_eq!(time_left(Some(Stage::Verify), Some(26_000)), None);
+    }
+
     #[test]
     fn the_time_left_is_rounded_up_and_never_promises_zero_seconds() {
         assert_eq!(
-            [1, 59_001, 754_000, 0].map(super::time_left),
+            [1, 59_001, 754_000, 0]
+                .map(|millis| time_left(Some(Stage::Prove), Some(millis)).unwrap_or_default()),
             [
                 "about 1 s left",
                 "about 1 min 0 s left",

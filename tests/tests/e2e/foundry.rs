@@ -20,6 +20,8 @@ fn output(command: &mut Command) -> anyhow::Result<String> {
 /// The alphabet would put `root` last.
 #[track_caller]
 fn assert_in_order(text: &str) {
+    let lines = text.lines().filter(|line| !line.starts_with("  claim "));
+    let text = String::from_iter(lines);
     let places = ["root", "last_index", "leaf"].map(|name| text.find(name));
     assert!(places[0].is_some() && places.is_sorted(), "{text}");
 }

@@ -13,6 +13,12 @@ fn edit(folder: &Path, change: impl FnOnce(&mut Value)) -> anyhow::Result<()> {
     Ok(fs::write(folder.join("changed.json"), file.to_string())?)
 }
 
+/// The lines with the claim and the public inputs.
+fn statement(text: &str) -> Vec<&str> {
+    let states = |line: &&str| line.starts_with("  claim ") || line.starts_with("  public ");
+    text.lines().filter(states).collect()
+}
+
 #[tokio::test]
 async fn a_file_from_the_api_verifies_alone_and_its_verdict_names_the_key() -> anyhow::Result<()> {
     let node = Node::with_plugins(&["range"]).await?;
@@ -93,6 +99,9 @@ async fn a_file_from_the_api_verifies_alone_and_its_verdict_names_the_key() -> a
 
     let text = run("prove range --example --file example.json")?.text()?;
     assert!(text.contains("aureole verify example.json"), "{text}");
+    let verified = alone("verify example.json")?.text()?;
+    assert!(text.contains("lies between 18 and 99"), "{text}");
+    assert_eq!(statement(&text), statement(&verified));
     Ok(())
 }
 
@@ -109,8 +118,10 @@ async fn a_file_for_ethereum_has_its_key_and_a_senders_words_stay_text() -> anyh
         json!({"message": message}).to_string(),
     )?;
     fs::copy(plugin_path("preimage-evm")?, folder.join("plugin.wasm"))?;
-    run("prove preimage-evm --input input.json --file proof.json")?.text()?;
-    run("plugin prove plugin.wasm --for evm --input input.json --file local.json")?.text()?;
+    let on_node = run("prove preimage-evm --input input.json --file proof.json")?.text()?;
+    let local = run("plugin prove plugin.wasm --for evm --input input.json --file local.json")?;
+    assert_eq!(statement(&local.stderr), statement(&on_node), "{local:?}");
+    local.text()?;
     for name in ["proof.json", "local.json"] {
         let file: Value = serde_json::from_slice(&fs::read(folder.join(name))?)?;
         assert!(file["verifying_key"].is_string(), "{name}");

@@ -17,6 +17,7 @@ use crate::bundle::{
 use crate::host::{Verified, check_contract, failure};
 use crate::inputs::{Inputs, Lines, example};
 use crate::order::InputOrder;
+use crate::statement::Statement;
 use crate::workbench::Purpose;
 use crate::{print, progress};
 
@@ -89,6 +90,12 @@ pub(crate) async fn run(
     );
     let order = InputOrder::of(&circuit.public_inputs);
     manifest.order = order.clone();
+    let statement = Statement {
+        order,
+        presentation: Presentation::of_schema(&recorded.description().params_schema),
+        params: recording.params.clone(),
+    };
+    let stated = statement.lines(&of_each_input(&manifest.public_inputs, count.or(Some(1))))?;
     let milliseconds = |took: Duration| took.as_secs_f64() * 1000.0;
     let mut document = json!({
         "plugin": manifest.plugin,
@@ -148,7 +155,9 @@ pub(crate) async fn run(
         if let Some(warning) = trusted.as_deref().map(print::trusted_ceremony) {
             print::remark(format_args!("warning: {warning}"));
         }
-        print::line(order.pretty(document).unwrap_or_default());
+        print::line(statement.order.pretty(document).unwrap_or_default());
+        // Scripts read standard output as JSON.
+        stated.iter().for_each(print::remark);
         to.announce(contract.is_some());
     })?;
     let words = proved.public_inputs.len() as u64 / 32;

@@ -7,11 +7,10 @@ use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
 use aureole_client::{Problem, codes};
 
 use super::{Context, local, read_json, task};
-use crate::arguments::{Deadline, Prove};
+use crate::arguments::{Deadline, Output, Prove};
 use crate::bundle::{Bundle, Chain, Destination, Kzg, Manifest};
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
-use crate::print;
 
 /// How long `--example` waits for a plugin that is still being inspected.
 const EXAMPLE_WAIT: Duration = Duration::from_secs(30);
@@ -97,11 +96,11 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     if options.to.path().is_some() {
         download(&client, &task.id, &options.to).await?;
     }
-    let order = InputOrder::of_task(&client, &task).await;
-    print::result(context.output, &task::without_proof(task), |task| {
-        print::task(task, &order);
+    task::show(context, task).await?;
+    if context.output == Output::Text {
         options.to.announce(for_evm);
-    })
+    }
+    Ok(())
 }
 
 /// The instant that a deadline means.

@@ -12,8 +12,7 @@ use futures::StreamExt as _;
 
 use super::{Context, prove};
 use crate::arguments::{Output, Task};
-use crate::order::InputOrder;
-use crate::{print, progress};
+use crate::{print, progress, statement};
 
 /// How long `watch` and `prove` follow a task: a day, which no proof of this size takes.
 pub(crate) const FOLLOW: Duration = Duration::from_secs(24 * 60 * 60);
@@ -68,11 +67,11 @@ pub(crate) async fn run(context: &Context, verb: Task) -> anyhow::Result<ExitCod
 }
 
 /// Prints a task, with the time left if it has not ended.
-async fn show(context: &Context, task: View) -> anyhow::Result<()> {
-    let (mut order, mut ends_in_ms) = (InputOrder::default(), None);
+pub(super) async fn show(context: &Context, task: View) -> anyhow::Result<()> {
+    let (mut lines, mut ends_in_ms) = (Vec::new(), None);
     if context.output == Output::Text {
         let client = context.client()?;
-        order = InputOrder::of_task(&client, &task).await;
+        lines = statement::of_task(&client, &task).await?;
         if !task.state.is_final() {
             // The task may have ended meanwhile.
             ends_in_ms = client
@@ -83,9 +82,9 @@ async fn show(context: &Context, task: View) -> anyhow::Result<()> {
         }
     }
     print::result(context.output, &without_proof(task), |task| {
-        print::task(task, &order);
-        if let Some(millis) = ends_in_ms {
-            print::line(format_args!("  time       {}", progress::time_left(millis)));
+        print::task(task, &lines);
+        if let Some(left) = progress::time_left(task.stage, ends_in_ms) {
+            print::line(format_args!("  time       {left}"));
         }
     })
 }
@@ -101,8 +100,8 @@ pub(crate) async fn follow(context: &Context, id: &str) -> anyhow::Result<View> 
     while let Some(event) = watch.next().await {
         let event = event?;
         let stage = stage(&event);
-        let message = match event.ends_in_ms.filter(is_long) {
-            Some(millis) => format!("{stage}, {}", progress::time_left(millis)),
+        let message = match progress::time_left(event.stage, event.ends_in_ms.filter(is_long)) {
+            Some(left) => format!("{stage}, {left}"),
             None => stage.clone(),
         };
         let is_due = shown != stage || logged_at.elapsed() >= LOG_EVERY;
@@ -124,7 +123,7 @@ fn stage(event: &TaskEvent) -> String {
 }
 
 /// A task with its proof's digest but not its bytes, which `prove -o` writes to a file.
-pub(crate) fn without_proof(mut task: View) -> View {
+fn without_proof(mut task: View) -> View {
     if let Some(proof) = &mut task.proof {
         proof.base64 = None;
     }

@@ -30,7 +30,9 @@ pub use error::{Cause, Error};
 pub use holding::Holding;
 pub use known::{KnownCircuit, KnownPlugin, known_plugins};
 pub use parameters::{Computed, Parameters};
+pub use public_inputs::public_values;
 pub use published::Published;
+pub use reading::claim;
 pub use recipient::{Expectation, Options, Recipient};
 pub use verdict::{
     About, CeremonyUsed, Outcome, PublicValue, Publication, Reason, ReasonCode, ReceiptFacts,

@@ -63,17 +63,23 @@ impl PublicInputs {
             let mut elements = elements.iter().copied();
             let named = Vec::from_iter(circuit.public_inputs.iter().map(|declared| {
                 let own = Vec::from_iter(elements.by_ref().take(declared.rows as usize));
-                (&declared.name, own)
+                (declared.name.as_str(), own)
             }));
-            let decimals = named.iter().find(|(name, _)| *name == "decimals");
-            let decimals = decimals.and_then(|(_, own)| own.first());
-            let each = named.iter().map(|(name, own)| PublicValue {
-                name: (*name).clone(),
-                values: reading::show_all(own, how.public_inputs.get(*name).copied(), decimals),
-                hex: own.iter().map(|it| it.to_hex()).collect(),
-            });
-            each.collect()
+            public_values(&named, how)
         };
         self.0.iter().map(of_input).collect()
     }
+}
+
+/// The public inputs of one input as people read them. This verifies nothing.
+#[must_use]
+pub fn public_values(named: &[(&str, Vec<FieldElement>)], how: &Presentation) -> Vec<PublicValue> {
+    let decimals = named.iter().find(|(name, _)| *name == "decimals");
+    let decimals = decimals.and_then(|(_, own)| own.first());
+    let each = named.iter().map(|(name, own)| PublicValue {
+        name: (*name).to_owned(),
+        values: reading::show_all(own, how.public_inputs.get(*name).copied(), decimals),
+        hex: own.iter().map(|it| it.to_hex()).collect(),
+    });
+    each.collect()
 }

@@ -95,7 +95,8 @@ pub(crate) fn decimal(element: &FieldElement) -> String {
 }
 
 /// Replaces each `{name}` by that public input, or else by that parameter if it is a number or a boolean.
-pub(crate) fn claim(template: &str, input: &[PublicValue], params: Option<&Value>) -> String {
+#[must_use]
+pub fn claim(template: &str, input: &[PublicValue], params: Option<&Value>) -> String {
     let value = |name: &str| match input.iter().find(|it| it.name == name) {
         Some(PublicValue { values, .. }) if values.len() > CLAIM_ELEMENTS_MAX => {
             Some(values[..CLAIM_ELEMENTS_MAX].join(", ") + ", …")
