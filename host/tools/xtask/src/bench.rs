@@ -60,7 +60,7 @@ enum Bench {
         #[arg(long, default_value_t = 50)]
         witnesses: u32,
     },
-    /// Proofs per second of a default node with a long queue, compared with a loop of Zakura
+    /// Proofs per second of a default node with a long queue, compared with Zakura at its best
     Throughput {
         /// Proofs of a round
         #[arg(long, default_value_t = 30)]

@@ -1,4 +1,4 @@
-//! `throughput N`: proofs per second of a default node with a deep queue, relative to a loop of Zakura.
+//! `throughput N`: proofs per second of a default node with a deep queue, relative to Zakura at its best.
 //!
 //! Both sides start from the leaves, so synthesis counts for both. The node also stores each input,
 //! checks each witness, and has stock halo2 verify each proof.
@@ -71,10 +71,9 @@ pub(crate) async fn run(proofs: u32) -> anyhow::Result<Value> {
     Ok(json!({
         "bench": "throughput",
         "platform_per_s": rounded(platform),
-        "ratio": rounded(platform / median(one_loop)?),
-        "over_loops": rounded(platform / median(loops)?),
+        "over_best": rounded(platform / median(one_loop)?.max(median(loops)?)),
         "lone_ms": rounded(lone),
-        "slowest_ms": rounded(slowest),
+        "slowest_over_lone": rounded(slowest / lone),
     }))
 }
 

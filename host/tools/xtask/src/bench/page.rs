@@ -135,8 +135,8 @@ impl Page {
              | in sequence | first one side, then the other |\n\
              | absolute | one value, in the unit given |\n\
              | calculated | from other figures of the run |\n\n\
-             `cargo xtask bench` measures everything and writes this page. `cargo xtask bench NAME` measures one bench, `cargo xtask bench page` writes the page from the newest results, and `cargo xtask bench --quick` runs fewer rounds in a few minutes.\n\
-             [The benches' page](../tests/BENCHES.md) explains each bench, and why a target is missed.\n\n{}",
+             `cargo xtask bench` measures everything and writes this page.\n\
+             [The benches' page](../tests/BENCHES.md) explains each bench.\n\n{}",
             self.sections()
         );
         let page = format!("{}\n", page.trim_end());

@@ -183,7 +183,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          ## The limit\n\nThe field multiplications of one proof with tables, counted while it is made. \
          Their least time is that of a thread which only multiplies, at the best rate that this processor showed. \
          Our algorithms cannot be faster with this arithmetic.\n\n{limit}\n\
-         ## Estimates\n\nWhat `aureole plugin inspect` and the scheduler expect from a circuit's shape, before its first proof.\n\n{estimates}",
+         ## Estimates\n\nWhat `aureole plugin inspect` and the scheduler expect from a circuit's shape, before its first proof. Memory is that of the bench's process; in a worker, the estimate [misses its target](platform-benchmarks.md#memory) for small circuits.\n\n{estimates}",
         super::page::measured(line),
         line["arithmetic"].as_str().unwrap_or("unknown"),
     )
