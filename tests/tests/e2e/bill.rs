@@ -1,13 +1,16 @@
 //! Bills of a real node: they agree with the tasks and with the kernel, and survive a crash.
 
 use anyhow::Context as _;
-use aureole_tests::{Node, cli, eventually, http, preimage_input, processor_time};
+use aureole_tests::cluster::{Cluster, Layout};
+use aureole_tests::{
+    Node, PATIENCE, cli, eventually, http, merkle_input, preimage_input, processor_time,
+};
 use serde_json::{Value, json};
 
-/// The kernel's count for all of the node's children, in milliseconds. It includes verification.
-fn children_ms(node: &Node) -> anyhow::Result<u64> {
+/// The kernel's count for the worker's children, in milliseconds.
+fn children_ms(cluster: &Cluster) -> anyhow::Result<u64> {
     let mut sum = 0;
-    for child in node.children()? {
+    for child in cluster.server("w1")?.children()? {
         sum += u64::try_from(processor_time(child.id)?.as_millis())?;
     }
     Ok(sum)
@@ -18,8 +21,38 @@ fn bill(node: &Node) -> anyhow::Result<Value> {
 }
 
 #[tokio::test]
-async fn a_bill_is_the_sum_of_its_tasks_agrees_with_the_kernel_and_survives_a_crash()
--> anyhow::Result<()> {
+async fn tasks_are_billed_the_time_that_the_kernel_counted() -> anyhow::Result<()> {
+    // Verification and idle work are not billed. A separate worker with stock halo2 does neither.
+    let layout = Layout {
+        coordinators: 1,
+        workers: 1,
+        slow_prover: true,
+        ..Layout::default()
+    };
+    let cluster = Cluster::with_plugins(layout, &["merkle"]).await?;
+    let client = cluster.client("c1")?;
+    let prove = async || {
+        let task = client.submit_to("merkle", &merkle_input()).await?;
+        let task = client.wait_task(&task.id, PATIENCE, |_| {}).await?;
+        anyhow::Ok(task.processor_ms)
+    };
+    // The first proof also starts the children.
+    eventually("the cluster counts", || async { prove().await }).await?;
+    let (before, mut tasks_ms) = (children_ms(&cluster)?, 0);
+    while children_ms(&cluster)? < before + 2_000 {
+        tasks_ms += prove().await?.context("the task has no time")?;
+    }
+    let kernel_ms = children_ms(&cluster)? - before;
+    // The kernel shows two figures for each process, in steps of 10 ms.
+    let steps = 20 * cluster.server("w1")?.children()?.len() as u64;
+    println!("{tasks_ms} ms were billed of {kernel_ms}");
+    // Passing requests and answers is not billed. Smaller proofs would come close to the bound.
+    assert!((kernel_ms * 9 / 10 - steps..=kernel_ms + steps).contains(&tasks_ms));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_bill_is_the_sum_of_its_tasks_and_survives_a_crash() -> anyhow::Result<()> {
     let mut node = Node::start()?;
     eventually("the cluster counts", || async {
         Ok(bill(&node)?.get("lines").map(drop))
@@ -34,19 +67,12 @@ async fn a_bill_is_the_sum_of_its_tasks_agrees_with_the_kernel_and_survives_a_cr
     let prepared = bill(&node)?["lines"][0]["processor_ms"].as_u64();
     let prepared = prepared.context("the inspection is not billed")?;
 
-    let (before, mut tasks_ms) = (children_ms(&node)?, 0);
+    let mut tasks_ms = 0;
     for seed in 1..=20 {
         let task = node.submit(&circuit, preimage_input(seed)).await?;
         let task = node.done(&task.id).await?;
         tasks_ms += task.processor_ms.context("the task has no time")?;
     }
-    let kernel_ms = children_ms(&node)? - before;
-    // The kernel shows two figures for each process, in steps of 10 ms.
-    let slack = 20 * node.children()?.len() as u64;
-    assert!(
-        (kernel_ms / 3..=kernel_ms + slack).contains(&tasks_ms),
-        "{tasks_ms} of {kernel_ms}"
-    );
 
     let start = bill(&node)?["start"].to_string();
     assert!(start.starts_with("\"2"), "the bill starts at {start}");
