@@ -332,7 +332,7 @@ export interface ContractCost {
   code_bytes_max: number;
   /** Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs. */
   forgeable: boolean;
-  /** The gas of a transaction that verifies a proof, within 2%. */
+  /** The gas of a verifying transaction, within 2%. Each zero byte of calldata saves 12. */
   gas: number;
   /** SHA-256 of the ceremony's parameters. */
   params_digest: string;

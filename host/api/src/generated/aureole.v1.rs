@@ -183,7 +183,7 @@ pub struct ContractCost {
     /// The size of the calldata with public inputs and a proof.
     #[prost(uint64, tag = "3")]
     pub calldata_bytes: u64,
-    /// The gas of a transaction that verifies a proof, within 2%.
+    /// The gas of a verifying transaction, within 2%. Each zero byte of calldata saves 12.
     #[prost(uint64, tag = "4")]
     pub gas: u64,
     /// SHA-256 of the ceremony's parameters.

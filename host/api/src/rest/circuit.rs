@@ -106,7 +106,7 @@ pub struct ContractCost {
     pub code_bytes_max: u64,
     /// The size in bytes of the calldata with public inputs and a proof.
     pub calldata_bytes: u64,
-    /// The gas of a transaction that verifies a proof, within 2%.
+    /// The gas of a verifying transaction, within 2%. Each zero byte of calldata saves 12.
     pub gas: u64,
     /// SHA-256 of the ceremony's parameters.
     #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]

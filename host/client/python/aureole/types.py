@@ -364,7 +364,7 @@ class ContractCost(Document):
     forgeable: bool
     """Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs."""
     gas: int
-    """The gas of a transaction that verifies a proof, within 2%."""
+    """The gas of a verifying transaction, within 2%. Each zero byte of calldata saves 12."""
     params_digest: str
     """SHA-256 of the ceremony's parameters."""
 

@@ -28,7 +28,7 @@ pub struct ContractCost {
     pub code_bytes_max: u64,
     /// The one length of a call.
     pub calldata_bytes: u64,
-    /// Gas of a transaction that has a proof verified, within 2%.
+    /// Gas of a verifying transaction, within 2%. Each zero byte of calldata saves 12.
     pub gas: u64,
     /// SHA-256 of the public parameters, in hex.
     pub params_digest: String,

@@ -75,7 +75,7 @@ pub struct Contract {
     pub calldata_bytes: u64,
     /// Size of its code on the chain. Ethereum takes [`CONTRACT_BYTES_MAX`](crate::CONTRACT_BYTES_MAX).
     pub code_bytes: u64,
-    /// Gas of a transaction that has a proof verified, within 2%.
+    /// Gas of a verifying transaction, within 2%. Each zero byte of calldata saves 12.
     pub gas: u64,
 }
 

@@ -21,17 +21,18 @@ pub(crate) fn call(contract: &Contract, calls: &[Vec<u8>]) -> Vec<Option<u64>> {
         assert!(accepted || call.is_reverted(), "{call:?}");
     }
     let gas: Vec<Option<u64>> = deployed.calls.iter().map(Call::gas).collect();
-    let accepted = gas.iter().flatten().copied().next();
+    let mut each = gas.iter().zip(calls);
+    let accepted = each.find_map(|(gas, calldata)| Some((*gas)? + saved_by_zeros(calldata)));
     eprintln!(
-        "contract: {} B, {accepted:?} gas; estimated: {} B, {} gas",
+        "contract: {} B, {accepted:?} gas without zeros; estimated: {} B, {} gas",
         deployed.code_bytes, contract.code_bytes, contract.gas
     );
     assert_eq!(contract.code_bytes, deployed.code_bytes);
-    assert!(accepted.is_none_or(|gas| is_near(contract.gas, gas)));
+    assert!(accepted.is_none_or(|gas| contract.gas.abs_diff(gas) <= gas / 50));
     gas
 }
 
-/// Whether an estimate is right within 3%. Zeros cost less gas than other bytes, and a proof has a random number.
-fn is_near(estimate: u64, real: u64) -> bool {
-    estimate.abs_diff(real) <= real * 3 / 100
+/// A zero byte takes 12 gas less than another, and a proof has a random number of them.
+fn saved_by_zeros(calldata: &[u8]) -> u64 {
+    calldata.iter().map(|byte| 12 * u64::from(*byte == 0)).sum()
 }
