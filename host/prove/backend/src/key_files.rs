@@ -146,6 +146,16 @@ impl KeyFile<'_> {
     }
 }
 
+impl aureole_plonk::KeyStore for KeyFile<'_> {
+    fn load(&self, parse: &mut dyn FnMut(&mut dyn Read) -> io::Result<()>) {
+        self.read(parse);
+    }
+
+    fn save(&self, bytes: u64, content: &dyn Fn(&mut dyn Write) -> io::Result<()>) {
+        self.write(bytes, content);
+    }
+}
+
 fn open_checked(path: &Path, name: &[u8; 32]) -> io::Result<File> {
     let mut file = File::open(path)?;
     let content = file.metadata()?.len().saturating_sub(CHECKSUM_BYTES);

@@ -17,7 +17,6 @@ mod halo2_ipa;
 mod keys;
 mod limits;
 mod mock;
-mod opening;
 mod params;
 mod pinned;
 mod processor;

@@ -12,6 +12,7 @@ use std::{
 use aureole_backend::{JobWitness, KeyFile, OsRandomness, Proof, Timings};
 use aureole_ir::CheckedCircuit;
 use aureole_kernels::{Field as _, Vesta};
+use aureole_openings::Ipa;
 use aureole_plonk::{Assignment, Generators, ProvingKey, Randomness, Selectors, Transcript as _};
 use getrandom::rand_core::{Rng, TryRng, utils::next_word_via_fill};
 use halo2_proofs::{
@@ -23,7 +24,6 @@ use pasta_curves::{EqAffine, Fp};
 use crate::{
     Error, KeyDigest, KeyFacts, estimate,
     keys::{self, layout_job},
-    opening::Ipa,
     pinned::Pinned,
     rebuild::{Description, Job, Rebuilt, guard, run, supports},
     transcript::Transcript,
@@ -62,7 +62,8 @@ impl ProvingKeys {
     ) -> Result<Self, Error> {
         supports(circuit.circuit())?;
         let (key, text) = guard("keygen_pk", || {
-            let (key, commitments) = ProvingKey::with_file(circuit, generators, table_bytes, file);
+            let (key, commitments) =
+                Ipa::key(circuit, generators, table_bytes.into(), Some(&file), None);
             let pinned = Pinned {
                 circuit,
                 selectors: Selectors::new(circuit),
@@ -134,7 +135,7 @@ impl ProvingKeys {
     /// Makes the tables, and the masks of the next proof.
     pub(crate) fn prepare(&self) -> Result<(), Error> {
         match &self.key {
-            Key::Own { key, .. } => guard("create_proof", || key.prepare())?.map_err(refused),
+            Key::Own { key, .. } => guard("create_proof", || Ipa::prepare(key))?.map_err(refused),
             Key::Stock { .. } => Ok(()),
         }
     }
@@ -172,7 +173,8 @@ impl ProvingKeys {
                     let mut system = aureole_plonk::OsRandomness;
                     let randomness =
                         randomness.map_or(&mut system as &mut dyn Randomness, |given| given);
-                    key.prove(
+                    Ipa::prove(
+                        key,
                         witnesses,
                         &mut |_| Err(aureole_plonk::Error::NoSecondPhase),
                         &mut transcript,

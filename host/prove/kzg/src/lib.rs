@@ -15,8 +15,8 @@ mod phases;
 mod proof;
 mod proving;
 mod rebuild;
-mod shplonk;
 mod stored;
+mod transcript;
 mod values;
 mod warm;
 

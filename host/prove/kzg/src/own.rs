@@ -1,13 +1,11 @@
 //! Keys and proofs by our prover.
-//!
-//! Nothing here is generic over a caller's type. So the prover is compiled once, in this crate and with its
-//! optimisation.
 
 use std::{marker::PhantomData, sync::Arc};
 
 use aureole_backend::{JobWitness, KeyFile, SecondPhase};
 use aureole_ir::{CheckedCircuit, FieldElement};
 use aureole_kernels::{Affine, Arithmetic, Bn254};
+use aureole_openings::Shplonk;
 use aureole_plonk::{Assignment, Generators, KeyCommitments, ProvingKey, Randomness};
 use halo2_axiom::{
     SerdeFormat,
@@ -26,8 +24,8 @@ use crate::{
     Error, ProofFormat, halo2,
     keys::compresses_selectors,
     rebuild::{Description, Rebuilt, guard},
-    shplonk::{Shplonk, Transcript},
     stored,
+    transcript::Transcript,
 };
 
 /// Bytes of k, and of a point, where halo2-axiom writes parameters.
@@ -80,7 +78,7 @@ impl Key {
             .transpose()?;
         guard("keygen_pk", || {
             let (key, commitments) =
-                ProvingKey::with_commitments(circuit, generators, table_bytes, file, known);
+                Shplonk::key(circuit, generators, table_bytes.into(), Some(&file), known);
             let bytes = verifying_key_bytes(circuit, &commitments, compress);
             let verifying = VerifyingKey::read::<_, Rebuilt<Fr>>(
                 &mut &*bytes,
@@ -100,7 +98,7 @@ impl Key {
 
     /// Makes the tables, and the mask of the next proof.
     pub(crate) fn prepare(&self) -> Result<(), Error> {
-        Ok(guard("create_proof", || self.key.prepare())??)
+        Ok(guard("create_proof", || Shplonk::prepare(&self.key))??)
     }
 
     /// Reads the witnesses' values, and drops the witnesses.
@@ -141,8 +139,7 @@ impl Key {
         };
         let prove = |transcript: &mut dyn aureole_plonk::Transcript<Bn254>| {
             transcript.common_scalar(self.hash)?;
-            self.key
-                .prove(witnesses, &mut second, transcript, randomness)
+            Shplonk::prove(&self.key, witnesses, &mut second, transcript, randomness)
         };
         guard("create_proof", || match format {
             ProofFormat::Halo2 => written::<Blake2bWrite<_, _, Challenge255<_>>, _>(prove),

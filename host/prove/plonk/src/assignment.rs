@@ -1,7 +1,7 @@
 //! A witness as columns of field elements.
 
 use aureole_ir::{CheckedCircuit, Witness};
-use aureole_kernels::{Arithmetic, Column, Field, Wiped, integer_from_bytes};
+use aureole_kernels::{Arithmetic, Column, Field, Integer, Wiped, integer_from_bytes};
 use rayon::prelude::*;
 
 use crate::Error;
@@ -34,25 +34,16 @@ impl<F: Field> Assignment<F> {
         let (given, denominators): (Vec<_>, _) = (given.collect(), &witness.denominators);
 
         let advice = given.into_par_iter().enumerate().map(|(index, given)| {
-            let mut column = Column::from_integers(arithmetic, rows, given.len(), |row| {
+            let column = Column::from_integers(arithmetic, rows, given.len(), |row| {
                 integer_from_bytes(&given[row])
             });
             let from =
                 |index: usize| denominators.partition_point(|cell| (cell.column as usize) < index);
-            let denominators = &denominators[from(index)..from(index + 1)];
-            if denominators.is_empty() {
-                return Ok(column);
-            }
-            let mut divisors = Wiped(vec![[1, 0, 0, 0]; rows]);
-            for cell in denominators {
-                match cell.value.to_limbs() {
-                    // As in halo2's `Assigned`, a zero denominator makes the value zero.
-                    [0, 0, 0, 0] => column.write(cell.row as usize, &[F::ZERO]),
-                    divisor => divisors[cell.row as usize] = divisor,
-                }
-            }
-            let divisors = Column::from_integers(arithmetic, rows, rows, |row| divisors[row]);
-            column.divided(&divisors).ok_or(Error::ZeroDenominator)
+            let cells = denominators[from(index)..from(index + 1)].iter();
+            divide_cells(
+                column,
+                cells.map(|cell| (cell.row as usize, cell.value.to_limbs())),
+            )
         });
 
         let mut values = witness
@@ -70,4 +61,28 @@ impl<F: Field> Assignment<F> {
             instance,
         })
     }
+}
+
+/// Divides the cells in these rows by their denominators, which share their inversions. As in halo2's `Assigned`, a
+/// zero denominator makes the value zero.
+///
+/// # Errors
+/// None for denominators below the prime.
+pub fn divide_cells<F: Field>(
+    mut column: Column<F>,
+    denominators: impl Iterator<Item = (usize, Integer)>,
+) -> Result<Column<F>, Error> {
+    let (rows, mut denominators) = (column.rows(), denominators.peekable());
+    if denominators.peek().is_none() {
+        return Ok(column);
+    }
+    let mut divisors = Wiped(vec![[1, 0, 0, 0]; rows]);
+    for (row, denominator) in denominators {
+        match denominator {
+            [0, 0, 0, 0] => column.write(row, &[F::ZERO]),
+            divisor => divisors[row] = divisor,
+        }
+    }
+    let divisors = Column::from_integers(column.arithmetic(), rows, rows, |row| divisors[row]);
+    column.divided(&divisors).ok_or(Error::ZeroDenominator)
 }

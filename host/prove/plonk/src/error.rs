@@ -15,6 +15,7 @@ pub enum Error {
     #[error("a challenge made a denominator zero; prove again")]
     ZeroDenominator,
     /// The operating system's random generator failed.
+    #[cfg(feature = "os-random")]
     #[error("the operating system gave no randomness: {0}")]
     Randomness(getrandom::Error),
     /// The caller gave no columns for the second phase.

@@ -7,7 +7,7 @@ use std::{
 
 use aureole_kernels::{Affine, Arithmetic, Bases, Column, Curve, Field, TablePlan};
 
-use crate::{Point, Scalar, Scheme, budget::Reservation};
+use crate::{Budget, Point, Scalar, Scheme, budget::Reservation};
 
 /// The points that polynomials of 2^k rows are committed with, in both bases.
 #[derive(Debug)]
@@ -69,15 +69,17 @@ impl<C: Curve> Generators<C> {
 
     /// The tables that another key has, or new ones. No lock is held while they are made, because the thread may take
     /// other work from its pool meanwhile.
-    pub(crate) fn tables(&self, budget: u64) -> Arc<Tables<C>> {
+    pub(crate) fn tables(&self, budget: &Budget) -> Arc<Tables<C>> {
         let shared = || self.tables.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(tables) = shared().upgrade() {
             return tables;
         }
         // Half of the budget stays for the keys' own tables.
         let points = self.for_coefficients.count();
-        let reserved = Reservation::new(budget, |left| {
-            table_bytes(points, left.min(budget / 2)).iter().sum()
+        let reserved = budget.reserve(|left| {
+            table_bytes(points, left.min(budget.limit() / 2))
+                .iter()
+                .sum()
         });
         let [first, second] = table_bytes(points, reserved.bytes());
         let tables = Arc::new(Tables {

@@ -16,16 +16,16 @@ use aureole_kernels::{
 };
 use rayon::prelude::*;
 
+pub use self::file::KeyStore;
 use crate::{
-    Committer, Error, Generators, Mask, OsRandomness, Point, Scalar, Scheme, Selectors,
-    budget::Reservation, constraints::Programs, generators::Tables, openings::Queries, permutation,
-    quotient, selectors, slots::Slots,
+    Budget, Committer, Generators, Mask, Point, Scalar, Scheme, Selectors, budget::Reservation,
+    constraints::Programs, generators::Tables, openings::Queries, permutation, quotient, selectors,
+    slots::Slots,
 };
 
 /// A circuit's fixed polynomials and compiled constraints.
 ///
-/// From its second proof on, or after [`ProvingKey::prepare`], it also has tables, within a budget that
-/// all keys of the process share: multiples
+/// From its second proof on, or after [`ProvingKey::prepare`], it also has tables, within a [`Budget`]: multiples
 /// of the generators, and the fixed polynomials' values on the quotient's cosets.
 pub struct ProvingKey<S: Scheme> {
     pub(crate) shape: Shape,
@@ -39,7 +39,7 @@ pub struct ProvingKey<S: Scheme> {
     /// By slot, without X.
     pub(crate) coefficients: Vec<Column<Scalar<S>>>,
     generators: Arc<Generators<S::Curve>>,
-    table_budget: u64,
+    table_budget: Budget,
     tables: OnceLock<KeyTables<S::Curve>>,
     has_proved: AtomicBool,
     masks: Mutex<Vec<Mask<S::Curve>>>,
@@ -69,72 +69,121 @@ impl<S: Scheme> ProvingKey<S> {
         generators: Arc<Generators<S::Curve>>,
         table_budget: u64,
     ) -> (Self, KeyCommitments<S::Curve>) {
-        Self::make(circuit, generators, table_budget, None)
+        Self::make(circuit, generators, table_budget.into(), None)
+    }
+
+    /// Takes the polynomials of a key that was made elsewhere: the fixed columns and then the permutation's, each as
+    /// its values and its coefficients. The circuit's selectors are fixed columns already, and its layout is not read.
+    ///
+    /// Returns `None` if the polynomials' number or length is not the circuit's.
+    #[must_use]
+    pub fn from_polynomials(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: Budget,
+        polynomials: &[[&[Scalar<S>]; 2]],
+    ) -> Option<Self> {
+        let mut key =
+            Self::without_columns(circuit, &Selectors::new(circuit), generators, table_budget);
+        let (arithmetic, rows) = (key.arithmetic(), key.domain.rows());
+        let mut lists = polynomials.as_flattened().iter();
+        if polynomials.len() != key.slots.sigma.end || lists.any(|list| list.len() != rows) {
+            return None;
+        }
+        let column = |list: &[_]| Column::from_elements(arithmetic, list.len(), list);
+        (key.values, key.coefficients) = (polynomials.par_iter().zip(key.read_on_domain()))
+            .map(|([values, coefficients], is_read)| {
+                (
+                    column(if is_read { values } else { &[] }),
+                    column(coefficients),
+                )
+            })
+            .unzip();
+        key.complete(Vec::new());
+        Some(key)
     }
 
     fn make(
         circuit: &CheckedCircuit,
         generators: Arc<Generators<S::Curve>>,
-        table_budget: u64,
+        table_budget: Budget,
         known: Option<KeyCommitments<S::Curve>>,
     ) -> (Self, KeyCommitments<S::Curve>) {
-        let (shape, selectors) = (circuit.shape().clone(), Selectors::new(circuit));
+        let selectors = Selectors::new(circuit);
+        let mut key = Self::without_columns(circuit, &selectors, generators, table_budget);
+        let (values, commitments) =
+            committed_columns::<S>(circuit, &selectors, &key.domain, &key.generators, known);
+        key.complete(values);
+        (key, commitments)
+    }
+
+    /// The part of a key that follows from the constraint system.
+    fn without_columns(
+        circuit: &CheckedCircuit,
+        selectors: &Selectors,
+        generators: Arc<Generators<S::Curve>>,
+        table_budget: Budget,
+    ) -> Self {
+        let shape = circuit.shape().clone();
         let slots = Slots::new(&shape, selectors.columns());
-        let domain = Domain::new(generators.arithmetic(), shape.k);
-        let programs = Programs::new(circuit, &selectors, &slots);
-
-        let (mut values, commitments) =
-            committed_columns::<S>(circuit, &selectors, &domain, &generators, known);
-        let (rows, usable) = (domain.rows(), shape.rows_usable as usize);
-        for ones in [0..1, usable..usable + 1, 0..usable] {
-            let indicator = |row| [u64::from(ones.contains(&row)), 0, 0, 0];
-            values.push(Column::from_integers(
-                domain.arithmetic(),
-                rows,
-                ones.end,
-                indicator,
-            ));
-        }
-        let mut is_read = vec![false; slots.lookup_products.end];
-        let row_programs = programs.lookups.iter().chain(&programs.products);
-        row_programs
-            .flat_map(|program| program.columns())
-            .for_each(|slot| is_read[*slot] = true);
-        let interpolate = |(values, is_read): (&mut Column<_>, &bool)| {
-            let coefficients = domain.interpolate(values);
-            if !is_read {
-                *values = Column::zeros(domain.arithmetic(), 0);
-            }
-            coefficients
-        };
-        let coefficients = values
-            .par_iter_mut()
-            .zip(&is_read)
-            .map(interpolate)
-            .collect();
-        values.push(Column::geometric(
-            domain.arithmetic(),
-            rows,
-            Field::ONE,
-            domain.omega(),
-        ));
-
-        let key = Self {
+        Self {
             phases: circuit.circuit().phases(),
             queries: Queries::new::<S>(circuit, &slots),
+            domain: Domain::new(generators.arithmetic(), shape.k),
+            programs: Programs::new(circuit, selectors, &slots),
             shape,
             slots,
-            domain,
-            programs,
-            values,
-            coefficients,
+            values: Vec::new(),
+            coefficients: Vec::new(),
             generators,
             table_budget,
             tables: OnceLock::new(),
             has_proved: AtomicBool::new(false),
             masks: Mutex::default(),
+        }
+    }
+
+    /// By slot, whether a lookup or a product reads the values on the domain.
+    fn read_on_domain(&self) -> Vec<bool> {
+        let mut is_read = vec![false; self.slots.lookup_products.end];
+        let row_programs = self.programs.lookups.iter().chain(&self.programs.products);
+        row_programs
+            .flat_map(|program| program.columns())
+            .for_each(|slot| is_read[*slot] = true);
+        is_read
+    }
+
+    /// Appends the columns with these values, then the book's `l_0`, `q_last` and `1 - q_last - q_blind`, and then X.
+    fn complete(&mut self, mut values: Vec<Column<Scalar<S>>>) {
+        let (arithmetic, domain) = (self.arithmetic(), &self.domain);
+        let (rows, usable) = (domain.rows(), self.shape.rows_usable as usize);
+        for ones in [0..1, usable..usable + 1, 0..usable] {
+            let indicator = |row| [u64::from(ones.contains(&row)), 0, 0, 0];
+            values.push(Column::from_integers(arithmetic, rows, ones.end, indicator));
+        }
+        let interpolate = |(values, is_read): (&mut Column<_>, &bool)| {
+            let coefficients = domain.interpolate(values);
+            if !is_read {
+                *values = Column::zeros(arithmetic, 0);
+            }
+            coefficients
         };
-        (key, commitments)
+        let is_read = &self.read_on_domain()[self.values.len()..];
+        self.coefficients
+            .par_extend(values.par_iter_mut().zip(is_read).map(interpolate));
+        values.push(Column::geometric(
+            arithmetic,
+            rows,
+            Field::ONE,
+            domain.omega(),
+        ));
+        self.values.extend(values);
+    }
+
+    /// The budget of its tables.
+    #[must_use]
+    pub fn table_budget(&self) -> &Budget {
+        &self.table_budget
     }
 
     /// The arithmetic that its proofs are computed with.
@@ -146,13 +195,14 @@ impl<S: Scheme> ProvingKey<S> {
     /// Does the part of the next proof's work that needs no witness: makes the tables, and the masks for one proof.
     ///
     /// # Errors
-    /// [`Error::Randomness`].
-    pub fn prepare(&self) -> Result<(), Error> {
+    /// [`crate::Error::Randomness`].
+    #[cfg(feature = "os-random")]
+    pub fn prepare(&self) -> Result<(), crate::Error> {
         self.make_tables();
         let masks = || self.masks.lock().unwrap_or_else(PoisonError::into_inner);
         let missing = (1 + S::OPENING_MASKS).saturating_sub(masks().len());
         for _ in 0..missing {
-            let mask = Mask::new(self.committer(), &mut OsRandomness)?;
+            let mask = Mask::new(self.committer(), &mut crate::OsRandomness)?;
             masks().push(mask);
         }
         Ok(())
@@ -165,13 +215,14 @@ impl<S: Scheme> ProvingKey<S> {
             return;
         }
         let (generators, shifts) = (
-            self.generators.tables(self.table_budget),
+            self.generators.tables(&self.table_budget),
             quotient::shifts(&self.shape),
         );
         let column = (self.domain.rows() * Column::<Scalar<S>>::ELEMENT_BYTES) as u64;
         let all = (shifts.len() * self.coefficients.len()) as u64;
-        let reserved =
-            Reservation::new(self.table_budget, |left| (left / column).min(all) * column);
+        let reserved = self
+            .table_budget
+            .reserve(|left| (left / column).min(all) * column);
         let mut room = (reserved.bytes() / column) as usize;
         let cosets = shifts.into_iter().map_while(|shift| {
             let columns = self.coefficients.get(..room).unwrap_or(&self.coefficients);

@@ -23,12 +23,15 @@ mod scheme;
 mod selectors;
 mod slots;
 
-pub use assignment::Assignment;
+pub use assignment::{Assignment, divide_cells};
+pub use budget::Budget;
 pub use cost::Footprint;
 pub use error::Error;
 pub use generators::{Committer, Generators};
-pub use key::{KeyCommitments, ProvingKey};
+pub use key::{KeyCommitments, KeyStore, ProvingKey};
 pub use openings::{PointSet, Polynomial};
-pub use prove::SecondPhase;
-pub use scheme::{Mask, OsRandomness, Point, Prover, Randomness, Scalar, Scheme, Transcript};
+pub use prove::{CommitPhase, SecondPhase, Synthesis};
+#[cfg(feature = "os-random")]
+pub use scheme::OsRandomness;
+pub use scheme::{Mask, Point, Prover, Randomness, Scalar, Scheme, Transcript};
 pub use selectors::{SelectorColumn, Selectors};

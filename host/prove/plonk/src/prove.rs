@@ -1,4 +1,16 @@
 //! The rounds of a proof, up to the opening argument.
+//!
+//! The domain has n = 2^k rows, the powers of omega. Rows below u are usable, products end in row u, and the rest is
+//! random. Quoted titles are sections of "Proving system" in the halo2 book. Each challenge is drawn after the
+//! commitments that it tests:
+//!
+//! | the transcript gets | and then gives |
+//! |---|---|
+//! | the instance, and each phase's advice | the circuit's challenges of that phase; at last theta |
+//! | A' and S' of each lookup | beta, gamma |
+//! | the products Z, and a random polynomial | y |
+//! | the pieces of the quotient | x |
+//! | the evaluations at x and its rotations | the challenges of the opening argument |
 
 use std::ops::Range;
 
@@ -18,6 +30,13 @@ use crate::{
 /// It is called once for a circuit with challenges or a second phase. Without a second phase its columns are ignored.
 pub type SecondPhase<'a, F> =
     &'a mut dyn FnMut(&[FieldElement]) -> Result<Vec<Assignment<F>>, Error>;
+
+/// Commits to the next phase. Takes each witness's advice columns of that phase, in their order and of 2^k rows.
+/// Returns the challenges that follow the phase.
+pub type CommitPhase<'a, F> = &'a mut dyn FnMut(Vec<Vec<Column<F>>>) -> Result<Vec<F>, Error>;
+
+/// Computes the advice, and commits to each phase when that is complete. So one run of a circuit can span phases.
+pub type Synthesis<'a, F> = &'a mut dyn FnMut(CommitPhase<'_, F>) -> Result<(), Error>;
 
 /// A witness's polynomials as values on the domain, with their blinds, in the order of slots.
 type Columns<F> = Vec<(Column<F>, F)>;
@@ -43,6 +62,41 @@ impl<S: Scheme> ProvingKey<S> {
         transcript: &mut dyn Transcript<S::Curve>,
         randomness: &mut dyn Randomness,
     ) -> Result<(), Error> {
+        let parts = witnesses.into_iter().map(|it| (it.advice, it.instance));
+        let (mut first, instances): (Vec<_>, Vec<_>) = parts.unzip();
+        let of_phase = |phase: u8, advice: Vec<Column<_>>| {
+            let columns = advice.into_iter().enumerate();
+            let columns = columns.filter(|(index, _)| self.phases.of_column(*index) == phase);
+            columns.map(|(_, column)| column).collect()
+        };
+        let mut synthesis = |commit: CommitPhase<'_, Scalar<S>>| {
+            let drawn = commit(first.drain(..).map(|advice| of_phase(0, advice)).collect())?;
+            if self.phases != Phases::ONE {
+                let drawn = drawn
+                    .iter()
+                    .map(|it| FieldElement::from_limbs(it.integer()));
+                let witnesses = second(&drawn.collect::<Vec<_>>())?.into_iter();
+                if self.phases.has_second() {
+                    commit(witnesses.map(|it| of_phase(1, it.advice)).collect())?;
+                }
+            }
+            Ok(())
+        };
+        self.prove_columns(&instances, &mut synthesis, transcript, randomness)
+    }
+
+    /// As [`ProvingKey::prove`], of columns. `instances` has each witness's instance columns: as many as the circuit
+    /// has, and none longer than its usable rows.
+    ///
+    /// # Errors
+    /// As [`ProvingKey::prove`]. [`Error::NoSecondPhase`] unless `synthesis` commits to all columns of each phase.
+    pub fn prove_columns(
+        &self,
+        instances: &[Vec<Vec<Scalar<S>>>],
+        synthesis: Synthesis<'_, Scalar<S>>,
+        transcript: &mut dyn Transcript<S::Curve>,
+        randomness: &mut dyn Randomness,
+    ) -> Result<(), Error> {
         let masks = self.begin();
         let mut rounds = Rounds {
             key: self,
@@ -55,14 +109,15 @@ impl<S: Scheme> ProvingKey<S> {
             witnesses: Vec::new(),
             challenges: vec![Field::ZERO; CIRCUIT_CHALLENGES + self.phases.challenges().len()],
         };
-        rounds.take_witnesses(witnesses)?;
-        let drawn = rounds.commit_to_advice(0)?;
-        if self.phases != Phases::ONE {
-            let witnesses = second(&drawn)?;
-            if self.phases.has_second() {
-                rounds.take_second_phase(witnesses)?;
-                rounds.commit_to_advice(1)?;
-            }
+        rounds.take_instances(instances)?;
+        let mut committed = 0;
+        synthesis(&mut |advice| {
+            rounds
+                .commit_to_advice(committed, advice)
+                .inspect(|_| committed += 1)
+        })?;
+        if committed != 1 + u8::from(self.phases.has_second()) {
+            return Err(Error::NoSecondPhase);
         }
         rounds.commit_to_permuted_lookups()?;
         rounds.commit_to_products()?;
@@ -86,21 +141,22 @@ impl<S: Scheme> ProvingKey<S> {
 }
 
 impl<S: Scheme> Rounds<'_, S> {
-    /// Adds the instance columns to each witness's advice, and hashes them.
-    fn take_witnesses(&mut self, witnesses: Vec<Assignment<Scalar<S>>>) -> Result<(), Error> {
+    /// Hashes the instance columns. They are public, so they get no random rows. Advice is empty until its phase.
+    fn take_instances(&mut self, instances: &[Vec<Vec<Scalar<S>>>]) -> Result<(), Error> {
         let (one, transcript) = (Scalar::<S>::ONE, &mut self.prover.transcript);
-        for Assignment { advice, instance } in witnesses {
-            let mut columns: Columns<_> = advice.into_iter().map(|column| (column, one)).collect();
+        for instance in instances {
+            let empty = |_| (Column::zeros(self.key.arithmetic(), 0), one);
+            let mut columns: Columns<_> = self.key.slots.advice.clone().map(empty).collect();
             for values in instance {
                 let column =
-                    Column::from_elements(self.key.arithmetic(), self.key.domain.rows(), &values);
+                    Column::from_elements(self.key.arithmetic(), self.key.domain.rows(), values);
                 if S::OPENS_INSTANCE {
                     let commitment = self.prover.committer.values(&column, one);
                     transcript.common_point(commitment.affine().unwrap_or_default())?;
                 } else {
                     values
-                        .into_iter()
-                        .try_for_each(|value| transcript.common_scalar(value))?;
+                        .iter()
+                        .try_for_each(|value| transcript.common_scalar(*value))?;
                 }
                 columns.push((column, one));
             }
@@ -109,27 +165,25 @@ impl<S: Scheme> Rounds<'_, S> {
         Ok(())
     }
 
-    fn take_second_phase(&mut self, second: Vec<Assignment<Scalar<S>>>) -> Result<(), Error> {
-        if second.len() != self.witnesses.len() {
-            return Err(Error::NoSecondPhase);
-        }
-        for (witness, second) in self.witnesses.iter_mut().zip(second) {
-            let columns = second.advice.into_iter().enumerate();
-            columns
-                .filter(|(index, _)| self.key.phases.of_column(*index) == 1)
-                .for_each(|(index, column)| witness[index].0 = column);
-        }
-        Ok(())
-    }
-
-    /// Blinds the advice columns of a phase and commits to them. Returns the challenges that follow the phase.
-    fn commit_to_advice(&mut self, phase: u8) -> Result<Vec<FieldElement>, Error> {
+    /// "Circuit commitments": makes a phase's advice random from row u on, and commits to it. A column has more
+    /// random rows than the proof has evaluations of it. Returns the challenges that follow the phase.
+    fn commit_to_advice(
+        &mut self,
+        phase: u8,
+        advice: Vec<Vec<Column<Scalar<S>>>>,
+    ) -> Result<Vec<Scalar<S>>, Error> {
         let (phases, usable) = (self.key.phases, self.key.shape.rows_usable as usize);
         let slots = self.key.slots.advice.clone();
         let slots: Vec<usize> = slots
             .filter(|slot| phases.of_column(slot - self.key.slots.witness()) == phase)
             .collect();
-        for witness in 0..self.witnesses.len() {
+        if advice.len() != self.witnesses.len() || advice.iter().any(|it| it.len() != slots.len()) {
+            return Err(Error::NoSecondPhase);
+        }
+        for (witness, columns) in advice.into_iter().enumerate() {
+            for (slot, column) in slots.iter().zip(columns) {
+                self.witnesses[witness][slot - self.key.slots.witness()].0 = column;
+            }
             self.blind(witness, &slots, usable)?;
         }
         self.commit(&slots)?;
@@ -141,13 +195,19 @@ impl<S: Scheme> Rounds<'_, S> {
             .enumerate()
             .filter(|(_, after)| *after == phase)
         {
-            drawn.push(FieldElement::from_limbs(
-                self.draw(CIRCUIT_CHALLENGES + index).integer(),
-            ));
+            drawn.push(self.draw(CIRCUIT_CHALLENGES + index));
         }
         Ok(drawn)
     }
 
+    /// "Lookup argument": theta folds the inputs to A and the table to S. Their permutations A' and S' agree in
+    /// row 0, and on the usable rows
+    ///
+    /// ```text
+    /// (A'(X) - S'(X)) (A'(X) - A'(X / omega)) = 0
+    /// ```
+    ///
+    /// So each input equals the entry beside it, or the input above it.
     fn commit_to_permuted_lookups(&mut self) -> Result<(), Error> {
         self.draw(THETA);
         let (key, usable) = (self.key, self.key.shape.rows_usable as usize);
@@ -165,6 +225,14 @@ impl<S: Scheme> Rounds<'_, S> {
     }
 
     /// Commits to the running products of the permutation, and then to those of the lookups.
+    ///
+    /// ```text
+    /// "Permutation argument": Z(omega X) / Z(X) = prod_i (v_i + beta delta^i X + gamma) / (v_i + beta sigma_i + gamma)
+    /// "Lookup argument":      Z(omega X) / Z(X) = (A + beta) (S + gamma) / ((A' + beta) (S' + gamma))
+    /// ```
+    ///
+    /// A product returns to one in row u if its numerators are a permutation of its denominators. The columns v_i
+    /// come in sets of degree - 2, each with its own Z. Rows after u are random.
     fn commit_to_products(&mut self) -> Result<(), Error> {
         self.draw(BETA);
         self.draw(GAMMA);
@@ -201,6 +269,14 @@ impl<S: Scheme> Rounds<'_, S> {
             })
     }
 
+    /// "Vanishing argument": the m constraints c_j hold on all rows if this is a polynomial:
+    ///
+    /// ```text
+    /// h(X) = sum_j y^(m - 1 - j) c_j(X) / (X^n - 1) = sum_i X^(n i) h_i(X)
+    /// ```
+    ///
+    /// The verifier computes h(x) from the evaluations. The mask is opened together with h, and hides h's value at the
+    /// further point of the opening argument.
     fn commit_to_quotient_and_open(mut self) -> Result<(), Error> {
         let (key, committer) = (self.key, self.prover.committer);
         let (mask, blind) = (self.prover.mask()?, self.prover.blind()?);

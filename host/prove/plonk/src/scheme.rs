@@ -60,7 +60,7 @@ pub trait Transcript<C: Curve> {
     fn challenge(&mut self) -> C::Scalar;
 }
 
-/// A source of blinding values. Anything but [`OsRandomness`] is for tests.
+/// A source of blinding values. A proof hides nothing from a reader who can predict them.
 pub trait Randomness {
     /// Fills the bytes.
     ///
@@ -70,6 +70,7 @@ pub trait Randomness {
 }
 
 /// The operating system's generator. It has no seed and no state.
+#[cfg(feature = "os-random")]
 #[derive(Clone, Copy, Debug)]
 pub struct OsRandomness;
 
@@ -95,6 +96,7 @@ pub struct Prover<'a, S: Scheme> {
     pub(crate) masks: Vec<Mask<S::Curve>>,
 }
 
+#[cfg(feature = "os-random")]
 impl Randomness for OsRandomness {
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
         getrandom::fill(bytes).map_err(Error::Randomness)

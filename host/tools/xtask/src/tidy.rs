@@ -60,12 +60,19 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/verify/receipts", &[]),
     ("host/api", &[]),
     ("host/sandbox/runtime", &["ir"]),
-    ("host/prove/backend", &["ir"]),
+    ("host/prove/backend", &["ir", "plonk"]),
     ("host/prove/check", &["ir", "bn254", "backend"]),
     ("host/prove/kernels", &[]),
-    ("host/prove/plonk", &["ir", "backend", "kernels"]),
-    ("host/prove/ipa", &["ir", "backend", "kernels", "plonk"]),
-    ("host/prove/kzg", &["ir", "backend", "kernels", "plonk"]),
+    ("host/prove/plonk", &["ir", "kernels"]),
+    ("host/prove/openings", &["ir", "kernels", "plonk"]),
+    (
+        "host/prove/ipa",
+        &["ir", "backend", "kernels", "plonk", "openings"],
+    ),
+    (
+        "host/prove/kzg",
+        &["ir", "backend", "kernels", "plonk", "openings"],
+    ),
     (
         "host/prove/prover",
         &["ir", "backend", "check", "ipa", "kzg"],

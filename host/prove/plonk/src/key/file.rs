@@ -5,21 +5,44 @@
 
 use std::{
     io::{self, Read, Write},
-    sync::{Arc, Mutex, OnceLock, atomic::AtomicBool},
+    sync::Arc,
 };
 
-use aureole_backend::KeyFile;
 use aureole_ir::{CheckedCircuit, FieldElement};
-use aureole_kernels::{Affine, Column, Domain, Field, Integer};
+use aureole_kernels::{Affine, Arithmetic, Column, Field, Integer};
 
 use super::{KeyCommitments, ProvingKey};
-use crate::{
-    Generators, Scheme, Selectors, constraints::Programs, openings::Queries, slots::Slots,
-};
+use crate::{Budget, Generators, Scalar, Scheme, Selectors};
 
 /// Bytes of a field element, and of a list's length.
 const ELEMENT: usize = 32;
 const LENGTH: usize = 4;
+
+/// Where the caller keeps one key's bytes. This crate opens no file.
+pub trait KeyStore {
+    /// Calls `parse` with the bytes that were saved, if they are there and undamaged.
+    fn load(&self, parse: &mut dyn FnMut(&mut dyn Read) -> io::Result<()>);
+
+    /// May keep the `bytes` bytes that `content` writes.
+    fn save(&self, bytes: u64, content: &dyn Fn(&mut dyn Write) -> io::Result<()>);
+}
+
+impl KeyStore for Option<&dyn KeyStore> {
+    fn load(&self, parse: &mut dyn FnMut(&mut dyn Read) -> io::Result<()>) {
+        self.inspect(|store| store.load(parse));
+    }
+
+    fn save(&self, bytes: u64, content: &dyn Fn(&mut dyn Write) -> io::Result<()>) {
+        self.inspect(|store| store.save(bytes, content));
+    }
+}
+
+/// What the bytes contain.
+struct Stored<S: Scheme> {
+    commitments: KeyCommitments<S::Curve>,
+    values: Vec<Column<Scalar<S>>>,
+    coefficients: Vec<Column<Scalar<S>>>,
+}
 
 impl<S: Scheme> ProvingKey<S> {
     /// Reads the key from its file. Without a whole one, makes the key as [`ProvingKey::new`] does and writes it there.
@@ -28,7 +51,7 @@ impl<S: Scheme> ProvingKey<S> {
         circuit: &CheckedCircuit,
         generators: Arc<Generators<S::Curve>>,
         table_budget: u64,
-        file: KeyFile<'_>,
+        file: impl KeyStore + Copy,
     ) -> (Self, KeyCommitments<S::Curve>) {
         Self::with_commitments(circuit, generators, table_budget, file, None)
     }
@@ -38,19 +61,25 @@ impl<S: Scheme> ProvingKey<S> {
     pub fn with_commitments(
         circuit: &CheckedCircuit,
         generators: Arc<Generators<S::Curve>>,
-        table_budget: u64,
-        file: KeyFile<'_>,
+        table_budget: impl Into<Budget>,
+        file: impl KeyStore + Copy,
         known: Option<KeyCommitments<S::Curve>>,
     ) -> (Self, KeyCommitments<S::Curve>) {
-        let read =
-            file.read(|from| Self::read(circuit, Arc::clone(&generators), table_budget, from));
-        read.unwrap_or_else(|| {
-            let (key, commitments) = Self::make(circuit, generators, table_budget, known);
-            file.write(key.written_bytes(&commitments), |to| {
+        let mut stored = None;
+        file.load(&mut |from| {
+            Self::read(generators.arithmetic(), from).map(|read| stored = Some(read))
+        });
+        let Some(stored) = stored else {
+            let (key, commitments) = Self::make(circuit, generators, table_budget.into(), known);
+            file.save(key.written_bytes(&commitments), &|to| {
                 key.write(&commitments, to)
             });
-            (key, commitments)
-        })
+            return (key, commitments);
+        };
+        let selectors = Selectors::new(circuit);
+        let mut key = Self::without_columns(circuit, &selectors, generators, table_budget.into());
+        (key.values, key.coefficients) = (stored.values, stored.coefficients);
+        (key, stored.commitments)
     }
 
     fn written_bytes(&self, commitments: &KeyCommitments<S::Curve>) -> u64 {
@@ -78,12 +107,7 @@ impl<S: Scheme> ProvingKey<S> {
         Ok(())
     }
 
-    fn read(
-        circuit: &CheckedCircuit,
-        generators: Arc<Generators<S::Curve>>,
-        table_budget: u64,
-        from: &mut dyn Read,
-    ) -> io::Result<(Self, KeyCommitments<S::Curve>)> {
+    fn read(arithmetic: Arithmetic, from: &mut dyn Read) -> io::Result<Stored<S>> {
         let commitments = KeyCommitments {
             fixed: read_points(from)?,
             permutation: read_points(from)?,
@@ -96,34 +120,15 @@ impl<S: Scheme> ProvingKey<S> {
                 let (rows, integer) = (elements.len(), |row: usize| {
                     FieldElement(elements[row]).to_limbs()
                 });
-                columns.push(Column::from_integers(
-                    generators.arithmetic(),
-                    rows,
-                    rows,
-                    integer,
-                ));
+                columns.push(Column::from_integers(arithmetic, rows, rows, integer));
             }
             Ok(columns)
         };
-        let (values, coefficients) = (columns()?, columns()?);
-        let (shape, selectors) = (circuit.shape().clone(), Selectors::new(circuit));
-        let slots = Slots::new(&shape, selectors.columns());
-        let key = Self {
-            phases: circuit.circuit().phases(),
-            queries: Queries::new::<S>(circuit, &slots),
-            domain: Domain::new(generators.arithmetic(), shape.k),
-            programs: Programs::new(circuit, &selectors, &slots),
-            shape,
-            slots,
-            values,
-            coefficients,
-            generators,
-            table_budget,
-            tables: OnceLock::new(),
-            has_proved: AtomicBool::new(false),
-            masks: Mutex::default(),
-        };
-        Ok((key, commitments))
+        Ok(Stored {
+            commitments,
+            values: columns()?,
+            coefficients: columns()?,
+        })
     }
 }
 

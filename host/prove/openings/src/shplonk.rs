@@ -1,21 +1,14 @@
 //! KZG commitments with the opening argument SHPLONK (Boneh, Drake, Fisch and Gabizon, 2020), as halo2-axiom has it.
 
-use std::{io, marker::PhantomData};
-
-use aureole_kernels::{Affine, Bn254, Column, Field, powers};
+use aureole_kernels::{Bn254, Column, Curve, Field, powers};
 use aureole_plonk::{Error, PointSet, Polynomial, Prover, Scheme};
-use halo2_axiom::{
-    halo2curves::bn256::{Fq, Fr, G1Affine},
-    transcript::{EncodedChallenge, TranscriptWrite},
-};
 use rayon::prelude::*;
+
+type Fr = <Bn254 as Curve>::Scalar;
 
 /// The scheme. Its commitments have no blinds: the random rows and the quotient's mask hide the witness.
 #[derive(Debug)]
-pub(crate) struct Shplonk;
-
-/// A transcript of halo2-axiom or snark-verifier, for our prover.
-pub(crate) struct Transcript<T, E>(pub(crate) T, pub(crate) PhantomData<E>);
+pub struct Shplonk;
 
 impl Scheme for Shplonk {
     type Curve = Bn254;
@@ -24,6 +17,15 @@ impl Scheme for Shplonk {
     const OPENS_INSTANCE: bool = false;
     const OPENING_MASKS: usize = 0;
 
+    /// y folds the polynomials of set i to q_i. With r_i through their claimed values and Z_i zero on the set's points,
+    /// the prover commits to h, draws u, and commits to `L(X) / (X - u)`:
+    ///
+    /// ```text
+    /// h(X) = sum_i v^i (q_i(X) - r_i(X)) / Z_i(X)
+    /// L(X) = Z_0(u) (sum_i v^i (q_i(X) - r_i(u)) / Z_i(u) - h(X))
+    /// ```
+    ///
+    /// The verifier's pairing checks that L(u) = 0.
     /// The paper subtracts each polynomial's remainder before it divides. Dropping remainders gives the same quotient.
     fn open(prover: &mut Prover<'_, Self>, sets: &[PointSet<'_, Fr>]) -> Result<(), Error> {
         let (y, v) = (prover.transcript.challenge(), prover.transcript.challenge());
@@ -54,31 +56,5 @@ impl Scheme for Shplonk {
         }
         let linearised = Column::combination(&terms).without_roots(&[u]);
         prover.write(prover.committer.coefficients(&linearised, Fr::ZERO))
-    }
-}
-
-impl<T, E> aureole_plonk::Transcript<Bn254> for Transcript<T, E>
-where
-    T: TranscriptWrite<G1Affine, E>,
-    E: EncodedChallenge<G1Affine>,
-{
-    fn common_point(&mut self, Affine { x, y }: Affine<Fq>) -> io::Result<()> {
-        self.0.common_point(G1Affine { x, y })
-    }
-
-    fn common_scalar(&mut self, scalar: Fr) -> io::Result<()> {
-        self.0.common_scalar(scalar)
-    }
-
-    fn write_point(&mut self, Affine { x, y }: Affine<Fq>) -> io::Result<()> {
-        self.0.write_point(G1Affine { x, y })
-    }
-
-    fn write_scalar(&mut self, scalar: Fr) -> io::Result<()> {
-        self.0.write_scalar(scalar)
-    }
-
-    fn challenge(&mut self) -> Fr {
-        *self.0.squeeze_challenge_scalar::<()>()
     }
 }

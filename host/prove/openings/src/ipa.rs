@@ -3,10 +3,11 @@
 //! halo2 folds the generators after every round, with one scalar multiplication for each. Here a round multiplies
 //! its scalars instead, and takes the generators as they are. They are folded once for several rounds.
 
-use aureole_kernels::{Bases, Column, Field, Vesta, Wiped, powers};
+use aureole_kernels::{Bases, Column, Curve, Field, Vesta, Wiped, powers};
 use aureole_plonk::{Error, PointSet, Polynomial, Prover, Scheme};
-use pasta_curves::Fp;
 use rayon::prelude::*;
+
+type Fp = <Vesta as Curve>::Scalar;
 
 /// Rounds between two folds. A fold takes about as long as two rounds, and makes the later ones eight times cheaper.
 const ROUNDS_PER_FOLD: usize = 3;
@@ -16,7 +17,7 @@ const FOLDED_MIN: [usize; 2] = [64, 256];
 
 /// Pedersen commitments over Vesta. After the rows' generators come W, for blinds, and U.
 #[derive(Debug)]
-pub(crate) struct Ipa;
+pub struct Ipa;
 
 impl Scheme for Ipa {
     type Curve = Vesta;
@@ -25,6 +26,15 @@ impl Scheme for Ipa {
     const OPENS_INSTANCE: bool = true;
     const OPENING_MASKS: usize = 1;
 
+    /// "Multipoint opening argument" in the halo2 book. x1 folds the polynomials of set i to q_i. With r_i through
+    /// their claimed values and Z_i zero on the set's points, the claims hold if this is a polynomial:
+    ///
+    /// ```text
+    /// f(X) = sum_i x2^(sets - 1 - i) (q_i(X) - r_i(X)) / Z_i(X)
+    /// ```
+    ///
+    /// r_i is the remainder of q_i by Z_i, so the division just drops it. The verifier computes f(x3) from the
+    /// q_i(x3), and x4 folds f and all q_i to one claim at x3.
     fn open(prover: &mut Prover<'_, Self>, sets: &[PointSet<'_, Fp>]) -> Result<(), Error> {
         let (x1, x2) = (prover.transcript.challenge(), prover.transcript.challenge());
         let of_set = |set: &PointSet<'_, Fp>| {
@@ -65,7 +75,17 @@ fn horner<'a>(
     Polynomial::combination(powers(x).zip(polynomials.rev()))
 }
 
-/// Proves the polynomial's value at `x`.
+/// Proves the polynomial's value at `x`: "Inner product argument" in the halo2 book.
+///
+/// With a random s that is zero at x, the coefficients p of `polynomial + xi s - value` satisfy `<p, b> = 0` for the
+/// powers b of x. Each round writes L and R with fresh blinds l and r, draws u, and halves the vectors:
+///
+/// ```text
+/// L = <p_hi, G_lo> + z <p_hi, b_lo> U + l W        R = <p_lo, G_hi> + z <p_lo, b_hi> U + r W
+/// p = p_lo + p_hi / u        b = b_lo + u b_hi        G = G_lo + u G_hi
+/// ```
+///
+/// The proof ends with the last coefficient, which s hides, and the sum of the blinds.
 fn inner_product(
     prover: &mut Prover<'_, Ipa>,
     polynomial: &Polynomial<Fp>,
