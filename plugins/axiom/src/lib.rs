@@ -20,6 +20,7 @@ mod compare;
 mod foreign;
 mod leaked;
 mod randomness;
+mod record;
 mod rows;
 mod system;
 
@@ -100,7 +101,7 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
         let own = C::configure_with_params(&mut system, params);
         if foreign::is_foreign(&system) {
             wrapper::declare(wrapper::Foreign {
-                system: foreign::record(&system),
+                system: record::record(&system),
                 #[cfg(not(target_arch = "wasm32"))]
                 mock: wrapped.as_ref().map(foreign::mock),
                 #[cfg(target_arch = "wasm32")]

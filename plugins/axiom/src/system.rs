@@ -13,6 +13,7 @@ use aureole_sdk::{ir, phases};
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
+use crate::record::{column_of, simple_selectors};
 use crate::{foreign::is_foreign, from_axiom};
 
 /// Names the gate that stands in for those of a foreign system. It never holds, so no test passes without them.
@@ -217,43 +218,4 @@ fn tables(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
     let lookups = system.lookups().iter();
     let tables = lookups.flat_map(|lookup| lookup.table_expressions());
     tables.filter_map(column_of).collect()
-}
-
-pub(crate) fn column_of(table: &axiom::Expression<AxiomFr>) -> Option<usize> {
-    match table {
-        axiom::Expression::Fixed(query) if query.rotation().0 == 0 => Some(query.column_index()),
-        _ => None,
-    }
-}
-
-pub(crate) fn simple_selectors(system: &axiom::ConstraintSystem<AxiomFr>) -> BTreeSet<usize> {
-    let gates = system.gates().iter().flat_map(|gate| gate.polynomials());
-    let lookups = system.lookups().iter();
-    let sides = lookups.flat_map(|lookup| [lookup.input_expressions(), lookup.table_expressions()]);
-    simple_in(gates.chain(sides.flatten()))
-}
-
-pub(crate) fn simple_in<'a>(
-    expressions: impl Iterator<Item = &'a axiom::Expression<AxiomFr>>,
-) -> BTreeSet<usize> {
-    let mut simple = BTreeSet::new();
-    for expression in expressions {
-        let found = expression.evaluate(
-            &|_| BTreeSet::new(),
-            &|selector| {
-                let simple = selector.is_simple().then(|| selector.index());
-                simple.into_iter().collect()
-            },
-            &|_| BTreeSet::new(),
-            &|_| BTreeSet::new(),
-            &|_| BTreeSet::new(),
-            &|_| BTreeSet::new(),
-            &|a| a,
-            &|a, b| &a | &b,
-            &|a, b| &a | &b,
-            &|a, _| a,
-        );
-        simple.extend(found);
-    }
-    simple
 }

@@ -4,6 +4,9 @@
 //! The circuit receives the same calls as under stock halo2 (`keygen_vk` for [`circuit`],
 //! `create_proof` for [`witness`], `MockProver` for [`annotations`]), so what is recorded is what
 //! halo2 itself would have made of it.
+//!
+//! `host/prove/halo2` compiles `assignment`, `debug`, `handles`, `layout` and `tokens` against its own halo2, so
+//! these import nothing else of the SDK.
 
 use aureole_ir as ir;
 use halo2_proofs::plonk::{self, Circuit, ConstraintSystem, FloorPlanner};
@@ -150,7 +153,7 @@ pub fn circuit_over<F: CircuitField, C: Circuit<F>>(
         config,
         handles.constants(),
     )
-    .map_err(|error| recorder.explain(error))?;
+    .map_err(|error| explain_layout(&recorder, error))?;
     let (layout, rows_used) = recorder.finish();
 
     let mut recorded = ir::Circuit {
@@ -289,6 +292,20 @@ pub(crate) struct Configured<F: CircuitField, C: Circuit<F>> {
     shape: ir::ConstraintSystem,
     phases: ir::Phases,
     config: C::Config,
+}
+
+/// The error with what only the recorder knows.
+fn explain_layout(recorder: &Layout<'_>, error: plonk::Error) -> RecordError {
+    if let Some((column, row)) = recorder.unknown {
+        return RecordError::UnknownFixed { column, row };
+    }
+    if recorder.rows_used > layout::ROWS_MAX {
+        return RecordError::TooManyRows {
+            rows_used: recorder.rows_used as u64,
+            k_max: K_MAX,
+        };
+    }
+    wrapper::refusal().map_or(RecordError::Synthesis(error), RecordError::Unsupported)
 }
 
 fn choose_k(

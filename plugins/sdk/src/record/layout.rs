@@ -1,17 +1,17 @@
 //! The recorder of a circuit's layout: what `keygen_vk` keeps.
 
 use aureole_ir as ir;
+use ff::PrimeField;
 use halo2_proofs::{
     circuit::Value,
     plonk::{Advice, Any, Assigned, Column, Error, Fixed, Selector},
 };
 
+use super::Handles;
 use super::assignment::{Recorder, known};
-use super::{Handles, RecordError};
-use crate::{CircuitField, wrapper};
 
 /// Rows beyond which a recorder gives up.
-const ROWS_MAX: usize = 1 << super::K_MAX;
+pub(super) const ROWS_MAX: usize = 1 << super::K_MAX;
 
 pub(super) struct Layout<'a> {
     handles: &'a Handles,
@@ -20,8 +20,9 @@ pub(super) struct Layout<'a> {
     selector_rows: Vec<ir::SelectorRow>,
     copies: Vec<ir::Copy>,
     /// One more than the last row anything was done to.
-    rows_used: usize,
-    unknown: Option<(u32, u64)>,
+    pub(super) rows_used: usize,
+    /// The column and row of a fixed cell that had no value.
+    pub(super) unknown: Option<(u32, u64)>,
 }
 
 // === impl Layout ===
@@ -37,20 +38,6 @@ impl<'a> Layout<'a> {
             rows_used: 0,
             unknown: None,
         }
-    }
-
-    /// The error with what only the recorder knows.
-    pub(super) fn explain(&self, error: Error) -> RecordError {
-        if let Some((column, row)) = self.unknown {
-            return RecordError::UnknownFixed { column, row };
-        }
-        if self.rows_used > ROWS_MAX {
-            return RecordError::TooManyRows {
-                rows_used: self.rows_used as u64,
-                k_max: super::K_MAX,
-            };
-        }
-        wrapper::refusal().map_or(RecordError::Synthesis(error), RecordError::Unsupported)
     }
 
     /// The layout in canonical order, and how many rows it takes.
@@ -98,7 +85,7 @@ impl<'a> Layout<'a> {
         u32::try_from(index).map_err(|_| Error::BoundsFailure)
     }
 
-    fn known<F: CircuitField>(
+    fn known<F: PrimeField>(
         &mut self,
         column: u32,
         row: u32,
@@ -112,7 +99,7 @@ impl<'a> Layout<'a> {
     }
 }
 
-impl<F: CircuitField> Recorder<F> for Layout<'_> {
+impl<F: PrimeField> Recorder<F> for Layout<'_> {
     fn selector(&mut self, selector: &Selector, row: usize) -> Result<(), Error> {
         let row = self.row(row)?;
         let selector = self.handles.selector(selector)?;
@@ -179,6 +166,11 @@ impl<F: CircuitField> Recorder<F> for Layout<'_> {
     }
 }
 
-fn element<F: CircuitField>(value: &Assigned<F>) -> ir::FieldElement {
-    ir::FieldElement(value.evaluate().to_repr())
+/// Only fields of 32 little-endian bytes are recorded.
+fn element<F: PrimeField>(value: &Assigned<F>) -> ir::FieldElement {
+    let mut element = ir::FieldElement::ZERO;
+    element
+        .0
+        .copy_from_slice(value.evaluate().to_repr().as_ref());
+    element
 }
