@@ -5,6 +5,8 @@
 mod compiled;
 #[cfg(feature = "ipa")]
 mod ipa;
+pub mod library;
+mod limits;
 #[cfg(feature = "shplonk")]
 mod shplonk;
 

@@ -64,6 +64,11 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/prove/check", &["ir", "bn254", "backend"]),
     ("host/prove/kernels", &[]),
     ("host/prove/plonk", &["ir", "kernels"]),
+    ("host/prove/halo2", &["ir", "kernels", "plonk", "openings"]),
+    (
+        "host/prove/halo2-axiom",
+        &["ir", "kernels", "plonk", "openings"],
+    ),
     ("host/prove/openings", &["ir", "kernels", "plonk"]),
     (
         "host/prove/ipa",

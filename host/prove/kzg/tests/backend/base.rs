@@ -66,6 +66,7 @@ fn compare_built(k: u32, built: impl Fn() -> BaseCircuitBuilder<Fr>) {
     );
     let ours = keys.prove(&witness, ProofFormat::Halo2).unwrap();
     assert!(stock.verifies(&instance, &ours));
+    assert!(stock.verifies_the_library(built(), &instance));
     let theirs = stock.prove(built(), &instance).unwrap();
     let verified = verifying.verify(&witness.public_inputs, &theirs, ProofFormat::Halo2);
     verified.unwrap();

@@ -96,6 +96,7 @@ fn compare(seed: u64, prove: bool) {
     let stock = Stock::new(params.halo2(), &made(false), compress);
     let proof = proving.prove(&witness, ProofFormat::Halo2).unwrap();
     assert!(stock.verifies(instance, &proof), "our proof fails natively");
+    assert!(stock.verifies_the_library(made(true), instance));
     let theirs = stock.prove(made(true), instance).unwrap();
     let verify = |proof: &[u8], format| verifying.verify(&witness.public_inputs, proof, format);
     verify(&theirs, ProofFormat::Halo2).unwrap();

@@ -74,6 +74,7 @@ impl<C: Circuit<Fr> + Copy + Sync + 'static> Case<C> {
             format!("{:?}", stock.key().pinned())
         );
         assert!(stock.verifies(&self.instance, &self.prove(ProofFormat::Halo2).unwrap()));
+        assert!(stock.verifies_the_library(self.author, &self.instance));
         let theirs = stock.prove(self.author, &self.instance).unwrap();
         verifying
             .verify(&self.first.public_inputs, &theirs, ProofFormat::Halo2)

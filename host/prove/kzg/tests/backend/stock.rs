@@ -1,4 +1,4 @@
-//! Stock halo2-axiom, without any of our code.
+//! Stock halo2-axiom, which judges our keys and proofs.
 
 use halo2_axiom::{
     halo2curves::bn256::{Bn256, Fr, G1Affine},
@@ -57,6 +57,38 @@ impl<'a> Stock<'a> {
             &mut transcript,
         )?;
         Ok(transcript.finalize())
+    }
+
+    /// Whether it accepts the proof that our library makes with its key.
+    pub(crate) fn verifies_the_library(
+        &self,
+        circuit: impl Circuit<Fr>,
+        instance: &[Vec<Fr>],
+    ) -> bool {
+        use aureole_halo2_axiom::{Prover, plonk::create_proof, prover};
+
+        // The library may leave a circuit of nothing but copies to stock.
+        let system = self.key.get_vk().cs();
+        if !system.gates().is_empty() || !system.lookups().is_empty() {
+            assert_eq!(
+                prover::<_, ProverSHPLONK<Bn256>>(&self.key),
+                Prover::Aureole
+            );
+        }
+        let (columns, mut proof) = (
+            Vec::from_iter(instance.iter().map(Vec::as_slice)),
+            Blake2bWrite::init(Vec::new()),
+        );
+        create_proof::<_, ProverSHPLONK<Bn256>, _, _, _, _>(
+            self.params,
+            &self.key,
+            &[circuit],
+            &[&columns],
+            OsRng,
+            &mut proof,
+        )
+        .unwrap();
+        self.verifies(instance, &proof.finalize())
     }
 
     pub(crate) fn verifies(&self, instance: &[Vec<Fr>], proof: &[u8]) -> bool {

@@ -94,9 +94,30 @@ fn assert_our_proofs_are(
     }
 }
 
+fn proof_of_the_library<C: Case>(native: &Native) -> Vec<u8> {
+    use aureole_halo2::{Prover, plonk, transcript::Blake2bWrite};
+
+    let key = plonk::keygen_pk(&native.params, native.verifying().clone(), &C::empty()).unwrap();
+    assert_eq!(key.prover(), Prover::Aureole);
+    let ((circuit, instance), mut proof) = (C::filled(), Blake2bWrite::init(Vec::new()));
+    let columns: Vec<_> = instance.iter().map(Vec::as_slice).collect();
+    plonk::create_proof(
+        &native.params,
+        &key,
+        &[circuit],
+        &[&columns],
+        seeded(),
+        &mut proof,
+    )
+    .unwrap();
+    proof.finalize()
+}
+
 pub fn proves_as_the_authors_own_code<C: Case>() {
     let circuit = recorded::<C>();
-    let native = Native::new::<C>(circuit.circuit().k).prove_with::<C>(seeded());
+    let keys = Native::new::<C>(circuit.circuit().k);
+    let native = keys.prove_with::<C>(seeded());
+    assert!(proof_of_the_library::<C>(&keys) == native);
     assert_our_proofs_are(
         &native,
         &circuit,

@@ -16,7 +16,10 @@ const OWNERS: [(&str, &[&str]); 26] = [
         ],
     ),
     ("wit-bindgen", &["plugins/sdk"]),
-    ("halo2-axiom", &["host/prove/kzg", "plugins/axiom"]),
+    (
+        "halo2-axiom",
+        &["host/prove/kzg", "host/prove/halo2-axiom", "plugins/axiom"],
+    ),
     ("snark-verifier", &["host/prove/kzg", "tests/large"]),
     ("openraft", &["host/cluster/coordinator"]),
     ("sqlx", &["host/cluster/store"]),

@@ -1,0 +1,126 @@
+//! Our key, read from stock's public columns for one proof. That takes no commitment and only three transforms.
+
+use std::sync::Arc;
+
+use aureole_ir::{Backend, CheckedCircuit, Field, Layout, Phases};
+use aureole_kernels::{Affine, Arithmetic, Bn254};
+use aureole_openings::{Shplonk, library};
+use aureole_plonk::{Budget, Generators};
+use halo2_axiom::{
+    halo2curves::{
+        bn256::{Bn256, G1Affine},
+        serde::SerdeObject as _,
+    },
+    plonk::{Error, ProvingKey},
+    poly::{
+        commitment::{self, CommitmentScheme},
+        kzg::{commitment::KZGCommitmentScheme, multiopen::ProverSHPLONK},
+    },
+};
+
+use crate::{
+    Prover,
+    convert::{cast, invalid},
+    record::record,
+};
+
+/// Written parameters are k, the generators for coefficients, those for values, and two points of the second group.
+const K_BYTES: usize = 4;
+const POINT_BYTES: usize = 64;
+const TAIL_BYTES: usize = 256;
+
+/// The prover that `create_proof::<Scheme, P, ..>` uses with this key.
+#[must_use]
+pub fn prover<'params, Scheme: CommitmentScheme, P: commitment::Prover<'params, Scheme>>(
+    pk: &ProvingKey<Scheme::Curve>,
+) -> Prover {
+    circuit::<Scheme, P>(pk).map_or_else(Prover::Stock, |_| Prover::Aureole)
+}
+
+/// The key's circuit without its layout, or the reason to leave it to stock.
+pub(crate) fn circuit<Scheme: CommitmentScheme, P>(
+    pk: &ProvingKey<Scheme::Curve>,
+) -> Result<CheckedCircuit, String> {
+    // `P` borrows its parameters, so `TypeId::of` does not take it.
+    if typeid::of::<(Scheme, P)>()
+        != typeid::of::<(KZGCommitmentScheme<Bn256>, ProverSHPLONK<'_, Bn256>)>()
+    {
+        return Err("the scheme is not SHPLONK over BN254".into());
+    }
+    checked(cast(pk))
+}
+
+fn checked(pk: &ProvingKey<G1Affine>) -> Result<CheckedCircuit, String> {
+    let (stock, domain) = (pk.get_vk().cs(), pk.get_vk().get_domain());
+    let phases = Phases::new(&stock.advice_column_phase(), &stock.challenge_phase());
+    let backend = Backend::Halo2Kzg {
+        compress_selectors: false,
+        phases: phases.map_err(|refusal| refusal.to_string())?,
+    };
+    let mut system = record(stock);
+    // In a key they are fixed columns already.
+    system.selectors.clear();
+    let circuit = library::check(
+        (backend, Field::Bn254Scalar),
+        domain.k(),
+        system,
+        Layout::default(),
+    )?;
+    let (degree, of_key) = (
+        circuit.shape().degree as usize,
+        domain.get_quotient_poly_degree() + 1,
+    );
+    if degree != of_key {
+        return Err(format!(
+            "the circuit has degree {degree} and its key {of_key}; check MAX_DEGREE"
+        ));
+    }
+    if circuit.shape().blinding_factors as usize != stock.blinding_factors() {
+        return Err("this halo2-axiom has another number of random rows".into());
+    }
+    Ok(circuit)
+}
+
+/// `params` is what `Params::write` wrote: stock shows the generators for values in no other way.
+pub(crate) fn read(
+    circuit: &CheckedCircuit,
+    params: Vec<u8>,
+    pk: &ProvingKey<G1Affine>,
+) -> Result<aureole_plonk::ProvingKey<Shplonk>, Error> {
+    let generators = generators(params, circuit.shape().rows as usize)?;
+    let values = pk
+        .fixed_values()
+        .iter()
+        .chain(pk.permutation().permutations());
+    let coefficients = pk.fixed_polys().iter().chain(pk.permutation().polys());
+    let polynomials = values
+        .zip(coefficients)
+        .map(|(values, coefficients)| [&values[..], &coefficients[..]]);
+    Shplonk::key_from_polynomials(
+        circuit,
+        Arc::new(generators),
+        Budget::unshared(0),
+        &Vec::from_iter(polynomials),
+    )
+    .ok_or_else(|| {
+        invalid("the proving key's columns are not those of its circuit; make the key again")
+    })
+}
+
+fn generators(params: Vec<u8>, rows: usize) -> Result<Generators<Bn254>, Error> {
+    if params.len() != K_BYTES + 2 * rows * POINT_BYTES + TAIL_BYTES {
+        return Err(invalid(
+            "the parameters have another k than the proving key; pass those that `keygen_pk` got",
+        ));
+    }
+    let points: Vec<_> = (params[K_BYTES..].chunks(POINT_BYTES).take(2 * rows))
+        .map(G1Affine::from_raw_bytes_unchecked)
+        .map(|G1Affine { x, y }| Affine { x, y })
+        .collect();
+    drop(params);
+    Ok(Generators::new(
+        Arithmetic::fastest(),
+        &points[..rows],
+        &points[rows..],
+    ))
+}

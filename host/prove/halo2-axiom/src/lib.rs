@@ -1,0 +1,26 @@
+//! `halo2-axiom` with Aureole's prover.
+//!
+//! Everything is stock's, except [`plonk::create_proof`] and [`plonk::create_proof_from_advice`]. They take stock's
+//! key, from wherever it came, and keep nothing between calls.
+//!
+//! These sources are compiled as a library and as a patch. `record.rs` is a link to the recorder of `aureole-axiom`.
+
+mod convert;
+mod key;
+mod prove;
+mod record;
+#[cfg(test)]
+mod tests;
+mod witness;
+
+use aureole_ir as ir;
+pub use aureole_openings::library::Prover;
+pub use halo2_axiom::*;
+pub use key::prover;
+
+/// Stock's module, with our prover.
+pub mod plonk {
+    pub use halo2_axiom::plonk::*;
+
+    pub use crate::prove::{create_proof, create_proof_from_advice};
+}

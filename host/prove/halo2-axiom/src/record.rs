@@ -1,0 +1,1 @@
+../../../../plugins/axiom/src/record.rs

@@ -1,0 +1,27 @@
+//! `halo2_proofs` with Aureole's prover.
+//!
+//! Everything is stock's, except [`plonk::keygen_pk`], [`plonk::create_proof`] and [`plonk::ProvingKey`]. With the
+//! same generator of randomness, a satisfied circuit has stock's proof byte for byte.
+//!
+//! These sources are compiled against versions 0.3 and 0.4, as a library and as a patch. So values cross to the
+//! prover as integers, whichever `pasta_curves` they come from.
+
+mod convert;
+mod key;
+mod prove;
+mod record;
+#[cfg(test)]
+mod tests;
+
+pub use aureole_openings::library::Prover;
+pub use halo2_proofs::*;
+
+/// Stock's module, with our proving key and prover.
+pub mod plonk {
+    pub use halo2_proofs::plonk::*;
+
+    pub use crate::{
+        key::{ProvingKey, keygen_pk},
+        prove::create_proof,
+    };
+}

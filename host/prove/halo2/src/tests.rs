@@ -1,0 +1,144 @@
+//! The library beside stock: equal bytes, equal errors, and the fallback.
+#![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
+
+mod circuit;
+
+use ff::FromUniformBytes;
+use halo2_proofs::{
+    arithmetic::CurveAffine, plonk as stock, poly::commitment::Params, transcript::Blake2bWrite,
+};
+use pasta_curves::{EpAffine, EqAffine, Fp};
+use rand::{SeedableRng as _, rngs::StdRng};
+
+use self::circuit::Square;
+use crate::{Prover, plonk};
+
+struct Keys<C: CurveAffine> {
+    params: Params<C>,
+    ours: plonk::ProvingKey<C>,
+    stock: stock::ProvingKey<C>,
+}
+
+impl<C: CurveAffine<ScalarExt: FromUniformBytes<64>>> Keys<C> {
+    fn new() -> Self {
+        let (params, circuit) = (Params::new(4), Square::of(0));
+        let vk = plonk::keygen_vk(&params, &circuit).unwrap();
+        Self {
+            ours: plonk::keygen_pk(&params, vk.clone(), &circuit).unwrap(),
+            stock: stock::keygen_pk(&params, vk, &circuit).unwrap(),
+            params,
+        }
+    }
+
+    /// Both provers must end alike: with one error, or with one proof and their generators in one state.
+    fn compare(&self, circuits: &[Square], instances: &[&[&[C::ScalarExt]]]) -> Result<(), String> {
+        let [ours, stock] = [true, false].map(|is_ours| {
+            let (mut rng, mut proof) = (StdRng::seed_from_u64(7), Blake2bWrite::init(Vec::new()));
+            let result = match is_ours {
+                true => plonk::create_proof(
+                    &self.params,
+                    &self.ours,
+                    circuits,
+                    instances,
+                    &mut rng,
+                    &mut proof,
+                ),
+                false => stock::create_proof(
+                    &self.params,
+                    &self.stock,
+                    circuits,
+                    instances,
+                    &mut rng,
+                    &mut proof,
+                ),
+            };
+            result
+                .map(|()| (proof.finalize(), rng))
+                .map_err(|error| format!("{error:?}"))
+        });
+        assert_eq!(ours, stock);
+        ours.map(drop)
+    }
+}
+
+#[test]
+fn proofs_are_stocks_byte_for_byte_with_tables_within_each_keys_own_budget() {
+    for budget in [1 << 20, 4096, 0] {
+        let keys = Keys::<EqAffine>::new();
+        assert_eq!(keys.ours.prover(), Prover::Aureole);
+        keys.ours.limit_tables(budget);
+        keys.compare(&[Square::of(3)], &[&[&[9.into()]]]).unwrap();
+        assert_eq!(keys.ours.table_bytes(), 0);
+        keys.compare(
+            &[2, 7].map(Square::of),
+            &[&[&[4.into()]], &[&[49.into(); 10]]],
+        )
+        .unwrap();
+        assert!((budget.min(1)..=budget).contains(&keys.ours.table_bytes()));
+    }
+}
+
+#[test]
+fn a_proof_of_no_circuit_is_stocks() {
+    Keys::<EqAffine>::new().compare(&[], &[]).unwrap();
+}
+
+#[test]
+fn mistakes_give_stocks_errors() {
+    let (keys, right, nine) = (Keys::<EqAffine>::new(), Square::of(3), Fp::from(9));
+    let error = |circuit, instances: &[&[&[Fp]]]| keys.compare(&[circuit], instances).unwrap_err();
+    assert_eq!(error(right, &[]), "InvalidInstances");
+    assert_eq!(error(right, &[&[]]), "InvalidInstances");
+    assert_eq!(error(right, &[&[&[]]]), "BoundsFailure");
+    assert_eq!(error(right, &[&[&[nine; 11]]]), "InstanceTooLarge");
+    for (root, spare_row, expected) in [
+        (None, 2, "Synthesis"),
+        (Some(8), 2, "ConstraintSystemFailure"),
+        (Some(3), 10, "NotEnoughRowsAvailable { current_k: 4 }"),
+    ] {
+        assert_eq!(error(Square { root, spare_row }, &[&[&[nine]]]), expected);
+    }
+    let key = plonk::keygen_pk(&Params::new(3), keys.ours.get_vk().clone(), &right);
+    assert!(matches!(
+        key,
+        Err(stock::Error::NotEnoughRowsAvailable { current_k: 3 })
+    ));
+}
+
+#[test]
+fn other_parameters_and_a_full_buffer_are_errors() {
+    let keys = Keys::<EqAffine>::new();
+    for (k, expected) in [(3, "InvalidInput"), (4, "WriteZero")] {
+        let mut buffer = [0; 100];
+        let (rng, mut proof) = (
+            StdRng::seed_from_u64(7),
+            Blake2bWrite::init(&mut buffer[..]),
+        );
+        let result = plonk::create_proof(
+            &Params::new(k),
+            &keys.ours,
+            &[Square::of(3)],
+            &[&[&[9.into()]]],
+            rng,
+            &mut proof,
+        );
+        assert!(format!("{result:?}").contains(expected), "{result:?}");
+    }
+}
+
+#[test]
+fn another_curve_goes_to_stock_and_the_key_says_so() {
+    let keys = Keys::<EpAffine>::new();
+    assert_eq!(
+        keys.ours.prover().to_string(),
+        "stock (the curve is not Vesta)"
+    );
+    keys.compare(&[Square::of(3)], &[&[&[9.into()]]]).unwrap();
+}
+
+#[test]
+fn the_key_crosses_threads_and_foreign_calls_as_stocks_does() {
+    fn shared(_: &(impl Clone + Send + Sync + std::panic::UnwindSafe + std::panic::RefUnwindSafe)) {
+    }
+    shared(&None::<plonk::ProvingKey<EqAffine>>);
+}
