@@ -1,0 +1,1 @@
+../../../host/prove/halo2/src/tests/circuit.rs
