@@ -8,6 +8,9 @@
 # FOLDER serves many backups. Both refuse a destination that belongs to another cluster. Proving keys are
 # omitted, because workers make them again.
 #
+# `restore` refuses a prefix that a cluster has claimed in the last two minutes. `repair`, with the same arguments,
+# gives lost blobs back to a running cluster.
+#
 # Needs the `aws` command with its usual credentials, and AWS_ENDPOINT_URL for a store other than AWS.
 # Exit status: 0 when all is copied, 2 if the copy is refused, another on failure.
 set -euo pipefail
@@ -16,8 +19,8 @@ refuse() { echo "$1" >&2; exit 2; }
 
 case "$# ${1:-}" in
     "3 save") url=${2%/} folder=$3 ;;
-    "3 restore") folder=$2 url=${3%/} ;;
-    *) refuse "usage: $0 save s3://BUCKET/PREFIX FOLDER, or $0 restore FOLDER s3://BUCKET/PREFIX" ;;
+    "3 restore" | "3 repair") folder=$2 url=${3%/} ;;
+    *) refuse "usage: $0 save s3://BUCKET/PREFIX FOLDER, or $0 restore|repair FOLDER s3://BUCKET/PREFIX" ;;
 esac
 [[ $url =~ ^s3://([^/]+)/(.+)$ ]] || refuse "$url is not s3://BUCKET/PREFIX: use the coordinators' depot.s3.url"
 bucket=${BASH_REMATCH[1]} prefix=${BASH_REMATCH[2]}
@@ -51,6 +54,11 @@ if [ "$1" = save ]; then
     echo "$folder has $(find "$folder/blobs" -type f | wc -l) blobs of $url"
 else
     [ -e "$folder/owner" ] || refuse "$folder was not made by '$0 save': owner is missing"
+    if [ "$1" = restore ]; then
+        claimed=$(aws s3api list-objects-v2 --bucket "$bucket" --prefix "$prefix/claims/" --query 'Contents[].[LastModified]' --output text | sort | tail -n 1)
+        [ "${claimed:-None}" = None ] || [ $(($(date +%s) - $(date --date "$claimed" +%s))) -gt 120 ] \
+            || refuse "$url is in use: name a new prefix, or stop its cluster and wait two minutes. To give that cluster lost blobs, use '$0 repair'"
+    fi
     bad=$(damaged)
     [ -z "$bad" ] || refuse "nothing was copied: these files in $folder are damaged; replace or delete them:"$'\n'"$bad"
     has_mark owner || aws s3 cp --only-show-errors "$folder/owner" "$url/owner"

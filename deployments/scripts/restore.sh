@@ -4,6 +4,10 @@
 #
 #   deployments/scripts/restore.sh BACKUP PARENT          creates PARENT/coordinator-1 and the others
 #   deployments/scripts/restore.sh --part BACKUP PARENT   one machine's part; run it on each
+#   deployments/scripts/restore.sh --trial PORT BACKUP PARENT   a copy that can run beside the original
+#
+# A trial gets new configurations: its API is at 127.0.0.1:PORT, and each coordinator takes one of the next ports.
+# It needs a database of its own, and a prefix of its own in AUREOLE_STORE_URL, if the original has those.
 #
 # The log of proofs goes on under a new key, because the old one may have signed proofs that BACKUP lacks.
 # --same-log (before BACKUP) keeps the key. Use it only to move a cluster that was stopped before the backup and
@@ -14,22 +18,37 @@
 #                                                      deleted, because BACKUP may not have them
 #
 # An existing folder must be empty, like a new volume: otherwise move it away first. Always restore all
-# coordinators together: a coordinator restored alone has forgotten its votes. The platform's data in PostgreSQL
-# is replaced in one transaction. Exit status: 0 when all is restored, 1 on failure, 2 if the restore is refused.
+# coordinators together: a coordinator restored alone has forgotten its votes. A database in use is refused.
+# Existing history is replaced, in one transaction, only if the folders return to their data_dir, or with
+# --replace-history. Exit status: 0 when all is restored, 1 on failure, 2 if the restore is refused.
 set -euo pipefail
 
 refuse() { echo "$1" >&2; exit 2; }
 
-part=no same_log=no in_store=no
+# shellcheck source=SCRIPTDIR/trial-config.sh
+. "$(dirname "$0")/trial-config.sh"
+
+sql() { psql --no-psqlrc --quiet --tuples-only --no-align --dbname "$AUREOLE_ARCHIVE_URL" --command "$1"; }
+
+part=no same_log=no in_store=no replace=no trial=
 while [ $# -gt 0 ]; do
     case $1 in
         --part) part=yes ;;
         --same-log) same_log=yes ;;
+        --replace-history) replace=yes ;;
+        --trial)
+            [[ ${2:-} =~ ^[1-9][0-9]{0,4}$ ]] || refuse "--trial needs a port, such as 9080"
+            trial=$2
+            shift ;;
         *) break ;;
     esac
     shift
 done
-[ $# -eq 2 ] || refuse "usage: $0 [--part] [--same-log] BACKUP PARENT"
+[ $# -eq 2 ] || refuse "usage: $0 [--part] [--same-log] [--replace-history] [--trial PORT] BACKUP PARENT"
+if [ -n "$trial" ]; then
+    [ "$part$same_log$replace" = nonono ] || refuse "--trial cannot be combined with other options"
+    unset AUREOLE_CACHE_URL
+fi
 backup=$(realpath "$1") parent=$2
 for tool in tar sha256sum; do
     command -v "$tool" > /dev/null || refuse "$tool is missing: install it with the system's package manager"
@@ -49,7 +68,9 @@ for file in "${files[@]}"; do
 done
 if [ -e "$backup/archive.dump" ]; then
     [ -n "${AUREOLE_ARCHIVE_URL:-}" ] || refuse "the backup includes the archive: set AUREOLE_ARCHIVE_URL to the database to restore it into"
-    command -v pg_restore > /dev/null || refuse "pg_restore is missing: install PostgreSQL's client"
+    for tool in pg_restore psql; do
+        command -v "$tool" > /dev/null || refuse "$tool is missing: install PostgreSQL's client"
+    done
     [ -z "${AUREOLE_ARCHIVE_PASSWORD_FILE:-}" ] || PGPASSWORD=$(cat "$AUREOLE_ARCHIVE_PASSWORD_FILE")
     [ -z "${PGPASSWORD:-}" ] || export PGPASSWORD
 fi
@@ -79,10 +100,46 @@ for file in "${files[@]}"; do
         [ "$members" -le ${#files[@]} ] || refuse "the backup has ${#files[@]} of $members coordinators: restore all of them, or use --part on each machine"
     fi
 done
+
+in_place=yes number=0 routes=
+for folder in "$work"/*; do
+    config=$folder/node.toml name=$(basename "$folder") number=$((number + 1))
+    data_dir=$(setting "$config" '' data_dir) archive=$(setting "$config" archive url) store=$(setting "$config" depot.s3 url)
+    [ "$(realpath -m "${data_dir:-/}")" = "$(realpath -m "$parent/$name")" ] || in_place=no
+    if [ -n "$trial" ]; then
+        [ -r "$config" ] || refuse "$name has no node.toml: keep a copy of its configuration in its folder, and back up again"
+        [ -z "$archive" ] || [ "${AUREOLE_ARCHIVE_URL:-$archive}" != "$archive" ] \
+            || refuse "a trial needs a database of its own: set AUREOLE_ARCHIVE_URL to an empty one"
+        given=${AUREOLE_STORE_URL:-$store}
+        [ -z "$store" ] || [ "${given%/}" != "${store%/}" ] \
+            || refuse "a trial needs a prefix of its own: set AUREOLE_STORE_URL to another one than $store"
+        routes+="${routes:+, }\"$(address_of "$config")\" = \"127.0.0.1:$((trial + number))\""
+    elif [ -n "$archive" ] && [ "${AUREOLE_ARCHIVE_URL:-$archive}" != "$archive" ]; then
+        echo "$name: archive.url in its node.toml differs from AUREOLE_ARCHIVE_URL: check it before the start, or use --trial" >&2
+    fi
+done
+if [ -n "$trial" ]; then
+    in_place=no number=0
+    for folder in "$work"/*; do
+        number=$((number + 1))
+        trial_config "$folder/node.toml" "$(realpath "$parent")/$(basename "$folder")" "$trial" "$number" "$routes" > "$folder/trial.toml"
+        mv "$folder/trial.toml" "$folder/node.toml"
+    done
+fi
+
 if [ -e "$backup/archive.dump" ]; then
+    # A leader sends a query every five seconds. The sessions of a lost machine can stay for hours.
+    sessions=$(sql "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'aureole'
+        AND coalesce(state_change, now()) > now() - interval '30 seconds'")
+    [ "$sessions" = 0 ] \
+        || refuse "the database in AUREOLE_ARCHIVE_URL is in use: name an empty one, or stop its coordinators and wait 30 s. Nothing was restored"
+    is_empty=$(sql "SELECT to_regclass('tasks') IS NULL")
+    [ "$is_empty" = t ] || [ "$in_place" = yes ] || [ "$replace" = yes ] \
+        || refuse "the database in AUREOLE_ARCHIVE_URL has a cluster's history: name an empty one, or add --replace-history if that cluster is gone"
     # History first: a ledger that is newer than its history would miss tasks; the other way is harmless.
     pg_restore --dbname "$AUREOLE_ARCHIVE_URL" --clean --if-exists --no-owner --no-privileges \
         --exit-on-error --single-transaction "$backup/archive.dump"
+    sql 'SET client_min_messages = warning; DROP TABLE IF EXISTS claims'
     echo "archive: restored"
 fi
 if [ -n "${AUREOLE_CACHE_URL:-}" ]; then
@@ -104,6 +161,10 @@ for file in "${files[@]}"; do
     echo "$name: restored to $parent/$name"
 done
 sync
+if [ -n "$trial" ]; then
+    echo "start each with 'aureole serve --config FOLDER/node.toml'; the trial answers at http://127.0.0.1:$trial"
+    exit
+fi
 [ "$same_log" = yes ] || echo "the log of proofs gets a new key at the start: give auditors the output of 'aureole receipts key'"
 if [ "$in_store" = yes ]; then
     echo "the blobs are in an object store; before the start, run: deployments/scripts/blobs.sh restore FOLDER s3://BUCKET/PREFIX"

@@ -69,6 +69,8 @@ digest=$(sha256sum proof | cut -d ' ' -f 1)
 "$here/backup.sh" --running backup "${folders[@]}" | grep -F 'blobs.sh save s3://my-bucket/production '
 handbook 'deployments/scripts/blobs.sh save'
 cmp proof "BLOBS/blobs/$digest"
+refused "is in use" "$here/blobs.sh" restore BLOBS s3://my-bucket/production
+"$here/blobs.sh" repair BLOBS s3://my-bucket/production
 "$here/stop-services.sh" > /dev/null
 rm -rf "${folders[@]}"
 

@@ -15,6 +15,7 @@ mod archive;
 mod backup;
 mod ceremony;
 mod clocks;
+mod copies;
 mod direct;
 mod disks;
 mod drain;

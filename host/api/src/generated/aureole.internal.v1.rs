@@ -3726,7 +3726,7 @@ pub struct KnownMember {
     #[prost(uint64, tag = "3")]
     pub since: u64,
 }
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct HelloReply {
     #[prost(uint64, tag = "1")]
     pub member: u64,
@@ -3748,6 +3748,12 @@ pub struct HelloReply {
     /// Whether a membership change that the caller has not seen has removed the caller.
     #[prost(bool, optional, tag = "7")]
     pub removed: ::core::option::Option<bool>,
+    /// Digests of the settings that all members must share, by name.
+    #[prost(map = "string, string", tag = "8")]
+    pub settings: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
 }
 /// Generated client implementations.
 pub mod raft_client {

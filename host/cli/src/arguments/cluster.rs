@@ -103,8 +103,8 @@ pub(crate) enum Cluster {
     /// Every coordinator needs `depot.s3` in its configuration first. The cluster keeps working.
     /// After an interruption, run the command again.
     MoveBlobs {
-        /// After a restore: remove unused blobs from the store again. The cluster that the backup
-        /// was taken from must be gone, because its newer proofs are removed
+        /// After a restore: remove unused blobs from the store again. Every other copy of the
+        /// cluster that used the prefix must be gone for good, because its proofs are removed
         #[arg(long)]
         take_over: bool,
         #[command(flatten)]

@@ -1,5 +1,6 @@
 //! Connections between the processes of a cluster: TLS, or plain on the loopback interface.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,6 +39,8 @@ pub enum Transport {
     Plain,
     /// Mutually authenticated.
     Tls(Arc<Identity>),
+    /// One of the others, with a replacement for each address that it may connect to.
+    Confined(Box<Self>, BTreeMap<String, String>),
 }
 
 /// Why a connection cannot be set up.
@@ -59,6 +62,12 @@ pub enum TransportError {
         /// The address.
         address: String,
     },
+    /// A trial would connect to a coordinator of the original cluster.
+    #[error("{address} is not in cluster.routes: add the address to use in its place")]
+    NoRoute {
+        /// The address.
+        address: String,
+    },
     /// The certificate or key is not accepted.
     #[error("the certificate or key of this process is not usable")]
     Identity(#[source] tonic::transport::Error),
@@ -67,13 +76,30 @@ pub enum TransportError {
 // === impl Transport ===
 
 impl Transport {
+    /// Connects only along these routes, if there are any. A restored ledger names the original's
+    /// coordinators, and those would take the copy's messages for their peers'.
+    #[must_use]
+    pub fn confined_to(self, routes: &BTreeMap<String, String>) -> Self {
+        match routes.is_empty() {
+            true => self,
+            false => Self::Confined(Box::new(self), routes.clone()),
+        }
+    }
+
+    /// This process's certificate and key, if it uses TLS.
+    #[must_use]
+    pub fn identity(&self) -> Option<&Identity> {
+        match self {
+            Self::Plain => None,
+            Self::Tls(identity) => Some(identity),
+            Self::Confined(inner, _) => inner.identity(),
+        }
+    }
+
     /// When this process's certificate expires, in seconds since 1970; `None` without one.
     #[must_use]
     pub fn certificate_ends(&self) -> Option<u64> {
-        match self {
-            Self::Plain => None,
-            Self::Tls(identity) => identity.expires_at(),
-        }
+        self.identity()?.expires_at()
     }
 
     /// A server for this process's services. A client certificate is optional, but must belong to
@@ -87,9 +113,9 @@ impl Transport {
             .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
             .max_concurrent_streams(STREAMS_MAX)
             .http2_max_local_error_reset_streams(Some(FAULTS_MAX));
-        match self {
-            Self::Plain => Ok(server),
-            Self::Tls(identity) => {
+        match self.identity() {
+            None => Ok(server),
+            Some(identity) => {
                 let tls = ServerTlsConfig::new()
                     .identity(tls_identity(identity))
                     .client_ca_root(Certificate::from_pem(identity.authority()))
@@ -106,6 +132,12 @@ impl Transport {
     /// [`TransportError`]: the address is invalid or not allowed, or the identity is unusable.
     pub fn endpoint(&self, address: &str) -> Result<Endpoint, TransportError> {
         match self {
+            Self::Confined(inner, routes) => match routes.get(address) {
+                Some(instead) => inner.endpoint(instead),
+                None => Err(TransportError::NoRoute {
+                    address: address.escape_debug().to_string(),
+                }),
+            },
             Self::Plain => {
                 let loopback = is_loopback(address).ok_or_else(|| bad(address))?;
                 if !loopback {
@@ -129,9 +161,9 @@ impl Transport {
     /// A guard that restricts a service to the given roles.
     #[must_use]
     pub fn guard(&self, allowed: &'static [Role]) -> Guard {
-        match self {
-            Self::Plain => Guard::open(),
-            Self::Tls(identity) => Guard::of(&identity.name().cluster, allowed),
+        match self.identity() {
+            None => Guard::open(),
+            Some(identity) => Guard::of(&identity.name().cluster, allowed),
         }
     }
 }
@@ -224,6 +256,18 @@ mod tests {
                 "{far}"
             );
         }
+    }
+
+    #[test]
+    fn a_confined_transport_connects_only_along_its_routes() {
+        let routes = [("127.0.0.1:1".to_owned(), "127.0.0.1:2".to_owned())];
+        let confined = Transport::Plain.confined_to(&routes.into());
+        assert_eq!(
+            confined.endpoint("127.0.0.1:1").unwrap().uri().port_u16(),
+            Some(2)
+        );
+        let refused = confined.endpoint("127.0.0.1:3").unwrap_err();
+        assert!(matches!(refused, TransportError::NoRoute { .. }));
     }
 
     #[test]

@@ -18,6 +18,7 @@
 //! not in Raft's log; the ledger only refers to them.
 
 mod breakers;
+mod claim;
 mod client;
 mod collect;
 mod direct;

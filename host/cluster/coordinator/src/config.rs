@@ -25,6 +25,8 @@ pub struct Config {
     /// Why this member must remain a group of one, if it must. Shown to operators who try to add
     /// another member. Default: none.
     pub stays_alone: Option<String>,
+    /// Digests of the settings that a new member must share with the leader, by name. Default: none.
+    pub settings: BTreeMap<String, String>,
     /// Folder of the log and the snapshot. It must not be shared with another coordinator.
     pub dir: PathBuf,
     /// Folder of the tiles of the log of proofs. Default `receipts` in `dir`.
@@ -97,6 +99,7 @@ impl Config {
             address: String::new(),
             founding: Founding::Alone,
             stays_alone: None,
+            settings: BTreeMap::new(),
             receipts_dir: dir.join("receipts"),
             dir,
             heartbeat: Timeouts::DEFAULT.heartbeat,

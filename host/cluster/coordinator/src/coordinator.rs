@@ -1,7 +1,9 @@
 //! A coordinator: one member of the Raft group, with its public interface.
 
+mod claims;
+
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use aureole_api::internal::v1::members_server::MembersServer;
@@ -19,6 +21,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+pub use self::claims::ClaimError;
 use crate::blobs::{InputStatus, KeyRing, Links, Membership, Upkeep, UpkeepSeen};
 use crate::config::{Clock, Config};
 use crate::dial::Dial;
@@ -106,6 +109,7 @@ impl Coordinator {
         } = start::member(&config, clock, dial).await?;
         let clock = Arc::clone(&group.clock);
         let inner = Arc::new(Inner {
+            folder: OnceLock::new(),
             audit: AuditRecorder::new(Arc::clone(&group), proposer.clone(), Arc::clone(&clock)),
             clock,
             facts,

@@ -92,6 +92,7 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::KeepParams { .. }
         | Command::KeepCeremony { .. }
         | Command::BranchLog { .. }
+        | Command::RecordClaim { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)
         | Command::Unused20(_)

@@ -7,6 +7,7 @@ mod halt;
 mod leader;
 mod reads;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,6 +43,8 @@ pub(crate) struct Group {
     pub(crate) address: String,
     /// Why no other member may be added, if none may.
     pub(crate) stays_alone: Option<String>,
+    /// Digests of the settings that a new member must share, by name.
+    pub(crate) settings: BTreeMap<String, String>,
     pub(crate) raft: Raft,
     pub(crate) timeouts: Timeouts,
     pub(crate) facts: Arc<Facts>,

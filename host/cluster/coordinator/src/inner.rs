@@ -1,6 +1,6 @@
 //! What the parts of a coordinator share, and how each of them proposes a command.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use aureole_api::internal::v1;
 use aureole_ledger::{AttemptRef, Command, Outcome};
@@ -16,6 +16,7 @@ use crate::machine::Facts;
 use crate::members::AuditRecorder;
 use crate::placement::Placement;
 use crate::proposer::{ProposeError, Proposer};
+use crate::receipts::CopyCheck;
 use crate::runtime::RaftRuntime;
 use crate::tally::{Note, count_times};
 use crate::traces::TraceContexts;
@@ -24,6 +25,8 @@ use crate::verify::{InputKeys, SharedVerifier};
 
 /// What the parts of a coordinator share.
 pub(crate) struct Inner {
+    /// Whether the member's folder is a copy. Set when its signer is made.
+    pub(crate) folder: OnceLock<Arc<CopyCheck>>,
     pub(crate) config: Config,
     pub(crate) clock: Arc<LedgerClock>,
     pub(crate) facts: Arc<Facts>,

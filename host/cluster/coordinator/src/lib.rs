@@ -49,7 +49,7 @@ mod wire;
 mod workers;
 
 pub use config::{Clock, Config, Founding, Simulation, SystemClock};
-pub use coordinator::{Coordinator, DiskUse, TaskView};
+pub use coordinator::{ClaimError, Coordinator, DiskUse, TaskView};
 pub use dial::{Dial, DialError, DialNothing};
 pub use events::Event;
 pub use group::{Behind, Ended, Leader, LeaderWatch};

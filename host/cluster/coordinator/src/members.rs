@@ -122,6 +122,20 @@ pub enum MemberError {
         /// The cluster's level.
         cluster: u32,
     },
+    /// The member to be added would behave differently as a leader.
+    #[error(
+        "member {id} at {address} differs from the leader in {}: copy that from the leader's \
+         machine, restart member {id}, and add it again",
+        settings.join(", ")
+    )]
+    OtherSettings {
+        /// The member's id.
+        id: u64,
+        /// The address.
+        address: String,
+        /// The names of the settings that differ.
+        settings: Vec<String>,
+    },
     /// The id is that of a member with another disk.
     #[error(
         "member {id} belongs to the group with another disk: if that disk is lost, remove member \

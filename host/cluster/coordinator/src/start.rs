@@ -135,6 +135,7 @@ fn joined(
             identity,
             address: config.address.clone(),
             stays_alone: config.stays_alone.clone(),
+            settings: config.settings.clone(),
             leader: watch_leader(&raft, misses_leader.subscribe(), timeouts),
             timeouts,
             raft,

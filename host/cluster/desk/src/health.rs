@@ -167,7 +167,9 @@ pub async fn of_follower(history: &History, coordinator: &Coordinator) -> Option
             let asked = tokio::time::timeout(ARCHIVE_TIMEOUT, recognise(coordinator, archive));
             match asked.await {
                 Ok(Ok(_)) => return None,
-                Ok(Err(UnusableArchive::Archive(_))) | Err(_) => "does not answer",
+                Ok(Err(UnusableArchive::Archive(_) | UnusableArchive::Claim(_))) | Err(_) => {
+                    "does not answer"
+                }
                 Ok(Err(_)) => "is not the cluster's archive on",
             }
         }
@@ -225,11 +227,13 @@ async fn archive(desk: &Desk) -> Vec<Check> {
             tracing::debug!(error, "the archive does not answer");
             (check(ARCHIVE, false, WAITING.to_owned()), None)
         }
+        Ok(Err(UnusableArchive::Claim(_))) | Err(_) => {
+            (check(ARCHIVE, false, WAITING.to_owned()), None)
+        }
         Ok(Err(unknown)) => (
             check(ARCHIVE, false, UNUSED.to_owned()),
             Some(check(ARCHIVE_KNOWN, false, unknown.to_string())),
         ),
-        Err(_) => (check(ARCHIVE, false, WAITING.to_owned()), None),
     };
     [state, buffer].into_iter().chain(known).collect()
 }

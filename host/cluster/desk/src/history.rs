@@ -10,6 +10,7 @@
 //! not read the file. An archive other than the one recorded in the ledger is treated as
 //! unavailable (see `known`).
 
+mod claim;
 mod known;
 
 use std::sync::Arc;

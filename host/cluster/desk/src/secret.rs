@@ -54,7 +54,7 @@ impl Secret {
     }
 
     /// Computes the HMAC of a purpose and some parts, each prefixed with its length.
-    pub(crate) fn digest(&self, purpose: &str, parts: &[&[u8]]) -> Digest {
+    pub fn digest(&self, purpose: &str, parts: &[&[u8]]) -> Digest {
         // HMAC pads keys to a block (RFC 2104). Padding here avoids the constructor for slices,
         // which is fallible for the sake of other MACs.
         let mut block = [0; 64];

@@ -39,13 +39,14 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 10]),
-        8 | 9 => Some(&[0; 8]),
-        10 => Some(&[0; 7]),
-        11 => Some(&[0; 6]),
-        12 => Some(&[0; 4]),
-        13 => Some(&[0; 3]),
-        14 | STATE_VERSION => Some(&[]),
+        LEVEL_0_VERSION => Some(&[0; 11]),
+        8 | 9 => Some(&[0; 9]),
+        10 => Some(&[0; 8]),
+        11 => Some(&[0; 7]),
+        12 => Some(&[0; 5]),
+        13 => Some(&[0; 4]),
+        14 => Some(&[0; 1]),
+        STATE_VERSION => Some(&[]),
         _ => None,
     }
 }

@@ -14,6 +14,7 @@
 mod attempts;
 mod ceremony;
 mod circuits;
+mod claims;
 mod cluster;
 mod endings;
 mod log;
@@ -36,6 +37,7 @@ pub use self::attempts::{
 };
 pub use self::ceremony::{KeepCeremony, KeepParams};
 pub use self::circuits::RegisterCircuit;
+pub use self::claims::{RecordClaim, SharedService};
 pub use self::cluster::{ArchiveActs, MarkArchive, RaiseLevel, RecordAct};
 pub use self::endings::{
     ExpireLease, ExpireTask, Expiry, FailAttempt, LoseLease, OutgrowWorker, RefuseTask,
@@ -173,6 +175,9 @@ commands! {
     level 7: [
         CompleteMeasured at complete.now,
         FailMeasured at fail.now,
+    ]
+    level 8: [
+        RecordClaim,
     ]
 }
 

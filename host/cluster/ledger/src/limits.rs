@@ -336,3 +336,7 @@ pub const PENDING_EVENTS_MAX: u64 = 200_000;
 
 /// Ended deliveries remembered with a webhook, the newest ones.
 pub const DELIVERIES_KEPT: usize = 100;
+
+/// Claims that are remembered for each service. A late write or a lagging replica can show an earlier
+/// one: this covers twenty minutes of the archive's claims, and four hours of the store's.
+pub const CLAIMS_KEPT: usize = 256;

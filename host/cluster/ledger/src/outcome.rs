@@ -139,6 +139,8 @@ pub enum Outcome {
     ParamsKept,
     /// The log of proofs has a new key and origin.
     LogBranched,
+    /// The claim may be written to its service.
+    ClaimRecorded,
 }
 
 /// A leaf that a command appended to the log of proofs.

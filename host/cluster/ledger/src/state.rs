@@ -32,7 +32,7 @@ use self::spent::SpentKeys;
 use self::tenants::Names;
 use crate::audit::Trail;
 use crate::bill::Bills;
-use crate::commands::LogBranch;
+use crate::commands::{LogBranch, SharedService};
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest,
     Distrust, KeyId, KeyRecord, Millis, Pace, PluginRecord, Priority, Reservation, Revocation,
@@ -107,6 +107,8 @@ pub(crate) struct Facts {
     pub(crate) ceremonies: BTreeMap<String, BTreeMap<u32, Digest>>,
     /// What tenants can be billed for.
     pub(crate) bills: Bills,
+    /// The newest claims on each service, oldest first.
+    pub(crate) claims: BTreeMap<SharedService, Vec<u64>>,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

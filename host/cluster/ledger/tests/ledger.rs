@@ -21,6 +21,8 @@ mod bills;
 mod charges;
 #[path = "ledger/circuits.rs"]
 mod circuits;
+#[path = "ledger/claims.rs"]
+mod claims;
 #[path = "ledger/codec.rs"]
 mod codec;
 #[path = "ledger/deadlines.rs"]

@@ -132,7 +132,11 @@ impl Archivist {
     /// one.
     async fn recognises(&mut self, archive: &SharedArchive) -> bool {
         let coordinator = &self.desk.coordinator;
-        let mark = match recognise(coordinator, archive).await {
+        let claimed = async {
+            let mark = recognise(coordinator, archive).await?;
+            self.desk.history.claim(coordinator).await.map(|()| mark)
+        };
+        let mark = match claimed.await {
             Ok(mark) => mark,
             Err(why) => {
                 self.log_once(Some(causes(&why)));

@@ -6,6 +6,7 @@ mod ceremony;
 mod coordinator;
 mod params;
 mod runtimes;
+mod settings;
 mod worker;
 
 use std::io;
@@ -149,7 +150,7 @@ impl Node {
             None => Meters::default(),
         };
         let mut sources = Sources::new(meters.clone(), config.role_names());
-        let transport = transport(&config)?;
+        let transport = transport(&config)?.confined_to(&config.cluster.routes);
         sources.certificate_ends = transport.certificate_ends();
         let stop = CancellationToken::new();
         let cache = config.cache.open()?;

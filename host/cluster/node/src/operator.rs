@@ -277,7 +277,7 @@ impl Operator {
             }
             false => Transport::Plain,
         };
-        Self::new(&address, &transport)
+        Self::new(&address, &transport.confined_to(&config.cluster.routes))
     }
 
     /// The cluster's status as the leader sees it or, with `local`, as the asked member does.

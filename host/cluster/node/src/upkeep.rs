@@ -12,6 +12,7 @@ use aureole_coordinator::blobs::{
     CollectedReport, Collector, MemberCollected, Replicated, collect_everywhere, move_blobs,
 };
 use aureole_coordinator::{Coordinator, Requester};
+use aureole_ledger::commands::SharedService;
 use aureole_ledger::{Act, ArchiveMark};
 use aureole_store::SharedArchive;
 use tonic::{Request, Response, Status};
@@ -21,6 +22,10 @@ use crate::history::{AcceptedRoots, ArchiveRoots, UnusableArchive, missing, reco
 /// How long this member may take to apply what the leader has committed, and the polling interval.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 const APPLY_PAUSE: Duration = Duration::from_millis(50);
+
+/// An archive with a younger claim is in use. A leader renews its claim every five seconds, or every
+/// twenty after failures.
+const CLAIM_LASTS: Duration = Duration::from_secs(30);
 
 /// The `Upkeep` gRPC service for operators.
 #[derive(Debug)]
@@ -60,6 +65,7 @@ impl UpkeepService {
         match recognise(&self.coordinator, archive).await {
             Ok(mark) => Ok((Some(mark), None)),
             Err(UnusableArchive::Archive(error)) => Err(away(&error)),
+            Err(UnusableArchive::Claim(error)) => Err(away(&error)),
             Err(unknown) => Ok((Some(mark), Some(unknown))),
         }
     }
@@ -84,11 +90,41 @@ impl UpkeepService {
         })
     }
 
+    /// Removes another cluster's claim from the configured archive, unless that cluster runs.
+    async fn remove_foreign_claim(&self) -> Result<(), Status> {
+        let away = |error: &dyn Error| Status::unavailable(causes(error));
+        let Some(archive) = &self.archive else {
+            return Ok(());
+        };
+        let Some(found) = archive.claim().await.map_err(|error| away(&error))? else {
+            return Ok(());
+        };
+        let foreign = self
+            .coordinator
+            .foreign_claims(SharedService::Archive, &[found.claim])
+            .await;
+        if foreign.map_err(|error| away(&error))?.is_empty() {
+            return Ok(());
+        }
+        if found.age >= CLAIM_LASTS {
+            let removed = archive.replace_claim(Some(found.claim), None).await;
+            if removed.map_err(|error| away(&error))? {
+                return Ok(());
+            }
+        }
+        Err(Status::failed_precondition(format!(
+            "the database in archive.url is in use: another cluster wrote to it within the last {} s. \
+             Give this cluster a database of its own, or stop the other one and wait that long",
+            CLAIM_LASTS.as_secs()
+        )))
+    }
+
     /// Makes the configured archive the cluster's. Works on a follower too.
     async fn accept(&self, mark: Option<ArchiveMark>, actor: &str) -> Result<(), Status> {
         let act = Act::ArchiveAccepted { mark };
         let permitted = self.coordinator.permits(act.level());
         permitted.map_err(|why| Status::failed_precondition(why.to_string()))?;
+        self.remove_foreign_claim().await?;
         self.coordinator.record(act, actor).await;
         let applied = async {
             while self.configured_archive().await?.1.is_some() {

@@ -71,6 +71,20 @@ pub trait Archive: Send + Sync + fmt::Debug + 'static {
     /// database is another archive than `known`, or has a lower mark.
     async fn raise_mark(&self, known: ArchiveMark) -> Result<Option<ArchiveMark>, ArchiveError>;
 
+    /// The claim of the cluster that writes here. An archive that clusters cannot share has none.
+    async fn claim(&self) -> Result<Option<ArchiveClaim>, ArchiveError> {
+        Ok(None)
+    }
+
+    /// Replaces or removes the claim. Returns false, and changes nothing, if it is not the old one.
+    async fn replace_claim(
+        &self,
+        _old: Option<u64>,
+        _new: Option<u64>,
+    ) -> Result<bool, ArchiveError> {
+        Ok(true)
+    }
+
     /// What the database's own clock shows, milliseconds since 1970.
     async fn now_ms(&self) -> Result<u64, ArchiveError>;
 
@@ -79,6 +93,15 @@ pub trait Archive: Send + Sync + fmt::Debug + 'static {
 
     /// Closes the connections; what was put before is on disk already.
     async fn close(&self);
+}
+
+/// Says which copy of a cluster writes to an archive.
+#[derive(Clone, Copy, Debug)]
+pub struct ArchiveClaim {
+    /// A random number that this copy's ledger has.
+    pub claim: u64,
+    /// The time since it was written, by the database's clock.
+    pub age: Duration,
 }
 
 /// Where an archive is.

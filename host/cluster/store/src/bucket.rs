@@ -5,6 +5,7 @@
 //! PREFIX/owner          the cluster that uses this prefix
 //! PREFIX/members/ID     a coordinator that is configured with this prefix
 //! PREFIX/home           present once new blobs go here; names the history that may remove blobs
+//! PREFIX/claims/N       a copy of the cluster that uses this prefix: see `claims.rs`
 //! PREFIX/clock          written to learn the store's time
 //! PREFIX/health/ID      written by that coordinator to test the store
 //! PREFIX/keys/..        files that workers share: see `direct.rs`
@@ -14,6 +15,7 @@
 //! digest. No blob is touched before the owner mark was checked.
 
 mod address;
+mod claims;
 #[cfg(feature = "services")]
 mod credentials;
 mod direct;
@@ -45,6 +47,7 @@ use objects::{Body, Objects};
 pub use address::Address;
 pub use direct::{SharedFile, SharedName};
 pub use health::RequestCounts;
+pub use inventory::UnusedBlobs;
 pub use objects::{AccessKey, S3Config};
 
 /// The folder of the blobs below the prefix.

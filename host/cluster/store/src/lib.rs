@@ -30,13 +30,15 @@ mod vault;
 #[cfg(feature = "services")]
 pub use archive::PostgresArchive;
 pub use archive::{
-    ActFilter, Archive, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask, Cursor, Expiry,
-    Order, Page, PostgresConfig, Retention, SchemaStep, SharedArchive, SqliteArchive, TaskFilter,
-    migrate, open_archive, schema_steps,
+    ActFilter, Archive, ArchiveClaim, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask,
+    Cursor, Expiry, Order, Page, PostgresConfig, Retention, SchemaStep, SharedArchive,
+    SqliteArchive, TaskFilter, migrate, open_archive, schema_steps,
 };
 pub use aureole_ledger::{Digest, TaskId};
 pub use blobs::{BlobSource, BlobStore, Blobs, IsReferenced, SharedBlobs};
-pub use bucket::{AccessKey, Address, Bucket, RequestCounts, S3Config, SharedFile, SharedName};
+pub use bucket::{
+    AccessKey, Address, Bucket, RequestCounts, S3Config, SharedFile, SharedName, UnusedBlobs,
+};
 pub use cache::{Admission, Cache, CacheConfig, CacheError, Lock, RateLimit};
 pub use depot::{
     BlobFile, BlobInfo, Collected, Depot, DepotConfig, DepotError, FileSystem, Incoming, Probe,

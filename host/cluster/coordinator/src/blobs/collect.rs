@@ -4,8 +4,8 @@
 //! It is also kept for a grace period after it was stored, because a reference may follow. A later
 //! reference always comes with storing the blob again, which renews its age.
 //!
-//! In an object store only the leader removes blobs. Each member then empties its own disk of the
-//! old blobs that the store has.
+//! In an object store only the leader removes blobs, and only while no copy of the cluster uses the
+//! prefix. Each member empties its own disk of the old blobs that the store has.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -19,11 +19,11 @@ use aureole_ledger::Digest;
 use aureole_store::{BlobStore as _, Bucket, Collected, Depot, DepotError};
 use thiserror::Error;
 
+use super::claim::StoreClaim;
 use super::client::PeerError;
 use super::limits::{COLLECT_GRACE, COLLECT_PATIENCE, COLLECTED_LISTED_MAX};
-use super::moving::history;
 use super::replicated::Replicated;
-use crate::Coordinator;
+use crate::{ClaimError, Coordinator};
 
 /// A source of references could not list its blobs.
 pub type RootsError = Box<dyn Error + Send + Sync>;
@@ -56,6 +56,9 @@ pub enum CollectError {
          move-blobs --take-over`"
     )]
     OtherHistory,
+    /// Another copy of the cluster could not be ruled out.
+    #[error("nothing is removed from the object store, because this cluster could not claim it")]
+    Claim(#[from] ClaimError),
     /// Another member failed.
     #[error("another member could not remove its unused blobs")]
     Peer(#[from] PeerError),
@@ -67,7 +70,7 @@ pub struct Collector {
     depot: Depot,
     roots: Arc<[Arc<dyn Roots>]>,
     grace: Duration,
-    bucket: Option<(Bucket, Coordinator)>,
+    bucket: Option<Arc<StoreClaim>>,
 }
 
 /// The result of garbage collection on one member.
@@ -117,8 +120,12 @@ impl Collector {
     /// Adds the object store of this member's configuration.
     #[must_use]
     pub fn with_bucket(self, bucket: Option<Bucket>, coordinator: &Coordinator) -> Self {
-        let bucket = bucket.map(|bucket| (bucket, coordinator.clone()));
+        let bucket = bucket.map(|bucket| Arc::new(StoreClaim::new(bucket, coordinator.clone())));
         Self { bucket, ..self }
+    }
+
+    pub(super) fn claim(&self) -> Option<&StoreClaim> {
+        self.bucket.as_deref()
     }
 
     /// Returns the blobs that a collection would remove from their home if `roots` were all references.
@@ -147,16 +154,15 @@ impl Collector {
     /// Collects in the bucket, and reports only that. A follower counts, and removes nothing there.
     async fn collect_bucket(
         &self,
-        (bucket, coordinator): &(Bucket, Coordinator),
+        claim: &StoreClaim,
         referenced: BTreeSet<Digest>,
         dry_run: bool,
     ) -> Result<Collected, CollectError> {
-        let (referenced, is_leading) = (Arc::new(referenced), coordinator.is_leading());
-        let rules = bucket.is_ruled_by(history(coordinator)).await?;
+        let (referenced, is_leading) = (Arc::new(referenced), claim.coordinator.is_leading());
+        let bucket = &claim.bucket;
         let used = Arc::clone(&referenced);
         let is_used = Arc::new(move |digest: &Digest| used.contains(digest));
-        let removes = rules && is_leading && !dry_run;
-        let mut collected = bucket.collect(is_used, self.grace, !removes).await?;
+        let unused = bucket.unused(is_used, self.grace).await?;
         if !dry_run {
             let cached = self.depot.list().await?.into_iter().map(|blob| blob.digest);
             let needed = cached.filter(|it| referenced.contains(it)).collect();
@@ -164,10 +170,16 @@ impl Collector {
             let stays = move |digest: &Digest| only_here.contains(digest);
             self.depot.collect(stays, self.grace, false).await?;
         }
+        if is_leading && !dry_run {
+            claim.confirm(!unused.is_empty()).await?;
+            return Ok(bucket.remove_unused(unused).await?);
+        }
+        claim.check().await?;
+        let mut collected = unused.report();
         if !is_leading {
             collected.removed.clear();
         }
-        rules.then_some(collected).ok_or(CollectError::OtherHistory)
+        Ok(collected)
     }
 
     /// Removes this member's unreferenced blobs. A dry run only lists them.
@@ -177,7 +189,7 @@ impl Collector {
     pub async fn collect(&self, dry_run: bool) -> Result<Collected, CollectError> {
         let referenced = self.referenced().await.map_err(CollectError::Roots)?;
         let collected = match &self.bucket {
-            Some(home) if home.0.is_home() => {
+            Some(home) if home.bucket.is_home() => {
                 self.collect_bucket(home, referenced, dry_run).await?
             }
             _ => {

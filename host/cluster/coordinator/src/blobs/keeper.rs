@@ -40,9 +40,9 @@ use super::limits::{
     AUDIT_EVERY, COLLECT_EVERY, ORPHAN_GRACE, PULLS_QUEUED_MAX, REPAIR_BYTES_PER_SECOND,
     REPAIR_EVERY, SCRUB_BYTES_PER_SECOND, SWITCH_EVERY,
 };
-use super::moving;
 use super::references::{of_circuit, of_plugin, of_task};
 use super::replicated::Replicated;
+use super::{claim, moving};
 use crate::Coordinator;
 use crate::events::Event;
 
@@ -194,6 +194,11 @@ impl Keeper {
             tokio::spawn(probe::run(Arc::clone(&shared))),
             tokio::spawn(scrub::run(Arc::clone(&shared))),
             tokio::spawn(switch(Arc::clone(&shared))),
+            tokio::spawn(claim::run(
+                shared.coordinator.clone(),
+                shared.collector.clone(),
+                stop.clone(),
+            )),
             tokio::spawn(collect(Arc::clone(&shared))),
         ];
         tasks.extend(archive.map(|archive| tokio::spawn(archived::run(shared, archive))));
@@ -334,7 +339,12 @@ async fn collect(shared: Arc<Shared>) {
             tracing::warn!(%error, "unused blobs are not removed in this round");
             continue;
         }
-        if let Err(error) = shared.collector.collect(false).await {
+        let collected = tokio::select! {
+            // A collection in an object store waits for other copies of the cluster.
+            () = shared.stop.cancelled(), if shared.collector.claim().is_some() => return,
+            collected = shared.collector.collect(false) => collected,
+        };
+        if let Err(error) = collected {
             tracing::warn!(
                 error = &error as &dyn std::error::Error,
                 "unused blobs could not be removed"

@@ -128,3 +128,16 @@ pub(super) const PROBE_EVERY: Duration = Duration::from_secs(2);
 /// How often a member tests an object store without failures. Each test is a write, which costs
 /// money and leaves a version in a bucket that keeps them.
 pub(super) const QUIET_PROBE_EVERY: Duration = Duration::from_secs(60);
+
+/// How often the leader checks that its claim is still in the object store. Each check is a listing.
+pub(super) const CLAIM_CHECK_EVERY: Duration = Duration::from_secs(5);
+
+/// How often it replaces the claim. The blobs since the last claim must still be in the disks' cache,
+/// and `blobs.sh` takes a prefix for unused after two such periods.
+pub(super) const CLAIM_RENEW_EVERY: Duration = Duration::from_secs(60);
+
+/// How long a collection waits for another copy's claim: a check, an election and a slow request.
+pub(super) const CLAIM_ANSWER_WAIT: Duration = Duration::from_secs(15);
+
+/// How long a last claim may delay a stop.
+pub(super) const CLAIM_AT_STOP_PATIENCE: Duration = Duration::from_secs(2);

@@ -13,9 +13,12 @@ use futures::{StreamExt as _, stream};
 use thiserror::Error;
 use tokio::time::Instant;
 
-use super::collect::{Roots as _, RootsError};
+use super::claim;
+use super::collect::{CollectError, Roots as _, RootsError};
 use super::keeper::ArchivedBlobs;
-use super::limits::{MEMBERS_PATIENCE, MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE, SWITCH_EVERY};
+use super::limits::{
+    CAUGHT_UP_PAUSE, MEMBERS_PATIENCE, MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE, SWITCH_EVERY,
+};
 use super::replicated::Replicated;
 use crate::Coordinator;
 
@@ -46,6 +49,9 @@ pub enum MoveError {
     /// The store, a disk or a member failed.
     #[error("the move was interrupted; run the command again to go on")]
     Interrupted(#[from] DepotError),
+    /// The claims in the store could not be read or changed.
+    #[error("the claims in the object store could not be checked; run the command again")]
+    Claims(#[from] CollectError),
 }
 
 /// Names the cluster's history. Each restore from a backup begins another one.
@@ -84,6 +90,11 @@ pub async fn move_blobs(
     take_over: bool,
 ) -> Result<MoveBlobsReply, MoveError> {
     let bucket = replicated.bucket().ok_or(MoveError::NotConfigured)?;
+    // A restored cluster records its new history within a second of its first election.
+    let until = Instant::now() + MEMBERS_PATIENCE;
+    while coordinator.check_settled().is_err() && Instant::now() < until {
+        tokio::time::sleep(CAUGHT_UP_PAUSE).await;
+    }
     // A member that has just started needs a moment to announce itself.
     let until = Instant::now() + MEMBERS_PATIENCE;
     while let Err(error) = switch(coordinator, replicated, bucket).await {
@@ -93,7 +104,7 @@ pub async fn move_blobs(
         tokio::time::sleep(SWITCH_EVERY).await;
     }
     if take_over {
-        bucket.take_over(history(coordinator)).await?;
+        claim::take_over(coordinator, bucket).await?;
     }
     let begun = Instant::now();
     let referenced = needed(coordinator, archive)
@@ -106,7 +117,7 @@ pub async fn move_blobs(
         url: bucket.url().to_owned(),
         referenced: referenced.len() as u64,
         missing: missing.len() as u64,
-        collects: bucket.is_ruled_by(history(coordinator)).await?,
+        collects: claim::is_sole_user(coordinator, bucket).await?,
         ..MoveBlobsReply::default()
     };
     let until = Instant::now() + step(begun.elapsed());

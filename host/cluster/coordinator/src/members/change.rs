@@ -99,6 +99,21 @@ impl Group {
                 cluster,
             });
         }
+        // Another build may report other settings, or none.
+        let mut differing = self.settings.clone();
+        differing.retain(|name, ours| {
+            hello
+                .settings
+                .get(name)
+                .is_some_and(|theirs| theirs != ours)
+        });
+        if !differing.is_empty() && !self.voters().contains(&id) {
+            return Err(MemberError::OtherSettings {
+                id,
+                address: address.to_owned(),
+                settings: differing.into_keys().collect(),
+            });
+        }
         Ok(Member {
             address: address.to_owned(),
             incarnation: hello.incarnation,

@@ -209,6 +209,7 @@ impl MemberError {
             | Self::Another { .. }
             | Self::NotEmpty { .. }
             | Self::Earlier { .. }
+            | Self::OtherSettings { .. }
             | Self::LostDisk { .. }
             | Self::Learner { .. }
             | Self::Refused { .. } => Code::FailedPrecondition,

@@ -50,7 +50,7 @@ impl CopyCheck {
         }
     }
 
-    pub(super) fn is_copy(&self) -> bool {
+    pub(crate) fn is_copy(&self) -> bool {
         self.is_copy.load(Ordering::SeqCst)
     }
 

@@ -97,10 +97,12 @@ pub struct CheckpointSigner {
 impl CheckpointSigner {
     /// Creates a signer with the log key, which all members share.
     pub fn new(coordinator: Coordinator, key: SignerKey, folder: CopyCheck) -> Self {
+        let folder = Arc::new(folder);
+        coordinator.attach_folder(Arc::clone(&folder));
         Self {
             coordinator,
             first: Arc::new(key),
-            folder: Arc::new(folder),
+            folder,
             settling: Arc::default(),
         }
     }

@@ -8,13 +8,15 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use aureole_coordinator::Coordinator;
 use aureole_coordinator::blobs::{ArchivedBlobs, ArchivedPage, Roots, RootsError};
+use aureole_coordinator::{ClaimError, Coordinator};
 use aureole_ledger::{ArchiveId, ArchiveMark, Digest, State};
 use aureole_store::{
     ARCHIVE_PAGE_MAX, ActFilter, ArchiveError, ArchivedTask, Cursor, Order, SharedArchive,
     TaskFilter,
 };
+
+use super::claim::own_claim;
 
 /// Why the configured archive cannot be used as the cluster's.
 #[derive(Debug, thiserror::Error)]
@@ -43,6 +45,16 @@ pub enum UnusableArchive {
         "history is in the archive {known}, but this coordinator has no archive configured: see archive.url"
     )]
     Missing { known: ArchiveId },
+    /// Another copy of the cluster writes to it.
+    #[error(
+        "the database in archive.url belongs to another copy of this cluster, as after a restore: give \
+         this copy a database of its own, or run `aureole cluster archive --accept` once the other \
+         copy is gone for good"
+    )]
+    Claimed,
+    /// Its claim cannot be judged or renewed now.
+    #[error("the claim on the database could not be checked")]
+    Claim(#[from] ClaimError),
 }
 
 /// The archive as a source of references: the blobs that it refers to are kept, and fetched if they
@@ -88,6 +100,7 @@ pub async fn recognise(
         }
         None => {}
     }
+    own_claim(coordinator, archive).await?;
     Ok(found)
 }
 

@@ -31,6 +31,8 @@ pub struct BranchLog {
 impl BranchLog {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         state.facts_mut().log_branch = Some(self.branch);
+        // The claims in the backup are the original's.
+        state.facts_mut().claims.clear();
         Ok(Outcome::LogBranched)
     }
 }

@@ -4,6 +4,7 @@ use std::any::type_name;
 
 use aureole_ledger::commands::{
     CancelTask, ChangeWebhook, CompleteTask, FailAttempt, RaiseLevel, RecordAct, RenewLeases,
+    SharedService,
 };
 use aureole_ledger::limits::{COMMAND_BYTES_MAX, RENEWALS_MAX};
 use aureole_ledger::{
@@ -247,7 +248,7 @@ fn has_variants<T: DeserializeOwned>(by_level: [usize; LEVELS]) {
 /// `Command::level`.
 #[test]
 fn each_level_has_its_commands_and_what_stands_in_them() {
-    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 43]);
+    has_variants::<Command>([34, 36, 36, 37, 38, 40, 41, 43, 44]);
     has_variants::<Act>([12, 13, 13, 13, 13, 13, 13, 13, 13]);
     has_variants::<Completion>([3; LEVELS]);
     has_variants::<Expiry>([3; LEVELS]);
@@ -257,6 +258,7 @@ fn each_level_has_its_commands_and_what_stands_in_them() {
     has_variants::<Stage>([8; LEVELS]);
     has_variants::<Visibility>([3; LEVELS]);
     has_variants::<WebhookChange>([0, 0, 0, 3, 3, 3, 3, 3, 3]);
+    has_variants::<SharedService>([0, 0, 0, 0, 0, 0, 0, 0, 2]);
     // Bits of a webhook's set.
     has_variants::<EventKind>([3; LEVELS]);
 }
@@ -328,12 +330,12 @@ fn a_foreign_or_damaged_state_is_refused() {
     foreign[0] ^= 1;
     assert!(matches!(decode(&foreign), StateError::Header { .. }));
     let mut newer = bytes.clone();
-    newer[9] = 15;
+    newer[9] = 16;
     assert_eq!(
         decode(&newer),
         StateError::Version {
-            found: 15,
-            known: 14
+            found: 16,
+            known: 15
         }
     );
     assert!(decode(&newer).is_newer());
@@ -342,7 +344,7 @@ fn a_foreign_or_damaged_state_is_refused() {
         decode(&newer),
         StateError::Version {
             found: 1,
-            known: 14
+            known: 15
         }
     );
     assert!(!decode(&newer).is_newer());

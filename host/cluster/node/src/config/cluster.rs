@@ -55,6 +55,10 @@ pub struct Cluster {
     pub snapshot_entries: Option<NonZeroU32>,
     /// Milliseconds between Raft's heartbeats. Its other timeouts are multiples of it. Default: 200.
     pub heartbeat_ms: Option<u64>,
+    /// For a trial of a backup: the address to use in place of each member's. The process then
+    /// connects to no other coordinator.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub routes: BTreeMap<String, String>,
 }
 
 /// How a new coordinator gets into a group.
@@ -204,7 +208,13 @@ impl Cluster {
             .iter()
             .map(|address| ("cluster.coordinators", address));
         let listened = listen.iter().map(|address| ("cluster.listen", address));
-        for (key, address) in named.chain(advertised).chain(asked).chain(listened) {
+        let routed = self.routes.values().map(|to| ("cluster.routes", to));
+        for (key, address) in named
+            .chain(advertised)
+            .chain(asked)
+            .chain(listened)
+            .chain(routed)
+        {
             match is_loopback(address) {
                 None => return Err(refused(key, address, "but an address must be HOST:PORT")),
                 Some(false) if !tls.enabled => {

@@ -120,6 +120,7 @@ impl Member {
         let verifier = Arc::new(child(verifier_config));
         let mut member = member_config(config, transport)?;
         member.meters = meters;
+        member.settings = super::settings::shared(config, log_key.verifier(), &secret(config)?);
         let coordinator = Coordinator::start(
             member,
             blobs.clone(),
@@ -134,6 +135,12 @@ impl Member {
             // No submission is in flight yet, so a key without a task is an orphan.
             keys.sweep_orphans(Duration::ZERO).await?;
         }
+        // Before the upkeep, which must know whether the folder is a copy.
+        let checkpoint_signer = CheckpointSigner::new(
+            coordinator.clone(),
+            log_key,
+            CopyCheck::open(data("log.birth")),
+        );
         // In this order: a task is in the archive before the ledger forgets it.
         let archived = ArchiveRoots::shared(&coordinator, history.archive());
         let roots: Vec<Arc<dyn Roots>> = vec![Arc::new(coordinator.clone()), archived.clone()];
@@ -146,11 +153,6 @@ impl Member {
             keys.clone(),
             collector.clone(),
             Some(archived),
-        );
-        let checkpoint_signer = CheckpointSigner::new(
-            coordinator.clone(),
-            log_key,
-            CopyCheck::open(data("log.birth")),
         );
         let log_keeper = LogKeeper::start(
             LogKeeperConfig::default(),
@@ -422,7 +424,7 @@ fn member_config(
         Some(ArchivePlace::File(_)) => Some(SQLITE_REFUSES_MEMBERS.to_owned()),
         Some(ArchivePlace::Postgres(_)) | None => None,
     };
-    if let Transport::Tls(identity) = transport {
+    if let Some(identity) = transport.identity() {
         member.cluster.clone_from(&identity.name().cluster);
     }
     let members: BTreeMap<u64, String> = config.cluster.members()?;

@@ -7,6 +7,8 @@
 //! would not work with PgBouncer: it refuses them at connect, and gives each transaction another
 //! server connection.
 
+mod claim;
+
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock};
@@ -23,8 +25,8 @@ use tokio::time::timeout;
 
 use super::rows::{self, COLUMNS, stored_text, stored_time};
 use super::{
-    ActFilter, Archive, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask, Expiry, Page,
-    PostgresConfig, TaskFilter, schema,
+    ActFilter, Archive, ArchiveClaim, ArchiveError, ArchivePlace, ArchivedAct, ArchivedTask,
+    Expiry, Page, PostgresConfig, TaskFilter, schema,
 };
 use crate::limits::{
     POSTGRES_BREAKER_CALLS, POSTGRES_BREAKER_WAIT, POSTGRES_CONNECTIONS, POSTGRES_PATIENCE,
@@ -303,6 +305,18 @@ impl Archive for PostgresArchive {
         .bind(stored_time(known.through)?);
         let raised = self.rows("update its identity", raise).await?;
         raised.first().map(read_mark).transpose()
+    }
+
+    async fn claim(&self) -> Result<Option<ArchiveClaim>, ArchiveError> {
+        self.read_claim().await
+    }
+
+    async fn replace_claim(
+        &self,
+        old: Option<u64>,
+        new: Option<u64>,
+    ) -> Result<bool, ArchiveError> {
+        self.write_claim(old, new).await
     }
 
     async fn now_ms(&self) -> Result<u64, ArchiveError> {

@@ -29,6 +29,36 @@ pub(super) struct Inventory {
     damaged: BTreeSet<Digest>,
 }
 
+/// The old blobs without a reference that a listing found.
+#[derive(Debug)]
+pub struct UnusedBlobs {
+    old: Vec<BlobInfo>,
+    listed: usize,
+    unreferenced: usize,
+    grace: Duration,
+    now: SystemTime,
+}
+
+// === impl UnusedBlobs ===
+
+impl UnusedBlobs {
+    /// Whether there is nothing to remove.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.old.is_empty()
+    }
+
+    /// The result of a dry run.
+    #[must_use]
+    pub fn report(&self) -> Collected {
+        Collected {
+            removed: self.old.iter().map(|it| (it.digest, it.bytes)).collect(),
+            referenced: (self.listed - self.unreferenced) as u64,
+            young: (self.unreferenced - self.old.len()) as u64,
+        }
+    }
+}
+
 // === impl Inventory ===
 
 impl Inventory {
@@ -64,6 +94,42 @@ fn is_settled(put_at: SystemTime) -> bool {
 // === impl Bucket ===
 
 impl Bucket {
+    /// Finds the blobs that a collection would remove.
+    ///
+    /// # Errors
+    /// As [`Self::attach`].
+    pub async fn unused(
+        &self,
+        is_referenced: IsReferenced,
+        grace: Duration,
+    ) -> Result<UnusedBlobs, DepotError> {
+        let mut old = self.list().await?;
+        let (listed, now) = (old.len(), self.store_time(&old).await?);
+        old.retain(|blob| !is_referenced(&blob.digest));
+        let unreferenced = old.len();
+        old.retain(|blob| is_older(blob.put_at, grace, now));
+        Ok(UnusedBlobs {
+            old,
+            listed,
+            unreferenced,
+            grace,
+            now,
+        })
+    }
+
+    /// Removes those blobs, except the ones that were put again since.
+    ///
+    /// # Errors
+    /// As [`Self::attach`].
+    pub async fn remove_unused(&self, mut unused: UnusedBlobs) -> Result<Collected, DepotError> {
+        let (grace, now) = (unused.grace, unused.now);
+        let removals = stream::iter(unused.old).map(|blob| self.remove_old(blob, grace, now));
+        let gone: Vec<_> = removals.buffered(S3_REQUESTS_AT_ONCE).try_collect().await?;
+        unused.old = gone.into_iter().flatten().collect();
+        self.expire_shared(now).await?;
+        Ok(unused.report())
+    }
+
     pub(super) fn inventory(&self) -> MutexGuard<'_, Inventory> {
         let inventory = self.inner.inventory.lock();
         inventory.unwrap_or_else(PoisonError::into_inner)
@@ -166,21 +232,10 @@ impl BlobStore for Bucket {
         grace: Duration,
         dry_run: bool,
     ) -> Result<Collected, DepotError> {
-        let mut blobs = self.list().await?;
-        let (all, now) = (blobs.len(), self.store_time(&blobs).await?);
-        blobs.retain(|blob| !is_referenced(&blob.digest));
-        let unused = blobs.len();
-        blobs.retain(|blob| is_older(blob.put_at, grace, now));
-        if !dry_run {
-            let removals = stream::iter(blobs).map(|blob| self.remove_old(blob, grace, now));
-            let gone: Vec<_> = removals.buffered(S3_REQUESTS_AT_ONCE).try_collect().await?;
-            blobs = gone.into_iter().flatten().collect();
-            self.expire_shared(now).await?;
+        let unused = self.unused(is_referenced, grace).await?;
+        match dry_run {
+            true => Ok(unused.report()),
+            false => self.remove_unused(unused).await,
         }
-        Ok(Collected {
-            removed: blobs.iter().map(|blob| (blob.digest, blob.bytes)).collect(),
-            referenced: (all - unused) as u64,
-            young: (unused - blobs.len()) as u64,
-        })
     }
 }

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 
 use futures::TryStreamExt as _;
 
+use super::claims::CLAIMS;
 use super::objects::Objects;
 use super::{BLOBS, Bucket, failed};
 use crate::depot::DepotError;
@@ -16,6 +17,10 @@ use crate::limits::MARK_BYTES_MAX;
 const OWNER: &str = "owner";
 const HOME: &str = "home";
 const MEMBERS: &str = "members";
+
+/// Follows the history in `home` once the cluster writes claims. A copy that runs an older build reads
+/// no claims, and now finds another history there.
+const CLAIMED: &str = " claimed";
 
 // === impl Bucket ===
 
@@ -33,7 +38,7 @@ impl Bucket {
     /// [`DepotError::Misconfigured`] if the prefix is not this cluster's, [`DepotError::ObjectStore`].
     pub async fn attach(&self) -> Result<(), DepotError> {
         self.objects().await?;
-        if !self.is_home() && self.mark(HOME).await?.is_some() {
+        if !self.is_recorded().await && self.mark(HOME).await?.is_some() {
             let (record, url) = (self.inner.record.clone(), self.url().to_owned());
             let write = move || {
                 let mut file = File::create(&record)?;
@@ -89,7 +94,57 @@ impl Bucket {
     /// As [`Self::attach`].
     pub async fn is_ruled_by(&self, history: u64) -> Result<bool, DepotError> {
         self.check_owner(self.mark(OWNER).await?.as_deref())?;
-        Ok(self.mark(HOME).await? == Some(history.to_string()))
+        let home = self.mark(HOME).await?;
+        Ok(home.is_some_and(|home| home.trim_end_matches(CLAIMED) == history.to_string()))
+    }
+
+    /// Writes the marks that have expired, and notes in `home` that the cluster writes claims.
+    ///
+    /// # Errors
+    /// As [`Self::attach`].
+    pub async fn mend_marks(&self, history: u64) -> Result<(), DepotError> {
+        let objects = self.objects().await?;
+        match self.mark(OWNER).await? {
+            Some(owner) => self.check_owner(Some(&owner))?,
+            None => self.mend_owner().await,
+        }
+        if self
+            .mark(HOME)
+            .await?
+            .is_none_or(|home| home == history.to_string())
+        {
+            let written = objects
+                .put(HOME, format!("{history}{CLAIMED}").into())
+                .await;
+            written.map_err(failed("write a mark"))?;
+        }
+        Ok(())
+    }
+
+    /// A store that refuses the mark can still serve blobs, so a failure is only logged.
+    async fn mend_owner(&self) {
+        let written = self
+            .inner
+            .objects
+            .put(OWNER, self.inner.owner.clone().into())
+            .await;
+        tracing::error!(
+            url = self.url(),
+            written_again = written.is_ok(),
+            "the owner mark has vanished from the object store: remove any lifecycle rule that \
+             expires objects there, because it removes proofs too"
+        );
+    }
+
+    /// Whether this machine has recorded that the blobs are at this very address.
+    async fn is_recorded(&self) -> bool {
+        let recorded = tokio::fs::read_to_string(&self.inner.record).await;
+        self.is_home() && recorded.is_ok_and(|url| url.trim_end() == self.url())
+    }
+
+    async fn has_objects(&self, folder: &str) -> Result<bool, DepotError> {
+        let first = self.inner.objects.list(folder).try_next().await;
+        Ok(first.map_err(failed("list the blobs"))?.is_some())
     }
 
     /// Makes this history the only one that may remove blobs.
@@ -117,14 +172,21 @@ impl Bucket {
         let mut owner = self.mark(OWNER).await?;
         if owner.is_none() {
             if self.is_home() {
-                let record = self.inner.record.display();
+                // An empty prefix is more likely a wrong endpoint than an expired mark.
+                if self.is_recorded().await
+                    && (self.has_objects(BLOBS).await? || self.has_objects(CLAIMS).await?)
+                {
+                    self.mend_owner().await;
+                    return Ok(());
+                }
+                let (record, key) = (self.inner.record.display(), &self.inner.owner);
                 return Err(misconfigured(format!(
                     "{url} has no owner mark, but this cluster's blobs have moved to the object \
-                     store that {record} names: correct depot.s3, or copy the whole prefix here"
+                     store that {record} names: correct depot.s3, or copy the whole prefix here. \
+                     If only the mark is lost, write it: printf %s '{key}' | aws s3 cp - {url}/owner"
                 )));
             }
-            let first = objects.list(BLOBS).try_next().await;
-            if first.map_err(failed("list the blobs"))?.is_none() {
+            if !self.has_objects(BLOBS).await? {
                 let created = objects.create(OWNER, self.inner.owner.clone().into()).await;
                 created.map_err(failed("write a mark"))?;
             }

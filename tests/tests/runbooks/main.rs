@@ -2,6 +2,8 @@
 //! read from the manual and run once, without retries, on a cluster of `start-services.sh`.
 #![cfg(target_os = "linux")]
 
+mod trial;
+
 use std::fs;
 use std::net::TcpListener;
 use std::os::unix::fs::symlink;
