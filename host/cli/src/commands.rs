@@ -24,6 +24,8 @@ mod recorded;
 mod reverify;
 mod serve;
 mod shell;
+#[cfg(feature = "apps")]
+mod table;
 mod task;
 #[cfg(feature = "top")]
 mod top;

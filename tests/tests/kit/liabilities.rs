@@ -24,6 +24,45 @@ fn aureole(author: &Author, line: &str) -> anyhow::Result<aureole_tests::cli::Co
 }
 
 #[test]
+fn one_file_binds_each_of_a_customers_balances_to_its_name_asset_and_date() -> anyhow::Result<()> {
+    let (_node, custodian, output) = follow(PAGE, "several assets", false)?;
+    let claim = r#""ada" in "BTC" on "2027-03-31" is 1.50000000, and it is counted in the total 1.75000001."#;
+    assert!(output.contains(claim), "{output}");
+    let code = |line: &str| anyhow::Ok(aureole(&custodian, line)?.code);
+    assert_eq!(
+        code("verify march/customers/eve.json --published march")?,
+        Some(0)
+    );
+    let file = fs::read_to_string(custodian.path().join("march/customers/ada.json"))?;
+    for (from, to) in [("ada", "bob"), ("ETH", "SOL"), ("2027-03-31", "2028-03-31")] {
+        custodian.write(
+            "changed.json",
+            &file.replace(&format!("{from:?}"), &format!("{to:?}")),
+        )?;
+        assert_eq!(code("verify changed.json")?, Some(1), "{to}");
+    }
+
+    let [own, other] = ["1", "2"].map(|last| format!("{last:c>64}"));
+    custodian.write("ids.csv", &format!("account,balance\n{own},1\na,5\nb,9"))?;
+    let checked = custodian.json(&["liabilities", "check", "ids.csv"])?;
+    aureole(&custodian, "liabilities prove ids.csv -o ids")?.text()?;
+    let file = format!("ids/customers/{own}.json");
+    for (id, expected) in [(own, 0), (other, 1)] {
+        assert_eq!(
+            code(&format!("verify {file} --expect account={id}"))?,
+            Some(expected)
+        );
+    }
+    let bytes = 3 * fs::metadata(custodian.path().join(file))?.len();
+    let estimate = checked["estimate"]["bytes"].as_u64().unwrap_or_default();
+    assert!(
+        estimate.abs_diff(bytes) < bytes / 4,
+        "{estimate} for {bytes}"
+    );
+    Ok(())
+}
+
+#[test]
 fn a_second_run_proves_only_what_is_missing_and_refuses_a_changed_list() -> anyhow::Result<()> {
     let (_node, custodian, output) = follow(PAGE, "worked example", false)?;
     let claim =

@@ -3,7 +3,10 @@
 //! The command uses only the node's public API. Its folder is all its state, so it goes on where it stopped.
 
 mod amount;
+mod books;
+mod columns;
 mod list;
+mod sums;
 
 use std::fmt::Write as _;
 use std::fs;
@@ -13,18 +16,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use aureole_client::Client;
-use aureole_client::rest::{TaskRequest, TaskState};
-use aureole_liabilities::{
-    DECIMALS_MAX, DEPTH_MAX, Input, Node, SUM_BITS, Sibling, SumTree, hash, to_hex,
-};
+use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
 use aureole_proof_file::ProofFile;
-use aureole_sdk::ff::PrimeField as _;
-use aureole_sdk::{Decimal, Fp, field_element};
+use aureole_sdk::{Fp, field_element};
 use clap::{Args, Subcommand};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use indicatif::{DecimalBytes, HumanDuration};
 use serde_json::{Value, json};
 
-use self::list::{Customer, Format};
+use self::books::Books;
+use self::list::{Accounts, Customer, Format};
 use super::Context;
 use crate::{files, print, progress};
 
@@ -36,7 +37,7 @@ const REPORT_EVERY: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Liabilities {
-    /// Print the number of accounts in a list, and their total
+    /// Print the number of accounts in a list, its totals, and the time and space that its proofs need
     Check(List),
     /// Write a proof for each customer; run it again to go on after an interruption
     Prove {
@@ -56,127 +57,105 @@ pub(crate) struct List {
     /// CSV file with a row for each account; `-` reads standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Heading of the column with the accounts' names
-    #[arg(long, value_name = "HEADING", default_value = "account")]
-    account_column: String,
-    /// Heading of the column with the balances
-    #[arg(long, value_name = "HEADING", default_value = "balance")]
-    balance_column: String,
-    /// Decimal places of the smallest unit: 2 for cents, 8 for satoshi
-    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u32).range(..=i64::from(DECIMALS_MAX)))]
-    decimals: u32,
-    /// Decimal mark of the balances [default: the one that the list shows]
-    #[arg(long, value_name = "MARK")]
-    decimal_mark: Option<amount::Mark>,
-}
-
-/// A list with its tree.
-struct Books {
-    customers: Vec<Customer>,
-    seed: Fp,
-    tree: SumTree,
-    decimals: u32,
+    #[command(flatten)]
+    format: Format,
+    /// Date of the balances, which each proof states: 2027-03-31, or 2027-03-31T23:59:59Z
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
+    date: Option<String>,
 }
 
 pub(super) async fn run(context: &Context, verb: Liabilities) -> anyhow::Result<()> {
     let (Liabilities::Check(list) | Liabilities::Prove { list, .. }) = &verb;
-    let customers = list.read()?;
-    let total = customers.iter().map(|customer| customer.balance).sum();
-    let mut result =
-        json!({"accounts": customers.len(), "total": amount::show(total, list.decimals)});
-    if let Liabilities::Prove { out, parallel, .. } = &verb {
-        let client = context.client()?;
-        let books = Books::new(customers, seed(out)?, list.decimals)?;
-        let published = json!({"root": books.root(), "total": result["total"]});
-        keep_published(out, &published)?;
-        result["root"] = books.root().into();
-        result["proved_now"] = prove_all(context, &client, &books, out, *parallel)
-            .await?
-            .into();
-    }
-    print::result(context.output, &result, |result| {
-        for name in ["accounts", "total", "root"] {
-            match &result[name] {
-                Value::Null => {}
-                Value::String(text) => print::line(format_args!("{name:<9} {text}")),
-                number => print::line(format_args!("{name:<9} {number}")),
+    let accounts = list::read(&files::text(&list.file)?, &list.format)
+        .with_context(|| format!("{} is not a list of accounts", list.file.display()))?;
+    let date = list.date.as_deref();
+    let (mut result, roots, last_line) = match &verb {
+        Liabilities::Check(_) => {
+            let (mut result, (time, bytes)) = (totals(&accounts, date, &[]), estimate(&accounts));
+            result["estimate"] = json!({"core_seconds": time.as_secs(), "bytes": bytes});
+            let (time, bytes) = (HumanDuration(time), DecimalBytes(bytes));
+            (
+                result,
+                Vec::new(),
+                format!("proofs    about {time} of one core, and {bytes} of files"),
+            )
+        }
+        Liabilities::Prove { out, parallel, .. } => {
+            let client = context.client()?;
+            let books = Books::new(&accounts, date, seed(out)?)?;
+            let mut result = totals(&accounts, date, &books.roots);
+            keep_published(out, &result)?;
+            result["proved_now"] = prove_all(context, &client, &books, out, *parallel)
+                .await?
+                .into();
+            let out = out.display();
+            let next = format!(
+                "publish {out}/published.json, and give each customer only their own file of {out}/customers"
+            );
+            (result, books.roots, next)
+        }
+    };
+    result["accounts"] = accounts.customers.len().into();
+    print::result(context.output, &result, |_| {
+        print::line(format_args!("accounts  {}", accounts.customers.len()));
+        for (at, asset) in accounts.assets.iter().enumerate() {
+            let total = amount::show(asset.total, asset.decimals);
+            let name = print::foreign(asset.name.as_deref().unwrap_or_default());
+            print::line(format!("total     {total} {name}").trim_end());
+            if let Some(root) = roots.get(at) {
+                print::line(format_args!("root      {root}"));
             }
         }
-        if let Liabilities::Prove { out, .. } = &verb {
-            let out = out.display();
-            print::line(format_args!(
-                "publish {out}/published.json, and give each customer only their own file of {out}/customers"
-            ));
-        }
+        print::line(&last_line);
     })
 }
 
-impl List {
-    fn read(&self) -> anyhow::Result<Vec<Customer>> {
-        let format = Format {
-            account_column: &self.account_column,
-            balance_column: &self.balance_column,
-            decimals: self.decimals,
-            mark: self.decimal_mark,
-        };
-        let read = list::read(&files::text(&self.file)?, &format);
-        read.with_context(|| format!("{} is not a list of accounts", self.file.display()))
+fn parse_date(text: &str) -> Result<String, &'static str> {
+    let is_time = |text: &str| text.parse::<Timestamp>().is_ok();
+    match is_time(text) || is_time(&format!("{text}T00:00:00Z")) {
+        true => Ok(text.to_owned()),
+        false => Err("write it like 2027-03-31, or 2027-03-31T23:59:59Z"),
     }
 }
 
-// === impl Books ===
-
-impl Books {
-    fn new(customers: Vec<Customer>, seed: Fp, decimals: u32) -> anyhow::Result<Self> {
-        let each = customers.iter().zip(0..);
-        let leaves = each.map(|(it, index)| {
-            Node::leaf(it.account, salt(seed, index), Fp::from_u128(it.balance))
-        });
-        let tree = SumTree::new(leaves.collect()).with_context(|| {
-            format!(
-                "a list has at most 2^{DEPTH_MAX} accounts, and a total below 2^{SUM_BITS} units"
-            )
-        })?;
-        Ok(Self {
-            customers,
-            seed,
-            tree,
-            decimals,
-        })
+/// With the roots, this is `published.json`. A single asset's values also stand at the top.
+fn totals(accounts: &Accounts, date: Option<&str>, roots: &[String]) -> Value {
+    let (mut totals, mut named) = (json!({}), Vec::new());
+    for (at, asset) in accounts.assets.iter().enumerate() {
+        let mut entry = json!({"total": amount::show(asset.total, asset.decimals)});
+        if let Some(root) = roots.get(at) {
+            entry["root"] = json!(root);
+        }
+        if accounts.assets.len() == 1 {
+            totals = entry.clone();
+        }
+        if let Some(name) = &asset.name {
+            entry["asset"] = json!(name);
+            named.push(entry);
+        }
     }
-
-    fn root(&self) -> String {
-        to_hex(self.tree.top().root(self.decimals))
+    if !named.is_empty() {
+        totals["assets"] = named.into();
     }
-
-    fn request(&self, customer: &Customer, index: u32) -> anyhow::Result<TaskRequest> {
-        let siblings = self.tree.siblings(index).into_iter().map(|node| {
-            let (hash, sum) = (to_hex(node.hash), Decimal(node.amount()?));
-            Some(Sibling { hash, sum })
-        });
-        let input = Input {
-            account: customer.name.clone(),
-            balance: Decimal(customer.balance),
-            decimals: self.decimals,
-            salt: to_hex(salt(self.seed, index)),
-            index,
-            siblings: siblings
-                .collect::<Option<_>>()
-                .context("a sum is too large")?,
-        };
-        Ok(TaskRequest {
-            circuit: None,
-            plugin: Some("liabilities".parse()?),
-            params: Some(json!({"depth": self.tree.depth()})),
-            input: serde_json::to_value(input)?,
-            priority: None,
-            deadline: None,
-        })
+    if let Some(date) = date {
+        totals["date"] = date.into();
     }
+    totals
 }
 
-fn salt(seed: Fp, index: u32) -> Fp {
-    hash([seed, Fp::from(u64::from(index))])
+/// The time of one core and the bytes for all proofs, from the measurements in `docs/liabilities.md`.
+fn estimate(accounts: &Accounts) -> (Duration, u64) {
+    let files = accounts.customers.len() as u64;
+    let balances: u64 = accounts
+        .assets
+        .iter()
+        .map(|it| u64::from(it.accounts))
+        .sum();
+    let (further, depth) = (balances - files, u64::from(accounts.depth()));
+    // From depth 20 on, the circuit has twice the rows.
+    let millis = if depth < 20 { 400 } else { 680 };
+    let time = Duration::from_millis(millis * files + millis * further * 2 / 5);
+    (time, (27_000 + 2_500 * depth) * files + 2_500 * further)
 }
 
 /// Reads the secret that all salts come from, or makes it with the folder.
@@ -207,7 +186,7 @@ fn keep_published(out: &Path, published: &Value) -> anyhow::Result<()> {
     }
     ensure!(
         files::json(&file)? == *published,
-        "{} has the proofs of another list, or of other --decimals: give -o a new folder",
+        "{} has the proofs of another list, or of other assets, --date or --decimals: give -o a new folder",
         out.display()
     );
     Ok(())
@@ -217,29 +196,29 @@ fn keep_published(out: &Path, published: &Value) -> anyhow::Result<()> {
 async fn prove_all(
     context: &Context,
     client: &Client,
-    books: &Books,
+    books: &Books<'_>,
     out: &Path,
     parallel: u16,
 ) -> anyhow::Result<u64> {
-    let (all, root) = (books.customers.len() as u64, books.root());
+    let all = books.accounts.customers.len() as u64;
     let path = |customer: &Customer| out.join("customers").join(file_name(&customer.name));
-    let missing = books.customers.iter().zip(0..);
-    let missing = Vec::from_iter(missing.filter(|(customer, _)| !path(customer).exists()));
+    let missing = books.accounts.customers.iter();
+    let missing = Vec::from_iter(missing.filter(|customer| !path(customer).exists()));
     let count = missing.len() as u64;
     let bar = progress::values(context.output, "proving");
     progress::set(&bar, (all - count, all));
     bar.reset_eta();
-    let (path, root) = (&path, &root);
+    let path = &path;
     let mut proofs = stream::iter(missing)
-        .map(|(customer, index)| async move {
-            let proved = prove(client, books.request(customer, index)?, root).await;
+        .map(|customer| async move {
+            let proved = prove(client, books, customer).await;
             let file = proved.with_context(|| {
                 format!(
                     "no proof for line {}; the same command goes on from here",
                     customer.line
                 )
             })?;
-            write_whole(&path(customer), &file)
+            write_whole(&path(customer), file.as_bytes())
         })
         .buffer_unordered(parallel.into());
     let mut reported = Instant::now();
@@ -254,23 +233,51 @@ async fn prove_all(
     Ok(count)
 }
 
-async fn prove(client: &Client, request: TaskRequest, root: &str) -> anyhow::Result<Vec<u8>> {
-    let id = client.submit(&request).await?.id;
+/// One file for all of a customer's balances.
+async fn prove(client: &Client, books: &Books<'_>, customer: &Customer) -> anyhow::Result<String> {
+    let inputs = customer.balances.iter().map(|it| books.input(customer, it));
+    let inputs = inputs.collect::<anyhow::Result<Vec<_>>>()?;
+    let plugin = Some("liabilities".parse()?);
+    let params = Some(json!({"depth": books.accounts.depth()}));
+    let id = match <[Value; 1]>::try_from(inputs) {
+        Ok([input]) => {
+            let request = TaskRequest {
+                circuit: None,
+                plugin,
+                params,
+                input,
+                priority: None,
+                deadline: None,
+            };
+            client.submit(&request).await?.id
+        }
+        Err(inputs) => {
+            let request = TogetherRequest {
+                circuit: None,
+                plugin,
+                params,
+                inputs,
+                priority: None,
+                deadline: None,
+            };
+            client.submit_together(&request).await?.id
+        }
+    };
     let task = client.wait_task(&id, PROOF_WAIT, |_| {}).await?;
     match (task.state, task.error) {
         (TaskState::Done, _) => {}
         (_, Some(problem)) => bail!("task {id}: {problem}"),
         (state, None) => bail!("task {id} is {state}"),
     }
-    let file = client.proof_file(&id).await?;
-    let public = ProofFile::read(&file)?.public_inputs;
+    let mut file = ProofFile::read(&client.proof_file(&id).await?)?;
+    let roots = customer.balances.iter().map(|it| &books.roots[it.asset]);
+    let proved = file.public_inputs.iter().find(|it| it.name == "root");
     ensure!(
-        public
-            .iter()
-            .any(|it| it.name == "root" && it.values == [root]),
+        proved.is_some_and(|it| roots.eq(&it.values)),
         "task {id} has another root than the list: the node's plugin `liabilities` is not Aureole's"
     );
-    Ok(file.into())
+    file.attachment = books.attachment(customer);
+    Ok(file.write()?)
 }
 
 /// A file's name for any account. Other characters than these are written as in a URL.

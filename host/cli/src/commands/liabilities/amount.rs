@@ -1,7 +1,7 @@
 //! A list's balances: the verifier reads them, and this file adds the limit and the advice.
 
-use anyhow::{anyhow, bail};
-use aureole_liabilities::SUM_BITS;
+use anyhow::{anyhow, bail, ensure};
+use aureole_liabilities::{DECIMALS_MAX, SUM_BITS};
 use aureole_verify::amount::{self, Fault, Written};
 use clap::ValueEnum;
 
@@ -21,12 +21,15 @@ impl From<Mark> for amount::Mark {
     }
 }
 
-/// A cell in units of 10^-decimals, and its currency. An error completes the words "the balance".
-pub(super) fn read(
-    cell: &str,
-    mark: Option<amount::Mark>,
-    decimals: u32,
-) -> anyhow::Result<(u128, String)> {
+/// A balance with just the decimal places that it needs.
+#[derive(Clone, Copy)]
+pub(super) struct Exact {
+    pub(super) digits: u128,
+    places: u32,
+}
+
+/// A cell's value and its currency. An error completes the words "the balance".
+pub(super) fn read(cell: &str, mark: Option<amount::Mark>) -> anyhow::Result<(Exact, String)> {
     let advise = |fault| match fault {
         Fault::Empty => anyhow!("{fault}: write 0, or remove the row"),
         Fault::Negative => {
@@ -37,17 +40,58 @@ pub(super) fn read(
         Fault::Separators => {
             anyhow!("{fault}, or another decimal mark than the list: write it like 1234.50")
         }
-        Fault::Places(places) => anyhow!(
-            "{fault}, and the smallest unit has {decimals}: round it, or give --decimals {places}"
-        ),
+        Fault::Places(_) => anyhow!("{fault}, and the limit is {DECIMALS_MAX}: round it"),
         _ => anyhow!("{fault}: write digits, such as 1234.50"),
     };
     let written = Written::new(cell).map_err(advise)?;
-    let digits = written.units(mark, decimals).map_err(advise)?;
-    match digits.parse::<u128>() {
-        Ok(units) if units >> SUM_BITS == 0 => Ok((units, written.currency)),
-        _ => bail!("is above the limit of 2^{SUM_BITS} units: give fewer --decimals"),
+    let places = written
+        .places(mark)
+        .map_err(advise)?
+        .min(DECIMALS_MAX as usize) as u32;
+    // `units` refuses a number that is too long, and has the whole list for its advice.
+    let digits = written
+        .units(mark, places)
+        .map_err(advise)?
+        .parse()
+        .unwrap_or(u128::MAX);
+    Ok((Exact { digits, places }, written.currency))
+}
+
+/// An asset's balances, each with its line, in units of 10^-decimals. A refusal advises only decimals that fit all.
+pub(super) fn units(
+    balances: &[(u64, Exact)],
+    asset: Option<&str>,
+    decimals: u32,
+) -> anyhow::Result<Vec<u128>> {
+    // The error is the line at which the total passes the limit.
+    let scaled = |decimals: u32| -> Result<Vec<u128>, u64> {
+        let mut total = 0_u128;
+        let each = balances.iter().map(|(line, it)| {
+            let units = it.digits.saturating_mul(10_u128.pow(decimals - it.places));
+            total = total.saturating_add(units);
+            (total >> SUM_BITS == 0).then_some(units).ok_or(*line)
+        });
+        each.collect()
+    };
+    let finest = balances.iter().rev().max_by_key(|(_, it)| it.places);
+    let (finest, places) = finest.map_or((0, 0), |(line, it)| (*line, it.places));
+    let too_large =
+        |line| format!("line {line}: the total is above the limit of 2^{SUM_BITS} units");
+    if let Err(line) = scaled(places) {
+        ensure!(places > 0, "{}: split the list", too_large(line));
+        bail!(
+            "{} with the {places} decimal places of line {finest}, so no --decimals will do: round the balances up \
+             to fewer places",
+            too_large(line)
+        );
     }
+    let asset = asset.map(|name| format!("{name}=")).unwrap_or_default();
+    let advice = format!("give --decimals {asset}{places}");
+    ensure!(
+        places <= decimals,
+        "line {finest}: the balance has {places} decimal places, and the smallest unit has {decimals}: {advice}"
+    );
+    scaled(decimals).map_err(|line| anyhow!("{}: {advice}", too_large(line)))
 }
 
 /// Units of 10^-decimals, with a decimal point.
