@@ -130,7 +130,7 @@ pub(crate) enum Command {
     /// Send an event to a URL when a task ends, and show the deliveries
     #[command(subcommand)]
     Webhook(Webhook),
-    /// Make secrets, groups and inputs for one vote or claim for each member
+    /// Make secrets and groups, and prove and count one vote or claim for each member
     #[cfg(feature = "apps")]
     #[command(subcommand)]
     Member(crate::commands::member::Member),

@@ -102,7 +102,7 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Worker(verb) => worker::run(&context, verb).await?,
         Command::Webhook(verb) => return webhook::run(&context, verb).await,
         #[cfg(feature = "apps")]
-        Command::Member(verb) => member::run(&context, verb)?,
+        Command::Member(verb) => member::run(&context, verb).await?,
         #[cfg(feature = "apps")]
         Command::Liabilities(verb) => liabilities::run(&context, verb).await?,
         Command::Completions { shell } => shell::completions(shell)?,

@@ -1,11 +1,13 @@
 //! The commands of `docs/member.md` lead from a list to a verified vote, and to a contract that pays once.
 
 use std::fs;
+use std::path::Path;
 
 use anyhow::Context as _;
 use aureole_servers::forge;
+use serde_json::{Value, json};
 
-use crate::author::{block, follow, ran};
+use crate::author::{Author, block, checkout, follow, ran};
 
 const PAGE: &str = "docs/member.md";
 
@@ -14,23 +16,96 @@ fn root(output: &str) -> anyhow::Result<&str> {
     Ok(root.context("no root was printed")?.trim())
 }
 
-#[test]
-fn a_members_vote_verifies_under_the_groups_root_and_a_stranger_has_no_path() -> anyhow::Result<()>
-{
-    let (_node, author, output) = follow(PAGE, "worked example", false)?;
-    let manifest = fs::read_to_string(author.path().join("vote.json"))?;
-    assert!(manifest.contains(root(&output)?), "{manifest}");
+fn shell(author: &Author, script: &str) -> anyhow::Result<String> {
+    ran(author.program(Path::new("/bin/sh"))?.args(["-euc", script]))?.text()
+}
 
-    let run = |line: &str| author.run(&line.split(' ').collect::<Vec<_>>());
-    run("member identity stranger.secret")?.text()?;
-    let refusal = run("member input stranger.secret --group group --scope 1 --message 1")?.stderr;
-    assert!(refusal.contains("no path for this secret"), "{refusal}");
+#[test]
+fn votes_need_no_node_and_the_tally_names_each_file_that_it_leaves_out() -> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    let output = shell(&author, &block(PAGE, "<!-- worked example -->\n```sh\n")?)?;
+    assert!(output.contains("counted 1 of 1"), "{output}");
+    shell(
+        &author,
+        "vote() { aureole member vote $1.secret --group $2 --scope $3 --message $4 --file votes/$5.json; }
+         head -1 members.txt | aureole member group - -o own
+         vote eve group 2027 0x02 2; vote bob group 2027 1 3; vote ada group 2028 1 4; vote ada own 2027 1 5
+         head -c 2000 votes/1.json > votes/6.json",
+    )?;
+    let votes = author.path().join("votes");
+    fs::copy(
+        checkout()?.join("host/verify/tests/vectors/look-alike-range.json"),
+        votes.join("7.json"),
+    )?;
+    let read = |name: &str| {
+        anyhow::Ok(serde_json::from_slice::<Value>(&fs::read(
+            votes.join(name),
+        )?)?)
+    };
+    let (mut bob, mut eve) = (read("1.json")?, read("2.json")?);
+    // A forgery with Bob's nullifier comes first, and must not use up his vote.
+    bob["proof"] = eve["proof"].clone();
+    author.write("votes/0.json", &bob.to_string())?;
+    eve["public_inputs"] = bob["public_inputs"].clone();
+    assert!(
+        bob == eve && bob["receipt"].is_null(),
+        "a file marks its member"
+    );
+
+    let tally = author.json(&[
+        "member", "tally", "votes", "--group", "group", "--scope", "2027",
+    ])?;
+    assert_eq!(tally["votes"], json!({"2": 2}), "{tally}");
+    let causes = [
+        (0, "proof"),
+        (3, "voted in votes/1.json"),
+        (4, "scope"),
+        (5, "published"),
+        (6, "proof"),
+        (7, "key"),
+    ];
+    for (at, (file, cause)) in causes.into_iter().enumerate() {
+        let left_out = &tally["left_out"][at];
+        assert_eq!(left_out["file"], format!("votes/{file}.json"));
+        assert!(left_out["reason"].to_string().contains(cause), "{left_out}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_group_refuses_a_commitment_of_the_other_kind_and_a_stranger_has_no_path() -> anyhow::Result<()>
+{
+    let author = Author::new(None)?;
+    let refusals = shell(
+        &author,
+        "aureole member identity ada > list; aureole member identity eve --for evm >> list
+         head -1 list | aureole member group - -o group
+         ! aureole member group list -o mixed 2>&1
+         ! aureole member group list -o mixed --for evm 2>&1
+         ! aureole member input eve --group group --scope 1 --message 1 2>&1",
+    )?;
+    for words in [
+        "line 2",
+        "made with `",
+        "line 1",
+        "made without `",
+        "no path for this secret",
+    ] {
+        assert!(refusals.contains(words), "{refusals}");
+    }
+    assert!(!author.path().join("mixed").exists());
     Ok(())
 }
 
 #[test]
 fn the_contract_accepts_a_claim_once_and_only_in_its_scope() -> anyhow::Result<()> {
     let (_node, author, output) = follow(PAGE, "for Ethereum", true)?;
+    let file = shell(
+        &author,
+        "aureole prove member-evm --example --file it.json >&2; cat it.json",
+    )?;
+    assert!(!file.contains("\"receipt\""), "the file names its node");
+
     let check = block(PAGE, "```solidity\n")?.replace("ROOT", root(&output)?);
     let check = check.replace("LAST_INDEX", "1").replace("SCOPE", "7");
     let verify = "if (!VERIFIER.verify";

@@ -20,6 +20,13 @@ pub(crate) struct Destination {
 }
 
 impl Destination {
+    /// As `--file` gives it.
+    #[cfg(feature = "apps")]
+    pub(crate) fn file(path: PathBuf) -> Self {
+        let (out, file) = (None, Some(path));
+        Self { out, file }
+    }
+
     /// The folder or the file, if the proof is to be written.
     pub(crate) fn path(&self) -> Option<&Path> {
         self.out.as_deref().or(self.file.as_deref())

@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use anyhow::{Context as _, bail};
 use aureole_client::rest::{TaskRequest, TaskState, Timestamp, TogetherRequest};
 use aureole_client::{Problem, codes};
+use aureole_proof_file::ProofFile;
 
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Output, Prove};
@@ -93,7 +94,16 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
             task.id
         );
     }
-    if options.to.path().is_some() {
+    let name = task.plugin.as_deref().and_then(|it| it.split('@').next());
+    if options.to.path().is_some()
+        && options.to.out.is_none()
+        && matches!(name, Some("member" | "member-evm"))
+    {
+        // A receipt names the node and the time, which would link a member's votes.
+        let mut file = ProofFile::read(&client.proof_file(&task.id).await?)?;
+        file.receipt = None;
+        options.to.write_file(file.write()?.as_bytes())?;
+    } else if options.to.path().is_some() {
         download(&client, &task.id, &options.to).await?;
     }
     task::show(context, task).await?;

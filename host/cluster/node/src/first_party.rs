@@ -164,6 +164,12 @@ async fn register_all(
     }
 }
 
+/// The component of the first-party plugin with this name, if this build has it.
+#[must_use]
+pub fn first_party_component(name: &str) -> Option<&'static [u8]> {
+    bundled(name).map(|(_, component)| component)
+}
+
 fn bundled(name: &str) -> Option<(&'static str, &'static [u8])> {
     COMPONENTS
         .iter()

@@ -46,7 +46,7 @@ pub use config::{
 pub use descriptors::raise_open_file_limit;
 pub use enrol::{EnrolError, enrol, needs_enrolment};
 pub use first_key::{FirstKeyError, first_key};
-pub use first_party::mark_for_first_party;
+pub use first_party::{first_party_component, mark_for_first_party};
 pub use init::{InitError, NewCluster, Plan, init_cluster};
 pub use log_key::LogKeyError;
 pub use node::{Node, StartError};

@@ -1,0 +1,126 @@
+//! `aureole member tally`: counts a folder of votes. Anybody may have sent a file, so none ends the count.
+
+use std::collections::{BTreeMap, HashMap};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail, ensure};
+use aureole_ir::{CheckedCircuit, parse_element};
+use aureole_prover::ParamsDir;
+use aureole_verify::{Cause, Error, Options, Parameters, PastaParams, Recipient, Trust};
+use clap::Args;
+use serde_json::json;
+
+use crate::bundle::Bundle;
+use crate::commands::{Context, verify::here::published};
+use crate::workbench::params_dir;
+use crate::{print, progress};
+
+const FOREIGN: &str = "its key is not that of Aureole's own plugin `member`";
+
+#[derive(Debug, Args)]
+pub(crate) struct Tally {
+    /// Folder with a file for each vote
+    #[arg(value_name = "DIR")]
+    votes: PathBuf,
+    /// The group's folder, or any file from it
+    #[arg(long, value_name = "PATH")]
+    group: PathBuf,
+    /// Number of the vote
+    #[arg(long, value_name = "NUMBER")]
+    scope: String,
+}
+
+struct VoteParameters(ParamsDir);
+
+pub(super) fn run(context: &Context, options: &Tally) -> anyhow::Result<()> {
+    let scope = &options.scope;
+    parse_element(scope).context("--scope is not a number")?;
+    let recipient = Recipient {
+        expect: vec![format!("scope={scope}").parse()?],
+        ..Recipient::default()
+    };
+    let mut checks = Options::default();
+    checks.published = Some(published(&options.group)?);
+    // Only Aureole's own circuits are exempt from this limit, and no other can count.
+    checks.max_work = Some(1);
+    let parameters = VoteParameters(ParamsDir::open(params_dir()?)?);
+    let files = fs::read_dir(&options.votes).and_then(|all| all.map(|it| Ok(it?.path())).collect());
+    let mut files: Vec<PathBuf> =
+        files.with_context(|| format!("could not read the folder {}", options.votes.display()))?;
+    files.sort();
+
+    let (mut counts, mut counted) = (BTreeMap::<String, u64>::new(), HashMap::new());
+    let mut left_out = Vec::new();
+    let bar = progress::values(context.output, "counting");
+    for (file, done) in files.iter().zip(0..) {
+        progress::set(&bar, (done, files.len() as u64));
+        let name = file.display().to_string();
+        match read_vote(file, &recipient, &checks, &parameters) {
+            Ok([nullifier, _]) if let Some(first) = counted.get(&nullifier) => {
+                left_out.push((name, format!("the same member voted in {first}")));
+            }
+            Ok([nullifier, message]) => {
+                counted.insert(nullifier, name);
+                *counts.entry(message).or_default() += 1;
+            }
+            Err(error) => left_out.push((name, format!("{error:#}"))),
+        }
+    }
+    bar.finish_and_clear();
+
+    let named = left_out
+        .iter()
+        .map(|(file, reason)| json!({"file": file, "reason": reason}));
+    let result =
+        json!({"votes": counts, "counted": counted.len(), "left_out": Vec::from_iter(named)});
+    print::result(context.output, &result, |_| {
+        for (file, reason) in &left_out {
+            print::line(print::foreign(format!("left out  {file}: {reason}")));
+        }
+        print::line(format_args!(
+            "counted {} of {} files",
+            counted.len(),
+            files.len()
+        ));
+        print::line("  votes  message");
+        for (message, count) in &counts {
+            print::line(format_args!("{count:>7}  {message}"));
+        }
+    })
+}
+
+/// The nullifier and the message of a vote that is valid in this group and scope.
+fn read_vote(
+    file: &Path,
+    recipient: &Recipient,
+    checks: &Options,
+    parameters: &VoteParameters,
+) -> anyhow::Result<[String; 2]> {
+    let file = Bundle::read(file)?.into_file();
+    let verdict = match aureole_verify::verify_with(&file, recipient, checks, parameters) {
+        Err(Error::Work { .. }) => bail!(FOREIGN),
+        verdict => verdict?,
+    };
+    ensure!(verdict.trust == Trust::FirstParty, FOREIGN);
+    if let Some(reason) = verdict.reason {
+        bail!(reason.message);
+    }
+    let [input] = verdict.inputs.as_slice() else {
+        bail!("it has several votes in one proof");
+    };
+    let value = |name: &str| {
+        let found = input.iter().find(|it| it.name == name);
+        found
+            .map(|it| it.values.concat())
+            .context("it is not a vote")
+    };
+    Ok([value("nullifier")?, value("message")?])
+}
+
+impl Parameters for VoteParameters {
+    fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
+        Ok(self.0.get(circuit.shape().k)?)
+    }
+}
