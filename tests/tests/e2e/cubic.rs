@@ -343,7 +343,12 @@ fn what_is_no_module_or_not_a_plugins_is_not_encoded() -> anyhow::Result<()> {
     let folder = tempfile::tempdir()?;
     fs::write(folder.path().join("text.wasm"), "(module)")?;
     fs::write(folder.path().join("empty.wasm"), b"\0asm\x01\0\0\0")?;
+    // One function: `unreachable`, `i64.add128`, `unreachable`.
+    let wide =
+        b"\0asm\x01\0\0\0\x01\x04\x01\x60\0\0\x03\x02\x01\0\x0a\x08\x01\x06\0\0\xfc\x13\0\x0b";
+    fs::write(folder.path().join("wide.wasm"), wide)?;
     for (file, words) in [
+        ("wide.wasm", "warning: wide.wasm uses wide arithmetic"),
         ("text.wasm", "not a core WebAssembly module"),
         ("empty.wasm", "wit/circuit.wit"),
         ("none.wasm", "could not read"),

@@ -32,6 +32,10 @@ impl Component {
             done: "read",
             source,
         })?;
+        if wide::has_wide_arithmetic(&module) {
+            let package = package.name.clone();
+            return Err(Error::WideArithmetic { package });
+        }
         let world = |source| Error::World {
             package: package.name.clone(),
             source,
@@ -103,10 +107,9 @@ impl Component {
 }
 
 fn encode(module: &[u8]) -> Result<Vec<u8>, Cause> {
-    let mended = wide::mend(module)?;
     Ok(ComponentEncoder::default()
         .validate(true)
-        .module(mended.as_deref().unwrap_or(module))?
+        .module(&wide::raise_wide_arithmetic(module)?)?
         .encode()?)
 }
 
@@ -137,6 +140,15 @@ mod tests {
         let error = Component::encode(&package(), &module).unwrap_err();
         assert!(matches!(error, Error::World { .. }), "{error:?}");
         assert!(error.to_string().contains("export!"), "{error}");
+    }
+
+    #[test]
+    fn wide_arithmetic_from_the_compiler_is_refused() {
+        let module = tempfile::NamedTempFile::new().unwrap();
+        let text = "(module (func (result i64 i64) i64.const 2 i64.const 3 i64.mul_wide_s))";
+        fs::write(&module, wat::parse_str(text).unwrap()).unwrap();
+        let error = Component::encode(&package(), module.path()).unwrap_err();
+        assert!(matches!(error, Error::WideArithmetic { .. }), "{error:?}");
     }
 
     #[test]

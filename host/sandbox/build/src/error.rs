@@ -74,6 +74,15 @@ pub enum Error {
         #[source]
         source: Cause,
     },
+    /// The compiler used instructions that it may get wrong.
+    #[error(
+        "{package} was compiled with the target feature `wide-arithmetic`, which LLVM can compile \
+         to wrong results; remove the feature, and use the SDK's rust-toolchain.toml"
+    )]
+    WideArithmetic {
+        /// The package.
+        package: String,
+    },
     /// The module of another language does not fit the contract.
     #[error(
         "no component can be made of {module}: it does not export and import what wit/circuit.wit \

@@ -47,7 +47,6 @@ pub(crate) fn profile<'a>(plugins: impl IntoIterator<Item = &'a str>) -> Vec<Str
 /// The rustflags of guests, joined as `CARGO_ENCODED_RUSTFLAGS` wants them.
 ///
 /// That variable takes the place of every configuration file's flags, so they are all here:
-/// - field arithmetic is about seven times faster with the wide-arithmetic instructions;
 /// - a guest has no source of randomness by design;
 /// - panic messages name the files of packages and of the standard library: the folders these
 ///   stand in on this machine become fixed names. (The standard library's do only where its
@@ -59,7 +58,6 @@ pub(crate) fn rustflags(folder: &Path) -> Result<String, Error> {
     let library = Path::new(sysroot.trim()).join("lib/rustlib/src/rust");
     let remapped = |from: &Path, to: &str| format!("--remap-path-prefix={}={to}", from.display());
     let flags = [
-        "-Ctarget-feature=+wide-arithmetic".to_owned(),
         "--cfg=getrandom_backend=\"unsupported\"".to_owned(),
         remapped(&cargo_home()?, "/cargo"),
         remapped(&library, &format!("/rustc/{commit}")),

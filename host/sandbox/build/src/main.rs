@@ -12,7 +12,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, bail, ensure};
-use aureole_build::{Component, Locked, Package, Workspace, lower_wide_arithmetic};
+use aureole_build::{
+    Component, Locked, Package, Workspace, lower_wide_arithmetic, raise_wide_arithmetic,
+};
 
 /// One plugin as it can be uploaded.
 #[derive(Clone, Debug)]
@@ -41,10 +43,12 @@ fn main() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Rewrites a module's file for engines without wide arithmetic, as `cargo xtask verifier` needs it.
+/// Inlines the 128-bit products in a module's file with instructions that browsers have, for `cargo xtask verifier`.
 fn lower(path: &str) -> anyhow::Result<()> {
     let module = fs::read(path).with_context(|| format!("could not read {path}"))?;
-    let lowered = lower_wide_arithmetic(&module).map_err(anyhow::Error::from_boxed)?;
+    let lowered = raise_wide_arithmetic(&module)
+        .and_then(|raised| lower_wide_arithmetic(&raised))
+        .map_err(anyhow::Error::from_boxed)?;
     fs::write(path, lowered).with_context(|| format!("could not write {path}"))
 }
 

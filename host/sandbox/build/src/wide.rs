@@ -1,45 +1,117 @@
-//! Repairs a miscompilation of the upper half of 128-bit arithmetic.
+//! Puts WebAssembly's instructions for 128-bit products and sums into a module that was compiled without them.
 //!
-//! Plugins are compiled with instructions such as `i64.mul_wide_u`, which have two results; field arithmetic is
-//! several times slower without them. LLVM 22, which Rust 1.95 has, sometimes reads the second result too early:
+//! Field arithmetic is six times slower without these instructions. But LLVM 22 sometimes reads their second
+//! result too early (<https://github.com/llvm/llvm-project/issues/199910>), and such code cannot be told from
+//! correct code. So the compiler never gets the feature, and three rules rewrite its plain output:
 //!
-//! ```text
-//! local.get $high    the old value, and it waits on the stack
-//! …
-//! i64.mul_wide_u
-//! local.set $high    the new value, which was meant
-//! ```
+//! | plain code | becomes | in |
+//! |---|---|---|
+//! | a call of `__multi3`, which stores a product | `i64.mul_wide_u`, and two stores | `block` |
+//! | these stores and their loads, in a private slot of the stack frame | the values themselves | `frame` |
+//! | `low = a + b` and `high = h + (low < a)` | `i64.add128` of `(a, h)` and `(b, 0)` | `carries` |
 //!
-//! So `(x >> 64) as u64 ^ x as u64 >> 3` of a `u128`, or a checked product of two `i64`, came out wrong in the
-//! sandbox alone. (Reported as <https://github.com/llvm/llvm-project/issues/199910>.) Such a read
-//! can be recognised, because in correct code two live values never share a local. Each such read
-//! is repeated once the value is available. A module without such reads is unchanged.
+//! Code that fits no rule keeps its instructions. `host/sandbox/runtime/tests` compares random functions with
+//! their native build.
 
+mod block;
+mod carries;
+mod emit;
+mod frame;
 mod lower;
+mod step;
 
-use wasm_encoder::{Encode as _, Instruction, ValType};
+use sha2::{Digest as _, Sha256};
+use wasm_encoder::{Encode as _, ValType};
 use wasmparser::{
     FuncValidator, FuncValidatorAllocations, FunctionBody, Operator, Parser, Payload, ValidPayload,
     Validator, ValidatorResources, WasmFeatures,
 };
 
+use self::block::Block;
+use self::emit::Locals;
 pub use self::lower::lower_wide_arithmetic;
+use self::step::{Kind, Step};
 use crate::error::Cause;
+use crate::limits::ADDED_LOCALS_MAX;
 
-/// Returns a function's new body, if it changes. The validator has read the function's locals.
-type Rewrite = fn(
-    &[u8],
-    &mut FuncValidator<ValidatorResources>,
-    &FunctionBody<'_>,
-) -> Result<Option<Vec<u8>>, Cause>;
+type State = FuncValidator<ValidatorResources>;
 
-/// The module as its sources mean it, or `None` if nothing in it is wrong.
-pub(crate) fn mend(module: &[u8]) -> Result<Option<Vec<u8>>, Cause> {
-    rewrite(module, function_mended)
+/// SHA-256 of the body of `__multi3(result, a_low, a_high, b_low, b_high)` in Rust's standard library, and its
+/// number of parameters and locals. A test fails if a new toolchain has another body: add that one.
+const MULTI3: [(&str, u32); 1] = [(
+    "29e3afdce382a0d12f23600a5aba649983589c1335710a32769b608320380102",
+    11,
+)];
+
+/// Returns a module that computes the same with the wide-arithmetic proposal.
+///
+/// A module is unchanged if it lacks Rust's `__multi3`, or uses more than WebAssembly 2.0.
+///
+/// # Errors
+/// If the bytes are not a valid module.
+pub fn raise_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
+    let mut multi3 = None;
+    let unchanged = rewrite(module, |state, body| {
+        let digest = hex::encode(Sha256::digest(body.as_bytes()));
+        if MULTI3.contains(&(&digest, state.len_locals())) {
+            multi3 = Some(state.index());
+        }
+        Ok(None)
+    })?;
+    // Later proposals have more ways to leave a block than `step` knows.
+    let mut known = Validator::new_with_features(WasmFeatures::WASM2);
+    let Some(multi3) = multi3.filter(|_| known.validate_all(module).is_ok()) else {
+        return Ok(unchanged);
+    };
+    rewrite(module, |state, body| {
+        let mut steps = step::decode(module, state, body, multi3)?;
+        frame::mark_private_slots(&mut steps);
+        let mut locals = Locals::after(state.len_locals());
+        let code = raised(&steps, &mut locals)?;
+        code.filter(|_| locals.added().len() <= ADDED_LOCALS_MAX)
+            .map(|code| body_with_locals(module, body, locals.added(), &code))
+            .transpose()
+    })
 }
 
-/// The module with new bodies of its functions, or `None` if none changes.
-fn rewrite(module: &[u8], each: Rewrite) -> Result<Option<Vec<u8>>, Cause> {
+/// A function's new code, if a rule applies to one of its blocks.
+fn raised(steps: &[Step<'_>], locals: &mut Locals) -> Result<Option<Vec<u8>>, Cause> {
+    let (mut code, mut changed) = (Vec::new(), false);
+    for steps in steps.chunk_by(|a, b| a.kind != Kind::Boundary && b.kind != Kind::Boundary) {
+        let has = |wanted: fn(Kind) -> bool| steps.iter().any(|step| wanted(step.kind));
+        let multiplies = has(|kind| matches!(kind, Kind::Product { .. }));
+        if multiplies || has(|kind| kind == Kind::Below) {
+            let mut block = Block::read(steps)?;
+            if carries::fuse(&mut block) || multiplies {
+                emit::block(&block, locals, &mut code)?;
+                changed = true;
+                continue;
+            }
+        }
+        code.extend(steps.iter().flat_map(|step| step.bytes));
+    }
+    Ok(changed.then_some(code))
+}
+
+/// Whether a module or a component has an instruction of the wide-arithmetic proposal.
+#[must_use]
+pub fn has_wide_arithmetic(module: &[u8]) -> bool {
+    use Operator::{I64Add128, I64MulWideS, I64MulWideU, I64Sub128};
+    let payloads = Parser::new(0).parse_all(module).map_while(Result::ok);
+    let bodies = payloads.filter_map(|payload| match payload {
+        Payload::CodeSectionEntry(body) => body.get_operators_reader().ok(),
+        _ => None,
+    });
+    bodies
+        .flat_map(|body| body.into_iter().map_while(Result::ok))
+        .any(|operator| matches!(operator, I64Add128 | I64Sub128 | I64MulWideS | I64MulWideU))
+}
+
+/// The module with the function bodies that `each` returns. Its validator has read the function's locals.
+fn rewrite(
+    module: &[u8],
+    mut each: impl FnMut(&mut State, &FunctionBody<'_>) -> Result<Option<Vec<u8>>, Cause>,
+) -> Result<Vec<u8>, Cause> {
     let mut validator = Validator::new_with_features(WasmFeatures::all());
     let mut allocations = FuncValidatorAllocations::default();
     let mut rewritten = wasm_encoder::Module::new();
@@ -52,7 +124,7 @@ fn rewrite(module: &[u8], each: Rewrite) -> Result<Option<Vec<u8>>, Cause> {
         if let ValidPayload::Func(function, body) = checked {
             let mut state = function.into_validator(allocations);
             state.read_locals(&mut body.get_binary_reader())?;
-            let new = each(module, &mut state, &body)?;
+            let new = each(&mut state, &body)?;
             allocations = state.into_allocations();
             changed |= new.is_some();
             code.raw(new.as_deref().unwrap_or(&module[body.range()]));
@@ -67,7 +139,11 @@ fn rewrite(module: &[u8], each: Rewrite) -> Result<Option<Vec<u8>>, Cause> {
             rewritten.section(&wasm_encoder::RawSection { id, data });
         }
     }
-    Ok(changed.then(|| rewritten.finish()))
+    Ok(if changed {
+        rewritten.finish()
+    } else {
+        module.to_vec()
+    })
 }
 
 /// A body with the locals of an old one, then these, and this code.
@@ -88,154 +164,4 @@ fn body_with_locals(
     }
     new.extend_from_slice(code);
     Ok(new)
-}
-
-fn function_mended(
-    module: &[u8],
-    state: &mut FuncValidator<ValidatorResources>,
-    body: &FunctionBody<'_>,
-) -> Result<Option<Vec<u8>>, Cause> {
-    let mut operators = body.get_operators_reader()?;
-    let begin = operators.original_position();
-
-    // Reads of locals whose values wait on the stack: the place there, and the local.
-    let mut waiting: Vec<(u32, u32)> = Vec::new();
-    let mut spare = Spare::from(state.len_locals());
-    let mut code = Vec::new();
-    let mut copied = begin;
-    let mut after_wide = false;
-    while !operators.eof() {
-        let (operator, offset) = operators.read_with_offset()?;
-        let height = state.operand_stack_height();
-        let arity = operator.operator_arity(&*state);
-        let (taken, _) = arity.ok_or("an instruction takes an unknown number of values")?;
-        waiting.retain(|(place, _)| place.saturating_add(taken) < height);
-        state.op(offset, &operator)?;
-        match operator {
-            Operator::LocalGet { local_index } => waiting.push((height, local_index)),
-            Operator::LocalSet { local_index } if after_wide => {
-                for &(place, _) in waiting.iter().filter(|read| read.1 == local_index) {
-                    code.extend_from_slice(&module[copied..operators.original_position()]);
-                    copied = operators.original_position();
-                    spare.read_again(local_index, &above(state, place)?, &mut code);
-                }
-            }
-            _ => {}
-        }
-        after_wide = match operator {
-            Operator::I64MulWideU
-            | Operator::I64MulWideS
-            | Operator::I64Add128
-            | Operator::I64Sub128 => true,
-            Operator::LocalSet { .. } => after_wide,
-            _ => false,
-        };
-    }
-    if copied == begin {
-        return Ok(None);
-    }
-    code.extend_from_slice(&module[copied..body.range().end]);
-    body_with_locals(module, body, &spare.types, &code).map(Some)
-}
-
-/// The types of the values above a place on the stack, the uppermost first.
-fn above(state: &FuncValidator<ValidatorResources>, place: u32) -> Result<Vec<ValType>, Cause> {
-    let count = state.operand_stack_height() - place - 1;
-    let kind = |depth| match state.get_operand_type(depth).flatten() {
-        Some(wasmparser::ValType::I32) => Ok(ValType::I32),
-        Some(wasmparser::ValType::I64) => Ok(ValType::I64),
-        Some(wasmparser::ValType::F32) => Ok(ValType::F32),
-        Some(wasmparser::ValType::F64) => Ok(ValType::F64),
-        other => Err(format!("the stack holds {other:?} above 128-bit arithmetic").into()),
-    };
-    (0..usize::try_from(count)?).map(kind).collect()
-}
-
-/// Locals that a function gets for what stands above a value on the stack while that is replaced.
-struct Spare {
-    /// The index of the first one.
-    first: u32,
-    types: Vec<ValType>,
-}
-
-// === impl Spare ===
-
-impl From<u32> for Spare {
-    fn from(first: u32) -> Self {
-        Self {
-            first,
-            types: Vec::new(),
-        }
-    }
-}
-
-impl Spare {
-    /// Puts the present value of a local in place of the one below these types.
-    fn read_again(&mut self, local: u32, above: &[ValType], code: &mut Vec<u8>) {
-        let mut kept = Vec::with_capacity(above.len());
-        for kind in above {
-            let index = self.free(*kind, &kept);
-            Instruction::LocalSet(index).encode(code);
-            kept.push(index);
-        }
-        Instruction::Drop.encode(code);
-        Instruction::LocalGet(local).encode(code);
-        for index in kept.into_iter().rev() {
-            Instruction::LocalGet(index).encode(code);
-        }
-    }
-
-    /// A local of this type that is not in use.
-    fn free(&mut self, kind: ValType, used: &[u32]) -> u32 {
-        let mut all = (self.first..).zip(&self.types);
-        let found = all.find(|(index, has)| **has == kind && !used.contains(index));
-        if let Some((index, _)) = found {
-            return index;
-        }
-        self.types.push(kind);
-        self.first + u32::try_from(self.types.len()).unwrap_or(u32::MAX) - 1
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    //! Tests of which reads are repeated. `host/sandbox/runtime/tests` checks that plugins compute the same
-    //! as native code.
-    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
-
-    use super::mend;
-
-    /// A function with these locals: an `i32`, three `i64`, an `f32`.
-    fn module(code: &str) -> Vec<u8> {
-        let text =
-            format!("(module (func (param i32 i64 i64) (result i64) (local i64 f32) {code}))");
-        wat::parse_str(text).unwrap()
-    }
-
-    #[test]
-    fn a_second_result_that_is_read_too_early_is_read_again() {
-        let wrong = "local.get 3 local.get 0 local.get 1 local.get 2 i64.mul_wide_u local.set 3";
-        let rest = "i64.eqz i32.add drop";
-        let again = "local.set 5 local.set 6 drop local.get 3 local.get 6 local.get 5";
-        let mended = mend(&module(&format!("{wrong} {rest}"))).unwrap().unwrap();
-        let text = format!(
-            "(module (func (param i32 i64 i64) (result i64) (local i64 f32 i64 i32) \
-             {wrong} {again} {rest}))"
-        );
-        assert_eq!(mended, wat::parse_str(text).unwrap());
-    }
-
-    #[test]
-    fn right_code_stays_as_it_is() {
-        for right in [
-            // The old value is meant: nothing is stored in its place.
-            "local.get 3 local.get 1 local.get 2 i64.mul_wide_s drop i64.xor",
-            // It has been taken from the stack before.
-            "local.get 3 i64.eqz drop local.get 1 local.get 2 i64.mul_wide_u local.set 3",
-            // An ordinary instruction has one result, and its local may be an old one.
-            "local.get 3 local.get 1 local.get 2 i64.add local.set 3",
-        ] {
-            assert_eq!(mend(&module(right)).unwrap(), None, "{right}");
-        }
-    }
 }

@@ -15,10 +15,6 @@ use crate::shell;
 const TARGET: &str = "wasm32-wasip1";
 const PACKED: &str = "host/verify/page/web/verifier.bin";
 
-/// Browsers lack these instructions, so `aureole-build` replaces them afterwards. That is faster than the
-/// compiler's code without them.
-const WIDE: &str = "-Ctarget-feature=+wide-arithmetic";
-
 /// Starts rustc. halo2-base turns on threads in halo2-axiom, and cargo cannot turn them off.
 const WITHOUT_THREADS: &str = "host/sandbox/build/src/without-threads.sh";
 
@@ -78,7 +74,7 @@ fn build(workspace: &Path) -> anyhow::Result<Vec<u8>> {
     let home = env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
     let flags = format!(
-        "{WIDE}\u{1f}--remap-path-prefix={}=/cargo\u{1f}--remap-path-prefix={}=/rustc/{commit}",
+        "--remap-path-prefix={}=/cargo\u{1f}--remap-path-prefix={}=/rustc/{commit}",
         home.context("set CARGO_HOME")?.display(),
         sysroot.join("lib/rustlib/src/rust").display()
     );
@@ -93,9 +89,12 @@ fn build(workspace: &Path) -> anyhow::Result<Vec<u8>> {
         .join("verifier/aureole-verify-wasm.wasm");
     let lowered = tempfile::NamedTempFile::new()?;
     fs::copy(&module, &lowered).with_context(|| format!("could not copy {}", module.display()))?;
-    let mut lower = shell::cargo(workspace);
-    lower.args(["run", "--package", "aureole-build", "--", "lower"]);
-    shell::run(lower.arg(lowered.path()))?;
+    // With the workspace's features, the tests have built this program already.
+    let mut cargo = shell::cargo(workspace);
+    cargo.args(["build", "--workspace", "--bin=aureole-build"]);
+    shell::run(cargo.arg("--target-dir").arg(&folder))?;
+    let mut lower = Command::new(folder.join("debug/aureole-build"));
+    shell::run(lower.arg("lower").arg(lowered.path()))?;
     Ok(fs::read(&lowered)?)
 }
 

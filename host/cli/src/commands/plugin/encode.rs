@@ -4,11 +4,12 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
-use aureole_build::Component;
+use aureole_build::{Component, has_wide_arithmetic};
 use clap::Args;
 
 use super::build;
 use crate::commands::Context;
+use crate::print;
 
 /// Make a component of a core WebAssembly module, in whatever language it was written.
 ///
@@ -34,6 +35,12 @@ pub(super) fn run(context: &Context, options: &Encode) -> anyhow::Result<()> {
         bytes.starts_with(b"\0asm\x01\0\0\0"),
         "{shown} is not a core WebAssembly module"
     );
+    if has_wide_arithmetic(&bytes) {
+        print::remark(format_args!(
+            "warning: {shown} uses wide arithmetic, which LLVM 22 (Rust 1.95) can compile to wrong \
+             results. Compile it without the target feature `wide-arithmetic`."
+        ));
+    }
     let name = module.file_stem().unwrap_or_default().to_string_lossy();
     let component = Component::from_module(&name, bytes)?;
     component.write(out)?;

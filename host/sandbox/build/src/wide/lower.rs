@@ -1,14 +1,12 @@
 //! Replaces the instructions of 128-bit arithmetic by those of 64 bits, for engines that lack them.
 //!
 //! Without those instructions the compiler calls a function for each product, which returns through memory. A
-//! module that is compiled with them and then lowered verifies a proof in 0.6 of the time.
+//! module that is raised and then lowered verifies a proof in 0.6 of the time.
 
 use wasm_encoder::{InstructionSink, ValType};
-use wasmparser::{
-    FuncValidator, FunctionBody, Operator, Validator, ValidatorResources, WasmFeatures,
-};
+use wasmparser::{FunctionBody, Operator, Validator, WasmFeatures};
 
-use super::{body_with_locals, mend, rewrite};
+use super::{State, body_with_locals, rewrite};
 use crate::error::Cause;
 
 /// Returns a module that computes the same without the wide-arithmetic proposal.
@@ -16,9 +14,7 @@ use crate::error::Cause;
 /// # Errors
 /// If the bytes are not a valid module.
 pub fn lower_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
-    let mended = mend(module)?;
-    let module = mended.as_deref().unwrap_or(module);
-    let lowered = rewrite(module, function_lowered)?.unwrap_or_else(|| module.to_vec());
+    let lowered = rewrite(module, |state, body| function_lowered(module, state, body))?;
     let features = WasmFeatures::all().difference(WasmFeatures::WIDE_ARITHMETIC);
     Validator::new_with_features(features).validate_all(&lowered)?;
     Ok(lowered)
@@ -26,7 +22,7 @@ pub fn lower_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
 
 fn function_lowered(
     module: &[u8],
-    state: &mut FuncValidator<ValidatorResources>,
+    state: &State,
     body: &FunctionBody<'_>,
 ) -> Result<Option<Vec<u8>>, Cause> {
     let spare = [0, 1, 2, 3].map(|at| state.len_locals() + at);

@@ -190,6 +190,16 @@ fn refused_parameters_are_told_from_a_refused_input() {
 }
 
 #[test]
+fn plugins_over_both_fields_get_wide_arithmetic() {
+    for name in ["merkle", "lean-imt"] {
+        assert!(
+            aureole_build::has_wide_arithmetic(&component(name)),
+            "{name}"
+        );
+    }
+}
+
+#[test]
 fn our_own_plugins_stay_well_below_every_cap() {
     let limits = Limits::default();
     for name in ["merkle", "preimage", "range", "lean-imt"] {

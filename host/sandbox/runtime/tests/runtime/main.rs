@@ -17,4 +17,5 @@ mod fixture;
 mod hostile;
 mod lowering;
 mod pieces;
+mod raising;
 mod scan;
