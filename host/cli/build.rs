@@ -8,7 +8,7 @@ use std::{env, fs, io};
 
 /// What a plugin needs of the repository. The file by which an SDK is known comes last: one whose
 /// writing was cut short is none, and is written again.
-const PARTS: [&str; 16] = [
+const PARTS: [&str; 18] = [
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",
@@ -21,6 +21,8 @@ const PARTS: [&str; 16] = [
     "plugins/bn254/src",
     "plugins/axiom/Cargo.toml",
     "plugins/axiom/src",
+    "plugins/poseidon/Cargo.toml",
+    "plugins/poseidon/src",
     "plugins/audit/Cargo.toml",
     "plugins/audit/src",
     "plugins/sdk/src",

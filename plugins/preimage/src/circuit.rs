@@ -13,8 +13,9 @@
 
 use std::fmt;
 
+use aureole_poseidon::{Pow5Chip, Pow5Config};
 use halo2_gadgets::poseidon::{
-    Hash, Pow5Chip, Pow5Config,
+    Hash,
     primitives::{self as poseidon, ConstantLength, P128Pow5T3},
 };
 use halo2_proofs::{

@@ -13,13 +13,14 @@ use super::new::put;
 const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sdk.rs"));
 
 /// What of a checkout is linked to.
-const LINKED: [&str; 8] = [
+const LINKED: [&str; 9] = [
     "Cargo.lock",
     "rust-toolchain.toml",
     "wit",
     "plugins/ir",
     "plugins/bn254",
     "plugins/axiom",
+    "plugins/poseidon",
     "plugins/audit",
     "plugins/sdk",
 ];

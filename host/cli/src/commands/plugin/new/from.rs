@@ -22,6 +22,7 @@ macro_rules! sources {
 
 /// What the first-party plugins need beyond the template's dependencies.
 const DEPENDENCIES: &str = r#"[dependencies]
+aureole-poseidon = { path = ".aureole-sdk/plugins/poseidon" }
 ff = "0.14"
 halo2_gadgets = { version = "0.6", default-features = false }
 pasta_curves = { version = "0.6", default-features = false, features = ["alloc"] }
