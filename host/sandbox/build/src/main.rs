@@ -34,10 +34,13 @@ fn main() -> anyhow::Result<()> {
     while let Some(what) = arguments.next() {
         match what.as_str() {
             "first-party" => first_party(&workspace)?,
-            "fixtures" => build(&workspace, "tests/fixtures", "target/plugins/fixtures")?,
+            "fixtures" => fixtures(&workspace, &[])?,
+            "short" => for_short_tests(&workspace)?,
             "bundle" => bundle(&workspace)?,
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
-            _ => bail!("unknown argument `{what}`: give first-party, fixtures, bundle or lower"),
+            _ => bail!(
+                "unknown argument `{what}`: give first-party, fixtures, short, bundle or lower"
+            ),
         }
     }
     Ok(())
@@ -55,11 +58,30 @@ fn lower(path: &str) -> anyhow::Result<()> {
 /// Builds the first-party plugins, says how large they are, and holds the components that the program
 /// carries to them.
 fn first_party(workspace: &Path) -> anyhow::Result<()> {
-    build(workspace, "plugins", "target/plugins")?;
+    build(workspace, "plugins", "target/plugins", &[])?;
     let built = workspace.join("target/plugins");
     check_bundled(workspace)?;
     eprintln!("    {}", build_in_c(workspace, &built)?);
     Ok(())
+}
+
+fn fixtures(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
+    build(
+        workspace,
+        "tests/fixtures",
+        "target/plugins/fixtures",
+        without,
+    )
+}
+
+/// Provides what all but the long tests need: the smaller fixtures, and the first-party plugins as they are committed.
+fn for_short_tests(workspace: &Path) -> anyhow::Result<()> {
+    fixtures(workspace, &["aureole-base", "aureole-circuits"])?;
+    for (committed, copy) in bundled(workspace)? {
+        fs::copy(&committed, copy)
+            .with_context(|| format!("could not copy {}", committed.display()))?;
+    }
+    build_in_c(workspace, &workspace.join("target/plugins")).map(drop)
 }
 
 impl fmt::Display for BuiltPlugin {
@@ -78,14 +100,15 @@ impl fmt::Display for BuiltPlugin {
     }
 }
 
-/// Builds every plugin of a folder into `out` as `NAME.wasm`.
+/// Builds every plugin of a folder into `out` as `NAME.wasm`, except the packages in `without`.
 ///
 /// # Errors
 /// If cargo fails, or a module does not implement the world in `wit/`.
-fn build(workspace: &Path, folder: &str, out: &str) -> anyhow::Result<()> {
+fn build(workspace: &Path, folder: &str, out: &str, without: &[&str]) -> anyhow::Result<()> {
     eprintln!("building the plugins of {folder}/");
     let cargo = Workspace::open(workspace)?.with_target_dir(workspace.join("target/guest"));
-    let packages = cargo.plugins_in(&workspace.join(folder))?;
+    let mut packages = cargo.plugins_in(&workspace.join(folder))?;
+    packages.retain(|package| !without.contains(&package.name.as_str()));
     let for_evm: Vec<Package> = packages.iter().filter_map(Package::for_evm).collect();
     for packages in [packages, for_evm] {
         if packages.is_empty() {
@@ -105,7 +128,7 @@ const BUNDLED: &str = "plugins/bundled";
 
 /// Writes the committed components anew.
 fn bundle(workspace: &Path) -> anyhow::Result<()> {
-    build(workspace, "plugins", "target/plugins")?;
+    build(workspace, "plugins", "target/plugins", &[])?;
     for (committed, built) in bundled(workspace)? {
         fs::copy(&built, &committed)
             .with_context(|| format!("could not copy {}", built.display()))?;

@@ -61,7 +61,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         if runs_all {
             scope.spawn(|| tools::install(&Need::ALL));
         }
-        build(workspace, || cargo("build"))
+        build(workspace, without_long, || cargo("build"))
     })?;
     let cargo_test = || {
         let mut test = cargo("test");
@@ -101,13 +101,21 @@ fn threads() -> String {
 
 /// Builds what tests start. The node and the plugins are built side by side, because each build has stretches
 /// in which it uses one processor.
-fn build(workspace: &Path, cargo_build: impl Fn() -> Command) -> anyhow::Result<()> {
+fn build(
+    workspace: &Path,
+    without_long: bool,
+    cargo_build: impl Fn() -> Command,
+) -> anyhow::Result<()> {
     shell::step("building the node and the plugins that the tests start");
     let mut plugins = Command::new(std::env::current_exe()?.with_file_name("aureole-build"));
     plugins.current_dir(workspace);
     // `cargo run` would build it with other features.
     shell::run(cargo_build().args(["--workspace", "--bin=aureole-build"]))?;
-    shell::run_beside(plugins.args(["first-party", "fixtures"]), || {
+    let which: &[&str] = match without_long {
+        true => &["short"],
+        false => &["first-party", "fixtures"],
+    };
+    shell::run_beside(plugins.args(which), || {
         shell::run(cargo_build().args(["--workspace", "--bins"]))
     })
 }
