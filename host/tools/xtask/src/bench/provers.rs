@@ -171,7 +171,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          {} Our arithmetic was {}.\n\n{all_cores}\n\
          ![Seconds for one proof of each circuit, by prover](benchmarks.svg)\n\n\
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its tables. It has no KZG.\n\
-         - **Stock** is `halo2_proofs` 0.4.1 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
+         - **Stock** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
          - All prove the same recorded witness, in turns, each in its own process. Stock halo2 verifies their proofs.\n\
          - A time is a median, and ± is the farthest run. A time without ± is one run. Memory is the process's peak, with tables.\n\
          - Our masks are made during the proof here. An idle worker makes them ahead.\n\n\
