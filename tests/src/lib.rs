@@ -56,4 +56,4 @@ pub use random::Random;
 pub use receiver::{Received, Receiver};
 pub use secret::Secret;
 pub use slow::{Busy, SLOW_PROVER};
-pub use wait::{PATIENCE, eventually};
+pub use wait::{PATIENCE, eventually, once_compiled};

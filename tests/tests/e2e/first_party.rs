@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use aureole_client::rest::{Plugin, PluginState, Role, Sharing};
 use aureole_tests::{
-    MERKLE_REQUEST, Node, Options, binary, client_of, eventually, http, params_dir,
+    MERKLE_REQUEST, Node, Options, binary, client_of, http, once_compiled, params_dir,
 };
 use serde_json::json;
 
@@ -24,7 +24,7 @@ fn as_users_start_it() -> Options {
 
 async fn ready(node: &Node) -> anyhow::Result<Vec<Plugin>> {
     let client = node.client()?;
-    let mut plugins = eventually("the list of plugins", || async {
+    let mut plugins = once_compiled("the list of plugins", || async {
         match client.plugins().await {
             Err(error) if error.to_string().contains("node.starting") => Ok(None),
             listed => Ok(Some(listed?.plugins)),
@@ -44,7 +44,7 @@ fn names(plugins: &[Plugin]) -> Vec<&str> {
 async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_its_plugins_once()
 -> anyhow::Result<()> {
     let mut node = Node::start_with(as_users_start_it())?;
-    let answer = eventually("the plugin", || async {
+    let answer = once_compiled("the plugin", || async {
         let answer = http::post_json(node.url(), "/api/v1/tasks/merkle", MERKLE_REQUEST)?;
         Ok((answer.status != 503).then_some(answer))
     })
@@ -59,7 +59,7 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     node.stop(STOP)?;
     node.restart()?;
     let request = json!({"plugin": "preimage-evm", "input": {"message": ["1", "2"]}});
-    let task = eventually("the plugin for Ethereum", || async {
+    let task = once_compiled("the plugin for Ethereum", || async {
         let answer = http::post_json(node.url(), "/api/v1/tasks", &request.to_string())?;
         (answer.status != 503).then(|| answer.json()).transpose()
     })
@@ -70,7 +70,7 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
     http::get(node.url(), "/api/v1/plugins")?;
     for name in ["lean-imt", "liabilities", "member", "member-evm"] {
         let line = format!("is ready plugin=\"{name}\"");
-        eventually(name, || async {
+        once_compiled(name, || async {
             Ok(node.log()?.contains(&line).then_some(()))
         })
         .await?;
