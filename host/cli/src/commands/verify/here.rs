@@ -24,7 +24,6 @@ use crate::{files, print, progress};
 /// The parameters in this user's cache.
 struct UserParameters {
     /// What a folder says about its ceremony's parameters.
-    #[cfg_attr(not(feature = "evm"), expect(dead_code, reason = "only for Ethereum"))]
     made_with: Option<Kzg>,
     has_stored_key: bool,
 }
