@@ -1,0 +1,1 @@
+//! Midnight's proof system: PLONK with KZG over BLS12-381.
