@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Accumulator, ConstraintSystem, Field, Layout, Phases};
+use crate::{Accumulator, ConstraintSystem, Field, Layout, Phases, Transcript};
 
 /// The proof system a circuit is written for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -16,6 +16,16 @@ pub enum Backend {
         /// another one. Stock key generation keeps them apart unless it is told to combine them.
         compress_selectors: bool,
         /// Which advice columns are filled after challenges are drawn.
+        phases: Phases,
+    },
+    /// [`Backend::Halo2Kzg`] with another transcript than Keccak. [`Backend::with_transcript`] makes it.
+    #[non_exhaustive]
+    Halo2KzgWith {
+        /// Never Keccak.
+        transcript: Transcript,
+        /// As in [`Backend::Halo2Kzg`].
+        compress_selectors: bool,
+        /// As in [`Backend::Halo2Kzg`].
         phases: Phases,
     },
 }
@@ -60,12 +70,17 @@ pub struct CircuitDigest(pub [u8; 32]);
 // === impl Backend ===
 
 impl Backend {
-    /// What plugins and workers call it: `halo2-ipa` or `halo2-kzg`.
+    /// What plugins and workers call it, such as `halo2-ipa` or `halo2-kzg`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Halo2Ipa => "halo2-ipa",
             Self::Halo2Kzg { .. } => "halo2-kzg",
+            Self::Halo2KzgWith {
+                transcript: Transcript::Poseidon,
+                ..
+            } => "halo2-kzg-poseidon",
+            Self::Halo2KzgWith { .. } => "halo2-kzg-blake2b",
         }
     }
 }
@@ -78,7 +93,7 @@ impl Circuit {
     pub const fn phases(&self) -> Phases {
         match self.backend {
             Backend::Halo2Ipa => Phases::ONE,
-            Backend::Halo2Kzg { phases, .. } => phases,
+            Backend::Halo2Kzg { phases, .. } | Backend::Halo2KzgWith { phases, .. } => phases,
         }
     }
 

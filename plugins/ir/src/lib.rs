@@ -20,6 +20,7 @@ mod lints;
 mod notation;
 mod phases;
 mod refusal;
+mod transcript;
 mod validate;
 mod witness;
 
@@ -39,5 +40,6 @@ pub use lints::Lint;
 pub use notation::{ELEMENT_PATTERN, NotationError, parse_element};
 pub use phases::Phases;
 pub use refusal::Refusal;
+pub use transcript::Transcript;
 pub use validate::{CheckedCircuit, Shape, unprintable};
 pub use witness::{Denominator, Witness};

@@ -41,6 +41,7 @@ pub use aureole_ir as ir;
 pub use aureole_ir::Accumulator;
 pub use aureole_ir::ELEMENT_PATTERN;
 pub use aureole_ir::PublicInput;
+pub use aureole_ir::Transcript;
 pub use decimal::Decimal;
 pub use describe::{Description, Reading};
 pub use ff;

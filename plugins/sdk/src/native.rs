@@ -141,6 +141,10 @@ fn recorded<P: AnyPlugin>(params: &Params<P>) -> Result<ir::Circuit, Error> {
     } = &mut circuit.backend
     {
         *compress_selectors = P::Plugin::COMBINE_SELECTORS;
+        circuit.backend = circuit.backend.with_transcript(P::Plugin::TRANSCRIPT);
+    } else if P::Plugin::TRANSCRIPT == ir::Transcript::Poseidon {
+        let reason = "only circuits over BN254 can have the Poseidon transcript";
+        return Err(record::RecordError::Unsupported(reason.to_owned()).into());
     } else if circuit.accumulator.is_some() {
         let reason = "only circuits over BN254 can have an accumulator";
         return Err(record::RecordError::Unsupported(reason.to_owned()).into());

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use aureole_ir::{Accumulator, PublicInput};
+use aureole_ir::{Accumulator, PublicInput, Transcript};
 use halo2_proofs::plonk::Circuit;
 use pasta_curves::Fp;
 use schemars::JsonSchema;
@@ -123,6 +123,9 @@ pub trait Plugin<F: CircuitField = Fp>: Sized + 'static {
     /// snark-verifier-sdk's `gen_pk` calls too. `true` gives that of `keygen_vk_custom(.., true)`, whose proofs can
     /// be smaller. Circuits over [`Fp`] always combine selectors.
     const COMBINE_SELECTORS: bool = true;
+    /// Chooses the transcript of a circuit over BN254. Contracts verify only Keccak, and aggregation circuits only
+    /// Poseidon. Circuits over [`Fp`] always use BLAKE2b.
+    const TRANSCRIPT: Transcript = Transcript::Keccak;
 
     /// What chooses among the plugin's circuits; an empty struct when there is one only.
     type Params: Serialize + DeserializeOwned + JsonSchema;

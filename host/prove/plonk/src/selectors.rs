@@ -28,7 +28,7 @@ impl Selectors {
     #[must_use]
     pub fn new(circuit: &CheckedCircuit) -> Self {
         let system = &circuit.circuit().constraint_system;
-        let degrees = match circuit.circuit().backend {
+        let degrees = match circuit.circuit().backend.base() {
             Backend::Halo2Kzg {
                 compress_selectors: false,
                 ..

@@ -7,11 +7,15 @@ use aureole_ipa::{Halo2Ipa, ParamsDir};
 use aureole_ir::{CheckedCircuit, CircuitDigest};
 use serde::{Deserialize, Serialize};
 
-/// The names of this build's proof systems.
+/// The names of this build's proof systems, one for each transcript.
 pub const BACKENDS: &[&str] = &[
     "halo2-ipa",
     #[cfg(feature = "evm")]
     "halo2-kzg",
+    #[cfg(feature = "evm")]
+    "halo2-kzg-poseidon",
+    #[cfg(feature = "evm")]
+    "halo2-kzg-blake2b",
 ];
 
 /// Whether a proof system of this build needs the parameters of a ceremony.
@@ -74,7 +78,7 @@ impl Backends {
     /// [`Error::Backend`] if this build does not have it.
     pub fn of(&self, circuit: &CheckedCircuit) -> Result<&dyn Backend, Error> {
         let circuit = circuit.circuit();
-        let name = circuit.backend.name();
+        let name = circuit.backend.base().name();
         let found = self.all().find(|backend| backend.name() == name);
         found.ok_or_else(|| Error::Backend {
             found: format!("{name} over {}", circuit.field.name()),
@@ -131,7 +135,7 @@ impl Backends {
 /// Names the crates of a proof system with their versions, and says if its proofs can be forged.
 #[must_use]
 pub fn crates(backend: &aureole_ir::Backend, setup: Setup) -> String {
-    match (backend, setup) {
+    match (backend.base(), setup) {
         #[cfg(feature = "evm")]
         (aureole_ir::Backend::Halo2Kzg { .. }, Setup::Ceremony) => aureole_kzg::CRATES.to_owned(),
         #[cfg(feature = "evm")]

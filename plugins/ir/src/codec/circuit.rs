@@ -3,12 +3,17 @@
 use super::{Reader, Writer};
 use crate::{
     Accumulator, Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, DecodeError,
-    Expression, Field, Fill, Gate, Layout, Lookup, Phases, PublicInput, Query, Selector, flat,
+    Expression, Field, Fill, Gate, Layout, Lookup, Phases, PublicInput, Query, Selector,
+    Transcript, flat,
 };
 
 /// Comes first if computed tables, the accumulator and the ceremony follow at the end. Circuits without them keep
 /// their released bytes, and older builds refuse the others.
 const EXTENDED: u8 = 128;
+
+/// Added to the backend's tag, 2 to 5, of a circuit over BN254 with that transcript.
+const POSEIDON: u8 = 32;
+const BLAKE2B: u8 = 64;
 
 /// The start of a circuit's bytes.
 pub(super) struct Head {
@@ -33,15 +38,25 @@ pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
         Backend::Halo2Ipa => w.tag(1),
         Backend::Halo2Kzg {
             compress_selectors,
-            phases: Phases::ONE,
-        } => w.tag(2 + u8::from(compress_selectors)),
-        Backend::Halo2Kzg {
+            phases,
+        }
+        | Backend::Halo2KzgWith {
             compress_selectors,
             phases,
+            ..
         } => {
-            w.tag(4 + u8::from(compress_selectors));
-            for list in [phases.columns(), phases.challenges()] {
-                w.records(list.len(), &list);
+            let transcript = match circuit.backend.transcript() {
+                Some(Transcript::Poseidon) => POSEIDON,
+                Some(Transcript::Blake2b) => BLAKE2B,
+                Some(Transcript::Keccak) | None => 0,
+            };
+            if phases == Phases::ONE {
+                w.tag(transcript + 2 + u8::from(compress_selectors));
+            } else {
+                w.tag(transcript + 4 + u8::from(compress_selectors));
+                for list in [phases.columns(), phases.challenges()] {
+                    w.records(list.len(), &list);
+                }
             }
         }
     }
@@ -67,6 +82,14 @@ pub(super) fn read_head(r: &mut Reader<'_>) -> Result<Head, DecodeError> {
         EXTENDED => (true, r.tag("backend")?),
         backend => (false, backend),
     };
+    let (transcript, backend) = match (
+        backend & (POSEIDON | BLAKE2B),
+        backend & !(POSEIDON | BLAKE2B),
+    ) {
+        (POSEIDON, tag @ 2..=5) => (Transcript::Poseidon, tag),
+        (BLAKE2B, tag @ 2..=5) => (Transcript::Blake2b, tag),
+        _ => (Transcript::Keccak, backend),
+    };
     Ok(Head {
         is_extended,
         backend: match backend {
@@ -80,7 +103,8 @@ pub(super) fn read_head(r: &mut Reader<'_>) -> Result<Head, DecodeError> {
                 phases: read_phases(r)?,
             },
             other => return Err(tag("backend", other)),
-        },
+        }
+        .with_transcript(transcript),
         field: match r.tag("field")? {
             1 => Field::PallasBase,
             2 => Field::Bn254Scalar,

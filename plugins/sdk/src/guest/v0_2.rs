@@ -35,7 +35,7 @@ use bindings::exports::aureole::circuit0_2_0::plugin::Guest;
 impl<P: AnyPlugin> Guest for Component<P> {
     fn describe() -> types::Description {
         report_panics();
-        description::<P::Field>(described::<P>())
+        description::<P::Field, P::Plugin>(described::<P>())
     }
 
     fn circuit(params: String) -> Result<types::Circuit, shared::Error> {
@@ -91,12 +91,14 @@ pub(super) fn phase<P: AnyPlugin>(
     witness.map_err(error)
 }
 
-fn description<F: CircuitField>(description: Description) -> types::Description {
+fn description<F: CircuitField, P: crate::Plugin<F>>(
+    description: Description,
+) -> types::Description {
     types::Description {
         name: description.name,
         version: description.version,
         summary: description.summary,
-        backend: F::BACKEND.name().to_owned(),
+        backend: F::BACKEND.with_transcript(P::TRANSCRIPT).name().to_owned(),
         field: F::FIELD.name().to_owned(),
         params_schema: description.params_schema,
         input_schema: description.input_schema,
@@ -139,7 +141,7 @@ pub(super) fn take_constraint_system(circuit: &mut ir::Circuit) -> types::Constr
         challenge_phases: phases.challenges(),
         simple_selectors: convert::simple_selectors(&cs.selectors),
         combine_selectors: !matches!(
-            circuit.backend,
+            circuit.backend.base(),
             ir::Backend::Halo2Kzg {
                 compress_selectors: false,
                 ..

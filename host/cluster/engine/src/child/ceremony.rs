@@ -17,7 +17,7 @@ pub(super) fn take(params: &mut Vec<u8>) -> Option<Value> {
 
 /// Writes the name into the circuit. The default ceremony is left out, so that naming it changes no key.
 pub(super) fn put(circuit: &mut Circuit, name: Option<Value>) -> Result<(), Problem> {
-    let detail = match (name, circuit.backend) {
+    let detail = match (name, circuit.backend.base()) {
         (None, _) => return Ok(()),
         (Some(Value::String(name)), Backend::Halo2Kzg { .. }) if is_name(&name) => {
             circuit.ceremony = (name != CeremonyParams::DEFAULT).then_some(name);

@@ -32,7 +32,7 @@ impl Loaded {
     /// Its k, if it is proved over Pasta.
     pub(super) fn pasta_k(&self) -> Option<u32> {
         let circuit = self.circuit.circuit();
-        (!matches!(circuit.backend, Backend::Halo2Kzg { .. })).then_some(circuit.k)
+        (circuit.backend == Backend::Halo2Ipa).then_some(circuit.k)
     }
 
     /// The witnesses of each proof.

@@ -39,7 +39,8 @@ impl Offer {
 
     /// Fetches the file for a circuit that was just recorded with these parameters.
     pub(super) async fn fetch_for(&self, provers: &Provers, params: &[u8], circuit: &[u8]) {
-        if let Ok((Backend::Halo2Kzg { .. }, k)) = Circuit::decode_head(together::split(circuit).1)
+        if let Ok((Backend::Halo2Kzg { .. } | Backend::Halo2KzgWith { .. }, k)) =
+            Circuit::decode_head(together::split(circuit).1)
         {
             self.fetch(provers, params, k).await;
         }

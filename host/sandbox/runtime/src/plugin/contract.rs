@@ -14,18 +14,14 @@ use super::{
 use crate::{error::Error, text};
 
 /// The proof systems that circuits may be for, with their fields.
-const PROOF_SYSTEMS: [ProofSystem; 2] = [
+const PROOF_SYSTEMS: [ProofSystem; 4] = [
     ProofSystem {
         backend: ir::Backend::Halo2Ipa,
         field: ir::Field::PallasBase,
     },
-    ProofSystem {
-        backend: ir::Backend::Halo2Kzg {
-            compress_selectors: true,
-            phases: ir::Phases::ONE,
-        },
-        field: ir::Field::Bn254Scalar,
-    },
+    ProofSystem::bn254(ir::Transcript::Keccak),
+    ProofSystem::bn254(ir::Transcript::Poseidon),
+    ProofSystem::bn254(ir::Transcript::Blake2b),
 ];
 
 /// Bytes shown of a name that no proof system has.
@@ -62,6 +58,17 @@ pub(super) enum Recorded {
 impl ProofSystem {
     /// What version 0.1.0 knows.
     pub(super) const FIRST: Self = PROOF_SYSTEMS[0];
+
+    const fn bn254(transcript: ir::Transcript) -> Self {
+        let backend = ir::Backend::Halo2Kzg {
+            compress_selectors: true,
+            phases: ir::Phases::ONE,
+        };
+        Self {
+            backend: backend.with_transcript(transcript),
+            field: ir::Field::Bn254Scalar,
+        }
+    }
 
     pub(super) fn named(backend: &str, field: &str) -> Result<Self, Error> {
         let found = PROOF_SYSTEMS

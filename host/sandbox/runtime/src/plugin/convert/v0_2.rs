@@ -18,11 +18,12 @@ pub(super) fn circuit(
     let phases = ir::Phases::new(&system.advice_phases, &system.challenge_phases)
         .map_err(|refusal| unsupported(refusal.to_string()))?;
     let name = proof_system.backend.name();
-    let backend = match proof_system.backend {
-        ir::Backend::Halo2Kzg { .. } => ir::Backend::Halo2Kzg {
+    let backend = match proof_system.backend.transcript() {
+        Some(transcript) => ir::Backend::Halo2Kzg {
             compress_selectors: system.combine_selectors,
             phases,
-        },
+        }
+        .with_transcript(transcript),
         _ if phases != ir::Phases::ONE => {
             return Err(unsupported(format!(
                 "`{name}` has one phase and no challenges"
@@ -33,7 +34,7 @@ pub(super) fn circuit(
                 "`{name}` always combines selectors, and `combine-selectors` is false"
             )));
         }
-        other => other,
+        None => proof_system.backend,
     };
     let constraint_system = constraint_system(circuit.constraint_system)?;
     let mut lookups = constraint_system.lookups.iter();
