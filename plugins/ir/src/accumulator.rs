@@ -31,7 +31,7 @@ impl Accumulator {
     pub(crate) fn check(&self, circuit: &Circuit, lengths: &[u32]) -> Result<(), Refusal> {
         let refuse =
             |detail: String| Err(Refusal::new(refusal::PUBLIC_INPUTS, "accumulator", detail));
-        if circuit.backend == Backend::Halo2Ipa {
+        if matches!(circuit.backend, Backend::Halo2Ipa | Backend::Midnight(_)) {
             return refuse("only circuits over BN254 can have one".into());
         }
         for (limb, cell @ (column, row)) in self.cells.iter().enumerate() {

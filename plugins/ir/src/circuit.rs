@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{Accumulator, ConstraintSystem, Field, Layout, Phases, Transcript};
+use crate::{Accumulator, ConstraintSystem, Field, Layout, Midnight, Phases, Transcript};
 
 /// The proof system a circuit is written for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -28,6 +28,8 @@ pub enum Backend {
         /// As in [`Backend::Halo2Kzg`].
         phases: Phases,
     },
+    /// PLONK with KZG commitments over BLS12-381: crate `midnight-proofs`.
+    Midnight(Midnight),
 }
 
 /// One named run of instance cells.
@@ -81,6 +83,7 @@ impl Backend {
                 ..
             } => "halo2-kzg-poseidon",
             Self::Halo2KzgWith { .. } => "halo2-kzg-blake2b",
+            Self::Midnight(_) => "midnight",
         }
     }
 }
@@ -92,7 +95,7 @@ impl Circuit {
     #[must_use]
     pub const fn phases(&self) -> Phases {
         match self.backend {
-            Backend::Halo2Ipa => Phases::ONE,
+            Backend::Halo2Ipa | Backend::Midnight(_) => Phases::ONE,
             Backend::Halo2Kzg { phases, .. } | Backend::Halo2KzgWith { phases, .. } => phases,
         }
     }

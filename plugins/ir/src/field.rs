@@ -10,6 +10,8 @@ pub enum Field {
     PallasBase,
     /// The scalar field of BN254, which Ethereum's precompiled contracts compute with.
     Bn254Scalar,
+    /// The scalar field of BLS12-381, which Midnight computes with.
+    Bls12381Scalar,
 }
 
 /// A field element: the canonical integer in 32 bytes, little-endian.
@@ -22,12 +24,13 @@ pub struct FieldElement(pub [u8; 32]);
 // === impl Field ===
 
 impl Field {
-    /// What plugins call it: `pallas-base` or `bn254-scalar`.
+    /// What plugins call it: `pallas-base`, `bn254-scalar` or `bls12-381-scalar`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::PallasBase => "pallas-base",
             Self::Bn254Scalar => "bn254-scalar",
+            Self::Bls12381Scalar => "bls12-381-scalar",
         }
     }
 
@@ -47,6 +50,12 @@ impl Field {
                 0x33, 0x28, 0x5d, 0x58, 0x81, 0x81, 0xb6, 0x45, 0x50, 0xb8, 0x29, 0xa0, 0x31, 0xe1,
                 0x72, 0x4e, 0x64, 0x30,
             ],
+            // 0x73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff00000001
+            Self::Bls12381Scalar => [
+                0x01, 0x00, 0x00, 0x00, 0xff, 0xff, 0xff, 0xff, 0xfe, 0x5b, 0xfe, 0xff, 0x02, 0xa4,
+                0xbd, 0x53, 0x05, 0xd8, 0xa1, 0x09, 0x08, 0xd8, 0x39, 0x33, 0x48, 0x7d, 0x9d, 0x29,
+                0x53, 0xa7, 0xed, 0x73,
+            ],
         }
     }
 
@@ -54,7 +63,7 @@ impl Field {
     #[must_use]
     pub const fn two_adicity(self) -> u32 {
         match self {
-            Self::PallasBase => 32,
+            Self::PallasBase | Self::Bls12381Scalar => 32,
             Self::Bn254Scalar => 28,
         }
     }

@@ -21,7 +21,7 @@ impl Backend {
         match self {
             Self::Halo2Kzg { .. } => Some(Transcript::Keccak),
             Self::Halo2KzgWith { transcript, .. } => Some(transcript),
-            Self::Halo2Ipa => None,
+            Self::Halo2Ipa | Self::Midnight(_) => None,
         }
     }
 

@@ -98,10 +98,11 @@ impl Circuit {
         self.phases().check(cs.advice_columns)?;
         names::check(cs, limits)?;
         names::ceremony(&self, limits)?;
+        crate::midnight::check(&self)?;
         let rows = rows::check(&self, limits)?;
         columns::queries(&self, &rows, limits)?;
         columns::permutation(cs)?;
-        let sizes = expressions::check(cs, self.field, limits)?;
+        let sizes = expressions::check(&self, limits)?;
         let domain = rows::domain(&self, &rows, sizes.degree, limits)?;
         let instance_lengths = public_inputs::check(&self, &rows, limits)?;
         layout::check(&self, &rows, limits)?;

@@ -3,6 +3,7 @@
 mod codec;
 mod common;
 mod lints;
+mod midnight;
 mod notation;
 mod phases;
 mod refusals;

@@ -42,7 +42,9 @@ macro_rules! over_field {
             aureole_ir::Field::PallasBase => $function::<pasta_curves::Fp>($($argument),*),
             #[cfg(feature = "evm")]
             aureole_ir::Field::Bn254Scalar => $function::<aureole_bn254::Fr>($($argument),*),
-            #[allow(unreachable_patterns, reason = "only without the feature `evm` is a field left")]
+            #[cfg(feature = "midnight")]
+            aureole_ir::Field::Bls12381Scalar => $function::<bls12_381::Scalar>($($argument),*),
+            #[allow(unreachable_patterns, reason = "only a build without some feature leaves a field")]
             field => Err($crate::check::malformed(
                 "circuit.backend",
                 format!("this build does not know the field {}", field.name()),

@@ -5,6 +5,7 @@ mod classify;
 mod contract;
 mod convert;
 mod description;
+mod encoded;
 mod handover;
 mod host;
 mod pieces;
@@ -126,6 +127,13 @@ impl Plugin {
     pub fn circuit(&self, params: &str) -> Result<Call<ir::Circuit>, Failure> {
         self.check_length("parameters", params)?;
         let proof_system = self.proof_system()?;
+        if matches!(proof_system.backend, ir::Backend::Midnight(_)) {
+            return self.call_instance(
+                Inputs::None,
+                |_, instance, store| encoded::call(instance, store, params),
+                encoded::circuit,
+            );
+        }
         self.call(
             Inputs::None,
             |functions, store| functions.circuit(store, params),

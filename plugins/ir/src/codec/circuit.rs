@@ -3,7 +3,7 @@
 use super::{Reader, Writer};
 use crate::{
     Accumulator, Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem, DecodeError,
-    Expression, Field, Fill, Gate, Layout, Lookup, Phases, PublicInput, Query, Selector,
+    Expression, Field, Fill, Gate, Layout, Lookup, Midnight, Phases, PublicInput, Query, Selector,
     Transcript, flat,
 };
 
@@ -59,10 +59,17 @@ pub(super) fn write(w: &mut Writer, circuit: &Circuit) {
                 }
             }
         }
+        Backend::Midnight(midnight) => {
+            w.tag(6);
+            w.tag(midnight.trash_arguments);
+            w.array(&midnight.key_header);
+            w.array(&midnight.key_digest);
+        }
     }
     match circuit.field {
         Field::PallasBase => w.tag(1),
         Field::Bn254Scalar => w.tag(2),
+        Field::Bls12381Scalar => w.tag(3),
     }
     w.u32(circuit.k);
     write_constraint_system(w, &circuit.constraint_system);
@@ -102,12 +109,18 @@ pub(super) fn read_head(r: &mut Reader<'_>) -> Result<Head, DecodeError> {
                 compress_selectors: tag == 5,
                 phases: read_phases(r)?,
             },
+            6 => Backend::Midnight(Midnight {
+                trash_arguments: r.tag("trash arguments")?,
+                key_header: r.array("the verifying key's header")?,
+                key_digest: r.array("the verifying key's digest")?,
+            }),
             other => return Err(tag("backend", other)),
         }
         .with_transcript(transcript),
         field: match r.tag("field")? {
             1 => Field::PallasBase,
             2 => Field::Bn254Scalar,
+            3 => Field::Bls12381Scalar,
             other => return Err(tag("field", other)),
         },
         k: r.u32("k")?,

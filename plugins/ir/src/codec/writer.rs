@@ -67,6 +67,10 @@ impl Writer {
         self.bytes.extend_from_slice(&value.0);
     }
 
+    pub(crate) fn array(&mut self, bytes: &[u8]) {
+        self.bytes.extend_from_slice(bytes);
+    }
+
     /// A number of records and their bytes.
     pub(crate) fn records(&mut self, count: usize, bytes: &[u8]) {
         self.length(count);

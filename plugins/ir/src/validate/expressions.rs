@@ -3,7 +3,7 @@
 use super::count;
 use crate::refusal::{self, Refusal};
 use crate::{
-    ConstraintSystem, Expression, Field, FieldElement, Limits, NodeIndex, Query, Selector,
+    Circuit, ConstraintSystem, Expression, Field, FieldElement, Limits, NodeIndex, Query, Selector,
 };
 
 /// What the pass found.
@@ -43,11 +43,8 @@ const LEAF: Node = Node {
 const COMBINED_OPERANDS: u32 = 3;
 
 /// Checks all expressions, then what gates and lookups make of them.
-pub(super) fn check(
-    cs: &ConstraintSystem,
-    field: Field,
-    limits: &Limits,
-) -> Result<Sizes, Refusal> {
+pub(super) fn check(circuit: &Circuit, limits: &Limits) -> Result<Sizes, Refusal> {
+    let (cs, field) = (&circuit.constraint_system, circuit.field);
     let mut nodes = Vec::with_capacity(cs.expressions.len());
     for (index, expression) in cs.expressions.iter().enumerate() {
         let item = || format!("expression {index}");
@@ -75,7 +72,7 @@ pub(super) fn check(
         expanded: 0,
         operands: 0,
     };
-    gates(cs, &nodes, &mut sizes, limits)?;
+    gates(circuit, &nodes, &mut sizes, limits)?;
     lookups(cs, &nodes, &mut sizes, limits)?;
     if let Some(degree) = cs.minimum_degree {
         if degree > limits.degree_most() {
@@ -186,12 +183,14 @@ fn canonical(
 }
 
 fn gates(
-    cs: &ConstraintSystem,
+    circuit: &Circuit,
     nodes: &[Node],
     sizes: &mut Sizes,
     limits: &Limits,
 ) -> Result<(), Refusal> {
-    for (index, gate) in cs.gates.iter().enumerate() {
+    for (index, gate) in circuit.constraint_system.gates.iter().enumerate() {
+        // The selector of a trash argument adds nothing to the degree.
+        let selector_degree = u32::from(index >= circuit.plain_gates().len());
         if gate.constraints.is_empty() {
             return Err(Refusal::new(
                 refusal::EXPRESSION,
@@ -203,7 +202,9 @@ fn gates(
         for (inner, constraint) in gate.constraints.iter().enumerate() {
             let item = || format!("constraint {inner} of gate {index}");
             let node = root(nodes, constraint.expression, item)?;
-            sizes.degree = sizes.degree.max(node.degree);
+            sizes.degree = sizes
+                .degree
+                .max(node.degree.saturating_sub(selector_degree));
             sizes.grow(node, item, limits)?;
         }
     }

@@ -29,7 +29,7 @@ pub(super) fn check(circuit: &Circuit, limits: &Limits) -> Result<Rows, Refusal>
         return Err(Refusal::above(refusal::K, "k", k.into(), k_max.into()));
     }
     let all = 1_u32 << k;
-    let blinding_factors = circuit.constraint_system.blinding_factors();
+    let blinding_factors = circuit.blinding_factors();
     // Blinding rows, one for the last value of the permutation, one to part it from the first,
     // and one to use: halo2's `minimum_rows`.
     let least = blinding_factors.saturating_add(3);
@@ -100,6 +100,7 @@ pub(super) fn domain(
         + permutation.div_ceil(chunk)
         // Compressed input and table, both permuted, and the product.
         + 5 * u64::from(count(&cs.lookups))
+        + u64::from(count(&circuit.trash()))
         // First row, last row and blinding rows, and the quotient.
         + 4;
     let extended_bytes = columns.saturating_mul(32 << extended_k);

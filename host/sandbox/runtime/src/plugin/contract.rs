@@ -14,7 +14,7 @@ use super::{
 use crate::{error::Error, text};
 
 /// The proof systems that circuits may be for, with their fields.
-const PROOF_SYSTEMS: [ProofSystem; 4] = [
+const PROOF_SYSTEMS: [ProofSystem; 5] = [
     ProofSystem {
         backend: ir::Backend::Halo2Ipa,
         field: ir::Field::PallasBase,
@@ -22,6 +22,14 @@ const PROOF_SYSTEMS: [ProofSystem; 4] = [
     ProofSystem::bn254(ir::Transcript::Keccak),
     ProofSystem::bn254(ir::Transcript::Poseidon),
     ProofSystem::bn254(ir::Transcript::Blake2b),
+    ProofSystem {
+        backend: ir::Backend::Midnight(ir::Midnight {
+            trash_arguments: 0,
+            key_header: [0; 17],
+            key_digest: [0; 32],
+        }),
+        field: ir::Field::Bls12381Scalar,
+    },
 ];
 
 /// Bytes shown of a name that no proof system has.
