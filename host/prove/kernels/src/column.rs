@@ -1,11 +1,11 @@
 //! A column of field elements: the values of a polynomial, or its coefficients.
 
+mod scan;
+
 use std::fmt;
 
-use rayon::prelude::*;
-
 use crate::{
-    Arithmetic, Field, Integer, Wiped,
+    Arithmetic, Field, Integer, Wiped, jobs,
     lanes::{LANES, Lanes, Vector, each_lane},
 };
 
@@ -28,10 +28,22 @@ impl<F: Field> Column<F> {
     /// So many zeros.
     #[must_use]
     pub fn zeros(arithmetic: Arithmetic, rows: usize) -> Self {
+        let vectors = jobs::tabulate(rows / LANES, 4 * JOB, |_| Vector::default());
         Self {
             lanes: Lanes::new(arithmetic),
-            vectors: Wiped(vec![Vector::default(); rows / LANES]),
+            vectors: Wiped(vectors),
         }
+    }
+
+    fn tabulate(lanes: Lanes<F>, rows: usize, vector: impl Fn(usize) -> Vector + Sync) -> Self {
+        let vectors = Wiped(jobs::tabulate(rows / LANES, JOB, vector));
+        Self { lanes, vectors }
+    }
+
+    /// Changes the vectors in jobs of `size`. `work` gets the index of a job's first vector.
+    fn change(&mut self, size: usize, work: &(dyn Fn(usize, &mut [Vector]) + Sync)) {
+        let parts = self.vectors.chunks_mut(size).enumerate();
+        jobs::each(parts, |(job, vectors)| work(job * size, vectors));
     }
 
     /// The elements, followed by zeros.
@@ -49,16 +61,14 @@ impl<F: Field> Column<F> {
         given: usize,
         integer: impl Fn(usize) -> Integer + Sync,
     ) -> Self {
-        let mut column = Self::zeros(arithmetic, rows);
-        let lanes = column.lanes;
-        let vectors = column.vectors[..given.div_ceil(LANES)]
-            .par_iter_mut()
-            .with_min_len(JOB);
-        vectors.enumerate().for_each(|(index, vector)| {
+        let lanes = Lanes::<F>::new(arithmetic);
+        Self::tabulate(lanes, rows, |index| {
+            if LANES * index >= given {
+                return Vector::default();
+            }
             let given = |row: usize| if row < given { integer(row) } else { [0; 4] };
-            *vector = lanes.load_integers(&each_lane(|lane| given(LANES * index + lane)));
-        });
-        column
+            lanes.load_integers(&each_lane(|lane| given(LANES * index + lane)))
+        })
     }
 
     /// `first`, `first * ratio` and so on.
@@ -67,17 +77,13 @@ impl<F: Field> Column<F> {
         let mut column = Self::zeros(arithmetic, rows);
         let lanes = column.lanes;
         let step = lanes.splat(ratio.power(LANES));
-        column
-            .vectors
-            .par_chunks_mut(JOB)
-            .enumerate()
-            .for_each(|(job, vectors)| {
-                let mut next = lanes.geometric(first * ratio.power(job * JOB * LANES), ratio);
-                for vector in vectors {
-                    *vector = next;
-                    lanes.mul(&mut next, vector, &step);
-                }
-            });
+        column.change(JOB, &|start, vectors| {
+            let mut next = lanes.geometric(first * ratio.power(start * LANES), ratio);
+            for vector in vectors {
+                *vector = next;
+                lanes.mul(&mut next, vector, &step);
+            }
+        });
         column
     }
 
@@ -90,31 +96,38 @@ impl<F: Field> Column<F> {
             .iter()
             .map(|(weight, _)| lanes.splat(*weight))
             .collect();
-        sum.vectors
-            .par_chunks_mut(JOB)
-            .enumerate()
-            .for_each(|(job, sums)| {
-                let mut product = Vector::default();
-                for (terms, weights) in terms.chunks(2).zip(weights.chunks(2)) {
-                    for (index, sum) in (job * JOB..).zip(sums.iter_mut()) {
-                        let first = &terms[0].1.vectors[index];
-                        match terms.get(1) {
-                            Some((_, second)) => {
-                                lanes.mul_pair(
-                                    &mut product,
-                                    first,
-                                    &weights[0],
-                                    &second.vectors[index],
-                                    &weights[1],
-                                );
-                            }
-                            None => lanes.mul(&mut product, first, &weights[0]),
+        sum.change((JOB / terms.len()).max(JOB / 16), &|start, sums| {
+            let mut product = Vector::default();
+            for (terms, weights) in terms.chunks(2).zip(weights.chunks(2)) {
+                for (index, sum) in (start..).zip(sums.iter_mut()) {
+                    let first = &terms[0].1.vectors[index];
+                    match terms.get(1) {
+                        Some((_, second)) => {
+                            lanes.mul_pair(
+                                &mut product,
+                                first,
+                                &weights[0],
+                                &second.vectors[index],
+                                &weights[1],
+                            );
                         }
-                        lanes.add_assign(sum, &product);
+                        None => lanes.mul(&mut product, first, &weights[0]),
                     }
+                    lanes.add_assign(sum, &product);
                 }
-            });
+            }
+        });
         sum
+    }
+
+    /// Adds another column, row by row.
+    pub fn add_column(&mut self, other: &Self) {
+        let lanes = self.lanes;
+        self.change(4 * JOB, &|start, sums| {
+            for (sum, other) in sums.iter_mut().zip(&other.vectors[start..]) {
+                lanes.add_assign(sum, other);
+            }
+        });
     }
 
     /// The number of elements.
@@ -140,11 +153,8 @@ impl<F: Field> Column<F> {
         let (lanes, skipped) = (self.lanes, first_row % LANES);
         let vectors =
             &mut self.vectors[first_row / LANES..(first_row + elements.len()).div_ceil(LANES)];
-        vectors
-            .par_iter_mut()
-            .with_min_len(JOB)
-            .enumerate()
-            .for_each(|(index, vector)| {
+        jobs::each(vectors.chunks_mut(JOB).enumerate(), |(job, vectors)| {
+            for (index, vector) in (job * JOB..).zip(vectors) {
                 let from = (LANES * index).checked_sub(skipped);
                 *vector = match from.and_then(|from| elements[from..].first_chunk()) {
                     Some(whole) => lanes.load_elements(whole),
@@ -156,7 +166,8 @@ impl<F: Field> Column<F> {
                         lanes.load_elements(&each_lane(|lane| *new(lane).unwrap_or(&old[lane])))
                     }
                 };
-            });
+            }
+        });
     }
 
     /// All elements.
@@ -175,12 +186,7 @@ impl<F: Field> Column<F> {
         &self,
         lanes: impl Fn(&Vector) -> [T; LANES] + Sync + Send,
     ) -> Wiped<T> {
-        let all: Vec<_> = self
-            .vectors
-            .par_iter()
-            .with_min_len(JOB)
-            .map(lanes)
-            .collect();
+        let all = jobs::tabulate(self.vectors.len(), JOB, |index| lanes(&self.vectors[index]));
         Wiped(all.into_flattened())
     }
 
@@ -188,18 +194,15 @@ impl<F: Field> Column<F> {
     pub fn scale(&mut self, first: F, ratio: F) {
         let lanes = self.lanes;
         let step = lanes.splat(ratio.power(LANES));
-        self.vectors
-            .par_chunks_mut(JOB)
-            .enumerate()
-            .for_each(|(job, vectors)| {
-                let mut factor = lanes.geometric(first * ratio.power(job * JOB * LANES), ratio);
-                for vector in vectors {
-                    lanes.mul_assign(vector, &factor);
-                    if ratio != F::ONE {
-                        lanes.mul_assign(&mut factor, &step);
-                    }
+        self.change(JOB, &|start, vectors| {
+            let mut factor = lanes.geometric(first * ratio.power(start * LANES), ratio);
+            for vector in vectors {
+                lanes.mul_assign(vector, &factor);
+                if ratio != F::ONE {
+                    lanes.mul_assign(&mut factor, &step);
                 }
-            });
+            }
+        });
     }
 
     /// Divides row by row, with few inversions. Returns `None` if a divisor is zero.
@@ -208,9 +211,9 @@ impl<F: Field> Column<F> {
         let lanes = self.lanes;
         let jobs = self
             .vectors
-            .par_chunks_mut(JOB)
-            .zip(divisors.vectors.par_chunks(JOB));
-        jobs.try_for_each(|(values, divisors)| {
+            .chunks_mut(JOB)
+            .zip(divisors.vectors.chunks(JOB));
+        jobs::map::<_, _, Option<()>>(jobs, |(values, divisors)| {
             let mut product = lanes.splat(F::ONE);
             for (value, divisor) in values.iter_mut().zip(divisors) {
                 lanes.mul_assign(value, &product);
@@ -226,25 +229,24 @@ impl<F: Field> Column<F> {
         Some(self)
     }
 
-    /// Replaces each row by the product of the rows before it.
-    pub fn accumulate_product(&mut self) {
-        let mut product = F::ONE;
-        for vector in self.vectors.iter_mut() {
-            let mut elements = self.lanes.elements(vector);
-            for element in &mut elements {
-                (*element, product) = (product, product * *element);
-            }
-            *vector = self.lanes.load_elements(&elements);
-        }
-    }
-
     /// The value at `x` of the polynomial with these coefficients.
     #[must_use]
     pub fn evaluate(&self, x: F) -> F {
-        // Horner's rule in x^8, two vectors a step.
+        let size = 4 * JOB;
+        let parts: Vec<_> = jobs::map(self.vectors.chunks(size), |part| {
+            self.evaluate_part(part, x)
+        });
+        let step = x.power(size * LANES);
+        parts
+            .into_iter()
+            .rfold(F::ZERO, |value, part| value * step + part)
+    }
+
+    /// Horner's rule in x^8, two vectors a step.
+    fn evaluate_part(&self, vectors: &[Vector], x: F) -> F {
         let (lanes, step) = (self.lanes, x.power(LANES));
         let (one_step, two_steps) = (lanes.splat(step), lanes.splat(step.squared()));
-        let (pairs, last) = self.vectors.as_chunks();
+        let (pairs, last) = vectors.as_chunks();
         let (mut sum, mut product) = (last.first().copied().unwrap_or_default(), Vector::default());
         for [low, high] in pairs.iter().rev() {
             lanes.mul_pair(&mut product, &sum, &two_steps, high, &one_step);
@@ -255,19 +257,6 @@ impl<F: Field> Column<F> {
             .iter()
             .rev()
             .fold(F::ZERO, |value, lane| value * x + *lane)
-    }
-
-    /// Divides the polynomial with these coefficients by `X - root` for each root. Remainders are dropped.
-    #[must_use]
-    pub fn without_roots(&self, roots: &[F]) -> Self {
-        let mut coefficients = self.elements();
-        let mut carries = vec![F::ZERO; roots.len()];
-        for coefficient in coefficients.iter_mut().rev() {
-            for (carry, root) in carries.iter_mut().zip(roots) {
-                (*coefficient, *carry) = (*carry, *carry * *root + *coefficient);
-            }
-        }
-        Self::from_elements(self.arithmetic(), self.rows(), &coefficients)
     }
 }
 

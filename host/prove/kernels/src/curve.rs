@@ -1,4 +1,4 @@
-//! Curves of the form y^2 = x^3 + b and prime order, and sums of multiples of their points.
+//! Groups of prime order on curves y^2 = x^3 + b, and sums of multiples of their points.
 
 mod bases;
 mod batch;
@@ -15,14 +15,14 @@ pub use self::{
     lagrange::lagrange_basis,
 };
 use crate::{
-    Field, ScalarField,
+    Coordinate, Field, ScalarField,
     field::{bit_length, bits_from},
 };
 
 /// A curve's two fields and its endomorphism. The formulas do not need b.
 pub trait Curve: Copy + Debug + Send + Sync + 'static {
     /// The field of coordinates.
-    type Base: Field;
+    type Base: Coordinate;
     /// The field of multipliers.
     type Scalar: ScalarField;
 
@@ -65,6 +65,20 @@ impl Curve for Bn254 {
     ];
 }
 
+/// The first group of BLS12-381.
+#[cfg(feature = "bls12-381")]
+#[derive(Clone, Copy, Debug)]
+pub struct Bls12381;
+
+#[cfg(feature = "bls12-381")]
+impl Curve for Bls12381 {
+    type Base = midnight_curves::Fp;
+    type Scalar = midnight_curves::Fq;
+
+    const CUBE_ROOT: Self::Base = <Self::Base as ff_013::WithSmallOrderMulGroup<3>>::ZETA;
+    const EIGENVALUE: [u128; 2] = [0xac45_a401_0001_a402_0000_0000_ffff_ffff, 1];
+}
+
 /// A point other than the identity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Affine<F> {
@@ -84,18 +98,18 @@ pub struct Jacobian<F> {
     z: F,
 }
 
-impl<F: Field> From<Affine<F>> for Jacobian<F> {
+impl<F: Coordinate> From<Affine<F>> for Jacobian<F> {
     fn from(Affine { x, y }: Affine<F>) -> Self {
-        Self { x, y, z: F::ONE }
+        Self { x, y, z: F::UNIT }
     }
 }
 
-impl<F: Field> Jacobian<F> {
+impl<F: Coordinate> Jacobian<F> {
     /// The coordinates, unless it is the identity.
     #[must_use]
     pub fn affine(self) -> Option<Affine<F>> {
-        let inverse = self.z.inverse()?;
-        let squared = inverse.squared();
+        let inverse = self.z.reciprocal()?;
+        let squared = inverse.times_itself();
         Some(Affine {
             x: self.x * squared,
             y: self.y * squared * inverse,
@@ -105,13 +119,13 @@ impl<F: Field> Jacobian<F> {
     /// Twice the point.
     #[must_use]
     pub fn doubled(self) -> Self {
-        if self.z == F::ZERO {
+        if is_zero(self.z) {
             return self;
         }
         let twice = |value: F| value + value;
-        let (a, b) = (self.x.squared(), self.y.squared());
-        let (c, d, e) = (b.squared(), twice(twice(self.x * b)), twice(a) + a);
-        let x = e.squared() - twice(d);
+        let (a, b) = (self.x.times_itself(), self.y.times_itself());
+        let (c, d, e) = (b.times_itself(), twice(twice(self.x * b)), twice(a) + a);
+        let x = e.times_itself() - twice(d);
         Self {
             x,
             y: e * (d - x) - twice(twice(twice(c))),
@@ -135,33 +149,39 @@ impl<F: Field> Jacobian<F> {
 
     /// The coordinates in the scale of another point's z.
     fn scaled(self, z: F) -> (F, F) {
-        if z == F::ONE {
+        if z.words() == F::UNIT.words() {
             return (self.x, self.y);
         }
-        let squared = z.squared();
+        let squared = z.times_itself();
         (self.x * squared, self.y * squared * z)
     }
 }
 
-impl<F: Field> Add for Jacobian<F> {
+impl<F: Coordinate> Add for Jacobian<F> {
     type Output = Self;
 
     fn add(self, other: Self) -> Self {
-        if self.z == F::ZERO || other.z == F::ZERO {
-            return if self.z == F::ZERO { other } else { self };
+        if is_zero(self.z) || is_zero(other.z) {
+            return if is_zero(self.z) { other } else { self };
         }
         let ((x1, y1), (x2, y2)) = (self.scaled(other.z), other.scaled(self.z));
         let (h, r) = (x2 - x1, y2 - y1);
-        if h == F::ZERO && r == F::ZERO {
+        if is_zero(h) && is_zero(r) {
             return self.doubled();
         }
-        let hh = h.squared();
+        let hh = h.times_itself();
         let (hhh, v) = (h * hh, x1 * hh);
-        let x = r.squared() - hhh - v - v;
+        let x = r.times_itself() - hhh - v - v;
         Self {
             x,
             y: r * (v - x) - y1 * hhh,
             z: self.z * other.z * h,
         }
     }
+}
+
+/// Faster than the libraries' comparison, which takes constant time.
+#[inline]
+fn is_zero<F: Coordinate>(value: F) -> bool {
+    value.words() == F::Words::default()
 }

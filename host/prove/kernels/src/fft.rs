@@ -6,11 +6,10 @@
 
 use std::{array::from_fn, fmt};
 
-use rayon::prelude::*;
-
 use crate::{
     Arithmetic, Column, Field, ScalarField,
     column::JOB,
+    jobs,
     lanes::{LANES, Lanes, Packed, Vector},
     powers,
 };
@@ -49,7 +48,7 @@ struct Weights<F> {
     /// `shift^(m s)` for each eighth s of the input.
     before: [Vector; LANES],
     /// `scale * (shift * root^l)^i` for result l of transform i.
-    after: [Column<F>; LANES],
+    after: Vec<Column<F>>,
 }
 
 // === impl Domain ===
@@ -142,7 +141,7 @@ impl<F: Field> Weights<F> {
             scale,
             shift,
             before: from_fn(|eighth| lanes.splat(shift.power(m * eighth))),
-            after: from_fn(|l| {
+            after: jobs::map(0..LANES, |l| {
                 Column::geometric(lanes.arithmetic, m, scale, shift * twiddles.root.power(l))
             }),
         }
@@ -200,7 +199,7 @@ impl<F: Field> Twiddles<F> {
         for (index, range) in output.vectors.chunks_mut(job_groups).enumerate() {
             jobs[index % (groups / job_groups)].push(range);
         }
-        jobs.into_par_iter().enumerate().for_each(|(job, ranges)| {
+        jobs::each(jobs.into_iter().enumerate(), |(job, ranges)| {
             let mut results = [Vector::default(); LANES];
             let Ok([a, b, c, d, e, f, g, h]) = <[_; LANES]>::try_from(ranges) else {
                 return;
@@ -246,7 +245,7 @@ impl<F: Field> Twiddles<F> {
         for size in [2, 4, 8] {
             for (block, vectors) in out.chunks_mut(size).enumerate() {
                 self.butterflies(
-                    vectors,
+                    vectors.split_at_mut(size / 2),
                     (block > 0).then(|| &self.eighths[reversed(block, 4)]),
                 );
             }
@@ -260,24 +259,25 @@ impl<F: Field> Twiddles<F> {
     fn second_pass(&self, vectors: &mut [Vector], block: usize) {
         let length = vectors.len();
         let (low, high) = vectors.split_at_mut(length / 2);
-        if length > JOB {
-            rayon::join(
-                || self.second_pass(low, 2 * block),
-                || self.second_pass(high, 2 * block + 1),
-            );
-        } else if length > 2 {
-            self.second_pass(low, 2 * block);
-            self.second_pass(high, 2 * block + 1);
-        }
         let mut twiddle = Vector::default();
         self.lanes
             .unpack(&mut twiddle, [&self.reversed[block]; LANES]);
-        self.butterflies(vectors, (block > 0).then_some(&twiddle));
+        let twiddle = (block > 0).then_some(&twiddle);
+        if length > JOB {
+            let halves = [(&mut *low, 2 * block), (&mut *high, 2 * block + 1)];
+            jobs::each(halves, |(half, block)| self.second_pass(half, block));
+            let parts = low.chunks_mut(2 * JOB).zip(high.chunks_mut(2 * JOB));
+            return jobs::each(parts, |halves| self.butterflies(halves, twiddle));
+        }
+        if length > 2 {
+            self.second_pass(low, 2 * block);
+            self.second_pass(high, 2 * block + 1);
+        }
+        self.butterflies((low, high), twiddle);
     }
 
     /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.
-    fn butterflies(&self, vectors: &mut [Vector], twiddle: Option<&Vector>) {
-        let (low, high) = vectors.split_at_mut(vectors.len() / 2);
+    fn butterflies(&self, (low, high): (&mut [Vector], &mut [Vector]), twiddle: Option<&Vector>) {
         let (lanes, mut difference) = (self.lanes, Vector::default());
         for (a, b) in low.iter_mut().zip(high) {
             if let Some(twiddle) = twiddle {

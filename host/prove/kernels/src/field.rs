@@ -1,4 +1,4 @@
-//! One interface to the fields of `pasta_curves` and `halo2curves-axiom`, which use different versions of `ff`.
+//! One interface to the fields of the curves' libraries, which use different versions of `ff`.
 
 use std::{
     fmt::Debug,
@@ -94,11 +94,11 @@ pub fn integer_from_bytes(bytes: &[u8; 32]) -> Integer {
     [word(0), word(1), word(2), word(3)]
 }
 
-/// `a - b` modulo 2^256, and whether `b` is the larger.
+/// `a - b` modulo 2^(64 N), and whether `b` is the larger.
 #[inline]
-pub(crate) const fn subtract(a: Integer, b: Integer) -> (Integer, bool) {
-    let (mut difference, mut borrow, mut word) = ([0; 4], false, 0);
-    while word < 4 {
+pub(crate) const fn subtract<const N: usize>(a: [u64; N], b: [u64; N]) -> ([u64; N], bool) {
+    let (mut difference, mut borrow, mut word) = ([0; N], false, 0);
+    while word < N {
         let (value, first) = a[word].overflowing_sub(b[word]);
         let (value, second) = value.overflowing_sub(borrow as u64);
         (difference[word], borrow) = (value, first | second);
@@ -107,12 +107,12 @@ pub(crate) const fn subtract(a: Integer, b: Integer) -> (Integer, bool) {
     (difference, borrow)
 }
 
-/// The 64 bits from bit `from` on. Bits above the 256th are zero.
+/// The 64 bits from bit `from` on. Bits above the last word are zero.
 #[inline]
-pub(crate) const fn bits_from(integer: &Integer, from: usize) -> u64 {
+pub(crate) const fn bits_from<const N: usize>(integer: &[u64; N], from: usize) -> u64 {
     let word = from / 64;
-    let low = if word < 4 { integer[word] } else { 0 };
-    let high = if word < 3 { integer[word + 1] } else { 0 };
+    let low = if word < N { integer[word] } else { 0 };
+    let high = if word + 1 < N { integer[word + 1] } else { 0 };
     (((high as u128) << 64 | low as u128) >> (from % 64)) as u64
 }
 
@@ -125,12 +125,12 @@ pub(crate) fn bit_length(integer: &Integer) -> usize {
     })
 }
 
-/// 2^`exponent` modulo a prime below 2^255.
-pub(crate) const fn power_of_two(mut exponent: u32, prime: Integer) -> Integer {
-    let mut power = [1, 0, 0, 0];
+/// 2^`exponent` modulo a prime whose highest bit is free.
+pub(crate) const fn power_of_two<const N: usize>(mut exponent: usize, prime: [u64; N]) -> [u64; N] {
+    let mut power = [0; N];
+    power[0] = 1;
     while exponent > 0 {
-        let [a, b, c, d] = power;
-        power = [a << 1, b << 1 | a >> 63, c << 1 | b >> 63, d << 1 | c >> 63];
+        power = subtract(power, subtract([0; N], power).0).0;
         if let (reduced, false) = subtract(power, prime) {
             power = reduced;
         }
@@ -139,10 +139,10 @@ pub(crate) const fn power_of_two(mut exponent: u32, prime: Integer) -> Integer {
     power
 }
 
-/// Reads `0x` and 64 hex digits, the form in which `ff` names a modulus.
-const fn integer_from_hex(text: &str) -> Integer {
-    let (digits, mut integer, mut place) = (text.as_bytes(), [0; 4], 0);
-    while place < 64 {
+/// Reads `0x` and 16 N hex digits, the form in which `ff` names a modulus.
+const fn integer_from_hex<const N: usize>(text: &str) -> [u64; N] {
+    let (digits, mut integer, mut place) = (text.as_bytes(), [0; N], 0);
+    while place < 16 * N {
         let digit = match digits[digits.len() - 1 - place] {
             digit @ b'0'..=b'9' => digit - b'0',
             letter => letter - b'a' + 10,
@@ -223,4 +223,44 @@ mod bn254 {
     field!(bn256::Fr, ff, ff::Field::invert);
     field!(bn256::Fq, ff, ff::Field::invert);
     scalar_field!(bn256::Fr, ff);
+}
+
+#[cfg(feature = "bls12-381")]
+mod bls12_381 {
+    use ff_013 as ff;
+    use midnight_curves::{Fp, Fq};
+
+    use super::{Field, Integer, ScalarField, integer_from_hex};
+
+    field!(Fq, ff, ff::Field::invert);
+    scalar_field!(Fq, ff);
+
+    #[allow(unsafe_code, reason = "the library does not show an element's words")]
+    impl crate::Coordinate for Fp {
+        type Words = [u64; 6];
+
+        const ORDER: [u64; 6] = integer_from_hex(<Self as ff::PrimeField>::MODULUS);
+        const UNIT: Self = <Self as ff::Field>::ONE;
+
+        #[inline]
+        fn words(self) -> [u64; 6] {
+            // SAFETY: the type is a struct of six words and nothing else. A test compares their meaning.
+            unsafe { std::mem::transmute::<Self, [u64; 6]>(self) }
+        }
+
+        #[inline]
+        fn from_words(words: [u64; 6]) -> Self {
+            // SAFETY: as above, and any six words are a valid value of the struct.
+            unsafe { std::mem::transmute::<[u64; 6], Self>(words) }
+        }
+
+        #[inline]
+        fn times_itself(self) -> Self {
+            ff::Field::square(&self)
+        }
+
+        fn reciprocal(self) -> Option<Self> {
+            ff::Field::invert(&self).into()
+        }
+    }
 }

@@ -5,10 +5,12 @@ mod avx2;
 mod scalar;
 #[cfg(test)]
 mod tests;
+mod width;
 
 use std::marker::PhantomData;
 
-use crate::{Field, Integer};
+pub(crate) use self::width::{Vector, Words};
+use crate::Coordinate;
 
 /// Field elements in a [`Vector`].
 pub(crate) const LANES: usize = 8;
@@ -19,10 +21,8 @@ pub struct Arithmetic {
     avx2: bool,
 }
 
-/// Eight field elements, in the form of the arithmetic that wrote them. The default is eight zeros.
-#[derive(Clone, Copy, Default)]
-#[repr(C, align(32))]
-pub(crate) struct Vector([Integer; 9]);
+/// The vector of a field's width.
+pub(crate) type VectorOf<F> = <<F as Coordinate>::Words as Words>::Vector;
 
 /// One lane of a [`Vector`], for tables that are read in any order. A value may have two packed forms.
 pub(crate) type Packed = [u64; 4];
@@ -89,7 +89,7 @@ macro_rules! dispatch {
     )*};
 }
 
-impl<F: Field> Lanes<F> {
+impl<F: Coordinate> Lanes<F> {
     pub(crate) fn new(arithmetic: Arithmetic) -> Self {
         Self {
             arithmetic,
@@ -98,39 +98,39 @@ impl<F: Field> Lanes<F> {
     }
 
     dispatch! {
-        fn mul(out: &mut Vector, a: &Vector, b: &Vector);
-        fn mul_assign(a: &mut Vector, b: &Vector);
-        fn square(out: &mut Vector, a: &Vector);
+        fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
+        fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
+        fn square(out: &mut VectorOf<F>, a: &VectorOf<F>);
         /// `a b + c d`, which is cheaper than two multiplications. All four must be reduced.
-        fn mul_pair(out: &mut Vector, a: &Vector, b: &Vector, c: &Vector, d: &Vector);
-        fn add(out: &mut Vector, a: &Vector, b: &Vector);
-        fn add_assign(a: &mut Vector, b: &Vector);
-        fn add_factor(out: &mut Vector, a: &Vector, b: &Vector);
-        fn sub(out: &mut Vector, a: &Vector, b: &Vector);
-        fn sub_assign(a: &mut Vector, b: &Vector);
-        fn sub_factor(out: &mut Vector, a: &Vector, b: &Vector);
+        fn mul_pair(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, c: &VectorOf<F>, d: &VectorOf<F>);
+        fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
+        fn add_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
+        fn add_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
+        fn sub(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
+        fn sub_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
+        fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
         /// Negates the lanes whose flag is odd.
-        fn negate_lanes(a: &mut Vector, flags: &[u32; LANES]);
+        fn negate_lanes(a: &mut VectorOf<F>, flags: &[u32; LANES]);
         /// The lanes of `a` from lane `by` on, followed by the first lanes of `b`.
-        fn shift(out: &mut Vector, a: &Vector, b: &Vector, by: usize);
+        fn shift(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, by: usize);
         /// Lane `j` of `out[i]` becomes lane `i` of `rows[j]`.
-        fn transpose(out: &mut [&mut Vector; LANES], rows: &[Vector; LANES]);
-        fn unpack(out: &mut Vector, lanes: [&Packed; LANES]);
-        fn pack(a: &Vector) -> [Packed; LANES];
-        fn load_elements(elements: &[F; LANES]) -> Vector;
-        fn elements(a: &Vector) -> [F; LANES];
+        fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]);
+        fn unpack(out: &mut VectorOf<F>, lanes: [&F::Words; LANES]);
+        fn pack(a: &VectorOf<F>) -> [F::Words; LANES];
+        fn load_elements(elements: &[F; LANES]) -> VectorOf<F>;
+        fn elements(a: &VectorOf<F>) -> [F; LANES];
         /// The integers must be below the prime.
-        fn load_integers(integers: &[Integer; LANES]) -> Vector;
-        fn integers(a: &Vector) -> [Integer; LANES];
+        fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F>;
+        fn integers(a: &VectorOf<F>) -> [F::Words; LANES];
     }
 
     /// The same element in each lane.
-    pub(crate) fn splat(self, element: F) -> Vector {
+    pub(crate) fn splat(self, element: F) -> VectorOf<F> {
         self.load_elements(&[element; LANES])
     }
 
     /// `first`, `first * ratio` and so on.
-    pub(crate) fn geometric(self, first: F, ratio: F) -> Vector {
+    pub(crate) fn geometric(self, first: F, ratio: F) -> VectorOf<F> {
         let mut elements = [first; LANES];
         for lane in 1..LANES {
             elements[lane] = elements[lane - 1] * ratio;
@@ -139,13 +139,13 @@ impl<F: Field> Lanes<F> {
     }
 
     /// The inverses, with one inversion in the field, unless a lane is zero.
-    pub(crate) fn inverse(self, a: &Vector) -> Option<Vector> {
+    pub(crate) fn inverse(self, a: &VectorOf<F>) -> Option<VectorOf<F>> {
         let elements = self.elements(a);
-        let mut inverses = [F::ONE; LANES];
+        let mut inverses = [F::UNIT; LANES];
         for lane in 1..LANES {
             inverses[lane] = inverses[lane - 1] * elements[lane - 1];
         }
-        let mut rest = (inverses[LANES - 1] * elements[LANES - 1]).inverse()?;
+        let mut rest = (inverses[LANES - 1] * elements[LANES - 1]).reciprocal()?;
         for (inverse, element) in inverses.iter_mut().zip(elements).rev() {
             *inverse *= rest;
             rest *= element;
@@ -169,7 +169,7 @@ pub(crate) fn each_lane<T>(mut value: impl FnMut(usize) -> T) -> [T; LANES] {
     ]
 }
 
-/// Asks the processor to load a value into its cache.
+/// Asks the processor to load a value of one or two cache lines.
 #[inline]
 #[allow(unsafe_code, reason = "there is no safe prefetch")]
 pub(crate) fn prefetch<T>(value: &T) {
@@ -178,6 +178,9 @@ pub(crate) fn prefetch<T>(value: &T) {
     unsafe {
         use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
         _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(value).cast());
+        if size_of::<T>() > 64 {
+            _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(value).cast::<i8>().wrapping_add(64));
+        }
     }
     #[cfg(not(target_arch = "x86_64"))]
     let _ = value;

@@ -2,21 +2,26 @@
 //!
 //! Every kernel works on eight field elements at a time. [`Arithmetic`] chooses at run time how: with AVX2, or
 //! with the scalar arithmetic of the curve's library. Both give the same results. All `unsafe` code of the prover
-//! is in this crate, in `field.rs`, `lanes.rs` and `lanes/`.
+//! is in this crate, in `field.rs`, `jobs.rs`, `lanes.rs` and `lanes/`.
 //!
 //! The kernels run on the rayon pool that they are called in. Their time depends on the values.
 
 mod column;
+mod coordinate;
 #[cfg(feature = "count")]
 mod count;
 mod curve;
 mod fft;
 mod field;
+#[cfg(feature = "count")]
+mod forecast;
+pub mod jobs;
 mod lanes;
 mod program;
 mod wiped;
 
 pub use column::Column;
+pub use coordinate::Coordinate;
 pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta, lagrange_basis};
 pub use fft::{Coset, Domain};
 pub use field::{Field, Integer, ScalarField, integer_from_bytes, powers};
@@ -26,5 +31,9 @@ pub use wiped::Wiped;
 
 #[cfg(feature = "count")]
 pub use count::Multiplications;
+#[cfg(feature = "bls12-381")]
+pub use curve::Bls12381;
 #[cfg(feature = "bn254")]
 pub use curve::Bn254;
+#[cfg(feature = "count")]
+pub use forecast::Forecast;

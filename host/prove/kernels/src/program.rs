@@ -4,20 +4,21 @@ mod builder;
 
 use std::fmt;
 
-use rayon::prelude::*;
-
 use self::builder::Expression;
 pub use self::builder::{Node, ProgramBuilder};
 use crate::{
-    Column, Field, Wiped,
+    Column, Field, Wiped, jobs,
     lanes::{LANES, Lanes, Vector},
 };
 
 /// Vectors that an instruction works on before the next one is read.
 const BATCH: usize = 4;
 
-/// Batches that one thread takes at a time, with one set of registers.
-const JOB_BATCHES: usize = 8;
+/// Jobs for each thread, so that none waits long for the last. Each job has its own registers.
+const JOBS_OF_THREAD: usize = 4;
+
+/// The fewest operations on vectors that are worth a job.
+const JOB_OPERATIONS_MIN: usize = 1024;
 
 /// Straight-line code that computes some columns from others.
 pub struct Program<F> {
@@ -111,41 +112,37 @@ impl<F: Field> Program<F> {
             .collect();
 
         let batch = BATCH.min(length);
+        let least = JOB_OPERATIONS_MIN.div_ceil(self.instructions.len().max(1));
+        let size = jobs::share(length / JOBS_OF_THREAD, least.next_multiple_of(batch));
         let zeros = |_| Column::zeros(lanes.arithmetic, length * LANES);
         let mut outputs: Vec<Column<F>> = self.outputs.iter().map(zeros).collect();
-        let mut jobs: Vec<Vec<&mut [Vector]>> = (0..length.div_ceil(batch * JOB_BATCHES))
-            .map(|_| Vec::new())
-            .collect();
+        let mut jobs: Vec<Vec<&mut [Vector]>> =
+            (0..length.div_ceil(size)).map(|_| Vec::new()).collect();
         for output in &mut outputs {
-            for (job, range) in jobs
-                .iter_mut()
-                .zip(output.vectors.chunks_mut(batch * JOB_BATCHES))
-            {
+            for (job, range) in jobs.iter_mut().zip(output.vectors.chunks_mut(size)) {
                 job.push(range);
             }
         }
-        let machine = || Machine {
-            lanes,
-            columns,
-            constants: &constants,
-            registers: vec![Wiped(vec![Vector::default(); batch]); self.registers],
-            at: 0,
-        };
-        jobs.into_par_iter()
-            .enumerate()
-            .for_each_init(machine, |machine, (job, mut ranges)| {
-                for start in (0..length.min(batch * JOB_BATCHES)).step_by(batch) {
-                    machine.at = job * batch * JOB_BATCHES + start;
-                    self.instructions
-                        .iter()
-                        .for_each(|instruction| machine.execute(instruction));
-                    for (range, output) in ranges.iter_mut().zip(&self.outputs) {
-                        for index in 0..batch {
-                            range[start + index] = *machine.read(*output, index);
-                        }
+        jobs::each(jobs::ranges(length, size).zip(jobs), |(own, mut ranges)| {
+            let mut machine = Machine {
+                lanes,
+                columns,
+                constants: &constants,
+                registers: vec![Wiped(vec![Vector::default(); batch]); self.registers],
+                at: 0,
+            };
+            for start in (0..own.len()).step_by(batch) {
+                machine.at = own.start + start;
+                self.instructions
+                    .iter()
+                    .for_each(|instruction| machine.execute(instruction));
+                for (range, output) in ranges.iter_mut().zip(&self.outputs) {
+                    for index in 0..batch {
+                        range[start + index] = *machine.read(*output, index);
                     }
                 }
-            });
+            }
+        });
         outputs
     }
 }

@@ -49,17 +49,21 @@ fn transforms_evaluate_and_interpolate<F: ScalarField>(arithmetic: Arithmetic) {
 }
 
 fn columns_divide_accumulate_and_combine<F: Field>(arithmetic: Arithmetic) {
-    let rows = 4096;
+    let rows = 16_384;
     let [a, b] = [1, 2].map(|seed| values::<F>(seed, rows));
     let [column_a, mut column_b] =
         [&a, &b].map(|values| Column::from_elements(arithmetic, rows, values));
     let mut ratios = column_a.clone().divided(&column_b).unwrap();
-    assert!((0..rows).all(|row| ratios.get(row) * b[row] == a[row]));
-    let product = ratios.elements()[..100]
+    assert!(
+        (0..rows)
+            .step_by(7)
+            .all(|row| ratios.get(row) * b[row] == a[row])
+    );
+    let product = ratios.elements()[..9001]
         .iter()
         .fold(F::ONE, |product, ratio| product * *ratio);
     ratios.accumulate_product();
-    assert_eq!(ratios.get(100), product);
+    assert_eq!(ratios.get(9001), product);
 
     let sum = Column::combination(&[(a[0], &column_a), (a[1], &column_b), (a[2], &column_a)]);
     assert_eq!(sum.get(3000), (a[0] + a[2]) * a[3000] + a[1] * b[3000]);
@@ -154,8 +158,8 @@ fn multiexps_and_folds_agree_with_the_library<C: Curve>(
             multiple(logarithms[0] * half)
         );
         let plain = Bases::<C>::new(arithmetic, &points);
-        let tables =
-            [4 * 64 * count as u64, u64::MAX].map(|bytes| plain.with_table(bytes).unwrap());
+        let tables = [(4 * Bases::<C>::POINT_BYTES * count) as u64, u64::MAX]
+            .map(|bytes| plain.with_table(bytes).unwrap());
         for bases in tables.iter().chain([&plain]) {
             for scalars in witnesses
                 .iter()
@@ -212,13 +216,18 @@ fn points_are_interpolated_as_their_logarithms_are<C: Curve>(
     }
 }
 
-fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>>) {
-    for arithmetic in Arithmetic::all() {
-        transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);
-        columns_divide_accumulate_and_combine::<C::Scalar>(arithmetic);
-        programs_compute_their_expressions::<C::Scalar>(arithmetic);
-        multiexps_and_folds_agree_with_the_library::<C>(arithmetic, &multiple);
-        points_are_interpolated_as_their_logarithms_are::<C>(arithmetic, &multiple);
+fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>> + Sync) {
+    // Work is cut by the number of threads.
+    let fastest = Arithmetic::fastest();
+    for (arithmetic, threads) in [(Arithmetic::SCALAR, 3), (fastest, 1), (fastest, 16)] {
+        let pool = rayon::ThreadPoolBuilder::new().num_threads(threads);
+        pool.build().unwrap().install(|| {
+            transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);
+            columns_divide_accumulate_and_combine::<C::Scalar>(arithmetic);
+            programs_compute_their_expressions::<C::Scalar>(arithmetic);
+            multiexps_and_folds_agree_with_the_library::<C>(arithmetic, &multiple);
+            points_are_interpolated_as_their_logarithms_are::<C>(arithmetic, &multiple);
+        });
     }
 }
 
@@ -246,5 +255,17 @@ fn the_kernels_are_right_for_bn254() {
     all_kernels::<aureole_kernels::Bn254>(|scalar| {
         let G1Affine { x, y } = (G1::generator() * scalar).into();
         (y != Fq::ZERO).then_some(Affine { x, y })
+    });
+}
+
+#[cfg(feature = "bls12-381")]
+#[test]
+fn the_kernels_are_right_for_bls12_381() {
+    use midnight_curves::{Fp, G1Affine, G1Projective, pairing::group::Group as _};
+
+    all_kernels::<aureole_kernels::Bls12381>(|scalar| {
+        let point = G1Affine::from(G1Projective::generator() * scalar);
+        let (x, y) = (point.x(), point.y());
+        (y != Fp::default()).then_some(Affine { x, y })
     });
 }

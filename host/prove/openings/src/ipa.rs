@@ -3,9 +3,8 @@
 //! halo2 folds the generators after every round, with one scalar multiplication for each. Here a round multiplies
 //! its scalars instead, and takes the generators as they are. They are folded once for several rounds.
 
-use aureole_kernels::{Bases, Column, Curve, Field, Vesta, Wiped, powers};
+use aureole_kernels::{Bases, Column, Curve, Field, Vesta, jobs, powers};
 use aureole_plonk::{Error, PointSet, Polynomial, Prover, Scheme};
-use rayon::prelude::*;
 
 type Fp = <Vesta as Curve>::Scalar;
 
@@ -41,9 +40,9 @@ impl Scheme for Ipa {
             let sum = horner(x1, set.polynomials.iter().copied());
             (sum.coefficients.without_roots(&set.points), sum)
         };
-        let (quotients, sums): (Vec<_>, Vec<_>) = sets.par_iter().map(of_set).unzip();
+        let (quotients, sums): (Vec<_>, Vec<_>) = jobs::map(sets, of_set);
         let mut quotient = horner(x2, quotients.iter().map(|quotient| (quotient, Fp::ZERO)));
-        drop(quotients);
+        jobs::each(quotients, drop);
         quotient.blind = prover.blind()?;
         prover.write(
             prover
@@ -62,7 +61,7 @@ impl Scheme for Ipa {
             x4,
             [&quotient].into_iter().chain(&sums).map(Polynomial::parts),
         );
-        drop((quotient, sums));
+        jobs::each(sums.into_iter().chain([quotient]), drop);
         inner_product(prover, &all, x3)
     }
 }
@@ -118,31 +117,33 @@ fn inner_product(
         );
         let (blinds, x_to_half) = ([prover.blind()?, prover.blind()?], x.power(half));
         let (low, high) = p[..length].split_at_mut(half);
-        let side = |coefficients: &[Fp], offset: usize, scale: Fp, blind: Fp| {
+        // With a weight as an integer in Montgomery's place, a product's words are an integer too.
+        let factors = weights
+            .iter()
+            .map(|weight| Fp::from_montgomery(weight.integer()));
+        let factors: Vec<_> = factors.collect();
+        let side = |(coefficients, offset, scale, blind): (&[Fp], usize, Fp, Fp)| {
             let value = coefficients
                 .iter()
                 .rev()
                 .fold(Fp::ZERO, |value, coefficient| value * x + coefficient);
-            let mut scalars = Wiped(Vec::with_capacity(weights.len() * half + 2));
-            for (part, weight) in weights.iter().enumerate() {
-                // With the weight as an integer in Montgomery's place, the product's words are an integer too.
-                let weight = Fp::from_montgomery(weight.integer());
-                let products = coefficients
-                    .iter()
-                    .map(|coefficient| (weight * coefficient).montgomery());
-                scalars.extend((part * length + offset..).zip(products));
-            }
-            scalars.extend(
-                (weights.len() * length..).zip([blind.integer(), (value * scale).integer()]),
-            );
-            generators.multiexp(scalars.iter().copied())
+            let (terms, further) = (weights.len() * half, [blind, value * scale]);
+            generators.multiexp_of(terms + 2, &|term| match term.checked_sub(terms) {
+                Some(index) => (2 * terms + index, further[index].integer()),
+                None => {
+                    let (part, index) = (term >> half.ilog2(), term & (half - 1));
+                    let product = factors[part] * coefficients[index];
+                    (part * length + offset + index, product.montgomery())
+                }
+            })
         };
-        let (left, right) = rayon::join(
-            || side(high, 0, scale, blinds[0]),
-            || side(low, half, scale * x_to_half, blinds[1]),
-        );
-        prover.write(left)?;
-        prover.write(right)?;
+        let sides = [
+            (&*high, 0, scale, blinds[0]),
+            (&*low, half, scale * x_to_half, blinds[1]),
+        ];
+        for commitment in jobs::map::<_, _, Vec<_>>(sides, side) {
+            prover.write(commitment)?;
+        }
 
         let u = prover.transcript.challenge();
         let u_inverse = u.inverse().ok_or(Error::ZeroDenominator)?;

@@ -1,8 +1,7 @@
 //! KZG commitments with the opening argument SHPLONK (Boneh, Drake, Fisch and Gabizon, 2020), as halo2-axiom has it.
 
-use aureole_kernels::{Bn254, Column, Curve, Field, powers};
+use aureole_kernels::{Bn254, Column, Curve, Field, jobs, powers};
 use aureole_plonk::{Error, PointSet, Polynomial, Prover, Scheme};
-use rayon::prelude::*;
 
 type Fr = <Bn254 as Curve>::Scalar;
 
@@ -34,9 +33,9 @@ impl Scheme for Shplonk {
                 .coefficients;
             (sum.without_roots(&set.points), sum)
         };
-        let (quotients, sums): (Vec<_>, Vec<_>) = sets.par_iter().map(of_set).unzip();
+        let (quotients, sums): (Vec<_>, Vec<_>) = jobs::map(sets, of_set);
         let quotient = Column::combination(&powers(v).zip(&quotients).collect::<Vec<_>>());
-        drop(quotients);
+        jobs::each(quotients, drop);
         prover.write(prover.committer.coefficients(&quotient, Fr::ZERO))?;
 
         // Relative to the first set, each set is weighted by the inverse of its vanishing polynomial at u.
@@ -55,6 +54,7 @@ impl Scheme for Shplonk {
             ));
         }
         let linearised = Column::combination(&terms).without_roots(&[u]);
+        jobs::each(sums.into_iter().chain([quotient]), drop);
         prover.write(prover.committer.coefficients(&linearised, Fr::ZERO))
     }
 }

@@ -1,8 +1,7 @@
 //! A witness as columns of field elements.
 
 use aureole_ir::{CheckedCircuit, Witness};
-use aureole_kernels::{Arithmetic, Column, Field, Integer, Wiped, integer_from_bytes};
-use rayon::prelude::*;
+use aureole_kernels::{Arithmetic, Column, Field, Integer, Wiped, integer_from_bytes, jobs};
 
 use crate::Error;
 
@@ -33,7 +32,7 @@ impl<F: Field> Assignment<F> {
             .filter_map(|given| rest.split_off(..*given as usize));
         let (given, denominators): (Vec<_>, _) = (given.collect(), &witness.denominators);
 
-        let advice = given.into_par_iter().enumerate().map(|(index, given)| {
+        let advice: Result<_, _> = jobs::map(given.into_iter().enumerate(), |(index, given)| {
             let column = Column::from_integers(arithmetic, rows, given.len(), |row| {
                 integer_from_bytes(&given[row])
             });
@@ -57,7 +56,7 @@ impl<F: Field> Assignment<F> {
             instance[input.column as usize].extend(values.by_ref().take(input.rows as usize));
         }
         Ok(Self {
-            advice: advice.collect::<Result<_, _>>()?,
+            advice: advice?,
             instance,
         })
     }

@@ -33,8 +33,8 @@ pub struct Committer<'a, S: Scheme> {
 }
 
 /// The bytes of the two tables within a budget. The coefficients' table comes first: its scalars are never small.
-fn table_bytes(points: usize, budget: u64) -> [u64; 2] {
-    let within = |budget| TablePlan::within(points, budget).map_or(0, |plan| plan.bytes());
+fn table_bytes<C: Curve>(points: usize, budget: u64) -> [u64; 2] {
+    let within = |budget| TablePlan::of::<C>(points, budget).map_or(0, |plan| plan.bytes());
     [within(budget), within(budget - within(budget))]
 }
 
@@ -77,11 +77,11 @@ impl<C: Curve> Generators<C> {
         // Half of the budget stays for the keys' own tables.
         let points = self.for_coefficients.count();
         let reserved = budget.reserve(|left| {
-            table_bytes(points, left.min(budget.limit() / 2))
+            table_bytes::<C>(points, left.min(budget.limit() / 2))
                 .iter()
                 .sum()
         });
-        let [first, second] = table_bytes(points, reserved.bytes());
+        let [first, second] = table_bytes::<C>(points, reserved.bytes());
         let tables = Arc::new(Tables {
             for_coefficients: self.for_coefficients.with_table(first),
             for_values: self.for_values.with_table(second),
@@ -142,8 +142,8 @@ impl<'a, S: Scheme> Committer<'a, S> {
     }
 
     fn commit(bases: &Bases<S::Curve>, column: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
-        let blind = S::BLINDS_COMMITMENTS.then(|| blind.integer());
-        bases.multiexp(column.integers().iter().copied().chain(blind).enumerate())
+        let blind = S::BLINDS_COMMITMENTS.then_some(blind);
+        bases.commit(column, blind)
     }
 }
 

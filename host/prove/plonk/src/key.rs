@@ -12,9 +12,8 @@ use std::{
 
 use aureole_ir::{CheckedCircuit, Phases, Shape};
 use aureole_kernels::{
-    Affine, Arithmetic, Column, Curve, Domain, Field, Integer, ScalarField, powers,
+    Affine, Arithmetic, Column, Curve, Domain, Field, Integer, ScalarField, jobs, powers,
 };
-use rayon::prelude::*;
 
 pub use self::file::KeyStore;
 use crate::{
@@ -91,14 +90,15 @@ impl<S: Scheme> ProvingKey<S> {
             return None;
         }
         let column = |list: &[_]| Column::from_elements(arithmetic, list.len(), list);
-        (key.values, key.coefficients) = (polynomials.par_iter().zip(key.read_on_domain()))
-            .map(|([values, coefficients], is_read)| {
+        (key.values, key.coefficients) = jobs::map(
+            polynomials.iter().zip(key.read_on_domain()),
+            |([values, coefficients], is_read)| {
                 (
                     column(if is_read { values } else { &[] }),
                     column(coefficients),
                 )
-            })
-            .unzip();
+            },
+        );
         key.complete(Vec::new());
         Some(key)
     }
@@ -169,8 +169,8 @@ impl<S: Scheme> ProvingKey<S> {
             coefficients
         };
         let is_read = &self.read_on_domain()[self.values.len()..];
-        self.coefficients
-            .par_extend(values.par_iter_mut().zip(is_read).map(interpolate));
+        let coefficients: Vec<_> = jobs::map(values.iter_mut().zip(is_read), interpolate);
+        self.coefficients.extend(coefficients);
         values.push(Column::geometric(
             arithmetic,
             rows,
@@ -228,12 +228,7 @@ impl<S: Scheme> ProvingKey<S> {
             let columns = self.coefficients.get(..room).unwrap_or(&self.coefficients);
             room -= columns.len();
             let coset = (!columns.is_empty()).then(|| self.domain.coset(shift))?;
-            Some(
-                columns
-                    .par_iter()
-                    .map(|column| coset.evaluate(column))
-                    .collect(),
-            )
+            Some(jobs::map(columns, |column| coset.evaluate(column)))
         });
         let cosets = cosets.collect();
         let _ = self.tables.set(KeyTables {
@@ -282,17 +277,15 @@ fn committed_columns<S: Scheme>(
     );
     let is_known = known.is_some();
     let columns = 0..circuit.shape().fixed_columns as usize + selectors.columns();
-    let (mut values, fixed): (Vec<_>, Vec<_>) = (columns.into_par_iter())
-        .map(|column| {
-            let integers = fixed_column(circuit, selectors, column);
-            let values = Column::from_integers(arithmetic, rows, rows, |row| integers[row]);
-            if is_known {
-                return (values, None);
-            }
-            let commitment = committer.values(&values, Field::ONE);
-            (values, commitment.affine())
-        })
-        .unzip();
+    let (mut values, fixed): (Vec<_>, Vec<_>) = jobs::map(columns, |column| {
+        let integers = fixed_column(circuit, selectors, column);
+        let values = Column::from_integers(arithmetic, rows, rows, |row| integers[row]);
+        if is_known {
+            return (values, None);
+        }
+        let commitment = committer.values(&values, Field::ONE);
+        (values, commitment.affine())
+    });
 
     // The cell in row r of column c has the label delta^c * omega^r, and sigma has the label of its successor.
     let successors = permutation::successors(circuit);
@@ -300,8 +293,9 @@ fn committed_columns<S: Scheme>(
     let deltas: Vec<_> = powers(Scalar::<S>::DELTA)
         .take(successors.len() / rows)
         .collect();
-    let (sigmas, permutation): (Vec<_>, Vec<_>) = (successors.par_chunks(rows).zip(&deltas))
-        .map(|(successors, delta)| {
+    let (sigmas, permutation): (Vec<_>, Vec<_>) = jobs::map(
+        successors.chunks(rows).zip(&deltas),
+        |(successors, delta)| {
             let labels: Vec<_> = successors
                 .iter()
                 .map(|cell| deltas[cell / rows] * omegas[cell % rows])
@@ -317,8 +311,8 @@ fn committed_columns<S: Scheme>(
             let commitment: Point<S> =
                 committer.values(&moved, Field::ZERO) + committer.monomial(1, *delta, Field::ONE);
             (sigma, commitment.affine())
-        })
-        .unzip();
+        },
+    );
     values.extend(sigmas);
     (
         values,

@@ -1,6 +1,6 @@
 //! The permuted columns of halo2's lookup argument.
 
-use aureole_kernels::{Column, Field, Wiped};
+use aureole_kernels::{Column, Field, Wiped, jobs};
 use rayon::prelude::*;
 
 /// The input sorted, and the table ordered so that it has each input value on the row where that value begins.
@@ -17,8 +17,8 @@ pub(crate) fn permuted<F: Field>(
         values[..usable].par_sort_unstable_by_key(|[a, b, c, d]| [*d, *c, *b, *a]);
         values
     };
-    let (inputs, entries) = rayon::join(|| sorted(input), || sorted(table));
-    let (inputs, entries) = (&inputs[..usable], &entries[..usable]);
+    let both: Vec<_> = jobs::map([input, table], sorted);
+    let (inputs, entries) = (&both[0][..usable], &both[1][..usable]);
 
     let mut beside = Wiped(inputs.to_vec());
     let is_repeat = |row: &usize| *row > 0 && inputs[*row] == inputs[row - 1];

@@ -4,8 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use aureole_ir::{CheckedCircuit, Query};
-use aureole_kernels::{Column, Field};
-use rayon::prelude::*;
+use aureole_kernels::{Column, Field, jobs};
 
 use crate::{Error, Prover, ProvingKey, Scalar, Scheme, slots::Slots};
 
@@ -136,7 +135,7 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
             .collect();
         let evaluate =
             |(owner, (slot, rotation))| self.get(owner, slot).0.evaluate(point(row(rotation)));
-        for value in written.into_par_iter().map(evaluate).collect::<Vec<_>>() {
+        for value in jobs::map::<_, _, Vec<_>>(written, evaluate) {
             prover.transcript.write_scalar(value)?;
         }
 

@@ -12,11 +12,8 @@
 //! | the pieces of the quotient | x |
 //! | the evaluations at x and its rotations | the challenges of the opening argument |
 
-use std::ops::Range;
-
 use aureole_ir::{FieldElement, Phases};
-use aureole_kernels::{Column, Field, Program, powers};
-use rayon::prelude::*;
+use aureole_kernels::{Column, Field, Program, jobs, powers};
 
 use crate::{
     Assignment, Error, Polynomial, Prover, ProvingKey, Randomness, Scalar, Scheme, Transcript,
@@ -186,7 +183,7 @@ impl<S: Scheme> Rounds<'_, S> {
             }
             self.blind(witness, &slots, usable)?;
         }
-        self.commit(&slots)?;
+        self.commit(&[slots])?;
 
         let mut drawn = Vec::new();
         for (index, _) in phases
@@ -221,7 +218,7 @@ impl<S: Scheme> Rounds<'_, S> {
                 .chunks(2)
                 .try_for_each(|pair| self.blind(witness, pair, usable))?;
         }
-        self.commit(&slots)
+        self.commit(&[slots])
     }
 
     /// Commits to the running products of the permutation, and then to those of the lookups.
@@ -246,7 +243,7 @@ impl<S: Scheme> Rounds<'_, S> {
             Ok(vec![product])
         })?;
         // Each set of the permutation goes on from where the one before it ended.
-        self.witnesses.par_iter_mut().for_each(|witness| {
+        jobs::each(&mut self.witnesses, |witness| {
             for index in slots
                 .permutation_products
                 .clone()
@@ -257,16 +254,16 @@ impl<S: Scheme> Rounds<'_, S> {
                 witness[index].0.scale(start, Field::ONE);
             }
         });
-        [&slots.permutation_products, &slots.lookup_products]
-            .into_iter()
-            .try_for_each(|products: &Range<usize>| {
-                for witness in 0..self.witnesses.len() {
-                    products
-                        .clone()
-                        .try_for_each(|slot| self.blind(witness, &[slot], last_row + 1))?;
+        let kinds = [&slots.permutation_products, &slots.lookup_products];
+        let kinds = kinds.map(|products| Vec::from_iter(products.clone()));
+        for products in &kinds {
+            for witness in 0..self.witnesses.len() {
+                for slot in products {
+                    self.blind(witness, &[*slot], last_row + 1)?;
                 }
-                self.commit(&products.clone().collect::<Vec<_>>())
-            })
+            }
+        }
+        self.commit(&kinds)
     }
 
     /// "Vanishing argument": the m constraints c_j hold on all rows if this is a polynomial:
@@ -298,10 +295,8 @@ impl<S: Scheme> Rounds<'_, S> {
             coefficients: key.domain.interpolate(&values),
             blind,
         };
-        let witnesses = witnesses
-            .into_par_iter()
-            .map(|columns| columns.into_par_iter().map(interpolate).collect());
-        let witnesses: Vec<Vec<_>> = witnesses.collect();
+        let witnesses: Vec<Vec<_>> =
+            jobs::map(witnesses, |columns| jobs::map(columns, interpolate));
         let pieces = quotient::pieces(key, &witnesses, &challenges)?.into_iter();
         let pieces = pieces.map(|coefficients| {
             Ok(Polynomial {
@@ -310,25 +305,28 @@ impl<S: Scheme> Rounds<'_, S> {
             })
         });
         let pieces: Vec<_> = pieces.collect::<Result<_, Error>>()?;
-        let commitments = pieces
-            .par_iter()
-            .map(|piece| committer.coefficients(&piece.coefficients, piece.blind));
-        commitments
-            .collect::<Vec<_>>()
-            .into_iter()
-            .try_for_each(|commitment| prover.write(commitment))?;
+        let commit =
+            |piece: &Polynomial<_>| committer.coefficients(&piece.coefficients, piece.blind);
+        for commitment in jobs::map::<_, _, Vec<_>>(&pieces, commit) {
+            prover.write(commitment)?;
+        }
 
         let x = prover.transcript.challenge();
         let weights = powers(x.power(key.domain.rows()));
         let quotient = Polynomial::combination(weights.zip(pieces.iter().map(Polynomial::parts)));
-        drop(pieces);
+        jobs::each(pieces, drop);
         Polynomials {
             key,
             witnesses: &witnesses,
             quotient: &quotient,
             mask: &mask,
         }
-        .open(&mut prover, x)
+        .open(&mut prover, x)?;
+        jobs::each(
+            witnesses.into_iter().flatten().chain([quotient, mask]),
+            drop,
+        );
+        Ok(())
     }
 
     fn draw(&mut self, challenge: usize) -> Scalar<S> {
@@ -343,13 +341,14 @@ impl<S: Scheme> Rounds<'_, S> {
         finish: impl Fn(usize, Vec<Column<Scalar<S>>>) -> Result<Vec<Column<Scalar<S>>>, Error> + Sync,
     ) -> Result<(), Error> {
         let (key, challenges) = (self.key, &self.challenges);
-        self.witnesses.par_iter_mut().try_for_each(|witness| {
-            let made = programs.par_iter().enumerate();
-            let made =
-                made.map(|(index, program)| finish(index, key.run(program, witness, challenges)));
-            let made: Vec<_> = made.collect::<Result<_, _>>()?;
+        jobs::map(&mut self.witnesses, |witness| {
+            let made: Result<Vec<_>, _> =
+                jobs::map(programs.iter().enumerate(), |(index, program)| {
+                    finish(index, key.run(program, witness, challenges))
+                });
             witness.extend(
-                made.into_iter()
+                made?
+                    .into_iter()
                     .flatten()
                     .map(|column| (column, Field::ZERO)),
             );
@@ -372,19 +371,18 @@ impl<S: Scheme> Rounds<'_, S> {
         Ok(())
     }
 
-    /// Writes the commitments to these columns, witness after witness.
-    fn commit(&mut self, slots: &[usize]) -> Result<(), Error> {
+    /// Writes the commitments to the columns of each kind, witness after witness.
+    fn commit(&mut self, kinds: &[Vec<usize>]) -> Result<(), Error> {
         let (committer, first) = (self.prover.committer, self.key.slots.witness());
-        let columns = self
-            .witnesses
-            .iter()
-            .flat_map(|witness| slots.iter().map(move |slot| &witness[slot - first]));
-        let commitments = columns
-            .collect::<Vec<_>>()
-            .into_par_iter()
-            .map(|(values, blind)| committer.values(values, *blind));
+        let mut columns = Vec::new();
+        for slots in kinds {
+            for witness in &self.witnesses {
+                columns.extend(slots.iter().map(|slot| &witness[slot - first]));
+            }
+        }
+        let commitments: Vec<_> =
+            jobs::map(columns, |(values, blind)| committer.values(values, *blind));
         commitments
-            .collect::<Vec<_>>()
             .into_iter()
             .try_for_each(|commitment| self.prover.write(commitment))
     }

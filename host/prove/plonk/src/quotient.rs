@@ -1,15 +1,18 @@
 //! The quotient of all constraints by the polynomial that vanishes on the domain.
 //!
 //! For a circuit of degree d it has d - 1 pieces of n coefficients, so its values on d - 1 cosets determine it.
-//! halo2 takes the next power of two, and all cosets at once. Here only one coset is in memory at a time.
+//! halo2 takes the next power of two, and all cosets at once. Here only one coset is in memory at a time, unless
+//! one is too little work for the threads.
 
 use std::collections::BTreeMap;
 
 use aureole_ir::Shape;
-use aureole_kernels::{Column, Field, ScalarField, powers};
-use rayon::prelude::*;
+use aureole_kernels::{Column, Field, ScalarField, jobs, powers};
 
 use crate::{Error, Polynomial, ProvingKey, Scalar, Scheme, constraints::Y};
+
+/// Rows of a coset that keep one thread busy.
+const ROWS_OF_THREAD: usize = 1024;
 
 /// The shifts of the cosets. Delta has a large odd order, so the cosets differ from each other and from the domain.
 pub(crate) fn shifts<F: ScalarField>(shape: &Shape) -> Vec<F> {
@@ -26,9 +29,15 @@ pub(crate) fn pieces<S: Scheme>(
     challenges: &[Scalar<S>],
 ) -> Result<Vec<Column<Scalar<S>>>, Error> {
     let shifts = shifts(&key.shape);
-    let on_coset =
-        |(index, shift): (usize, &Scalar<S>)| remainder(key, witnesses, challenges, index, *shift);
-    let remainders: Vec<_> = shifts.iter().enumerate().map(on_coset).collect();
+    let on_coset = |index| remainder(key, witnesses, challenges, index, shifts[index]);
+    let at_once = (ROWS_OF_THREAD * jobs::threads()).div_ceil(key.domain.rows());
+    let mut remainders = Vec::new();
+    for first in (0..shifts.len()).step_by(at_once) {
+        remainders.append(&mut jobs::map(
+            (first..shifts.len()).take(at_once),
+            on_coset,
+        ));
+    }
 
     // On a coset X^n is a constant t. So its remainder is (t - 1) times the sum of t^i * piece i, and each piece is
     // the combination of the remainders that interpolation over the constants gives.
@@ -64,7 +73,9 @@ pub(crate) fn pieces<S: Scheme>(
             .collect();
         Column::combination(&terms)
     };
-    Ok((0..shifts.len()).into_par_iter().map(piece).collect())
+    let pieces = jobs::map(0..shifts.len(), piece);
+    jobs::each(remainders, drop);
+    Ok(pieces)
 }
 
 /// The polynomial of n coefficients that equals the combined constraints on one coset.
@@ -105,19 +116,19 @@ fn remainder<S: Scheme>(
                 .columns()
                 .iter()
                 .filter(|slot| known(slot).is_none() && !values.contains_key(*slot));
-            let missing: Vec<_> = missing.copied().collect();
-            let missing = missing
-                .into_par_iter()
-                .map(|slot| (slot, coset.evaluate(coefficients(slot))));
-            values.extend(missing.collect::<Vec<_>>());
+            let made: Vec<_> =
+                jobs::map(missing, |slot| (*slot, coset.evaluate(coefficients(*slot))));
+            values.extend(made);
 
             let column = |slot: usize| known(&slot).unwrap_or_else(|| &values[&slot]);
             let of_part = program.run(&points, challenges, column);
-            sum = Column::combination(&[(Field::ONE, &sum), (Field::ONE, &of_part[0])]);
-            // The key's columns stay for the next witness.
-            values.retain(|slot, _| {
+            sum.add_column(&of_part[0]);
+            // The key's columns stay for the next witness. The others are wiped side by side.
+            let done: BTreeMap<_, _>;
+            (values, done) = values.into_iter().partition(|(slot, _)| {
                 last_part[*slot] > part || (*slot < first_own && number < witnesses.len())
             });
+            jobs::each(done.into_values().chain(of_part), drop);
         }
     }
     coset.interpolate(&sum)

@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use aureole_kernels::{Affine, Column, Curve, Field, Jacobian, Wiped};
+use aureole_kernels::{Affine, Column, Curve, Field, Jacobian, Wiped, jobs};
 
 use crate::{Committer, Error, PointSet};
 
@@ -12,8 +12,8 @@ pub type Scalar<S> = <<S as Scheme>::Curve as Curve>::Scalar;
 /// A commitment of a scheme.
 pub type Point<S> = Jacobian<<<S as Scheme>::Curve as Curve>::Base>;
 
-/// Random bytes that are read at a time.
-const RANDOM_BYTES: usize = 1 << 14;
+/// Random elements that a job reduces.
+const JOB_ELEMENTS: usize = 512;
 
 /// A way to commit to polynomials and to open them.
 pub trait Scheme: Sized + 'static {
@@ -105,12 +105,19 @@ impl Randomness for OsRandomness {
 
 /// Uniform field elements, of 64 bytes each.
 fn random<F: Field>(randomness: &mut dyn Randomness, count: usize) -> Result<Wiped<F>, Error> {
-    let mut elements = Wiped(Vec::with_capacity(count));
-    let mut buffer = Wiped(vec![0; RANDOM_BYTES.min(64 * count)]);
-    while elements.len() < count {
-        let bytes = &mut buffer[..RANDOM_BYTES.min(64 * (count - elements.len()))];
-        randomness.fill(bytes)?;
-        elements.extend(bytes.as_chunks().0.iter().map(F::from_wide));
+    let (mut elements, at_once) = (Wiped(vec![F::ZERO; count]), JOB_ELEMENTS * jobs::threads());
+    let mut buffer = Wiped(vec![0; 64 * count.min(at_once)]);
+    for elements in elements.chunks_mut(at_once) {
+        randomness.fill(&mut buffer[..64 * elements.len()])?;
+        let wide = buffer.as_chunks().0.chunks(JOB_ELEMENTS);
+        jobs::each(
+            elements.chunks_mut(JOB_ELEMENTS).zip(wide),
+            |(elements, wide)| {
+                for (element, wide) in elements.iter_mut().zip(wide) {
+                    *element = F::from_wide(wide);
+                }
+            },
+        );
     }
     Ok(elements)
 }

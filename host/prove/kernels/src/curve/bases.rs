@@ -2,27 +2,25 @@
 
 use std::fmt;
 
-use rayon::prelude::*;
-
 use super::{
     Affine, Curve,
     batch::{Adder, Point, Points},
     multiexp::{WINDOW_BITS_MAX, windows},
 };
 use crate::{
-    Arithmetic,
+    Arithmetic, jobs,
     lanes::{LANES, Lanes},
 };
 
-/// Points that one thread doubles together.
-const JOB_POINTS: usize = 1024;
+/// The fewest and the most points that a job doubles together.
+const JOB_POINTS: [usize; 2] = [128, 1024];
 
 /// Points to multiply scalars with. A table has further copies of them, each multiplied by a power of two.
 pub struct Bases<C: Curve> {
     pub(super) lanes: Lanes<C::Base>,
     pub(super) count: usize,
     /// Copy after copy.
-    pub(super) points: Vec<Point>,
+    pub(super) points: Vec<Point<C::Base>>,
     pub(super) table: Option<TablePlan>,
 }
 
@@ -33,14 +31,23 @@ pub struct TablePlan {
     pub(super) windows_per_copy: usize,
     copies: usize,
     count: usize,
+    point_bytes: usize,
 }
 
 // === impl TablePlan ===
 
 impl TablePlan {
-    /// The fastest table of so many points within a budget of bytes, if one saves at least a twentieth.
+    /// [`TablePlan::of`] a curve with coordinates of 256 bits.
     #[must_use]
     pub fn within(count: usize, bytes: u64) -> Option<Self> {
+        Self::of::<super::Vesta>(count, bytes)
+    }
+
+    /// The fastest table of so many points within a budget of bytes, if one saves at least 15% of the additions. A
+    /// smaller gain is lost again, because a table's points come from farther away than the cache.
+    #[must_use]
+    pub fn of<C: Curve>(count: usize, bytes: u64) -> Option<Self> {
+        let point_bytes = Bases::<C>::POINT_BYTES;
         let best = |copies_max: usize| {
             let plans = (2..=WINDOW_BITS_MAX).map(|window_bits| {
                 let windows_per_copy = windows(254, window_bits).div_ceil(copies_max.max(1));
@@ -50,20 +57,21 @@ impl TablePlan {
                     windows_per_copy,
                     copies,
                     count,
+                    point_bytes,
                 }
             });
             plans.min_by_key(Self::additions)
         };
-        let copies_max = bytes / (count.max(1) * size_of::<Point>()) as u64;
+        let copies_max = bytes / (count.max(1) * point_bytes) as u64;
         let without = best(1)?.additions();
         best(usize::try_from(copies_max).unwrap_or(usize::MAX))
-            .filter(|plan| 20 * plan.additions() <= 19 * without)
+            .filter(|plan| 20 * plan.additions() <= 17 * without)
     }
 
     /// Bytes of the table.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        (self.copies * self.count * size_of::<Point>()) as u64
+        (self.copies * self.count * self.point_bytes) as u64
     }
 
     /// The cost of one multiexponentiation: an addition for each digit, and about one and a half for each bucket.
@@ -82,7 +90,7 @@ impl TablePlan {
 
 impl<C: Curve> Bases<C> {
     /// Bytes that one point takes, without a table.
-    pub const POINT_BYTES: usize = size_of::<Point>();
+    pub const POINT_BYTES: usize = size_of::<Point<C::Base>>();
 
     /// Takes points of the curve.
     #[must_use]
@@ -91,7 +99,7 @@ impl<C: Curve> Bases<C> {
         Self::plain(lanes, Point::pack_all(lanes, points))
     }
 
-    pub(super) fn plain(lanes: Lanes<C::Base>, points: Vec<Point>) -> Self {
+    pub(super) fn plain(lanes: Lanes<C::Base>, points: Vec<Point<C::Base>>) -> Self {
         Self {
             lanes,
             count: points.len(),
@@ -122,33 +130,32 @@ impl<C: Curve> Bases<C> {
     /// multiexponentiations.
     #[must_use]
     pub fn with_table(&self, bytes: u64) -> Option<Self> {
-        let (lanes, plan) = (self.lanes, TablePlan::within(self.count, bytes)?);
-        let mut points = vec![Point::default(); plan.copies * self.count];
-        let mut jobs: Vec<Vec<&mut [Point]>> = (0..self.count.div_ceil(JOB_POINTS))
-            .map(|_| Vec::new())
-            .collect();
+        let (lanes, plan) = (self.lanes, TablePlan::of::<C>(self.count, bytes)?);
+        let size = jobs::share(self.count, LANES).clamp(JOB_POINTS[0], JOB_POINTS[1]);
+        let mut points = jobs::tabulate(plan.copies * self.count, self.count, |_| Point::default());
+        let mut jobs: Vec<Vec<&mut [Point<C::Base>]>> =
+            (0..self.count.div_ceil(size)).map(|_| Vec::new()).collect();
         for copy in points.chunks_mut(self.count) {
             jobs.iter_mut()
-                .zip(copy.chunks_mut(JOB_POINTS))
+                .zip(copy.chunks_mut(size))
                 .for_each(|(job, range)| job.push(range));
         }
-        jobs.into_par_iter()
-            .zip(self.points[..self.count].par_chunks(JOB_POINTS))
-            .try_for_each(|(copies, first)| {
-                let mut multiples: Vec<Points> = first
-                    .chunks(LANES)
-                    .map(|eight| Points::of(lanes, eight))
-                    .collect();
-                let mut adder = Adder::new(lanes, multiples.len());
-                for (index, copy) in copies.into_iter().enumerate() {
-                    let doublings = if index == 0 { 0 } else { plan.stride_bits() };
-                    (0..doublings).try_for_each(|_| adder.double(&mut multiples))?;
-                    for (out, eight) in copy.chunks_mut(LANES).zip(&multiples) {
-                        out.copy_from_slice(&eight.pack(lanes)[..out.len()]);
-                    }
+        let jobs = jobs.into_iter().zip(self.points[..self.count].chunks(size));
+        jobs::map::<_, _, Option<()>>(jobs, |(copies, first)| {
+            let mut multiples: Vec<Points<C::Base>> = first
+                .chunks(LANES)
+                .map(|eight| Points::of(lanes, eight))
+                .collect();
+            let mut adder = Adder::new(lanes, multiples.len());
+            for (index, copy) in copies.into_iter().enumerate() {
+                let doublings = if index == 0 { 0 } else { plan.stride_bits() };
+                (0..doublings).try_for_each(|_| adder.double(&mut multiples))?;
+                for (out, eight) in copy.chunks_mut(LANES).zip(&multiples) {
+                    out.copy_from_slice(&eight.pack(lanes)[..out.len()]);
                 }
-                Some(())
-            })?;
+            }
+            Some(())
+        })?;
         Some(Self {
             lanes,
             count: self.count,

@@ -2,53 +2,67 @@
 
 use super::Affine;
 use crate::{
-    Field,
-    lanes::{LANES, Lanes, Packed, Vector, each_lane},
+    Coordinate,
+    column::JOB,
+    jobs,
+    lanes::{LANES, Lanes, VectorOf, Words, each_lane},
 };
 
-/// A point in one cache line. The default stands for the identity: no point has y = 0.
-#[derive(Clone, Copy, Default)]
-#[repr(C, align(64))]
-pub(super) struct Point {
-    x: Packed,
-    y: Packed,
+/// A point in one cache line, or two for wide coordinates. The default stands for the identity: no point has y = 0.
+#[derive(Clone, Copy)]
+pub(super) struct Point<F: Coordinate> {
+    x: F::Words,
+    y: F::Words,
+    _alignment: [<F::Words as Words>::Alignment; 0],
 }
 
 /// Eight points, none of which is the identity.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Points {
-    pub(super) x: Vector,
-    pub(super) y: Vector,
+pub(super) struct Points<F: Coordinate> {
+    pub(super) x: VectorOf<F>,
+    pub(super) y: VectorOf<F>,
 }
 
 /// Adds to a batch of points, and keeps the memory for that.
-pub(super) struct Adder<F> {
+pub(super) struct Adder<F: Coordinate> {
     lanes: Lanes<F>,
-    one: Vector,
+    one: VectorOf<F>,
     /// For each addition, the x of the addend, and the slope's numerator times all earlier denominators.
-    pending: Vec<Points>,
+    pending: Vec<Points<F>>,
 }
 
 // === impl Point ===
 
-impl Point {
+impl<F: Coordinate> Default for Point<F> {
+    fn default() -> Self {
+        Self {
+            x: F::Words::default(),
+            y: F::Words::default(),
+            _alignment: [],
+        }
+    }
+}
+
+impl<F: Coordinate> Point<F> {
     #[inline]
     pub(super) fn is_identity(&self) -> bool {
-        self.y == [0; 4]
+        self.y.as_ref().iter().all(|word| *word == 0)
     }
 
-    pub(super) fn pack_all<F: Field>(lanes: Lanes<F>, points: &[Affine<F>]) -> Vec<Self> {
-        let mut packed = Vec::with_capacity(points.len());
-        for eight in points.chunks(LANES) {
-            let x = lanes.load_elements(&each_lane(|lane| eight[lane % eight.len()].x));
-            let y = lanes.load_elements(&each_lane(|lane| eight[lane % eight.len()].y));
-            packed.extend(&Points { x, y }.pack(lanes)[..eight.len()]);
-        }
+    pub(super) fn pack_all(lanes: Lanes<F>, points: &[Affine<F>]) -> Vec<Self> {
+        let packed = jobs::tabulate(points.len().div_ceil(LANES), JOB, |index| {
+            let point = |lane: usize| points.get(LANES * index + lane).unwrap_or(&points[0]);
+            let x = lanes.load_elements(&each_lane(|lane| point(lane).x));
+            let y = lanes.load_elements(&each_lane(|lane| point(lane).y));
+            Points { x, y }.pack(lanes)
+        });
+        let mut packed = packed.into_flattened();
+        packed.truncate(points.len());
         packed
     }
 
     /// The coordinates of each point that is not the identity.
-    pub(super) fn unpack_all<F: Field>(lanes: Lanes<F>, points: &[Self]) -> Vec<Option<Affine<F>>> {
+    pub(super) fn unpack_all(lanes: Lanes<F>, points: &[Self]) -> Vec<Option<Affine<F>>> {
         let mut unpacked = Vec::with_capacity(points.len());
         for eight in points.chunks(LANES) {
             let vectors = Points::of(lanes, eight);
@@ -67,9 +81,9 @@ impl Point {
 
 // === impl Points ===
 
-impl Points {
+impl<F: Coordinate> Points<F> {
     /// One to eight points. The first is repeated to fill the lanes.
-    pub(super) fn of<F: Field>(lanes: Lanes<F>, points: &[Point]) -> Self {
+    pub(super) fn of(lanes: Lanes<F>, points: &[Point<F>]) -> Self {
         let mut vectors = Self::default();
         vectors.unpack(
             lanes,
@@ -79,28 +93,29 @@ impl Points {
     }
 
     #[inline]
-    pub(super) fn unpack<F: Field>(&mut self, lanes: Lanes<F>, points: [&Point; LANES]) {
+    pub(super) fn unpack(&mut self, lanes: Lanes<F>, points: [&Point<F>; LANES]) {
         lanes.unpack(&mut self.x, each_lane(|lane| &points[lane].x));
         lanes.unpack(&mut self.y, each_lane(|lane| &points[lane].y));
     }
 
-    pub(super) fn pack<F: Field>(&self, lanes: Lanes<F>) -> [Point; LANES] {
+    pub(super) fn pack(&self, lanes: Lanes<F>) -> [Point<F>; LANES] {
         let (x, y) = (lanes.pack(&self.x), lanes.pack(&self.y));
         each_lane(|lane| Point {
             x: x[lane],
             y: y[lane],
+            _alignment: [],
         })
     }
 }
 
 // === impl Adder ===
 
-impl<F: Field> Adder<F> {
+impl<F: Coordinate> Adder<F> {
     /// For batches of up to so many vectors.
     pub(super) fn new(lanes: Lanes<F>, vectors: usize) -> Self {
         Self {
             lanes,
-            one: lanes.splat(F::ONE),
+            one: lanes.splat(F::UNIT),
             pending: vec![Points::default(); vectors],
         }
     }
@@ -110,10 +125,10 @@ impl<F: Field> Adder<F> {
     /// Returns `None` if a point meets itself or its negative, which points without a known relation never do.
     pub(super) fn add(
         &mut self,
-        sums: &mut [Points],
-        addend: impl Fn(usize, &mut Points),
+        sums: &mut [Points<F>],
+        addend: impl Fn(usize, &mut Points<F>),
     ) -> Option<()> {
-        let (lanes, mut product, mut factor) = (self.lanes, self.one, Vector::default());
+        let (lanes, mut product, mut factor) = (self.lanes, self.one, VectorOf::<F>::default());
         for (index, (sum, pending)) in sums.iter().zip(&mut self.pending).enumerate() {
             addend(index, pending);
             lanes.sub_factor(&mut factor, &pending.y, &sum.y);
@@ -127,9 +142,9 @@ impl<F: Field> Adder<F> {
     }
 
     /// Doubles each point. Returns `None` only for a point that is not on the curve.
-    pub(super) fn double(&mut self, sums: &mut [Points]) -> Option<()> {
+    pub(super) fn double(&mut self, sums: &mut [Points<F>]) -> Option<()> {
         let (lanes, mut product) = (self.lanes, self.one);
-        let [mut factor, mut square, mut twice] = [Vector::default(); 3];
+        let [mut factor, mut square, mut twice] = [VectorOf::<F>::default(); 3];
         for (sum, pending) in sums.iter().zip(&mut self.pending) {
             pending.x = sum.x;
             lanes.square(&mut square, &sum.x);
@@ -147,13 +162,13 @@ impl<F: Field> Adder<F> {
     /// Inverts the product of all denominators, and draws the lines, from the last to the first.
     fn finish(
         &self,
-        sums: &mut [Points],
-        product: &Vector,
-        denominator: impl Fn(&mut Vector, &Points, &Points),
+        sums: &mut [Points<F>],
+        product: &VectorOf<F>,
+        denominator: impl Fn(&mut VectorOf<F>, &Points<F>, &Points<F>),
     ) -> Option<()> {
         let lanes = self.lanes;
         let mut inverse = lanes.inverse(product)?;
-        let [mut factor, mut slope, mut value] = [Vector::default(); 3];
+        let [mut factor, mut slope, mut value] = [VectorOf::<F>::default(); 3];
         for (sum, pending) in sums.iter_mut().zip(&self.pending).rev() {
             lanes.mul(&mut slope, &pending.y, &inverse);
             denominator(&mut factor, sum, pending);

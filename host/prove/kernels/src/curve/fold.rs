@@ -5,8 +5,6 @@
 
 use std::collections::BinaryHeap;
 
-use rayon::prelude::*;
-
 use super::{
     Bases, Curve,
     batch::{Adder, Point, Points},
@@ -14,11 +12,12 @@ use super::{
 use crate::{
     Field, Integer,
     field::{bit_length, bits_from, subtract},
+    jobs,
     lanes::LANES,
 };
 
-/// Folded points that one thread makes together.
-const JOB_POINTS: usize = 512;
+/// The fewest and the most folded points that a job makes together.
+const JOB_POINTS: [usize; 2] = [16, 512];
 
 /// A step of an addition chain, on numbered points.
 #[derive(Clone, Copy)]
@@ -51,27 +50,29 @@ impl<C: Curve> Bases<C> {
         let chain = addition_chain(&multipliers);
 
         let mut points = vec![Point::default(); length];
-        points
-            .par_chunks_mut(JOB_POINTS)
-            .enumerate()
-            .try_for_each(|(job, out)| {
-                let part = |start: &usize| {
-                    let points = self.points[start + job * JOB_POINTS..][..out.len()].chunks(LANES);
-                    points.map(|eight| Points::of(self.lanes, eight)).collect()
-                };
-                let sums = self.follow(&chain, starts.iter().map(part).collect())?;
-                for (out, eight) in out.chunks_mut(LANES).zip(sums) {
-                    out.copy_from_slice(&eight.pack(self.lanes)[..out.len()]);
-                }
-                Some(())
-            })?;
+        let size = jobs::share(length, JOB_POINTS[0]).min(JOB_POINTS[1]);
+        jobs::map::<_, _, Option<()>>(points.chunks_mut(size).enumerate(), |(job, out)| {
+            let part = |start: &usize| {
+                let points = self.points[start + job * size..][..out.len()].chunks(LANES);
+                points.map(|eight| Points::of(self.lanes, eight)).collect()
+            };
+            let sums = self.follow(&chain, starts.iter().map(part).collect())?;
+            for (out, eight) in out.chunks_mut(LANES).zip(sums) {
+                out.copy_from_slice(&eight.pack(self.lanes)[..out.len()]);
+            }
+            Some(())
+        })?;
         points.extend(&self.points[weights.len() * length..self.count]);
         Some(Self::plain(self.lanes, points))
     }
 
-    fn follow(&self, chain: &[Step], mut parts: Vec<Vec<Points>>) -> Option<Vec<Points>> {
+    fn follow(
+        &self,
+        chain: &[Step],
+        mut parts: Vec<Vec<Points<C::Base>>>,
+    ) -> Option<Vec<Points<C::Base>>> {
         let mut adder = Adder::new(self.lanes, parts.first()?.len());
-        let mut result: Option<Vec<Points>> = None;
+        let mut result: Option<Vec<Points<C::Base>>> = None;
         for step in chain {
             match (*step, &mut result) {
                 (Step::Add { to, from }, _) => {

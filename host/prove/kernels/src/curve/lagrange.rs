@@ -3,21 +3,19 @@
 //! The butterflies are in Pease's order, where every level reads two halves and writes neighbours. So each level
 //! has the same large batches.
 
-use rayon::prelude::*;
-
 use super::{
     Affine, Curve, Jacobian,
     batch::{Adder, Point, Points},
     products::multiply,
 };
 use crate::{
-    Arithmetic, Field as _, ScalarField as _,
+    Arithmetic, Field as _, ScalarField as _, jobs,
     lanes::{LANES, Lanes},
     powers,
 };
 
-/// Butterflies that one thread computes together.
-const JOB_BUTTERFLIES: usize = 512;
+/// The fewest and the most butterflies that a job computes together.
+const JOB_BUTTERFLIES: [usize; 2] = [32, 512];
 
 /// The generators for values on the domain of 2^k rows, from the 2^k generators for coefficients.
 ///
@@ -35,6 +33,7 @@ pub fn lagrange_basis<C: Curve>(
         .collect();
 
     let mut points = Point::pack_all(lanes, generators);
+    let size = jobs::share(rows / 2, JOB_BUTTERFLIES[0]).min(JOB_BUTTERFLIES[1]);
     for level in 0..k {
         // The division by the rows is part of the first twiddle that a point meets. Only point 0 meets none.
         let twiddle = |index: usize| match index % (1 << level) {
@@ -43,14 +42,12 @@ pub fn lagrange_basis<C: Curve>(
         };
         let (low, high) = points.split_at(rows / 2);
         let mut next = vec![Point::default(); rows];
-        next.par_chunks_mut(2 * JOB_BUTTERFLIES)
-            .enumerate()
-            .try_for_each(|(job, out)| {
-                let start = job * JOB_BUTTERFLIES;
-                let end = start + out.len() / 2;
-                let twiddles: Vec<_> = (start..end).map(twiddle).collect();
-                butterflies::<C>(lanes, [&low[start..end], &high[start..end]], &twiddles, out)
-            })?;
+        jobs::map::<_, _, Option<()>>(next.chunks_mut(2 * size).enumerate(), |(job, out)| {
+            let start = job * size;
+            let end = start + out.len() / 2;
+            let twiddles: Vec<_> = (start..end).map(twiddle).collect();
+            butterflies::<C>(lanes, [&low[start..end], &high[start..end]], &twiddles, out)
+        })?;
         points = next;
     }
     let mut unpacked = Point::unpack_all(lanes, &points);
@@ -64,11 +61,11 @@ pub fn lagrange_basis<C: Curve>(
 /// Writes `low + high` and `(low - high) * twiddle` for each pair of points.
 fn butterflies<C: Curve>(
     lanes: Lanes<C::Base>,
-    halves: [&[Point]; 2],
+    halves: [&[Point<C::Base>]; 2],
     twiddles: &[C::Scalar],
-    out: &mut [Point],
+    out: &mut [Point<C::Base>],
 ) -> Option<()> {
-    let [mut sums, high]: [Vec<Points>; 2] = halves.map(|half| {
+    let [mut sums, high]: [Vec<Points<C::Base>>; 2] = halves.map(|half| {
         half.chunks(LANES)
             .map(|eight| Points::of(lanes, eight))
             .collect()

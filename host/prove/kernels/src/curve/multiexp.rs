@@ -1,266 +1,225 @@
 //! Pippenger's bucket method, with signed digits and affine additions.
 //!
+//! With windows of c bits, and `B[w][d]` the sum of the points whose scalar has the digit d in window w:
+//!
+//! ```text
+//! sum_i s_i P_i = sum_w 2^(c w) sum_d d B[w][d]
+//! ```
+//!
 //! A zero costs nothing, a small value or its negative only its digits, and a repeated value one addition.
+
+mod sort;
+mod terms;
 
 use std::ops::Range;
 
-use rayon::prelude::*;
-
+use self::{sort::Buckets, terms::Terms};
 use super::{Bases, Curve, Jacobian, batch::Point, runs::Runs};
-use crate::{
-    Field, Integer, Wiped,
-    field::{bit_length, bits_from, subtract},
-};
+use crate::{Column, Field, Integer, Wiped, jobs, lanes::LANES};
 
 /// Wider windows have more buckets than a cache holds.
 pub(super) const WINDOW_BITS_MAX: usize = 17;
 
-/// Digits that one thread sorts and sums at a time, unless one set of buckets has more.
-const JOB_DIGITS: usize = 1 << 16;
+/// The fewest and the most digits that a job sums. With fewer, inversions dominate; more leave the cache.
+const JOB_DIGITS: [usize; 2] = [1 << 10, 1 << 16];
 
-/// A value is worth a multiexponentiation of its own if it stands so often and has so many bits.
-const REPEATS_MIN: usize = 3;
-const REPEATED_BITS_MIN: u32 = 48;
+/// The same for the terms that a job reads. Repeated values are found within a job.
+const JOB_TERMS: [usize; 2] = [1 << 8, 1 << 16];
 
-/// That second multiexponentiation must spare so many terms, because it has 255 doublings of its own.
+/// Repeated values get a second multiexponentiation if it spares so many terms: it has 255 doublings of its own.
 const SPARED_TERMS_MIN: usize = 256;
-
-/// A scalar other than zero, as a sign and a magnitude below half the prime.
-#[derive(Clone, Copy, Default)]
-struct Term {
-    magnitude: Integer,
-    /// Twice the point's index, plus one for a negative scalar.
-    entry: u32,
-    bits: u32,
-}
-
-/// A bucket, and the entry that a digit puts into it.
-type Digit = (u32, u32);
 
 /// How many signed digits a magnitude of so many bits has.
 pub(super) fn windows(bits: usize, window_bits: usize) -> usize {
     bits / window_bits + 1
 }
 
-impl Term {
-    /// The digit of a window in Booth's recoding: its size is at most half the window's range.
-    #[inline]
-    fn digit(&self, window: usize, window_bits: usize) -> i32 {
-        let bits = match (window * window_bits).checked_sub(1) {
-            Some(below) => bits_from(&self.magnitude, below),
-            None => self.magnitude[0] << 1,
-        };
-        let bits = (bits & ((2 << window_bits) - 1)) as i32;
-        (bits + 1) / 2 - (bits & 1 << window_bits)
-    }
-}
-
 impl<C: Curve> Bases<C> {
     /// The sum of the points with these indices, each times its scalar. Scalars are below the prime.
     pub fn multiexp(&self, scalars: impl Iterator<Item = (usize, Integer)>) -> Jacobian<C::Base> {
-        let mut terms = Wiped(Vec::with_capacity(scalars.size_hint().0));
-        for (index, scalar) in scalars.filter(|(_, scalar)| *scalar != [0; 4]) {
-            let negated = subtract(C::Scalar::PRIME, scalar).0;
-            let negative = subtract(negated, scalar).1;
-            let magnitude = [scalar, negated][usize::from(negative)];
-            let (entry, bits) = (
-                2 * index as u32 + u32::from(negative),
-                bit_length(&magnitude) as u32,
-            );
-            terms.push(Term {
-                magnitude,
-                entry,
-                bits,
-            });
-        }
-        let repeated = self.take_repeated(&mut terms);
-        self.sum_terms(&terms) + repeated
+        let scalars = Wiped(scalars.collect());
+        self.multiexp_of(scalars.len(), &|index| scalars[index])
     }
 
-    /// Removes the terms whose value is repeated, and returns their sum. Their points are added first.
-    fn take_repeated(&self, terms: &mut Vec<Term>) -> Jacobian<C::Base> {
-        // Equal values are next to each other in the order of a hash, unless another value has the same hash.
-        let hash = |term: &Term| {
-            term.magnitude.iter().fold(0, |hash: u64, word| {
-                (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15)
-            })
-        };
-        let large = (0..)
-            .zip(terms.iter())
-            .filter(|(_, term)| term.bits >= REPEATED_BITS_MIN);
-        let mut order = Wiped(Vec::with_capacity(terms.len()));
-        order.extend(large.map(|(index, term): (u64, _)| hash(term) >> 32 << 32 | index));
-        order.sort_unstable();
-        let index = |key: &u64| *key as u32 as usize;
-        let equal = |a: &u64, b: &u64| {
-            (a ^ b) >> 32 == 0 && terms[index(a)].magnitude == terms[index(b)].magnitude
-        };
-        let repeats: Vec<&[u64]> = order
-            .chunk_by(equal)
-            .filter(|keys| keys.len() >= REPEATS_MIN)
-            .collect();
-        if repeats
-            .iter()
-            .map(|keys| keys.len() + 1 - REPEATS_MIN)
-            .sum::<usize>()
-            < SPARED_TERMS_MIN
-        {
-            return Jacobian::default();
-        }
-
-        let (mut runs, mut merged) = (Runs::default(), Wiped(Vec::with_capacity(repeats.len())));
-        for (entry, keys) in (0..).step_by(2).zip(repeats) {
-            merged.push(Term {
-                entry,
-                ..terms[index(&keys[0])]
-            });
-            runs.entries.extend(
-                keys.iter()
-                    .map(|key| std::mem::take(&mut terms[index(key)]).entry),
-            );
-            runs.ends.push(runs.entries.len() as u32);
-        }
-        terms.retain(|term| term.bits > 0);
-        let sums = Self::plain(self.lanes, runs.sum(self.lanes, &self.points));
-        merged.retain(|term| !sums.points[term.entry as usize / 2].is_identity());
-        sums.sum_terms(&merged)
-    }
-
-    fn sum_terms(&self, terms: &[Term]) -> Jacobian<C::Base> {
-        let Some(bits) = terms.iter().map(|term| term.bits as usize).max() else {
-            return Jacobian::default();
-        };
-        let (window_bits, bucket_sets) = match self.table {
-            Some(plan) => (
-                plan.window_bits,
-                plan.windows_per_copy.min(windows(bits, plan.window_bits)),
-            ),
-            None => {
-                let window_bits = best_window_bits(terms);
-                (window_bits, windows(bits, window_bits))
-            }
-        };
-        let digits: usize =
-            terms.iter().map(|term| term.bits as usize).sum::<usize>() / window_bits;
-        let jobs = digits.div_ceil(JOB_DIGITS).clamp(1, bucket_sets);
-        let by_bit: Vec<Vec<Point>> = (0..jobs)
-            .into_par_iter()
-            .map(|job| {
-                let sets = job * bucket_sets / jobs..(job + 1) * bucket_sets / jobs;
-                let buckets = self
-                    .sort(terms, window_bits, sets, bucket_sets)
-                    .sum(self.lanes, &self.points);
-                self.sum_by_bit(&buckets, window_bits)
-            })
-            .collect();
-        let by_bit = Point::unpack_all(self.lanes, &by_bit.concat());
-        by_bit
-            .into_iter()
-            .rev()
-            .fold(Jacobian::default(), |sum, point| match point {
-                Some(point) => sum.doubled() + point.into(),
-                None => sum.doubled(),
-            })
-    }
-
-    /// One run for each bucket of some sets. Window w has set `w % all_sets` and the points of copy `w / all_sets`.
-    fn sort(
+    /// As [`Bases::multiexp`], of the pairs that `term` returns for `0..count`, on all threads.
+    pub fn multiexp_of(
         &self,
-        terms: &[Term],
-        window_bits: usize,
-        sets: Range<usize>,
-        all_sets: usize,
-    ) -> Runs {
-        let buckets = 1 << (window_bits - 1);
-        let each_digit = |visit: &mut dyn FnMut(&[Digit])| {
-            let mut digits = Wiped(Vec::with_capacity(1024));
-            for term in terms {
-                let (mut first, mut entry) = (0, term.entry);
-                while (first + sets.start) * window_bits <= term.bits as usize {
-                    for set in sets.clone() {
-                        let digit = term.digit(first + set, window_bits);
-                        if digit != 0 {
-                            let bucket =
-                                ((set - sets.start) * buckets) as u32 + digit.unsigned_abs() - 1;
-                            digits.push((bucket, entry ^ u32::from(digit < 0)));
-                        }
-                    }
-                    (first, entry) = (first + all_sets, entry + 2 * self.count as u32);
-                }
-                if digits.len() >= 768 {
-                    visit(&digits);
-                    digits.clear();
-                }
-            }
-            visit(&digits);
-        };
-
-        // A counting sort: `ends` first has the buckets' sizes, then their starts, and at last their ends.
-        let (mut ends, mut total) = (vec![0_u32; sets.len() * buckets], 0);
-        each_digit(&mut |digits| {
-            digits
-                .iter()
-                .for_each(|(bucket, _)| ends[*bucket as usize] += 1)
-        });
-        for end in &mut ends {
-            (*end, total) = (total, total + *end);
-        }
-        let mut entries = Wiped(vec![0; total as usize]);
-        each_digit(&mut |digits| {
-            for (bucket, entry) in digits {
-                entries[ends[*bucket as usize] as usize] = *entry;
-                ends[*bucket as usize] += 1;
-            }
-        });
-        Runs { entries, ends }
+        count: usize,
+        term: &(dyn Fn(usize) -> (usize, Integer) + Sync),
+    ) -> Jacobian<C::Base> {
+        self.sum_scalars(count, &|range, terms| {
+            range.for_each(|index| terms.push_scalar(C::Scalar::PRIME, term(index)));
+        })
     }
 
-    /// For each set of buckets and each bit of a window, the sum of the buckets whose digit has that bit.
-    ///
-    /// The buckets are first summed by the low half of their digit and by the high half: two additions for each.
-    fn sum_by_bit(&self, buckets: &[Point], window_bits: usize) -> Vec<Point> {
-        let (largest, low_bits) = (1 << (window_bits - 1), window_bits / 2);
-        let (lows, highs) = ((1 << low_bits) - 1, largest >> low_bits);
-        let mut halves = Runs::default();
-        for first in (0..buckets.len()).step_by(largest) {
-            let bucket = |digit: usize| first + digit - 1;
-            for low in 1..=lows {
-                halves.push(buckets, (low..=largest).step_by(lows + 1).map(bucket));
+    /// The sum of the first points, each times its row of the column, and of the next point times the blind.
+    #[must_use]
+    pub fn commit(
+        &self,
+        column: &Column<C::Scalar>,
+        blind: Option<C::Scalar>,
+    ) -> Jacobian<C::Base> {
+        self.sum_scalars(column.rows(), &|rows, terms| {
+            let mut push = |term| terms.push_scalar(C::Scalar::PRIME, term);
+            for row in rows.clone().step_by(LANES) {
+                (row..)
+                    .zip(column.lanes.integers(&column.vectors[row / LANES]))
+                    .for_each(&mut push);
             }
-            for high in 1..=highs {
+            if let Some(blind) = blind.filter(|_| rows.end == column.rows()) {
+                push((rows.end, blind.integer()));
+            }
+        })
+    }
+
+    /// `read` adds the terms of a range that begins at a whole vector, and at most one more.
+    fn sum_scalars(
+        &self,
+        count: usize,
+        read: &(dyn Fn(Range<usize>, &mut Terms) + Sync),
+    ) -> Jacobian<C::Base> {
+        let size = jobs::share(count, LANES).clamp(JOB_TERMS[0], JOB_TERMS[1]);
+        let (mut lists, repeats): (Vec<_>, Vec<_>) =
+            jobs::map(jobs::ranges(count, size), |range| {
+                let mut terms = Terms::with_capacity(range.len() + 1);
+                read(range, &mut terms);
+                let repeats = terms.repeats();
+                (terms, repeats)
+            });
+        if repeats.iter().map(|it| it.spared()).sum::<usize>() < SPARED_TERMS_MIN {
+            return self.sum_terms(lists);
+        }
+
+        // The points of a repeated value are added first, and their sum is multiplied.
+        let taken: Vec<_> = jobs::map(lists.iter_mut().zip(repeats), |(terms, repeats)| {
+            let (values, runs) = terms.take(repeats);
+            (values, runs.sum(self.lanes, &self.points))
+        });
+        let count = taken.iter().map(|(values, _)| values.len()).sum();
+        let (mut merged, mut sums) = (Terms::with_capacity(count), Vec::with_capacity(count));
+        for (values, points) in taken {
+            for (mut value, sum) in values.iter().copied().zip(points) {
+                if !sum.is_identity() {
+                    value.entry = 2 * sums.len() as u32;
+                    merged.push(value);
+                    sums.push(sum);
+                }
+            }
+        }
+        let sums = Self::plain(self.lanes, sums);
+        let both = [(self, lists), (&sums, vec![merged])];
+        let both: Vec<_> = jobs::map(both, |(bases, lists)| bases.sum_terms(lists));
+        both[0] + both[1]
+    }
+
+    /// Cuts the work by sets of buckets, and each set into parts if that gives too few or too large jobs.
+    fn sum_terms(&self, lists: Vec<Terms>) -> Jacobian<C::Base> {
+        // How many terms have at least so many bits.
+        let mut at_least = [0_usize; 257];
+        for bits in (0..256).rev() {
+            let own: u32 = lists.iter().map(|terms| terms.by_bits[bits]).sum();
+            at_least[bits] = at_least[bits + 1] + own as usize;
+        }
+        let Some(bits) = at_least.iter().rposition(|terms| *terms > 0) else {
+            return Jacobian::default();
+        };
+        let (window_bits, per_copy) = match self.table {
+            Some(plan) => (plan.window_bits, plan.windows_per_copy),
+            None => (best_window_bits(&at_least), usize::MAX),
+        };
+        let all_sets = per_copy.min(windows(bits, window_bits));
+        let by_window = || at_least.iter().step_by(window_bits);
+        let digits: usize = by_window().sum();
+        let size = jobs::share(digits, 1).clamp(JOB_DIGITS[0], JOB_DIGITS[1]);
+        let group = all_sets.div_ceil(digits.div_ceil(size));
+
+        let sums: Vec<_> = jobs::map(jobs::ranges(all_sets, group), |sets| {
+            let own = (0..all_sets).cycle().zip(by_window());
+            let own = own.filter_map(|(set, digits)| sets.contains(&set).then_some(digits));
+            let parts = ((own.sum::<usize>() + size / 2) / size).next_power_of_two();
+            let buckets = Buckets {
+                window_bits,
+                sets,
+                all_sets,
+                count: self.count,
+                part_bits: (parts.ilog2() as usize).min(window_bits - 1),
+            };
+            let dealt: Vec<_> = jobs::map(&lists, |terms| buckets.deal(terms));
+            let sums: Vec<_> = jobs::map(0..1 << buckets.part_bits, |part| {
+                let sums = buckets.runs(&dealt, part).sum(self.lanes, &self.points);
+                self.weigh(&buckets, part, &sums)
+            });
+            jobs::each(dealt, drop);
+            sums.into_iter().fold(Jacobian::default(), |a, b| a + b)
+        });
+        jobs::each(lists, drop);
+        sums.into_iter().rfold(Jacobian::default(), |higher, sum| {
+            (0..group * window_bits).fold(higher, |higher, _| higher.doubled()) + sum
+        })
+    }
+
+    /// The sum of a part's buckets, each times its digit and its window's power of two, counted from the first set.
+    ///
+    /// Its bucket q has the digit `q * 2^part_bits + part + 1`. So the sum of a set follows, by doubling and adding,
+    /// from the sum of all its buckets and the sums of those whose q has a certain bit.
+    fn weigh(&self, buckets: &Buckets, part: usize, sums: &[Point<C::Base>]) -> Jacobian<C::Base> {
+        let own_bits = buckets.own_bits();
+        let by_bit = Point::unpack_all(self.lanes, &self.sum_by_bit(sums, own_bits));
+        let mut sum = Jacobian::default();
+        for set in by_bit.chunks(own_bits + 1).rev() {
+            for bit in (0..buckets.window_bits).rev() {
+                let of_q = bit
+                    .checked_sub(buckets.part_bits)
+                    .filter(|bit| *bit < own_bits);
+                let of_all = ((part + 1) >> bit & 1 == 1).then_some(own_bits);
+                let points = of_q
+                    .into_iter()
+                    .chain(of_all)
+                    .filter_map(|index| set[index]);
+                sum = points.fold(sum.doubled(), |sum, point| sum + point.into());
+            }
+        }
+        sum
+    }
+
+    /// For each set of 2^`bits` buckets: for each bit the sum of those whose number has it, and then the sum of all.
+    ///
+    /// The buckets are first summed by the low half of their number and by the high half: two additions for each.
+    fn sum_by_bit(&self, buckets: &[Point<C::Base>], bits: usize) -> Vec<Point<C::Base>> {
+        let (low_bits, high_bits) = (bits / 2, bits.div_ceil(2));
+        let (lows, highs) = (1 << low_bits, 1 << high_bits);
+        let mut halves = Runs::with_capacity(2 * buckets.len());
+        for set in jobs::ranges(buckets.len(), 1 << bits) {
+            for low in 0..lows {
                 halves.push(
                     buckets,
-                    (high << low_bits..=largest).take(lows + 1).map(bucket),
+                    (0..highs).map(|high| set.start + high * lows + low),
                 );
+            }
+            // The high half zero has no bit.
+            halves.push(buckets, 0..0);
+            for start in set.step_by(lows).skip(1) {
+                halves.push(buckets, start..start + lows);
             }
         }
         let halves = halves.sum(self.lanes, buckets);
 
-        let mut by_bit = Runs::default();
+        let mut by_bit = Runs::with_capacity((high_bits + 1) * halves.len());
         for first in (0..halves.len()).step_by(lows + highs) {
-            for (first, count, bits) in [
-                (first, lows, low_bits),
-                (first + lows, highs, window_bits - low_bits),
-            ] {
+            for (first, bits) in [(first, low_bits), (first + lows, high_bits)] {
                 for bit in 0..bits {
-                    let with_bit = (1..=count).filter(|half| half >> bit & 1 == 1);
-                    by_bit.push(&halves, with_bit.map(|half| first + half - 1));
+                    let with_bit = (0..1_usize << bits).filter(|half| half >> bit & 1 == 1);
+                    by_bit.push(&halves, with_bit.map(|half| first + half));
                 }
             }
+            by_bit.push(&halves, first..first + lows);
         }
         by_bit.sum(self.lanes, &halves)
     }
 }
 
-/// The width of a window that takes the fewest additions for these scalars, without a table.
-fn best_window_bits(terms: &[Term]) -> usize {
-    let mut at_least = [0_usize; 257];
-    terms
-        .iter()
-        .for_each(|term| at_least[term.bits as usize] += 1);
-    (0..256)
-        .rev()
-        .for_each(|bits| at_least[bits] += at_least[bits + 1]);
+/// The width of a window that takes the fewest additions without a table, from how many scalars reach each bit.
+fn best_window_bits(at_least: &[usize]) -> usize {
     let additions = |window_bits: &usize| {
         let buckets = 1 << (window_bits - 1);
         let digits = at_least

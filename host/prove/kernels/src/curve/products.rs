@@ -26,14 +26,14 @@ const MULTIPLES: usize = 1 << (WINDOW_BITS - 1);
 /// happens only for zero and a few other scalars of the form `u + v lambda` with tiny `u` and `v`.
 pub(super) fn multiply<C: Curve>(
     lanes: Lanes<C::Base>,
-    points: &mut [Points],
+    points: &mut [Points<C::Base>],
     scalars: &[C::Scalar],
 ) -> Option<()> {
     let halves = halves::<C>(scalars)?;
     let mut adder = Adder::new(lanes, points.len());
     let mut twice = points.to_vec();
     adder.double(&mut twice)?;
-    let mut multiples: Vec<Vec<[Point; LANES]>> = Vec::new();
+    let mut multiples: Vec<Vec<[Point<C::Base>; LANES]>> = Vec::new();
     for multiple in 0..MULTIPLES {
         if multiple > 0 {
             adder.add(points, |index, addend| *addend = twice[index])?;
@@ -42,7 +42,7 @@ pub(super) fn multiply<C: Curve>(
     }
 
     let cube_root = lanes.splat(C::CUBE_ROOT);
-    let select = |window: usize, half: usize, index: usize, out: &mut Points| {
+    let select = |window: usize, half: usize, index: usize, out: &mut Points<C::Base>| {
         let digits = each_lane(|lane| {
             let halves = halves.get(index * LANES + lane).unwrap_or(&halves[0]);
             let value = bits_from(&halves[half], window * WINDOW_BITS) as usize % (2 * MULTIPLES);

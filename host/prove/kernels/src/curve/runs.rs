@@ -2,14 +2,12 @@
 
 use std::ops::Range;
 
-use rayon::prelude::*;
-
 use super::{
     Affine, Jacobian,
     batch::{Adder, Point, Points},
 };
 use crate::{
-    Field, Wiped,
+    Coordinate, Wiped, jobs,
     lanes::{LANES, Lanes, each_lane, prefetch},
 };
 
@@ -23,7 +21,6 @@ const PIECE_MAX: usize = 64;
 const AHEAD: usize = 2;
 
 /// Lists of points, one after another.
-#[derive(Default)]
 pub(super) struct Runs {
     /// Twice a point's index, plus one if the point is negated. No point is the identity.
     pub(super) entries: Wiped<u32>,
@@ -39,8 +36,20 @@ struct Group {
 }
 
 impl Runs {
+    /// For up to so many points.
+    pub(super) fn with_capacity(entries: usize) -> Self {
+        Self {
+            entries: Wiped(Vec::with_capacity(entries)),
+            ends: Vec::new(),
+        }
+    }
+
     /// Adds a run of the points at these indices, without the identities among them.
-    pub(super) fn push(&mut self, points: &[Point], indices: impl Iterator<Item = usize>) {
+    pub(super) fn push<F: Coordinate>(
+        &mut self,
+        points: &[Point<F>],
+        indices: impl Iterator<Item = usize>,
+    ) {
         let present = indices.filter(|index| !points[*index].is_identity());
         self.entries.extend(present.map(|index| 2 * index as u32));
         self.ends.push(self.entries.len() as u32);
@@ -57,11 +66,14 @@ impl Runs {
     ///
     /// Each lane adds up one piece of a run, point after point. Runs are cut so that there are enough pieces to fill
     /// a batch. If any run was cut, the sums of the pieces are summed in the same way.
-    pub(super) fn sum<F: Field>(&self, lanes: Lanes<F>, points: &[Point]) -> Vec<Point> {
-        let longest = (self.entries.len() / (BATCH * LANES)).clamp(2, PIECE_MAX);
+    pub(super) fn sum<F: Coordinate>(&self, lanes: Lanes<F>, points: &[Point<F>]) -> Vec<Point<F>> {
+        // Each step of a piece costs an inversion, and each piece is packed and fetched again.
+        let longest = (self.entries.len() / 64).isqrt().clamp(2, PIECE_MAX);
         let pieces = |run: Range<usize>| {
-            run.clone()
-                .step_by(longest)
+            // `step_by` would divide for each run.
+            let starts = std::iter::successors(Some(run.start), move |at| Some(at + longest));
+            starts
+                .take_while(move |at| *at < run.end)
                 .map(move |at| (at, longest.min(run.end - at)))
         };
 
@@ -91,13 +103,14 @@ impl Runs {
 
         let mut sums = vec![[Point::default(); LANES]; groups.len()];
         let batch = groups.len().div_ceil((groups.len() / BATCH).max(1)).max(1);
-        sums.par_chunks_mut(batch)
-            .zip(groups.par_chunks(batch))
-            .for_each(|(sums, groups)| {
+        jobs::each(
+            sums.chunks_mut(batch).zip(groups.chunks(batch)),
+            |(sums, groups)| {
                 if self.sum_together(lanes, points, groups, sums).is_none() {
                     self.sum_apart(lanes, points, groups, sums);
                 }
-            });
+            },
+        );
 
         let (sums, mut places) = (sums.as_flattened(), places.into_iter());
         if self.ranges().all(|run| run.len() <= longest) {
@@ -108,25 +121,25 @@ impl Runs {
                 .map(|place| place.map_or_else(Point::default, |place| sums[place]))
                 .collect();
         }
-        let mut of_pieces = Self::default();
+        let mut of_pieces = Self::with_capacity(places.len());
         for run in self.ranges() {
-            of_pieces.push(sums, places.by_ref().take(run.len().div_ceil(longest)));
+            of_pieces.push(sums, places.by_ref().take(pieces(run).count()));
         }
         of_pieces.sum(lanes, sums)
     }
 
     /// Sums the pieces with shared inversions. That fails if two summands have the same x.
-    fn sum_together<F: Field>(
+    fn sum_together<F: Coordinate>(
         &self,
         lanes: Lanes<F>,
-        points: &[Point],
+        points: &[Point<F>],
         groups: &[Group],
-        out: &mut [[Point; LANES]],
+        out: &mut [[Point<F>; LANES]],
     ) -> Option<()> {
         let entries = |group: &Group, step: usize| {
             each_lane(|lane| self.entries[group.starts[lane] as usize + step])
         };
-        let fetch = |groups: &[Group], step: usize, index: usize, to: &mut Points| {
+        let fetch = |groups: &[Group], step: usize, index: usize, to: &mut Points<F>| {
             if let Some(later) = groups.get(index + AHEAD) {
                 entries(later, step)
                     .iter()
@@ -156,12 +169,12 @@ impl Runs {
 
     /// Sums the pieces with formulas that hold for all points.
     #[cold]
-    fn sum_apart<F: Field>(
+    fn sum_apart<F: Coordinate>(
         &self,
         lanes: Lanes<F>,
-        points: &[Point],
+        points: &[Point<F>],
         groups: &[Group],
-        out: &mut [[Point; LANES]],
+        out: &mut [[Point<F>; LANES]],
     ) {
         let point = |entry: &u32| {
             let Affine { x, y } = Point::unpack_all(lanes, &[points[*entry as usize / 2]])[0]?;

@@ -1,11 +1,11 @@
 //! The operations of [`Lanes`](super::Lanes) in AVX2.
 //!
-//! An element x is held as an integer congruent to x * 2^261, in nine signed limbs of 29 bits. Row i of a vector
-//! has limb i of all eight elements. A *reduced* element lies between -p and p, and each limb is at most 2^29 + 4
-//! in size. A *factor* is the plain sum or difference of two reduced elements.
+//! An element x is held as an integer congruent to x * 2^(n b), in n signed limbs of b bits: 9 of 29, or 14 of 28.
+//! Row i of a vector has limb i of all eight elements. A *reduced* element lies between -p and p, and each limb is at
+//! most 2^b + 4 in size. A *factor* is the plain sum or difference of two reduced elements.
 //!
-//! A column of a product adds at most nine products of limbs, each at most 2 * 2^58 with one factor, and nine
-//! products of the reduction, each below 2^58. That is below 2^63, so no lane overflows.
+//! A column of a product adds at most n products of limbs, each about 2 * 2^(2 b) with one factor, and n products of
+//! the reduction, each below 2^(2 b). [`Modulus::new`] asserts that this is below 2^63, so no lane overflows.
 
 #![allow(unsafe_code, reason = "vectors are converted to and from plain words")]
 
@@ -15,16 +15,14 @@ use std::{
     mem::transmute,
 };
 
-use super::{LANES, Packed, Vector, each_lane};
+use super::{LANES, VectorOf, Words, each_lane};
 use crate::{
-    Field, Integer,
-    field::{bits_from, power_of_two, subtract},
+    Coordinate, Integer,
+    field::{bits_from, power_of_two},
 };
 
-type Limbs = [__m256i; 9];
-
-const BITS: i32 = 29;
-const MASK: i32 = (1 << BITS) - 1;
+/// The most limbs of an element.
+const LIMBS_MAX: usize = 14;
 
 /// Repeats a block for each number, so that every index is a constant.
 macro_rules! unrolled {
@@ -32,13 +30,22 @@ macro_rules! unrolled {
         let $index: usize = $number;
         $body
     })*};
+    ($index:ident below $count:expr, $body:block) => {
+        unrolled!($index in [0 1 2 3 4 5 6 7 8 9 10 11 12 13] below $count, $body)
+    };
+    ($index:ident in [$($number:literal)*] below $count:expr, $body:block) => {{$(
+        if const { $number < $count } {
+            let $index: usize = $number;
+            $body
+        }
+    )*}};
 }
 
 /// An expression for each limb.
 macro_rules! limbs {
     ($index:ident => $limb:expr) => {{
-        let mut limbs = [_mm256_setzero_si256(); 9];
-        unrolled!($index in [0 1 2 3 4 5 6 7 8] { limbs[$index] = $limb; });
+        let mut limbs = VectorOf::<F>::default();
+        unrolled!($index below Self::LIMBS, { limbs[$index] = $limb; });
         limbs
     }};
 }
@@ -47,28 +54,30 @@ pub(super) struct Avx2<F>(PhantomData<F>);
 
 /// A prime, in the 64-bit lanes of a multiplication.
 struct Modulus {
-    limbs: Limbs,
+    limbs: [__m256i; LIMBS_MAX],
     /// The prime's inverse modulo 2^32.
     inverse: __m256i,
     /// What each column of a product starts with.
     ///
     /// AVX2 cannot shift a signed 64-bit lane, so each column has a bias of 2^63, less the bias in the carry that it
-    /// receives. The upper columns also hold p * 2^260, which centres the result: it lies within 0.6 p of zero.
-    start: [__m256i; 18],
+    /// receives. The upper columns also hold p * 2^(n b - 1), which centres the result within 0.6 p of zero.
+    start: [__m256i; 2 * LIMBS_MAX],
 }
 
 impl Modulus {
-    const fn new(prime: [i32; 9]) -> Self {
+    const fn new(prime: [i32; LIMBS_MAX], count: usize, bits: usize) -> Self {
         const fn wide(value: i64) -> __m256i {
             // SAFETY: both are 32 bytes of plain bits.
             unsafe { transmute([value; 4]) }
         }
-        const BIAS: i64 = i64::MIN.wrapping_sub(1 << 34);
-        let (mut limbs, mut start, mut inverse, mut i) = ([wide(0); 9], [wide(BIAS); 18], 1_i32, 0);
+        assert!((3 * count as u128 + 1) << (2 * bits) < 1 << 63);
+        let bias = i64::MIN.wrapping_sub(1 << (63 - bits));
+        let (mut limbs, mut start) = ([wide(0); LIMBS_MAX], [wide(bias); 2 * LIMBS_MAX]);
+        let (mut inverse, mut i) = (1_i32, 0);
         start[0] = wide(i64::MIN);
-        while i < 9 {
+        while i < count {
             limbs[i] = wide(prime[i] as i64);
-            start[8 + i] = wide(BIAS.wrapping_add((prime[i] as i64) << 28));
+            start[count - 1 + i] = wide(bias.wrapping_add((prime[i] as i64) << (bits - 1)));
             // Each step of Newton's iteration doubles the bits that are right.
             inverse = inverse.wrapping_mul(2_i32.wrapping_sub(prime[0].wrapping_mul(inverse)));
             i += 1;
@@ -93,6 +102,13 @@ fn in_register(mut value: __m256i) -> __m256i {
     value
 }
 
+/// `sum + a b`, of the signed low halves of the 64-bit lanes of `a` and `b`.
+#[target_feature(enable = "avx2")]
+#[inline]
+fn plus_product(sum: __m256i, a: __m256i, b: __m256i) -> __m256i {
+    in_register(_mm256_add_epi64(sum, _mm256_mul_epi32(a, b)))
+}
+
 /// Makes the compiler read a value from memory at each use, where it costs no register.
 #[inline]
 fn in_memory<T>(value: &T) -> &T {
@@ -104,35 +120,11 @@ fn in_memory<T>(value: &T) -> &T {
     }
 }
 
-const fn split(integer: Integer) -> [i32; 9] {
-    let (mut limbs, mut limb) = ([0; 9], 0);
-    while limb < 9 {
-        limbs[limb] = bits_from(&integer, 29 * limb) as i32 & MASK;
-        limb += 1;
-    }
-    limbs
-}
-
-/// The integer in each lane, as it is.
-const fn constant(integer: Integer) -> Vector {
-    let (limbs, mut rows, mut limb) = (split(integer), [[0; 4]; 9], 0);
-    while limb < 9 {
-        rows[limb] = [limbs[limb] as u64 * 0x1_0000_0001; 4];
-        limb += 1;
-    }
-    Vector(rows)
-}
-
+/// The count of a shift. The compiler turns a constant one into an immediate.
+#[target_feature(enable = "avx2")]
 #[inline]
-fn view(vector: &Vector) -> &Limbs {
-    // SAFETY: both are 288 bytes of plain bits, aligned to 32.
-    unsafe { transmute(vector) }
-}
-
-#[inline]
-fn vector(limbs: Limbs) -> Vector {
-    // SAFETY: as in `view`.
-    unsafe { transmute(limbs) }
+fn by(bits: usize) -> __m128i {
+    _mm_cvtsi32_si128(bits as i32)
 }
 
 /// Transposes a square of 32-bit words.
@@ -156,289 +148,338 @@ fn transposed(rows: [__m256i; 8]) -> [__m256i; 8] {
     out
 }
 
-impl<F: Field> Avx2<F> {
-    const PRIME: [i32; 9] = split(F::PRIME);
+impl<F: Coordinate> Avx2<F> {
+    const WORDS: usize = size_of::<F::Words>() / 8;
+    const LIMBS: usize = size_of::<VectorOf<F>>() / 32;
+    const LAST: usize = Self::LIMBS - 1;
+    const BITS: usize = F::Words::LIMB_BITS;
+    const MASK: i32 = (1 << Self::BITS) - 1;
+
+    const PRIME: [i32; LIMBS_MAX] = Self::split(F::ORDER);
+    const MODULUS: Modulus = Modulus::new(Self::PRIME, Self::LIMBS, Self::BITS);
 
     /// Factors that change the power of two which an element is multiplied by.
-    const FROM_LIBRARY: Vector = constant(power_of_two(2 * 261 - 256, F::PRIME));
-    const TO_LIBRARY: Vector = constant(power_of_two(256, F::PRIME));
-    const FROM_INTEGER: Vector = constant(power_of_two(2 * 261, F::PRIME));
-    const TO_INTEGER: Vector = constant([1, 0, 0, 0]);
+    const FROM_LIBRARY: [i32; LIMBS_MAX] =
+        Self::two_to(2 * Self::LIMBS * Self::BITS - 64 * Self::WORDS);
+    const TO_LIBRARY: [i32; LIMBS_MAX] = Self::two_to(64 * Self::WORDS);
+    const FROM_INTEGER: [i32; LIMBS_MAX] = Self::two_to(2 * Self::LIMBS * Self::BITS);
+    const TO_INTEGER: [i32; LIMBS_MAX] = Self::two_to(0);
 
-    const MODULUS: Modulus = Modulus::new(Self::PRIME);
+    const fn split(integer: [u64; 6]) -> [i32; LIMBS_MAX] {
+        let (mut limbs, mut limb) = ([0; LIMBS_MAX], 0);
+        while limb < Self::LIMBS {
+            limbs[limb] = bits_from(&integer, Self::BITS * limb) as i32 & Self::MASK;
+            limb += 1;
+        }
+        limbs
+    }
+
+    const fn two_to(exponent: usize) -> [i32; LIMBS_MAX] {
+        Self::split(power_of_two(exponent, F::ORDER))
+    }
+
+    /// The bits that stay in limb `i` when the rest is carried. The last limb keeps all, and so the sign.
+    #[target_feature(enable = "avx2")]
+    #[inline]
+    fn kept(i: usize, limb: __m256i) -> __m256i {
+        _mm256_and_si256(
+            limb,
+            _mm256_set1_epi32(if i < Self::LAST { Self::MASK } else { -1 }),
+        )
+    }
 
     /// `a b`, with `SQUARE` `a a`, with `PAIR` `a b + c d`. The odd lanes are multiplied first, then the even ones.
     #[target_feature(enable = "avx2")]
     #[inline(never)]
     fn product<const SQUARE: bool, const PAIR: bool>(
-        a: &Limbs,
-        b: &Limbs,
-        c: &Limbs,
-        d: &Limbs,
-    ) -> Vector {
+        a: &VectorOf<F>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) -> VectorOf<F> {
         let odd_a = limbs!(i => _mm256_srli_epi64::<32>(a[i]));
         let odd_c = if PAIR {
             &limbs!(i => _mm256_srli_epi64::<32>(c[i]))
         } else {
             &odd_a
         };
-        let odd = Self::half_product::<SQUARE, PAIR, 32>(&odd_a, b, odd_c, d);
-        let odd = limbs!(i => _mm256_slli_epi64::<32>(odd[i]));
-        let even = Self::half_product::<SQUARE, PAIR, 0>(a, b, c, d);
-        vector(limbs!(i => {
-            let both = _mm256_blend_epi32::<0xaa>(even[i], odd[i]);
-            if i < 8 { _mm256_and_si256(both, _mm256_set1_epi32(MASK)) } else { both }
-        }))
+        let (mut odd, mut even) = (odd_a, odd_a);
+        if const { Self::LIMBS == LIMBS_MAX && !PAIR } {
+            Self::shared_half::<SQUARE>(
+                &mut odd,
+                &odd_a,
+                &limbs!(i => _mm256_srli_epi64::<32>(b[i])),
+            );
+            Self::shared_half::<SQUARE>(&mut even, a, b);
+        } else {
+            Self::half_product::<SQUARE, PAIR, 32>(&mut odd, &odd_a, b, odd_c, d);
+            Self::half_product::<SQUARE, PAIR, 0>(&mut even, a, b, c, d);
+        }
+        limbs!(i => Self::kept(i, _mm256_blend_epi32::<0xaa>(even[i], _mm256_slli_epi64::<32>(odd[i]))))
+    }
+
+    /// Both halves of a wide product run the same 5 KiB of code.
+    #[target_feature(enable = "avx2")]
+    #[inline(never)]
+    fn shared_half<const SQUARE: bool>(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
+        Self::half_product::<SQUARE, false, 0>(out, a, in_memory(b), a, b);
     }
 
     /// Montgomery's multiplication of four lanes, row by row: the low halves of the 64-bit lanes of `a` and `c`, and
-    /// those of `b` and `d` after a shift. Each limb of the result is in the low 29 bits of its lane.
+    /// those of `b` and `d` after a shift. Each limb of the result is in the low bits of its lane.
     #[target_feature(enable = "avx2")]
     #[inline]
     fn half_product<const SQUARE: bool, const PAIR: bool, const SHIFT: i32>(
-        a: &Limbs,
-        b: &Limbs,
-        c: &Limbs,
-        d: &Limbs,
-    ) -> Limbs {
+        out: &mut VectorOf<F>,
+        a: &VectorOf<F>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
         let (a, c, modulus) = (
             in_memory(a),
             if PAIR { in_memory(c) } else { c },
             in_memory(&Self::MODULUS),
         );
-        let mask = _mm256_set1_epi64x(MASK.into());
+        let (mask, bits) = (_mm256_set1_epi64x(Self::MASK.into()), by(Self::BITS));
         let mut columns = limbs!(j => modulus.start[j]);
-        unrolled!(i in [0 1 2 3 4 5 6 7 8] {
+        unrolled!(i below Self::LIMBS, {
             let (b, d) = (_mm256_srli_epi64::<SHIFT>(b[i]), _mm256_srli_epi64::<SHIFT>(d[i]));
-            let (twice, mut digit) = (_mm256_add_epi32(b, b), mask);
-            unrolled!(j in [0 1 2 3 4 5 6 7 8] {
+            let twice = _mm256_add_epi32(b, b);
+            unrolled!(j below Self::LIMBS, {
                 if !SQUARE || j >= i {
-                    columns[j] = _mm256_add_epi64(columns[j], _mm256_mul_epi32(a[j], if SQUARE && j > i { twice } else { b }));
+                    columns[j] = plus_product(columns[j], a[j], if SQUARE && j > i { twice } else { b });
                 }
                 if PAIR {
-                    columns[j] = _mm256_add_epi64(columns[j], _mm256_mul_epi32(c[j], d));
+                    columns[j] = plus_product(columns[j], c[j], d);
                 }
-                // If the prime's first limb is one, the digit is the column's low bits, and the shift takes it away.
-                if j == 0 {
-                    let low = if Self::PRIME[0] == 1 { columns[0] } else { _mm256_mul_epu32(columns[0], modulus.inverse) };
-                    digit = _mm256_and_si256(low, mask);
-                }
-                if Self::PRIME[j] > i32::from(j == 0) {
-                    columns[j] = _mm256_sub_epi64(columns[j], _mm256_mul_epu32(digit, modulus.limbs[j]));
-                }
-                columns[j] = in_register(columns[j]);
             });
-            columns[1] = _mm256_add_epi64(columns[1], _mm256_srli_epi64::<BITS>(columns[0]));
-            columns = limbs!(j => if j < 8 { columns[j + 1] } else { modulus.start[i + 9] });
+            // If the prime's first limb is one, the digit is the column's low bits, and the shift takes it away.
+            let low = if Self::PRIME[0] == 1 { columns[0] } else { _mm256_mul_epu32(columns[0], modulus.inverse) };
+            let digit = _mm256_and_si256(low, mask);
+            unrolled!(j below Self::LIMBS, {
+                if Self::PRIME[j] > i32::from(j == 0) {
+                    columns[j] = in_register(_mm256_sub_epi64(columns[j], _mm256_mul_epu32(digit, modulus.limbs[j])));
+                }
+            });
+            columns[1] = _mm256_add_epi64(columns[1], _mm256_srl_epi64(columns[0], bits));
+            unrolled!(j below Self::LAST, { columns[j] = columns[j + 1]; });
+            columns[Self::LAST] = modulus.start[i + Self::LIMBS];
         });
-        unrolled!(j in [0 1 2 3 4 5 6] {
-            columns[j + 1] = _mm256_add_epi64(columns[j + 1], _mm256_srli_epi64::<BITS>(columns[j]));
+        columns[Self::LAST] = _mm256_setzero_si256();
+        unrolled!(j below Self::LAST, {
+            columns[j + 1] = _mm256_add_epi64(columns[j + 1], _mm256_srl_epi64(columns[j], bits));
         });
-        columns[8] = _mm256_srli_epi64::<BITS>(columns[7]);
-        columns
+        // Returned by value, the columns would live in the caller's memory all along.
+        unrolled!(j below Self::LIMBS, { out[j] = columns[j]; });
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn mul(out: &mut Vector, a: &Vector, b: &Vector) {
-        *out = Self::product::<false, false>(view(a), view(b), view(a), view(b));
+    pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
+        *out = Self::product::<false, false>(a, b, a, b);
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn mul_assign(a: &mut Vector, b: &Vector) {
-        *a = Self::product::<false, false>(view(a), view(b), view(a), view(b));
+    pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
+        *a = Self::product::<false, false>(a, b, a, b);
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn square(out: &mut Vector, a: &Vector) {
-        *out = Self::product::<true, false>(view(a), view(a), view(a), view(a));
+    pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
+        *out = Self::product::<true, false>(a, a, a, a);
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn mul_pair(out: &mut Vector, a: &Vector, b: &Vector, c: &Vector, d: &Vector) {
-        *out = Self::product::<false, true>(view(a), view(b), view(c), view(d));
+    pub(super) fn mul_pair(
+        out: &mut VectorOf<F>,
+        a: &VectorOf<F>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
+        *out = Self::product::<false, true>(a, b, c, d);
     }
 
     /// Reduces a factor: takes p away or adds it if the value is beyond p / 2, then carries once.
     #[target_feature(enable = "avx2")]
     #[inline]
-    fn reduced(a: &Limbs) -> Vector {
-        let half = Self::PRIME[8] / 2;
+    fn reduced(a: &VectorOf<F>) -> VectorOf<F> {
+        let half = Self::PRIME[Self::LAST] / 2;
         let sign = _mm256_sub_epi32(
-            _mm256_cmpgt_epi32(_mm256_set1_epi32(-half), a[8]),
-            _mm256_cmpgt_epi32(a[8], _mm256_set1_epi32(half)),
+            _mm256_cmpgt_epi32(_mm256_set1_epi32(-half), a[Self::LAST]),
+            _mm256_cmpgt_epi32(a[Self::LAST], _mm256_set1_epi32(half)),
         );
         let a = limbs!(i => match Self::PRIME[i] {
             0 => a[i],
             limb => _mm256_sub_epi32(a[i], _mm256_sign_epi32(_mm256_set1_epi32(limb), sign)),
         });
-        let low =
-            limbs!(i => if i < 8 { _mm256_and_si256(a[i], _mm256_set1_epi32(MASK)) } else { a[i] });
-        vector(limbs!(i => match i.checked_sub(1) {
-            None => low[i],
-            Some(below) => _mm256_add_epi32(low[i], _mm256_srai_epi32::<BITS>(a[below])),
-        }))
+        limbs!(i => match i.checked_sub(1) {
+            None => Self::kept(i, a[i]),
+            Some(below) => _mm256_add_epi32(Self::kept(i, a[i]), _mm256_sra_epi32(a[below], by(Self::BITS))),
+        })
     }
 
     #[target_feature(enable = "avx2")]
     #[inline]
-    fn sum(a: &Vector, b: &Vector) -> Limbs {
-        limbs!(i => _mm256_add_epi32(view(a)[i], view(b)[i]))
+    fn sum(a: &VectorOf<F>, b: &VectorOf<F>) -> VectorOf<F> {
+        limbs!(i => _mm256_add_epi32(a[i], b[i]))
     }
 
     #[target_feature(enable = "avx2")]
     #[inline]
-    fn difference(a: &Vector, b: &Vector) -> Limbs {
-        limbs!(i => _mm256_sub_epi32(view(a)[i], view(b)[i]))
+    fn difference(a: &VectorOf<F>, b: &VectorOf<F>) -> VectorOf<F> {
+        limbs!(i => _mm256_sub_epi32(a[i], b[i]))
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn add(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         *out = Self::reduced(&Self::sum(a, b));
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn add_assign(a: &mut Vector, b: &Vector) {
+    pub(super) fn add_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
         *a = Self::reduced(&Self::sum(a, b));
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn add_factor(out: &mut Vector, a: &Vector, b: &Vector) {
-        *out = vector(Self::sum(a, b));
+    pub(super) fn add_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
+        *out = Self::sum(a, b);
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn sub(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn sub(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         *out = Self::reduced(&Self::difference(a, b));
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn sub_assign(a: &mut Vector, b: &Vector) {
+    pub(super) fn sub_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
         *a = Self::reduced(&Self::difference(a, b));
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn sub_factor(out: &mut Vector, a: &Vector, b: &Vector) {
-        *out = vector(Self::difference(a, b));
+    pub(super) fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
+        *out = Self::difference(a, b);
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn negate_lanes(a: &mut Vector, flags: &[u32; LANES]) {
+    pub(super) fn negate_lanes(a: &mut VectorOf<F>, flags: &[u32; LANES]) {
         // SAFETY: both are 32 bytes of plain bits.
         let flags = unsafe { transmute::<[u32; LANES], __m256i>(*flags) };
         let signs = _mm256_or_si256(_mm256_slli_epi32::<31>(flags), _mm256_set1_epi32(1));
-        *a = vector(limbs!(i => _mm256_sign_epi32(view(a)[i], signs)));
+        *a = limbs!(i => _mm256_sign_epi32(a[i], signs));
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn shift(out: &mut Vector, a: &Vector, b: &Vector, by: usize) {
+    pub(super) fn shift(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, by: usize) {
         let (lanes, by) = (
             _mm256_setr_epi32(0, 1, 2, 3, 4, 5, 6, 7),
             _mm256_set1_epi32(by as i32),
         );
         let (from_b, order) = (_mm256_cmpgt_epi32(by, lanes), _mm256_add_epi32(lanes, by));
-        *out = vector(limbs!(i => {
-            _mm256_permutevar8x32_epi32(_mm256_blendv_epi8(view(a)[i], view(b)[i], from_b), order)
-        }));
+        *out =
+            limbs!(i => _mm256_permutevar8x32_epi32(_mm256_blendv_epi8(a[i], b[i], from_b), order));
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn transpose(out: &mut [&mut Vector; LANES], rows: &[Vector; LANES]) {
-        for limb in 0..9 {
+    pub(super) fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]) {
+        for limb in 0..Self::LIMBS {
             let mut words = [_mm256_setzero_si256(); LANES];
-            unrolled!(row in [0 1 2 3 4 5 6 7] { words[row] = view(&rows[row])[limb]; });
-            // SAFETY: both are 256 bytes of plain bits.
-            let words =
-                unsafe { transmute::<[__m256i; LANES], [Integer; LANES]>(transposed(words)) };
-            unrolled!(row in [0 1 2 3 4 5 6 7] { out[row].0[limb] = words[row]; });
+            unrolled!(row in [0 1 2 3 4 5 6 7] { words[row] = rows[row][limb]; });
+            let words = transposed(words);
+            unrolled!(row in [0 1 2 3 4 5 6 7] { out[row][limb] = words[row]; });
         }
     }
 
-    /// A packed element is the lane's integer in 256 bits of two's complement.
+    /// A packed element is the lane's integer in two's complement. Its first and its last 256 bits are transposed,
+    /// which are the same bits or overlap.
     #[target_feature(enable = "avx2")]
-    pub(super) fn unpack(out: &mut Vector, lanes: [&Packed; LANES]) {
-        let mut words = [_mm256_setzero_si256(); LANES];
-        unrolled!(lane in [0 1 2 3 4 5 6 7] {
-            // SAFETY: both are 32 bytes of plain bits.
-            words[lane] = unsafe { transmute::<Packed, __m256i>(*lanes[lane]) };
+    pub(super) fn unpack(out: &mut VectorOf<F>, lanes: [&F::Words; LANES]) {
+        let mut words = [_mm256_setzero_si256(); LIMBS_MAX];
+        unrolled!(square in [0 1] below Self::WORDS / 2 - 1, {
+            let mut rows = [_mm256_setzero_si256(); LANES];
+            unrolled!(lane in [0 1 2 3 4 5 6 7] {
+                // SAFETY: the slice has 32 bytes.
+                rows[lane] = unsafe { _mm256_loadu_si256(lanes[lane].as_ref()[2 * square..][..4].as_ptr().cast()) };
+            });
+            words[4 * square..][..8].copy_from_slice(&transposed(rows));
         });
-        let words = transposed(words);
-        let count = |bits: usize| _mm_cvtsi32_si128(bits as i32);
-        *out = vector(limbs!(i => {
-            let (word, bit) = (29 * i / 32, 29 * i % 32);
-            match words.get(word + 1).filter(|_| i < 8) {
-                Some(next) => _mm256_and_si256(
-                    _mm256_or_si256(_mm256_srl_epi32(words[word], count(bit)), _mm256_sll_epi32(*next, count(32 - bit))),
-                    _mm256_set1_epi32(MASK),
-                ),
-                None => _mm256_sra_epi32(words[word], count(bit)),
+        *out = limbs!(i => {
+            let (word, bit) = (Self::BITS * i / 32, Self::BITS * i % 32);
+            if i < Self::LAST {
+                let high = _mm256_sll_epi32(words[word + 1], by(32 - bit));
+                Self::kept(i, _mm256_or_si256(_mm256_srl_epi32(words[word], by(bit)), high))
+            } else {
+                _mm256_sra_epi32(words[word], by(bit))
             }
-        }));
+        });
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn pack(a: &Vector) -> [Packed; LANES] {
-        let (mut limbs, mut words) = (*view(a), [_mm256_setzero_si256(); LANES]);
-        let count = |bits: usize| _mm_cvtsi32_si128(bits as i32);
-        unrolled!(i in [0 1 2 3 4 5 6 7] {
-            limbs[i + 1] = _mm256_add_epi32(limbs[i + 1], _mm256_srai_epi32::<BITS>(limbs[i]));
-            limbs[i] = _mm256_and_si256(limbs[i], _mm256_set1_epi32(MASK));
+    pub(super) fn pack(a: &VectorOf<F>) -> [F::Words; LANES] {
+        let (mut limbs, mut packed) = (*a, [F::Words::default(); LANES]);
+        unrolled!(i below Self::LAST, {
+            limbs[i + 1] = _mm256_add_epi32(limbs[i + 1], _mm256_sra_epi32(limbs[i], by(Self::BITS)));
+            limbs[i] = Self::kept(i, limbs[i]);
         });
-        unrolled!(i in [0 1 2 3 4 5 6 7] {
-            let low = _mm256_srl_epi32(limbs[i], count(3 * i));
-            words[i] = _mm256_or_si256(low, _mm256_sll_epi32(limbs[i + 1], count(29 - 3 * i)));
+        unrolled!(square in [0 1] below Self::WORDS / 2 - 1, {
+            let mut words = [_mm256_setzero_si256(); LANES];
+            unrolled!(word in [0 1 2 3 4 5 6 7] {
+                let from = 32 * (4 * square + word);
+                let (i, bit) = (from / Self::BITS, from % Self::BITS);
+                let high = _mm256_sll_epi32(limbs[i + 1], by(Self::BITS - bit));
+                words[word] = _mm256_or_si256(_mm256_srl_epi32(limbs[i], by(bit)), high);
+            });
+            // SAFETY: both are 256 bytes of plain bits.
+            let rows = unsafe { transmute::<[__m256i; LANES], [Integer; LANES]>(transposed(words)) };
+            unrolled!(lane in [0 1 2 3 4 5 6 7] {
+                packed[lane].as_mut()[2 * square..][..4].copy_from_slice(&rows[lane]);
+            });
         });
-        // SAFETY: both are 256 bytes of plain bits.
-        unsafe { transmute(transposed(words)) }
+        packed
     }
 
     /// Integers below the prime, times a factor.
     #[target_feature(enable = "avx2")]
-    fn enter(integers: &[Integer; LANES], factor: &Vector) -> Vector {
-        let mut a = Vector::default();
+    fn enter(integers: &[F::Words; LANES], factor: &[i32; LIMBS_MAX]) -> VectorOf<F> {
+        let mut a = VectorOf::<F>::default();
         Self::unpack(&mut a, each_lane(|lane| &integers[lane]));
-        Self::mul_assign(&mut a, factor);
+        Self::mul_assign(&mut a, &limbs!(i => _mm256_set1_epi32(factor[i])));
         a
     }
 
     /// The lanes times a factor, as integers below the prime.
     #[target_feature(enable = "avx2")]
-    fn leave(a: &Vector, factor: &Vector) -> [Integer; LANES] {
-        let mut product = Vector::default();
-        Self::mul(&mut product, a, factor);
-        let [a, b, c, d] = const { subtract([0; 4], F::PRIME).0 };
-        let mut integers = Self::pack(&product);
-        for integer in &mut integers {
-            let negative = (integer[3].cast_signed() >> 63).cast_unsigned();
-            *integer = subtract(
-                *integer,
-                [a & negative, b & negative, c & negative, d & negative],
-            )
-            .0;
-        }
-        integers
+    fn leave(a: &VectorOf<F>, factor: &[i32; LIMBS_MAX]) -> [F::Words; LANES] {
+        let mut product = limbs!(i => _mm256_set1_epi32(factor[i]));
+        Self::mul_assign(&mut product, a);
+        // Of a product's limbs only the last has a sign.
+        let negative = _mm256_srai_epi32::<31>(product[Self::LAST]);
+        Self::pack(&limbs!(i => {
+            _mm256_add_epi32(product[i], _mm256_and_si256(negative, _mm256_set1_epi32(Self::PRIME[i])))
+        }))
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn load_elements(elements: &[F; LANES]) -> Vector {
+    pub(super) fn load_elements(elements: &[F; LANES]) -> VectorOf<F> {
         Self::enter(
-            &each_lane(|lane| elements[lane].montgomery()),
+            &each_lane(|lane| elements[lane].words()),
             &Self::FROM_LIBRARY,
         )
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn elements(a: &Vector) -> [F; LANES] {
+    pub(super) fn elements(a: &VectorOf<F>) -> [F; LANES] {
         let integers = Self::leave(a, &Self::TO_LIBRARY);
-        each_lane(|lane| F::from_montgomery(integers[lane]))
+        each_lane(|lane| F::from_words(integers[lane]))
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn load_integers(integers: &[Integer; LANES]) -> Vector {
+    pub(super) fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F> {
         Self::enter(integers, &Self::FROM_INTEGER)
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn integers(a: &Vector) -> [Integer; LANES] {
+    pub(super) fn integers(a: &VectorOf<F>) -> [F::Words; LANES] {
         Self::leave(a, &Self::TO_INTEGER)
     }
 }

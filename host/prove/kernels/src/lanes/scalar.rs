@@ -1,107 +1,113 @@
 //! The operations of [`Lanes`](super::Lanes) in the arithmetic of the field's library.
 //!
-//! Each of a vector's first eight rows is one element in Montgomery form.
+//! A vector begins with its eight elements, each in Montgomery form.
 
 use std::marker::PhantomData;
 
-use super::{LANES, Packed, Vector, each_lane};
-use crate::{Field, Integer};
+use super::{LANES, VectorOf, Words, each_lane};
+use crate::Coordinate;
 
 pub(super) struct Scalar<F>(PhantomData<F>);
 
-impl<F: Field> Scalar<F> {
+impl<F: Coordinate> Scalar<F> {
     #[inline]
-    fn get(a: &Vector, lane: usize) -> F {
-        F::from_montgomery(a.0[lane])
+    fn get(a: &VectorOf<F>, lane: usize) -> F {
+        F::from_words(F::Words::lanes(a)[lane])
     }
 
     /// Sets each lane to a function of its index and its old value.
     #[inline(never)]
-    fn update(out: &mut Vector, value: impl Fn(usize, F) -> F) {
+    fn update(out: &mut VectorOf<F>, value: impl Fn(usize, F) -> F) {
         for lane in 0..LANES {
-            out.0[lane] = value(lane, Self::get(out, lane)).montgomery();
+            F::Words::lanes_mut(out)[lane] = value(lane, Self::get(out, lane)).words();
         }
     }
 
-    pub(super) fn mul(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         Self::update(out, |lane, _| Self::get(a, lane) * Self::get(b, lane));
     }
 
-    pub(super) fn mul_assign(a: &mut Vector, b: &Vector) {
+    pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
         Self::update(a, |lane, a| a * Self::get(b, lane));
     }
 
-    pub(super) fn square(out: &mut Vector, a: &Vector) {
-        Self::update(out, |lane, _| Self::get(a, lane).squared());
+    pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
+        Self::update(out, |lane, _| Self::get(a, lane).times_itself());
     }
 
-    pub(super) fn mul_pair(out: &mut Vector, a: &Vector, b: &Vector, c: &Vector, d: &Vector) {
+    pub(super) fn mul_pair(
+        out: &mut VectorOf<F>,
+        a: &VectorOf<F>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
         Self::mul(out, a, b);
         Self::update(out, |lane, ab| ab + Self::get(c, lane) * Self::get(d, lane));
     }
 
-    pub(super) fn add(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         Self::update(out, |lane, _| Self::get(a, lane) + Self::get(b, lane));
     }
 
-    pub(super) fn add_assign(a: &mut Vector, b: &Vector) {
+    pub(super) fn add_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
         Self::update(a, |lane, a| a + Self::get(b, lane));
     }
 
-    pub(super) fn add_factor(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn add_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         Self::add(out, a, b);
     }
 
-    pub(super) fn sub(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn sub(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         Self::update(out, |lane, _| Self::get(a, lane) - Self::get(b, lane));
     }
 
-    pub(super) fn sub_assign(a: &mut Vector, b: &Vector) {
+    pub(super) fn sub_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
         Self::update(a, |lane, a| a - Self::get(b, lane));
     }
 
-    pub(super) fn sub_factor(out: &mut Vector, a: &Vector, b: &Vector) {
+    pub(super) fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
         Self::sub(out, a, b);
     }
 
-    pub(super) fn negate_lanes(a: &mut Vector, flags: &[u32; LANES]) {
+    pub(super) fn negate_lanes(a: &mut VectorOf<F>, flags: &[u32; LANES]) {
         Self::update(a, |lane, a| [a, -a][flags[lane] as usize % 2]);
     }
 
-    pub(super) fn shift(out: &mut Vector, a: &Vector, b: &Vector, by: usize) {
-        out.0[..LANES - by].copy_from_slice(&a.0[by..LANES]);
-        out.0[LANES - by..LANES].copy_from_slice(&b.0[..by]);
+    pub(super) fn shift(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, by: usize) {
+        F::Words::lanes_mut(out)[..LANES - by].copy_from_slice(&F::Words::lanes(a)[by..LANES]);
+        F::Words::lanes_mut(out)[LANES - by..LANES].copy_from_slice(&F::Words::lanes(b)[..by]);
     }
 
-    pub(super) fn transpose(out: &mut [&mut Vector; LANES], rows: &[Vector; LANES]) {
+    pub(super) fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]) {
         for (lane, out) in out.iter_mut().enumerate() {
             Self::update(out, |row, _| Self::get(&rows[row], lane));
         }
     }
 
-    pub(super) fn unpack(out: &mut Vector, lanes: [&Packed; LANES]) {
-        Self::update(out, |lane, _| F::from_montgomery(*lanes[lane]));
+    pub(super) fn unpack(out: &mut VectorOf<F>, lanes: [&F::Words; LANES]) {
+        Self::update(out, |lane, _| F::from_words(*lanes[lane]));
     }
 
-    pub(super) fn pack(a: &Vector) -> [Packed; LANES] {
-        each_lane(|lane| a.0[lane])
+    pub(super) fn pack(a: &VectorOf<F>) -> [F::Words; LANES] {
+        each_lane(|lane| F::Words::lanes(a)[lane])
     }
 
-    pub(super) fn load_elements(elements: &[F; LANES]) -> Vector {
-        let mut vector = Vector::default();
+    pub(super) fn load_elements(elements: &[F; LANES]) -> VectorOf<F> {
+        let mut vector = VectorOf::<F>::default();
         Self::update(&mut vector, |lane, _| elements[lane]);
         vector
     }
 
-    pub(super) fn elements(a: &Vector) -> [F; LANES] {
+    pub(super) fn elements(a: &VectorOf<F>) -> [F; LANES] {
         each_lane(|lane| Self::get(a, lane))
     }
 
-    pub(super) fn load_integers(integers: &[Integer; LANES]) -> Vector {
-        Self::load_elements(&integers.map(F::from_integer))
+    pub(super) fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F> {
+        Self::load_elements(&integers.map(|integer| F::from_canonical(integer.as_ref())))
     }
 
-    pub(super) fn integers(a: &Vector) -> [Integer; LANES] {
-        Self::elements(a).map(F::integer)
+    pub(super) fn integers(a: &VectorOf<F>) -> [F::Words; LANES] {
+        Self::elements(a).map(F::canonical)
     }
 }

@@ -5,26 +5,27 @@
 use std::array::from_fn;
 
 use super::*;
-use crate::powers;
+use crate::Field;
 
 /// Elements whose vector form has extreme limbs, and ordinary ones.
-fn elements<F: Field>() -> Vec<F> {
-    let two = F::from(2);
-    let (half, unit) = (two.inverse().unwrap(), two.power(261).inverse().unwrap());
-    let mut edges = vec![F::ZERO, F::ONE, half, half + F::ONE];
-    edges.extend((1..9).flat_map(|limb| [two.power(29 * limb), two.power(29 * limb) - F::ONE]));
+fn elements<F: Coordinate>() -> Vec<F> {
+    let (limbs, bits) = (size_of::<VectorOf<F>>() / 32, F::Words::LIMB_BITS);
+    let two_to = |exponent| (0..exponent).fold(F::UNIT, |power, _| power + power);
+    let [half, unit] = [1, limbs * bits].map(|exponent| two_to(exponent).reciprocal().unwrap());
+    let mut edges = vec![F::default(), F::UNIT, half, half + F::UNIT];
+    edges.extend((1..limbs).flat_map(|limb| [two_to(bits * limb), two_to(bits * limb) - F::UNIT]));
     let edges = edges
         .into_iter()
         .flat_map(|edge| [edge, -edge, edge * unit, -edge * unit]);
-    edges
-        .chain(powers(F::from(0x9e37_79b9_7f4a_7c15)).take(80))
-        .collect()
+    let ordinary = std::iter::successors(Some(unit), |last| Some(*last * *last + half));
+    edges.chain(ordinary.take(80)).collect()
 }
 
-fn agrees<F: Field>() {
+fn agrees<F: Coordinate>() {
+    assert_eq!(F::UNIT.canonical().as_ref()[..4], [1, 0, 0, 0]);
     let all = elements::<F>();
     for lanes in Arithmetic::all().into_iter().map(Lanes::<F>::new) {
-        let mut pool: Vec<([F; LANES], Vector)> = Vec::new();
+        let mut pool: Vec<([F; LANES], VectorOf<F>)> = Vec::new();
         let mut seed = 1_usize;
         let mut below = |limit: usize| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
@@ -33,16 +34,13 @@ fn agrees<F: Field>() {
         for step in 0..40_000 {
             if pool.len() < 6 || step % 16 == 0 {
                 let fresh: [F; LANES] = from_fn(|_| all[below(all.len())]);
-                assert_eq!(
-                    lanes.integers(&lanes.load_elements(&fresh)),
-                    fresh.map(F::integer)
-                );
-                pool.insert(0, (fresh, lanes.load_integers(&fresh.map(F::integer))));
+                assert!(lanes.integers(&lanes.load_elements(&fresh)) == fresh.map(F::canonical));
+                pool.insert(0, (fresh, lanes.load_integers(&fresh.map(F::canonical))));
                 pool.truncate(6);
                 continue;
             }
             let [(a, va), (b, vb), (c, vc), (d, vd)] = from_fn(|_| pool[below(6)]);
-            let (mut out, mut factor, by) = (va, Vector::default(), below(LANES));
+            let (mut out, mut factor, by) = (va, vb, below(LANES));
             let expected: &dyn Fn(usize) -> F = match below(11) {
                 0 => {
                     lanes.mul_assign(&mut out, &vb);
@@ -115,4 +113,11 @@ fn the_fields_of_bn254_agree_with_their_library() {
     agrees::<Fq>();
     assert_eq!(Fr::from(7).integer(), [7, 0, 0, 0]);
     assert_eq!(Fq::from_integer([7, 0, 0, 0]), 7.into());
+}
+
+#[cfg(feature = "bls12-381")]
+#[test]
+fn the_fields_of_bls12_381_agree_with_blst() {
+    agrees::<midnight_curves::Fp>();
+    agrees::<midnight_curves::Fq>();
 }

@@ -1,6 +1,7 @@
 //! A proving key as bytes: its commitments, its columns of values, and its columns of coefficients.
 //!
-//! Each list begins with its length. Field elements are little-endian integers, whichever arithmetic computes with
+//! Each list begins with its length; that of numbers counts units of 32 bytes.
+//! Field elements are little-endian integers, whichever arithmetic computes with
 //! them. The rest of a key is quick to make from its circuit.
 
 use std::{
@@ -9,7 +10,7 @@ use std::{
 };
 
 use aureole_ir::{CheckedCircuit, FieldElement};
-use aureole_kernels::{Affine, Arithmetic, Column, Field, Integer};
+use aureole_kernels::{Affine, Arithmetic, Bases, Column, Coordinate, Integer};
 
 use super::{KeyCommitments, ProvingKey};
 use crate::{Budget, Generators, Scalar, Scheme, Selectors};
@@ -86,17 +87,18 @@ impl<S: Scheme> ProvingKey<S> {
         let points = commitments.fixed.len() + commitments.permutation.len();
         let columns = self.values.iter().chain(&self.coefficients);
         let columns: usize = columns.map(|column| LENGTH + ELEMENT * column.rows()).sum();
-        (4 * LENGTH + 2 * ELEMENT * points + columns) as u64
+        (4 * LENGTH + Bases::<S::Curve>::POINT_BYTES * points + columns) as u64
     }
 
     fn write(&self, commitments: &KeyCommitments<S::Curve>, to: &mut dyn Write) -> io::Result<()> {
         for points in [&commitments.fixed, &commitments.permutation] {
             // The point at infinity is written as two zeros.
             let points = points.iter().map(|point| point.unwrap_or_default());
-            write_integers(
-                to,
-                &Vec::from_iter(points.flat_map(|Affine { x, y }| [x.integer(), y.integer()])),
-            )?;
+            let mut words = Vec::new();
+            for coordinate in points.flat_map(|Affine { x, y }| [x, y]) {
+                words.extend_from_slice(coordinate.canonical().as_ref());
+            }
+            write_integers(to, words.as_chunks().0)?;
         }
         for columns in [&self.values, &self.coefficients] {
             to.write_all(&(columns.len() as u32).to_le_bytes())?;
@@ -161,11 +163,13 @@ fn read_elements<'a>(
     Ok(buffer.as_chunks().0)
 }
 
-fn read_points<F: Field>(from: &mut dyn Read) -> io::Result<Vec<Option<Affine<F>>>> {
+fn read_points<F: Coordinate>(from: &mut dyn Read) -> io::Result<Vec<Option<Affine<F>>>> {
     let mut buffer = Vec::new();
-    let pairs = read_elements(from, &mut buffer)?.as_chunks::<2>().0;
-    let points = pairs.iter().map(|pair| {
-        let [x, y] = pair.map(|bytes| F::from_integer(FieldElement(bytes).to_limbs()));
+    let elements = read_elements(from, &mut buffer)?.iter();
+    let words = Vec::from_iter(elements.flat_map(|bytes| FieldElement(*bytes).to_limbs()));
+    let width = size_of::<F::Words>() / 8;
+    let points = words.chunks_exact(2 * width).map(|pair| {
+        let [x, y] = [pair, &pair[width..]].map(F::from_canonical);
         Some(Affine { x, y }).filter(|point| *point != Affine::default())
     });
     Ok(points.collect())

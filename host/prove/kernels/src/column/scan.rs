@@ -1,0 +1,97 @@
+//! Steps in which each row needs the one before it: running products, and Horner's rule.
+//!
+//! They run as Blelloch's scan. Every eight rows are reduced to one, the shorter column is scanned, and its rows are
+//! where the groups of eight start. That takes two multiplications for each row, all of them in vectors.
+
+use super::{Column, JOB};
+use crate::{
+    Field, jobs,
+    lanes::{LANES, Vector},
+};
+
+/// How a row changes the state. Each row is replaced by the state that it finds.
+#[derive(Clone, Copy)]
+enum Rule<F> {
+    /// `state * row`, from one and from the first row on.
+    Product,
+    /// `state * x + row`, from zero and from the last row on.
+    Horner(F),
+}
+
+impl<F: Field> Column<F> {
+    /// Replaces each row by the product of the rows before it.
+    pub fn accumulate_product(&mut self) {
+        self.scan(Rule::Product);
+    }
+
+    /// Divides the polynomial with these coefficients by `X - root` for each root. Remainders are dropped.
+    #[must_use]
+    pub fn without_roots(&self, roots: &[F]) -> Self {
+        let mut quotient = Self::tabulate(self.lanes, self.rows(), |index| self.vectors[index]);
+        for root in roots {
+            quotient.scan(Rule::Horner(*root));
+        }
+        quotient
+    }
+
+    fn scan(&mut self, rule: Rule<F>) {
+        let (lanes, rows) = (self.lanes, self.rows());
+        if rows == 0 || !rows.is_multiple_of(LANES * LANES) {
+            return self.scan_row_by_row(rule);
+        }
+        let (order, x, of_eights) = match rule {
+            Rule::Product => ([0, 1, 2, 3, 4, 5, 6, 7], None, rule),
+            Rule::Horner(x) => (
+                [7, 6, 5, 4, 3, 2, 1, 0],
+                Some(lanes.splat(x)),
+                Rule::Horner(x.power(LANES)),
+            ),
+        };
+        let step = |state: &mut Vector, row: &Vector| {
+            lanes.mul_assign(state, x.as_ref().unwrap_or(row));
+            if x.is_some() {
+                lanes.add_assign(state, row);
+            }
+        };
+        // In a transposed square, each lane has eight rows that follow each other.
+        let mut each_square =
+            |eights: &mut Self, work: &(dyn Fn(&mut [Vector; LANES], &mut Vector) + Sync)| {
+                let parts = self.vectors.chunks_mut(JOB);
+                jobs::each(
+                    parts.zip(eights.vectors.chunks_mut(JOB / LANES)),
+                    |(part, states)| {
+                        for (square, state) in part.as_chunks_mut().0.iter_mut().zip(states) {
+                            work(square, state);
+                        }
+                    },
+                );
+            };
+        let mut eights = Self::zeros(lanes.arithmetic, rows / LANES);
+        each_square(&mut eights, &|square, state| {
+            let rows = *square;
+            lanes.transpose(&mut square.each_mut(), &rows);
+            *state = square[order[0]];
+            order[1..].iter().for_each(|row| step(state, &square[*row]));
+        });
+        eights.scan(of_eights);
+        each_square(&mut eights, &|square, state| {
+            let mut found = [*state; LANES];
+            for pair in order.windows(2) {
+                step(state, &square[pair[0]]);
+                found[pair[1]] = *state;
+            }
+            lanes.transpose(&mut square.each_mut(), &found);
+        });
+    }
+
+    fn scan_row_by_row(&mut self, rule: Rule<F>) {
+        use std::mem::replace;
+        let mut elements = self.elements();
+        let rows = elements.iter_mut();
+        match rule {
+            Rule::Product => rows.fold(F::ONE, |state, row| state * replace(row, state)),
+            Rule::Horner(x) => rows.rfold(F::ZERO, |state, row| state * x + replace(row, state)),
+        };
+        self.write(0, &elements);
+    }
+}

@@ -1,0 +1,100 @@
+//! Sorts the digits of a multiexponentiation into buckets, in two steps that both run side by side.
+//!
+//! A digit of size d belongs into bucket d - 1 of its window's set. The low bits of that number choose a *part*, so
+//! parts are about equal also where digits are small. First each list of terms deals its digits to the parts. Then
+//! each part sorts its own, which fit a cache.
+
+use std::ops::Range;
+
+use super::{Runs, terms::Terms};
+use crate::Wiped;
+
+/// Some sets of buckets. Window w has set `w % all_sets`, and the points of the table's copy `w / all_sets`.
+pub(super) struct Buckets {
+    pub(super) window_bits: usize,
+    pub(super) sets: Range<usize>,
+    pub(super) all_sets: usize,
+    /// Points in a copy.
+    pub(super) count: usize,
+    /// The logarithm of the number of parts. It is below `window_bits`.
+    pub(super) part_bits: usize,
+}
+
+/// The digits of one list of terms, part after part: each is a bucket's number, and the entry that goes into it.
+pub(super) struct Dealt {
+    digits: Wiped<(u32, u32)>,
+    ends: Vec<u32>,
+}
+
+impl Buckets {
+    /// The logarithm of the buckets that a part has of each set.
+    pub(super) fn own_bits(&self) -> usize {
+        self.window_bits - 1 - self.part_bits
+    }
+
+    pub(super) fn deal(&self, terms: &Terms) -> Dealt {
+        let (window_bits, sets) = (self.window_bits, self.sets.len());
+        let (first, stride) = (self.sets.start * window_bits, self.all_sets * window_bits);
+        let copies = terms.by_bits[first..].chunks(stride).zip(1..);
+        let most = copies.map(|(terms, copies)| terms.iter().sum::<u32>() as usize * copies * sets);
+        let mut digits = Wiped(Vec::with_capacity(most.sum()));
+        for term in terms.list.iter() {
+            let (mut from, mut set, mut entry) = (first, 0, term.entry);
+            while from <= term.bits as usize {
+                let digit = term.digit(from, window_bits);
+                if digit != 0 {
+                    let bucket = (set << (window_bits - 1)) as u32 + digit.unsigned_abs() - 1;
+                    digits.push((bucket, entry ^ u32::from(digit < 0)));
+                }
+                (from, set) = (from + window_bits, set + 1);
+                if set == sets {
+                    from += stride - sets * window_bits;
+                    (set, entry) = (0, entry + 2 * self.count as u32);
+                }
+            }
+        }
+        let parts = 1 << self.part_bits;
+        let mut ends = vec![digits.len() as u32];
+        if parts > 1 {
+            (digits, ends) = counting_sort(&[&digits], parts, |digit| {
+                (digit.0 as usize & (parts - 1), digit)
+            });
+        }
+        Dealt { digits, ends }
+    }
+
+    /// One run for each bucket of a part, set after set.
+    pub(super) fn runs(&self, dealt: &[Dealt], part: usize) -> Runs {
+        let own = dealt.iter().map(|Dealt { digits, ends }| {
+            let start = part.checked_sub(1).map_or(0, |before| ends[before]);
+            &digits[start as usize..ends[part] as usize]
+        });
+        let (entries, ends) = counting_sort(
+            &own.collect::<Vec<_>>(),
+            self.sets.len() << self.own_bits(),
+            |(bucket, entry)| (bucket as usize >> self.part_bits, entry),
+        );
+        Runs { entries, ends }
+    }
+}
+
+/// `split` gives a digit's key and value. Returns the values in the order of keys, and where those of each key end.
+fn counting_sort<T: Copy + Default>(
+    lists: &[&[(u32, u32)]],
+    keys: usize,
+    split: impl Fn((u32, u32)) -> (usize, T),
+) -> (Wiped<T>, Vec<u32>) {
+    let all = || lists.iter().copied().flatten().copied().map(&split);
+    // `ends` first has the sizes, then the starts, and at last the ends.
+    let (mut ends, mut total) = (vec![0_u32; keys], 0);
+    all().for_each(|(key, _)| ends[key] += 1);
+    for end in &mut ends {
+        (*end, total) = (total, total + *end);
+    }
+    let mut values = vec![T::default(); total as usize];
+    all().for_each(|(key, value)| {
+        values[ends[key] as usize] = value;
+        ends[key] += 1;
+    });
+    (Wiped(values), ends)
+}

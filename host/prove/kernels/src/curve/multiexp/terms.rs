@@ -1,0 +1,123 @@
+//! The scalars of a multiexponentiation as signs and magnitudes, and the search for repeated ones.
+
+use super::Runs;
+use crate::{
+    Integer, Wiped,
+    field::{bit_length, bits_from, subtract},
+};
+
+/// A value is worth a multiexponentiation of its own if it stands so often and has so many bits.
+const REPEATS_MIN: usize = 3;
+const REPEATED_BITS_MIN: u32 = 48;
+
+/// A scalar other than zero, as a sign and a magnitude below half the prime.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Term {
+    magnitude: Integer,
+    /// Twice the point's index, plus one for a negative scalar.
+    pub(super) entry: u32,
+    pub(super) bits: u32,
+}
+
+/// The terms that one job reads.
+pub(super) struct Terms {
+    pub(super) list: Wiped<Term>,
+    /// How many have each number of bits.
+    pub(super) by_bits: [u32; 256],
+}
+
+impl Term {
+    /// The digit in Booth's recoding of the window that begins at a bit. Its size is at most half the window's range.
+    #[inline]
+    pub(super) fn digit(&self, from: usize, window_bits: usize) -> i32 {
+        let bits = match from.checked_sub(1) {
+            Some(below) => bits_from(&self.magnitude, below),
+            None => self.magnitude[0] << 1,
+        };
+        let bits = (bits & ((2 << window_bits) - 1)) as i32;
+        ((bits + 1) >> 1) - (bits & 1 << window_bits)
+    }
+}
+
+impl Terms {
+    pub(super) fn with_capacity(count: usize) -> Self {
+        Self {
+            list: Wiped(Vec::with_capacity(count)),
+            by_bits: [0; 256],
+        }
+    }
+
+    pub(super) fn push(&mut self, term: Term) {
+        self.by_bits[term.bits as usize] += 1;
+        self.list.push(term);
+    }
+
+    /// Adds the scalar of a point, unless it is zero.
+    #[inline]
+    pub(super) fn push_scalar(&mut self, prime: Integer, (point, scalar): (usize, Integer)) {
+        if scalar != [0; 4] {
+            let negated = subtract(prime, scalar).0;
+            let negative = subtract(negated, scalar).1;
+            let magnitude = [scalar, negated][usize::from(negative)];
+            self.push(Term {
+                magnitude,
+                entry: 2 * point as u32 + u32::from(negative),
+                bits: bit_length(&magnitude) as u32,
+            });
+        }
+    }
+
+    /// For each repeated value, its places in the list.
+    pub(super) fn repeats(&self) -> Repeats {
+        // Equal values are next to each other in the order of a hash, unless another value has the same hash.
+        let hash = |term: &Term| {
+            term.magnitude.iter().fold(0, |hash: u64, word| {
+                (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+            })
+        };
+        let large = (0..)
+            .zip(self.list.iter())
+            .filter(|(_, term)| term.bits >= REPEATED_BITS_MIN);
+        let mut order = Wiped(Vec::with_capacity(self.list.len()));
+        order.extend(large.map(|(index, term): (u64, _)| hash(term) >> 32 << 32 | index));
+        order.sort_unstable();
+        let value = |key: &u64| self.list[*key as u32 as usize].magnitude;
+        let mut places = Runs::with_capacity(order.len());
+        for keys in order.chunk_by(|a, b| (a ^ b) >> 32 == 0 && value(a) == value(b)) {
+            if keys.len() >= REPEATS_MIN {
+                places.entries.extend(keys.iter().map(|key| *key as u32));
+                places.ends.push(places.entries.len() as u32);
+            }
+        }
+        Repeats(places)
+    }
+
+    /// Removes the repeated terms. Returns one term and one run of points for each value.
+    pub(super) fn take(&mut self, Repeats(mut runs): Repeats) -> (Wiped<Term>, Runs) {
+        let last = |end: &u32| self.list[runs.entries[*end as usize - 1] as usize];
+        let values = Wiped(runs.ends.iter().map(last).collect());
+        for place in runs.entries.iter_mut() {
+            let term = std::mem::take(&mut self.list[*place as usize]);
+            self.by_bits[term.bits as usize] -= 1;
+            *place = term.entry;
+        }
+        // Swaps leave only zeros behind the list's new end, where nothing is wiped.
+        let mut kept = 0;
+        for place in 0..self.list.len() {
+            self.list.swap(kept, place);
+            kept += usize::from(self.list[kept].bits > 0);
+        }
+        self.list.truncate(kept);
+        (values, runs)
+    }
+}
+
+/// Runs of places in a list of terms.
+pub(super) struct Repeats(Runs);
+
+impl Repeats {
+    /// The work that [`Terms::take`] saves, in terms.
+    pub(super) fn spared(&self) -> usize {
+        self.0.entries.len() - (REPEATS_MIN - 1) * self.0.ends.len()
+    }
+}

@@ -1,0 +1,84 @@
+//! Runs the independent pieces of a step side by side, on the rayon pool that the call is made in.
+//!
+//! The prover forks only here. So the bench can record the graph of a proof's jobs, and rayon's generic code is compiled
+//! once. Results stand in the order of the pieces: no result depends on the number of threads.
+
+use std::{
+    ops::Range,
+    sync::{Mutex, PoisonError},
+};
+
+use rayon::prelude::*;
+
+/// The threads that work is cut for.
+#[must_use]
+pub fn threads() -> usize {
+    #[cfg(feature = "count")]
+    if let Some(threads) = crate::forecast::threads() {
+        return threads;
+    }
+    rayon::current_num_threads()
+}
+
+/// One thread's part of `count` items, rounded up to a multiple of `unit`.
+pub(crate) fn share(count: usize, unit: usize) -> usize {
+    count.div_ceil(threads()).max(1).next_multiple_of(unit)
+}
+
+/// `0..count` in ranges of `size`.
+pub(crate) fn ranges(count: usize, size: usize) -> impl Iterator<Item = Range<usize>> {
+    (0..count.div_ceil(size)).map(move |job| job * size..count.min((job + 1) * size))
+}
+
+fn run(count: usize, job: &(dyn Fn(usize) + Sync)) {
+    if count < 2 {
+        return (0..count).for_each(job);
+    }
+    #[cfg(feature = "count")]
+    if crate::forecast::threads().is_some() {
+        return crate::forecast::record(count, job);
+    }
+    (0..count).into_par_iter().with_max_len(1).for_each(job);
+}
+
+/// Works on each item in a job of its own.
+pub fn each<T: Send>(items: impl IntoIterator<Item = T>, work: impl Fn(T) + Sync) {
+    let items: Vec<_> = items.into_iter().map(|it| Mutex::new(Some(it))).collect();
+    run(items.len(), &|index| {
+        let mut item = items[index].lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(item) = item.take() {
+            work(item);
+        }
+    });
+}
+
+/// As [`each`], and collects the results.
+pub fn map<T: Send, R: Send, C: FromIterator<R>>(
+    items: impl IntoIterator<Item = T>,
+    work: impl Fn(T) -> R + Sync,
+) -> C {
+    let items: Vec<_> = items.into_iter().collect();
+    let mut results: Vec<_> = items.iter().map(|_| None).collect();
+    each(items.into_iter().zip(&mut results), |(item, result)| {
+        *result = Some(work(item));
+    });
+    results.into_iter().flatten().collect()
+}
+
+/// The values for `0..count`, in jobs of `size`. Each job is the first to write its memory.
+#[allow(
+    unsafe_code,
+    reason = "one thread would take longer to clear the memory than many take to fill it"
+)]
+pub fn tabulate<T: Send>(count: usize, size: usize, value: impl Fn(usize) -> T + Sync) -> Vec<T> {
+    let mut values = Vec::with_capacity(count);
+    let places = values.spare_capacity_mut()[..count].chunks_mut(size);
+    each(places.enumerate(), |(job, places)| {
+        for (index, place) in (job * size..).zip(places) {
+            place.write(value(index));
+        }
+    });
+    // SAFETY: `each` returns only after every job has written all its places.
+    unsafe { values.set_len(count) };
+    values
+}
