@@ -84,3 +84,5 @@ macro_rules! compile {
 compile!(crate::Ipa, aureole_kernels::Vesta);
 #[cfg(feature = "shplonk")]
 compile!(crate::Shplonk, aureole_kernels::Bn254);
+#[cfg(feature = "midnight")]
+compile!(crate::Midnight, aureole_kernels::Bls12381);

@@ -1,7 +1,7 @@
 //! KZG commitments with the opening argument SHPLONK (Boneh, Drake, Fisch and Gabizon, 2020), as halo2-axiom has it.
 
 use aureole_kernels::{Bn254, Column, Curve, Field, jobs, powers};
-use aureole_plonk::{Error, PointSet, Polynomial, Prover, Scheme};
+use aureole_plonk::{Error, PointSet, Prover, Scheme};
 
 type Fr = <Bn254 as Curve>::Scalar;
 
@@ -28,14 +28,7 @@ impl Scheme for Shplonk {
     /// The paper subtracts each polynomial's remainder before it divides. Dropping remainders gives the same quotient.
     fn open(prover: &mut Prover<'_, Self>, sets: &[PointSet<'_, Fr>]) -> Result<(), Error> {
         let (y, v) = (prover.transcript.challenge(), prover.transcript.challenge());
-        let of_set = |set: &PointSet<'_, Fr>| {
-            let sum = Polynomial::combination(powers(y).zip(set.polynomials.iter().copied()))
-                .coefficients;
-            (sum.without_roots(&set.points), sum)
-        };
-        let (quotients, sums): (Vec<_>, Vec<_>) = jobs::map(sets, of_set);
-        let quotient = Column::combination(&powers(v).zip(&quotients).collect::<Vec<_>>());
-        jobs::each(quotients, drop);
+        let (sums, quotient) = crate::kzg::fold(sets, y, v);
         prover.write(prover.committer.coefficients(&quotient, Fr::ZERO))?;
 
         // Relative to the first set, each set is weighted by the inverse of its vanishing polynomial at u.

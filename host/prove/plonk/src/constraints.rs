@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use aureole_ir::{
-    CheckedCircuit, ConstraintSystem, Expression, FieldElement, NodeIndex, Phases, Query,
+    CheckedCircuit, ConstraintSystem, Expression, FieldElement, NodeIndex, Phases, Query, Trash,
 };
 use aureole_kernels::{Node, Program, ProgramBuilder, ScalarField};
 
@@ -14,7 +14,8 @@ pub(crate) const THETA: usize = 0;
 pub(crate) const BETA: usize = 1;
 pub(crate) const GAMMA: usize = 2;
 pub(crate) const Y: usize = 3;
-pub(crate) const CIRCUIT_CHALLENGES: usize = 4;
+pub(crate) const TAU: usize = 4;
+pub(crate) const CIRCUIT_CHALLENGES: usize = 5;
 
 /// All that a proof computes row by row.
 #[derive(Debug)]
@@ -23,6 +24,8 @@ pub(crate) struct Programs<F> {
     pub(crate) lookups: Vec<Program<F>>,
     /// For each product, in the order of slots, the numerator and the denominator of its factors.
     pub(crate) products: Vec<Program<F>>,
+    /// For each trash argument, its constraints compressed to one column.
+    pub(crate) trash: Vec<Program<F>>,
     /// All constraints, combined by powers of y: the sum of these [parts](Parts).
     pub(crate) constraints: Vec<Program<F>>,
     /// How many they are.
@@ -70,12 +73,18 @@ impl<F: ScalarField> Programs<F> {
         let of_lookups = lookups
             .clone()
             .map(|lookup| compile(&|compiler| compiler.lookup_factors(lookup)));
+        let of_trash = |trash: &Trash| {
+            let mut compiler = compiler();
+            let output = compiler.compressed_trash(trash);
+            compiler.builder.compile(&[output])
+        };
         let (constraints, constraint_count) = compiler().all_constraints();
         Self {
             products: of_sets.chain(of_lookups).collect(),
             lookups: lookups
                 .map(|lookup| compile(&|compiler| compiler.compressed(lookup)))
                 .collect(),
+            trash: circuit.circuit().trash().iter().map(of_trash).collect(),
             constraints,
             constraint_count,
         }
@@ -86,7 +95,8 @@ impl<F: ScalarField> Compiler<'_, F> {
     fn all_constraints(mut self) -> (Vec<Program<F>>, usize) {
         let (system, parts) = (self.system, Parts::new(self.circuit));
         let mut constraints = Vec::new();
-        for constraint in system.gates.iter().flat_map(|gate| &gate.constraints) {
+        let gates = self.circuit.circuit().plain_gates();
+        for constraint in gates.iter().flat_map(|gate| &gate.constraints) {
             let switch = match self.switch(constraint.expression) {
                 Some(switch) => self.expression(switch),
                 None => self.builder.constant(F::ONE),
@@ -98,6 +108,10 @@ impl<F: ScalarField> Compiler<'_, F> {
         for (index, lookup) in system.lookups.iter().enumerate() {
             let part = parts.of_lookup(lookup);
             constraints.extend(self.lookup_constraints(index).map(|each| (part, each)));
+        }
+        for (slot, trash) in self.slots.trash.clone().zip(self.circuit.circuit().trash()) {
+            let part = trash.constraints.iter().map(|it| parts.of_expression(*it));
+            constraints.push((part.max().unwrap_or(0), self.trash_constraint(slot, &trash)));
         }
 
         // The verifier folds the constraints by Horner's rule, so the last one has the weight one.
@@ -284,13 +298,36 @@ impl<F: ScalarField> Compiler<'_, F> {
         let builder = &mut self.builder;
         let columns = lookup.table.iter();
         table.extend(columns.map(|column| builder.cell(*column as usize, 0)));
-        let (zero, theta) = (builder.constant(F::ZERO), builder.parameter(THETA));
-        [inputs, table].map(|parts| {
-            parts.into_iter().fold(zero, |sum, part| {
-                let shifted = builder.mul(sum, theta);
-                builder.add(shifted, part)
-            })
+        [inputs, table].map(|parts| self.folded(parts, THETA))
+    }
+
+    /// Horner's rule in a challenge.
+    fn folded(&mut self, parts: Vec<Node>, challenge: usize) -> Node {
+        let builder = &mut self.builder;
+        let (zero, challenge) = (builder.constant(F::ZERO), builder.parameter(challenge));
+        parts.into_iter().fold(zero, |sum, part| {
+            let shifted = builder.mul(sum, challenge);
+            builder.add(shifted, part)
         })
+    }
+
+    fn compressed_trash(&mut self, trash: &Trash) -> Node {
+        let parts = trash.constraints.iter().map(|it| self.expression(*it));
+        let parts = parts.collect();
+        self.folded(parts, TAU)
+    }
+
+    /// `compressed - (1 - selector) * trash`, on all rows.
+    fn trash_constraint(&mut self, slot: usize, trash: &Trash) -> (Node, Constraint) {
+        let (compressed, selector) = (
+            self.compressed_trash(trash),
+            self.expression(trash.selector),
+        );
+        let builder = &mut self.builder;
+        let (one, column) = (builder.constant(F::ONE), builder.cell(slot, 0));
+        let is_off = builder.sub(one, selector);
+        let thrown_away = builder.mul(is_off, column);
+        (one, Constraint::Body(builder.sub(compressed, thrown_away)))
     }
 
     /// `(input + beta) * (table + gamma)`, of the compressed columns and of the permuted ones.

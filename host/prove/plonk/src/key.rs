@@ -125,7 +125,7 @@ impl<S: Scheme> ProvingKey<S> {
         table_budget: Budget,
     ) -> Self {
         let shape = circuit.shape().clone();
-        let slots = Slots::new(&shape, selectors.columns());
+        let slots = Slots::new(&shape, selectors.columns(), circuit.circuit().trash().len());
         Self {
             phases: circuit.circuit().phases(),
             queries: Queries::new::<S>(circuit, &slots),
@@ -143,11 +143,12 @@ impl<S: Scheme> ProvingKey<S> {
         }
     }
 
-    /// By slot, whether a lookup or a product reads the values on the domain.
+    /// By slot, whether a lookup, a product or a trash argument reads the values on the domain.
     fn read_on_domain(&self) -> Vec<bool> {
-        let mut is_read = vec![false; self.slots.lookup_products.end];
+        let mut is_read = vec![false; self.slots.trash.end];
         let row_programs = self.programs.lookups.iter().chain(&self.programs.products);
         row_programs
+            .chain(&self.programs.trash)
             .flat_map(|program| program.columns())
             .for_each(|slot| is_read[*slot] = true);
         is_read

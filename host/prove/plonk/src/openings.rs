@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use aureole_ir::{CheckedCircuit, Query};
 use aureole_kernels::{Column, Field, jobs};
 
-use crate::{Error, Prover, ProvingKey, Scalar, Scheme, slots::Slots};
+use crate::{Error, Prover, ProvingKey, Scalar, Scheme, scheme::opens_instance, slots::Slots};
 
 /// A committed polynomial.
 #[derive(Debug)]
@@ -38,6 +38,7 @@ pub(crate) struct Queries {
     sigma: List,
     permutation: List,
     lookups: List,
+    trash: List,
 }
 
 /// Whose polynomial a slot names.
@@ -90,15 +91,11 @@ impl Queries {
                 (table, 0),
             ]
         };
+        let mut instance = list(slots.instance.start, &system.instance_queries);
+        instance.retain(|(slot, _)| opens_instance::<S>(slot - slots.instance.start));
         Self {
-            instance: list(
-                slots.instance.start,
-                if S::OPENS_INSTANCE {
-                    &system.instance_queries
-                } else {
-                    &[]
-                },
-            ),
+            instance,
+            trash: slots.trash.clone().map(|slot| (slot, 0)).collect(),
             advice: list(slots.advice.start, &system.advice_queries),
             fixed: list(slots.fixed.start, &system.fixed_queries)
                 .into_iter()
@@ -129,7 +126,8 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
                 (Owner::Mask, &at_x),
                 (Owner::Key, &queries.sigma),
             ])
-            .chain(each_witness(&queries.permutation).chain(each_witness(&queries.lookups)));
+            .chain(each_witness(&queries.permutation).chain(each_witness(&queries.lookups)))
+            .chain(each_witness(&queries.trash));
         let written: Vec<_> = written
             .flat_map(|(owner, list)| list.iter().map(move |query| (owner, *query)))
             .collect();
@@ -145,6 +143,7 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
             &queries.advice,
             &queries.permutation,
             &queries.lookups,
+            &queries.trash,
         ];
         let opened = (witnesses().flat_map(|owner| of_witness.map(|list| (owner, list)))).chain([
             (Owner::Key, &queries.fixed),

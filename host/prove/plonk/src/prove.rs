@@ -8,7 +8,8 @@
 //! |---|---|
 //! | the instance, and each phase's advice | the circuit's challenges of that phase; at last theta |
 //! | A' and S' of each lookup | beta, gamma |
-//! | the products Z, and a random polynomial | y |
+//! | the products Z | for Midnight, tau |
+//! | Midnight's trash columns, and a random polynomial | y |
 //! | the pieces of the quotient | x |
 //! | the evaluations at x and its rotations | the challenges of the opening argument |
 
@@ -17,10 +18,11 @@ use aureole_kernels::{Column, Field, Program, jobs, powers};
 
 use crate::{
     Assignment, Error, Polynomial, Prover, ProvingKey, Randomness, Scalar, Scheme, Transcript,
-    constraints::{BETA, CIRCUIT_CHALLENGES, GAMMA, THETA, Y},
+    constraints::{BETA, CIRCUIT_CHALLENGES, GAMMA, TAU, THETA, Y},
     lookup,
     openings::Polynomials,
     quotient,
+    scheme::opens_instance,
 };
 
 /// Gets the challenges that were drawn after the first phase, and returns the columns of the second for each witness.
@@ -118,6 +120,9 @@ impl<S: Scheme> ProvingKey<S> {
         }
         rounds.commit_to_permuted_lookups()?;
         rounds.commit_to_products()?;
+        if S::MIDNIGHT_ROUNDS {
+            rounds.commit_to_trash()?;
+        }
         rounds.commit_to_quotient_and_open()
     }
 
@@ -144,13 +149,16 @@ impl<S: Scheme> Rounds<'_, S> {
         for instance in instances {
             let empty = |_| (Column::zeros(self.key.arithmetic(), 0), one);
             let mut columns: Columns<_> = self.key.slots.advice.clone().map(empty).collect();
-            for values in instance {
+            for (index, values) in instance.iter().enumerate() {
                 let column =
                     Column::from_elements(self.key.arithmetic(), self.key.domain.rows(), values);
-                if S::OPENS_INSTANCE {
+                if opens_instance::<S>(index) {
                     let commitment = self.prover.committer.values(&column, one);
                     transcript.common_point(commitment.affine().unwrap_or_default())?;
                 } else {
+                    if S::MIDNIGHT_ROUNDS {
+                        transcript.common_scalar((values.len() as u64).into())?;
+                    }
                     values
                         .iter()
                         .try_for_each(|value| transcript.common_scalar(*value))?;
@@ -266,6 +274,21 @@ impl<S: Scheme> Rounds<'_, S> {
         self.commit(&kinds)
     }
 
+    /// The trash argument of `midnight-proofs` (its module `plonk::trash`): tau folds some constraints to C, and with
+    /// their selector q and a further column T,
+    ///
+    /// ```text
+    /// C(X) - (1 - q(X)) T(X) = 0
+    /// ```
+    ///
+    /// So C is zero where q is one, and q does not add to C's degree. T equals C on all rows, also the random ones,
+    /// and has no randomness of its own: the advice has one more random row for it.
+    fn commit_to_trash(&mut self) -> Result<(), Error> {
+        self.draw(TAU);
+        self.extend_witnesses(&self.key.programs.trash, |_, compressed| Ok(compressed))?;
+        self.commit(&[self.key.slots.trash.clone().collect()])
+    }
+
     /// "Vanishing argument": the m constraints c_j hold on all rows if this is a polynomial:
     ///
     /// ```text
@@ -297,8 +320,13 @@ impl<S: Scheme> Rounds<'_, S> {
         };
         let witnesses: Vec<Vec<_>> =
             jobs::map(witnesses, |columns| jobs::map(columns, interpolate));
-        let pieces = quotient::pieces(key, &witnesses, &challenges)?.into_iter();
-        let pieces = pieces.map(|coefficients| {
+        let mut pieces = quotient::pieces(key, &witnesses, &challenges)?;
+        let mut piece_length = key.domain.rows();
+        if S::MIDNIGHT_ROUNDS {
+            pieces = quotient::blinded(&pieces, &prover.random(pieces.len() - 1)?);
+            piece_length -= 1;
+        }
+        let pieces = pieces.into_iter().map(|coefficients| {
             Ok(Polynomial {
                 coefficients,
                 blind: prover.blind()?,
@@ -312,7 +340,7 @@ impl<S: Scheme> Rounds<'_, S> {
         }
 
         let x = prover.transcript.challenge();
-        let weights = powers(x.power(key.domain.rows()));
+        let weights = powers(x.power(piece_length));
         let quotient = Polynomial::combination(weights.zip(pieces.iter().map(Polynomial::parts)));
         jobs::each(pieces, drop);
         Polynomials {

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use aureole_ir::Shape;
-use aureole_kernels::{Column, Field, ScalarField, jobs, powers};
+use aureole_kernels::{Column, Field, ScalarField, Wiped, jobs, powers};
 
 use crate::{Error, Polynomial, ProvingKey, Scalar, Scheme, constraints::Y};
 
@@ -78,6 +78,28 @@ pub(crate) fn pieces<S: Scheme>(
     Ok(pieces)
 }
 
+/// Cuts the quotient anew, into pieces h_i of n - 1 coefficients, and hides them with a random t_i for each but the
+/// last, as round 3 of the PLONK paper does:
+///
+/// ```text
+/// h(X) = sum_i X^((n - 1) i) (h_i(X) + t_i X^(n - 1) - t_(i - 1))
+/// ```
+///
+/// Nothing is cut off: the constraints have a degree of at most d (n - 1), so h has (d - 1) (n - 1) coefficients.
+pub(crate) fn blinded<F: Field>(pieces: &[Column<F>], random: &[F]) -> Vec<Column<F>> {
+    let (arithmetic, rows) = (pieces[0].arithmetic(), pieces[0].rows());
+    let old: Vec<_> = jobs::map(pieces, Column::elements);
+    jobs::map(0..pieces.len(), |piece| {
+        let powers = piece * (rows - 1)..(piece + 1) * (rows - 1);
+        let own = powers.map(|power| old[power / rows][power % rows]);
+        let mut own = Wiped(own.chain(random.get(piece).copied()).collect());
+        if piece > 0 {
+            own[0] += -random[piece - 1];
+        }
+        Column::from_elements(arithmetic, rows, &own)
+    })
+}
+
 /// The polynomial of n coefficients that equals the combined constraints on one coset.
 fn remainder<S: Scheme>(
     key: &ProvingKey<S>,
@@ -88,7 +110,7 @@ fn remainder<S: Scheme>(
 ) -> Column<Scalar<S>> {
     let (coset, parts) = (key.domain.coset(shift), &key.programs.constraints);
     let (kept, first_own) = (key.kept_on_coset(index), key.slots.witness());
-    let mut last_part = vec![0; key.slots.lookup_products.end];
+    let mut last_part = vec![0; key.slots.trash.end];
     for (part, program) in parts.iter().enumerate() {
         program
             .columns()

@@ -30,6 +30,12 @@ pub trait Scheme: Sized + 'static {
     /// How many [masks](Mask) the opening argument takes.
     const OPENING_MASKS: usize;
 
+    /// Whether the rounds before the opening are those of `midnight-proofs`. They differ from halo2's in three places:
+    /// - The first instance column is committed to and opened. The others are hashed with their length.
+    /// - A round for trash arguments follows the products.
+    /// - The quotient's pieces have n - 1 coefficients, and a random one.
+    const MIDNIGHT_ROUNDS: bool = false;
+
     /// Proves the evaluations that the transcript has.
     ///
     /// # Errors
@@ -101,6 +107,11 @@ impl Randomness for OsRandomness {
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
         getrandom::fill(bytes).map_err(Error::Randomness)
     }
+}
+
+/// Whether an instance column is committed to and opened.
+pub(crate) fn opens_instance<S: Scheme>(column: usize) -> bool {
+    S::OPENS_INSTANCE || (S::MIDNIGHT_ROUNDS && column == 0)
 }
 
 /// Uniform field elements, of 64 bytes each.

@@ -1,7 +1,7 @@
 //! One number for each polynomial of a proof, by which compiled programs read it.
 //!
 //! The key's polynomials come first: fixed columns with those of selectors, permutation columns, the three
-//! indicators of rows, and X itself. A witness's follow: advice, instance, permuted lookup columns, and products.
+//! indicators of rows, and X itself. A witness's follow: advice, instance, permuted lookup columns, products and trash.
 
 use std::ops::Range;
 
@@ -26,12 +26,13 @@ pub(crate) struct Slots {
     pub(crate) permuted: Range<usize>,
     pub(crate) permutation_products: Range<usize>,
     pub(crate) lookup_products: Range<usize>,
+    pub(crate) trash: Range<usize>,
     /// Columns of the permutation that share a product.
     pub(crate) set_size: usize,
 }
 
 impl Slots {
-    pub(crate) fn new(shape: &Shape, selector_columns: usize) -> Self {
+    pub(crate) fn new(shape: &Shape, selector_columns: usize, trash: usize) -> Self {
         let set_size = shape.degree - 2;
         let mut end = 0;
         let mut next = |count: u32| {
@@ -50,6 +51,7 @@ impl Slots {
             permuted: next(2 * shape.lookups),
             permutation_products: next(shape.permutation_columns.div_ceil(set_size)),
             lookup_products: next(shape.lookups),
+            trash: next(trash as u32),
             set_size: set_size as usize,
         }
     }

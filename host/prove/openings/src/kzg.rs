@@ -1,0 +1,21 @@
+//! The first step of both openings of KZG commitments.
+
+use aureole_kernels::{Column, Field, jobs, powers};
+use aureole_plonk::{PointSet, Polynomial};
+
+/// Folds each set's polynomials to q_i by the powers of `within`. Returns them, and `sum_i across^i q_i(X) / Z_i(X)`
+/// without remainders, where Z_i is zero on the set's points.
+pub(crate) fn fold<F: Field>(
+    sets: &[PointSet<'_, F>],
+    within: F,
+    across: F,
+) -> (Vec<Column<F>>, Column<F>) {
+    let (quotients, sums): (Vec<_>, Vec<_>) = jobs::map(sets, |set| {
+        let terms = powers(within).zip(set.polynomials.iter().copied());
+        let sum = Polynomial::combination(terms).coefficients;
+        (sum.without_roots(&set.points), sum)
+    });
+    let quotient = Column::combination(&powers(across).zip(&quotients).collect::<Vec<_>>());
+    jobs::each(quotients, drop);
+    (sums, quotient)
+}
