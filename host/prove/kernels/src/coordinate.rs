@@ -59,9 +59,9 @@ pub trait Coordinate:
 #[inline]
 fn lowest<F: Coordinate>(number: &[u64]) -> F {
     let mut words = F::Words::default();
-    words
-        .as_mut()
-        .copy_from_slice(&number[..size_of::<F::Words>() / 8]);
+    for (word, given) in words.as_mut().iter_mut().zip(number) {
+        *word = *given;
+    }
     F::from_words(words)
 }
 

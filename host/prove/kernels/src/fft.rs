@@ -278,16 +278,15 @@ impl<F: Field> Twiddles<F> {
 
     /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.
     fn butterflies(&self, (low, high): (&mut [Vector], &mut [Vector]), twiddle: Option<&Vector>) {
-        let (lanes, mut difference) = (self.lanes, Vector::default());
+        let lanes = self.lanes;
         for (a, b) in low.iter_mut().zip(high) {
             if let Some(twiddle) = twiddle {
-                lanes.sub_factor(&mut difference, a, b);
-                lanes.add_assign(a, b);
-                lanes.mul(b, &difference, twiddle);
+                lanes.butterfly(a, b);
+                lanes.mul_assign(b, twiddle);
             } else {
-                lanes.sub(&mut difference, a, b);
+                let old = *a;
                 lanes.add_assign(a, b);
-                *b = difference;
+                lanes.sub_from(b, &old);
             }
         }
     }

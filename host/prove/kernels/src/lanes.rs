@@ -29,7 +29,7 @@ pub(crate) type Packed = [u64; 4];
 
 /// The operations on vectors of one field.
 ///
-/// The result of [`Lanes::add_factor`] and [`Lanes::sub_factor`] is not reduced. It may only be multiplied, and only
+/// A *factor*, such as the result of [`Lanes::add_factor`], is not reduced. It may only be multiplied, and only
 /// by a vector that is reduced.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Lanes<F> {
@@ -107,7 +107,12 @@ impl<F: Coordinate> Lanes<F> {
         fn add_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
         fn add_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
         fn sub(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
-        fn sub_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
+        /// `a = b - a`.
+        fn sub_from(a: &mut VectorOf<F>, b: &VectorOf<F>);
+        /// Of three roots with this sum, `x` becomes the third. `sum` becomes the old `x` less the new, as a factor.
+        fn third_root(x: &mut VectorOf<F>, other: &VectorOf<F>, sum: &mut VectorOf<F>);
+        /// `a` becomes `a + b`, and `b` becomes `a - b` as a factor.
+        fn butterfly(a: &mut VectorOf<F>, b: &mut VectorOf<F>);
         fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
         /// Negates the lanes whose flag is odd.
         fn negate_lanes(a: &mut VectorOf<F>, flags: &[u32; LANES]);

@@ -161,7 +161,7 @@ impl<F> fmt::Debug for Program<F> {
 // === impl Machine ===
 
 impl<F: Field> Machine<'_, F> {
-    #[inline]
+    #[inline(always)]
     fn read(&self, operand: Operand, index: usize) -> &Vector {
         match operand {
             Operand::Register(register) => &self.registers[register as usize][index],

@@ -168,20 +168,17 @@ impl<F: Coordinate> Adder<F> {
     ) -> Option<()> {
         let lanes = self.lanes;
         let mut inverse = lanes.inverse(product)?;
-        let [mut factor, mut slope, mut value] = [VectorOf::<F>::default(); 3];
+        let [mut factor, mut slope] = [VectorOf::<F>::default(); 2];
         for (sum, pending) in sums.iter_mut().zip(&self.pending).rev() {
             lanes.mul(&mut slope, &pending.y, &inverse);
             denominator(&mut factor, sum, pending);
             lanes.mul_assign(&mut inverse, &factor);
 
-            lanes.square(&mut value, &slope);
-            lanes.sub_assign(&mut value, &pending.x);
-            lanes.sub_assign(&mut value, &sum.x);
-            lanes.sub_factor(&mut factor, &sum.x, &value);
-            sum.x = value;
-            lanes.mul(&mut value, &factor, &slope);
-            lanes.sub_assign(&mut value, &sum.y);
-            sum.y = value;
+            // The x of the three points on a line add up to the square of its slope.
+            lanes.square(&mut factor, &slope);
+            lanes.third_root(&mut sum.x, &pending.x, &mut factor);
+            lanes.mul_assign(&mut factor, &slope);
+            lanes.sub_from(&mut sum.y, &factor);
         }
         Some(())
     }

@@ -17,7 +17,7 @@ use std::{
 
 use super::{LANES, VectorOf, Words, each_lane};
 use crate::{
-    Coordinate, Integer,
+    Coordinate,
     field::{bits_from, power_of_two},
 };
 
@@ -189,14 +189,17 @@ impl<F: Coordinate> Avx2<F> {
     }
 
     /// `a b`, with `SQUARE` `a a`, with `PAIR` `a b + c d`. The odd lanes are multiplied first, then the even ones.
+    /// Without `a`, `out` stands for it.
     #[target_feature(enable = "avx2")]
     #[inline(never)]
     fn product<const SQUARE: bool, const PAIR: bool>(
-        a: &VectorOf<F>,
+        out: &mut VectorOf<F>,
+        a: Option<&VectorOf<F>>,
         b: &VectorOf<F>,
         c: &VectorOf<F>,
         d: &VectorOf<F>,
-    ) -> VectorOf<F> {
+    ) {
+        let a = a.unwrap_or(out);
         let odd_a = limbs!(i => _mm256_srli_epi64::<32>(a[i]));
         let odd_c = if PAIR {
             &limbs!(i => _mm256_srli_epi64::<32>(c[i]))
@@ -215,7 +218,9 @@ impl<F: Coordinate> Avx2<F> {
             Self::half_product::<SQUARE, PAIR, 32>(&mut odd, &odd_a, b, odd_c, d);
             Self::half_product::<SQUARE, PAIR, 0>(&mut even, a, b, c, d);
         }
-        limbs!(i => Self::kept(i, _mm256_blend_epi32::<0xaa>(even[i], _mm256_slli_epi64::<32>(odd[i]))))
+        unrolled!(i below Self::LIMBS, {
+            out[i] = Self::kept(i, _mm256_blend_epi32::<0xaa>(even[i], _mm256_slli_epi64::<32>(odd[i])));
+        });
     }
 
     /// Both halves of a wide product run the same 5 KiB of code.
@@ -276,17 +281,17 @@ impl<F: Coordinate> Avx2<F> {
 
     #[target_feature(enable = "avx2")]
     pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        *out = Self::product::<false, false>(a, b, a, b);
+        Self::product::<false, false>(out, Some(a), b, a, b);
     }
 
     #[target_feature(enable = "avx2")]
     pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        *a = Self::product::<false, false>(a, b, a, b);
+        Self::product::<false, false>(a, None, b, b, b);
     }
 
     #[target_feature(enable = "avx2")]
     pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
-        *out = Self::product::<true, false>(a, a, a, a);
+        Self::product::<true, false>(out, Some(a), a, a, a);
     }
 
     #[target_feature(enable = "avx2")]
@@ -297,7 +302,7 @@ impl<F: Coordinate> Avx2<F> {
         c: &VectorOf<F>,
         d: &VectorOf<F>,
     ) {
-        *out = Self::product::<false, true>(a, b, c, d);
+        Self::product::<false, true>(out, Some(a), b, c, d);
     }
 
     /// Reduces a factor: takes p away or adds it if the value is beyond p / 2, then carries once.
@@ -352,8 +357,20 @@ impl<F: Coordinate> Avx2<F> {
     }
 
     #[target_feature(enable = "avx2")]
-    pub(super) fn sub_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        *a = Self::reduced(&Self::difference(a, b));
+    pub(super) fn sub_from(a: &mut VectorOf<F>, b: &VectorOf<F>) {
+        *a = Self::reduced(&Self::difference(b, a));
+    }
+
+    #[target_feature(enable = "avx2")]
+    pub(super) fn third_root(x: &mut VectorOf<F>, other: &VectorOf<F>, sum: &mut VectorOf<F>) {
+        let rest = Self::reduced(&Self::difference(sum, other));
+        let third = Self::reduced(&Self::difference(&rest, x));
+        (*sum, *x) = (Self::difference(x, &third), third);
+    }
+
+    #[target_feature(enable = "avx2")]
+    pub(super) fn butterfly(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
+        (*a, *b) = (Self::reduced(&Self::sum(a, b)), Self::difference(a, b));
     }
 
     #[target_feature(enable = "avx2")]
@@ -401,7 +418,8 @@ impl<F: Coordinate> Avx2<F> {
                 // SAFETY: the slice has 32 bytes.
                 rows[lane] = unsafe { _mm256_loadu_si256(lanes[lane].as_ref()[2 * square..][..4].as_ptr().cast()) };
             });
-            words[4 * square..][..8].copy_from_slice(&transposed(rows));
+            let rows = transposed(rows);
+            unrolled!(word in [0 1 2 3 4 5 6 7] { words[4 * square + word] = rows[word]; });
         });
         *out = limbs!(i => {
             let (word, bit) = (Self::BITS * i / 32, Self::BITS * i % 32);
@@ -429,10 +447,11 @@ impl<F: Coordinate> Avx2<F> {
                 let high = _mm256_sll_epi32(limbs[i + 1], by(Self::BITS - bit));
                 words[word] = _mm256_or_si256(_mm256_srl_epi32(limbs[i], by(bit)), high);
             });
-            // SAFETY: both are 256 bytes of plain bits.
-            let rows = unsafe { transmute::<[__m256i; LANES], [Integer; LANES]>(transposed(words)) };
+            let rows = transposed(words);
             unrolled!(lane in [0 1 2 3 4 5 6 7] {
-                packed[lane].as_mut()[2 * square..][..4].copy_from_slice(&rows[lane]);
+                let place = &mut packed[lane].as_mut()[2 * square..][..4];
+                // SAFETY: the slice has 32 bytes.
+                unsafe { _mm256_storeu_si256(place.as_mut_ptr().cast(), rows[lane]) };
             });
         });
         packed

@@ -15,11 +15,16 @@ impl<F: Coordinate> Scalar<F> {
         F::from_words(F::Words::lanes(a)[lane])
     }
 
+    #[inline]
+    fn set(out: &mut VectorOf<F>, lane: usize, value: F) {
+        F::Words::lanes_mut(out)[lane] = value.words();
+    }
+
     /// Sets each lane to a function of its index and its old value.
     #[inline(never)]
-    fn update(out: &mut VectorOf<F>, value: impl Fn(usize, F) -> F) {
+    fn update(out: &mut VectorOf<F>, mut value: impl FnMut(usize, F) -> F) {
         for lane in 0..LANES {
-            F::Words::lanes_mut(out)[lane] = value(lane, Self::get(out, lane)).words();
+            Self::set(out, lane, value(lane, Self::get(out, lane)));
         }
     }
 
@@ -62,8 +67,24 @@ impl<F: Coordinate> Scalar<F> {
         Self::update(out, |lane, _| Self::get(a, lane) - Self::get(b, lane));
     }
 
-    pub(super) fn sub_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(a, |lane, a| a - Self::get(b, lane));
+    pub(super) fn sub_from(a: &mut VectorOf<F>, b: &VectorOf<F>) {
+        Self::update(a, |lane, a| Self::get(b, lane) - a);
+    }
+
+    pub(super) fn third_root(x: &mut VectorOf<F>, other: &VectorOf<F>, sum: &mut VectorOf<F>) {
+        Self::update(x, |lane, x| {
+            let third = Self::get(sum, lane) - Self::get(other, lane) - x;
+            Self::set(sum, lane, x - third);
+            third
+        });
+    }
+
+    pub(super) fn butterfly(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
+        Self::update(a, |lane, a| {
+            let old = Self::get(b, lane);
+            Self::set(b, lane, a - old);
+            a + old
+        });
     }
 
     pub(super) fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
@@ -71,7 +92,13 @@ impl<F: Coordinate> Scalar<F> {
     }
 
     pub(super) fn negate_lanes(a: &mut VectorOf<F>, flags: &[u32; LANES]) {
-        Self::update(a, |lane, a| [a, -a][flags[lane] as usize % 2]);
+        // A loop over the odd flags has one branch that cannot be predicted, and half of the negations.
+        let mut odd = flags.iter().rfold(0_u32, |odd, flag| 2 * odd + flag % 2);
+        while odd != 0 {
+            let lane = odd.trailing_zeros() as usize;
+            Self::set(a, lane, F::default() - Self::get(a, lane));
+            odd &= odd - 1;
+        }
     }
 
     pub(super) fn shift(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, by: usize) {

@@ -41,7 +41,7 @@ fn agrees<F: Coordinate>() {
             }
             let [(a, va), (b, vb), (c, vc), (d, vd)] = from_fn(|_| pool[below(6)]);
             let (mut out, mut factor, by) = (va, vb, below(LANES));
-            let expected: &dyn Fn(usize) -> F = match below(11) {
+            let expected: &dyn Fn(usize) -> F = match below(13) {
                 0 => {
                     lanes.mul_assign(&mut out, &vb);
                     &|i| a[i] * b[i]
@@ -63,8 +63,8 @@ fn agrees<F: Coordinate>() {
                     &|i| a[i] + a[i]
                 }
                 5 => {
-                    lanes.sub_assign(&mut out, &vb);
-                    &|i| a[i] - b[i]
+                    lanes.sub_from(&mut out, &vb);
+                    &|i| b[i] - a[i]
                 }
                 6 => {
                     lanes.add_factor(&mut factor, &va, &vb);
@@ -83,6 +83,16 @@ fn agrees<F: Coordinate>() {
                 9 => {
                     lanes.shift(&mut out, &va, &vb, by);
                     &|i| [a, b].as_flattened()[i + by]
+                }
+                10 => {
+                    lanes.butterfly(&mut out, &mut factor);
+                    lanes.mul_assign(&mut out, &factor);
+                    &|i| (a[i] + b[i]) * (a[i] - b[i])
+                }
+                11 => {
+                    lanes.third_root(&mut out, &vc, &mut factor);
+                    lanes.mul_assign(&mut out, &factor);
+                    &|i| (b[i] - c[i] - a[i]) * (a[i] + a[i] + c[i] - b[i])
                 }
                 _ => {
                     lanes.unpack(&mut out, lanes.pack(&va).each_ref());

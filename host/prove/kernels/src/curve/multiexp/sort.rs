@@ -37,14 +37,15 @@ impl Buckets {
         let (first, stride) = (self.sets.start * window_bits, self.all_sets * window_bits);
         let copies = terms.by_bits[first..].chunks(stride).zip(1..);
         let most = copies.map(|(terms, copies)| terms.iter().sum::<u32>() as usize * copies * sets);
-        let mut digits = Wiped(Vec::with_capacity(most.sum()));
+        let (mut digits, mut count) = (vec![(0, 0); most.sum()], 0);
         for term in terms.list.iter() {
             let (mut from, mut set, mut entry) = (first, 0, term.entry);
             while from <= term.bits as usize {
                 let digit = term.digit(from, window_bits);
                 if digit != 0 {
                     let bucket = (set << (window_bits - 1)) as u32 + digit.unsigned_abs() - 1;
-                    digits.push((bucket, entry ^ u32::from(digit < 0)));
+                    digits[count] = (bucket, entry ^ u32::from(digit < 0));
+                    count += 1;
                 }
                 (from, set) = (from + window_bits, set + 1);
                 if set == sets {
@@ -53,7 +54,8 @@ impl Buckets {
                 }
             }
         }
-        let parts = 1 << self.part_bits;
+        digits.truncate(count);
+        let (mut digits, parts) = (Wiped(digits), 1 << self.part_bits);
         let mut ends = vec![digits.len() as u32];
         if parts > 1 {
             (digits, ends) = counting_sort(&[&digits], parts, |digit| {
