@@ -2,7 +2,7 @@
 # Builds programs of this folder without and with the patch, runs both builds, and compares what they print.
 # Times go to standard error. A program's sources are the same in both builds.
 #
-#   tests/library/judge.sh FOLDER orchard-0.16
+#   tests/library/judge.sh FOLDER orchard-0.16 orchard-0.15 snark-verifier
 #   tests/library/judge.sh FOLDER small    # unoptimised, for CI
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)

@@ -3,7 +3,8 @@
 //! Everything is stock's, except [`plonk::keygen_pk`], [`plonk::create_proof`] and [`plonk::ProvingKey`]. With the
 //! same generator of randomness, a satisfied circuit has stock's proof byte for byte.
 //!
-//! These sources are compiled as a library and as a patch.
+//! These sources are compiled against versions 0.3 and 0.4, as a library and as a patch. So values cross to the
+//! prover as integers, whichever `pasta_curves` they come from.
 
 mod convert;
 mod key;

@@ -9,6 +9,7 @@ use halo2_proofs::{
     poly::commitment::Params,
     transcript::{EncodedChallenge, TranscriptWrite},
 };
+// In rand 0.10 this is stock's bound. In 0.8 it holds for exactly the types that have stock's `RngCore`.
 use rand::Rng;
 
 use crate::{
