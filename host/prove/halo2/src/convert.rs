@@ -49,7 +49,7 @@ fn stock_element<F: PrimeField>(element: impl Field) -> io::Result<F> {
 }
 
 /// On both sides, (0, 0) is the point at infinity.
-fn stock_point<C: CurveAffine>(Affine { x, y }: Point) -> io::Result<C> {
+pub(crate) fn stock_point<C: CurveAffine>(Affine { x, y }: Point) -> io::Result<C> {
     let point = C::from_xy(stock_element(x)?, stock_element(y)?);
     Option::from(point).ok_or_else(|| io::Error::other("the prover computed a point off the curve"))
 }

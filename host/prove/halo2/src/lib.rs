@@ -1,13 +1,15 @@
 //! `halo2_proofs` with Aureole's prover.
 //!
-//! Everything is stock's, except [`plonk::keygen_pk`], [`plonk::create_proof`] and [`plonk::ProvingKey`]. With the
-//! same generator of randomness, a satisfied circuit has stock's proof byte for byte.
+//! Everything is stock's, except [`plonk::keygen_pk`], [`plonk::create_proof`], [`plonk::ProvingKey`] and
+//! [`poly::commitment::Params`]. With the same generator of randomness, a satisfied circuit has stock's proof
+//! byte for byte.
 //!
 //! These sources are compiled against versions 0.3 and 0.4, as a library and as a patch. So values cross to the
 //! prover as integers, whichever `pasta_curves` they come from.
 
 mod convert;
 mod key;
+mod params;
 mod prove;
 mod record;
 #[cfg(test)]
@@ -24,4 +26,16 @@ pub mod plonk {
         key::{ProvingKey, keygen_pk},
         prove::create_proof,
     };
+}
+
+/// Stock's module, with our parameters.
+pub mod poly {
+    pub use halo2_proofs::poly::*;
+
+    /// Stock's module, with our parameters.
+    pub mod commitment {
+        pub use halo2_proofs::poly::commitment::*;
+
+        pub use crate::params::Params;
+    }
 }

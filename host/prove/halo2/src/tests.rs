@@ -11,7 +11,7 @@ use pasta_curves::{EpAffine, EqAffine, Fp};
 use rand::{SeedableRng as _, rngs::StdRng};
 
 use self::circuit::Square;
-use crate::{Prover, plonk};
+use crate::{Prover, key::written, params, plonk};
 
 struct Keys<C: CurveAffine> {
     params: Params<C>,
@@ -141,4 +141,17 @@ fn the_key_crosses_threads_and_foreign_calls_as_stocks_does() {
     fn shared(_: &(impl Clone + Send + Sync + std::panic::UnwindSafe + std::panic::RefUnwindSafe)) {
     }
     shared(&None::<plonk::ProvingKey<EqAffine>>);
+}
+
+#[test]
+fn parameters_are_stocks_over_both_curves() {
+    fn compare<C: CurveAffine>(k: u32) {
+        assert_eq!(
+            written(&params::Params::<C>::new(k)),
+            written(&Params::<C>::new(k))
+        );
+    }
+    [1, 2, 5].into_iter().for_each(compare::<EqAffine>);
+    compare::<EpAffine>(2);
+    assert_eq!(params::file(3), Some(written(&Params::<EqAffine>::new(3))));
 }
