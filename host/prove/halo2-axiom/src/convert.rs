@@ -16,7 +16,7 @@ pub(crate) struct Transcript<'a, C, E, T>(pub(crate) &'a mut T, pub(crate) Phant
 pub(crate) struct Randomness<R>(pub(crate) R);
 
 /// Goes between a type parameter of stock's signatures and the type of BN254 that it stands for.
-#[allow(clippy::expect_used, reason = "`key::circuit` has compared the types")]
+#[allow(clippy::expect_used, reason = "the callers have compared the types")]
 pub(crate) fn cast<To: Any>(value: &impl Any) -> &To {
     <dyn Any>::downcast_ref(value).expect("the curve is BN254")
 }

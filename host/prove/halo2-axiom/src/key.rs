@@ -3,17 +3,18 @@
 use std::sync::Arc;
 
 use aureole_ir::{Backend, CheckedCircuit, Field, Layout, Phases};
-use aureole_kernels::{Affine, Arithmetic, Bn254};
+use aureole_kernels::{Affine, Arithmetic};
 use aureole_openings::{Shplonk, library};
 use aureole_plonk::{Budget, Generators};
 use halo2_axiom::{
+    arithmetic::CurveAffine,
     halo2curves::{
-        bn256::{Bn256, G1Affine},
+        bn256::{Bn256, Fq, G1Affine},
         serde::SerdeObject as _,
     },
     plonk::{Error, ProvingKey},
     poly::{
-        commitment::{self, CommitmentScheme},
+        commitment::{self, CommitmentScheme, Params},
         kzg::{commitment::KZGCommitmentScheme, multiopen::ProverSHPLONK},
     },
 };
@@ -81,13 +82,25 @@ fn checked(pk: &ProvingKey<G1Affine>) -> Result<CheckedCircuit, String> {
     Ok(circuit)
 }
 
-/// `params` is what `Params::write` wrote: stock shows the generators for values in no other way.
+/// Stock shows the generators for values in no other way.
+pub(crate) fn written<'params, C: CurveAffine>(
+    params: &impl Params<'params, C>,
+) -> Result<Vec<u8>, Error> {
+    let mut bytes =
+        Vec::with_capacity(K_BYTES + 2 * params.n() as usize * POINT_BYTES + TAIL_BYTES);
+    params.write(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// `params` is from [`written`].
 pub(crate) fn read(
     circuit: &CheckedCircuit,
     params: Vec<u8>,
     pk: &ProvingKey<G1Affine>,
 ) -> Result<aureole_plonk::ProvingKey<Shplonk>, Error> {
-    let generators = generators(params, circuit.shape().rows as usize)?;
+    let rows = circuit.shape().rows as usize;
+    let generators = points(params, rows)
+        .map(|points| Generators::new(Arithmetic::fastest(), &points[..rows], &points[rows..]))?;
     let values = pk
         .fixed_values()
         .iter()
@@ -107,7 +120,8 @@ pub(crate) fn read(
     })
 }
 
-fn generators(params: Vec<u8>, rows: usize) -> Result<Generators<Bn254>, Error> {
+/// The generators for coefficients, and then those for values.
+pub(crate) fn points(params: Vec<u8>, rows: usize) -> Result<Vec<Affine<Fq>>, Error> {
     if params.len() != K_BYTES + 2 * rows * POINT_BYTES + TAIL_BYTES {
         return Err(invalid(
             "the parameters have another k than the proving key; pass those that `keygen_pk` got",
@@ -118,9 +132,5 @@ fn generators(params: Vec<u8>, rows: usize) -> Result<Generators<Bn254>, Error> 
         .map(|G1Affine { x, y }| Affine { x, y })
         .collect();
     drop(params);
-    Ok(Generators::new(
-        Arithmetic::fastest(),
-        &points[..rows],
-        &points[rows..],
-    ))
+    Ok(points)
 }

@@ -1,12 +1,13 @@
 //! `halo2-axiom` with Aureole's prover.
 //!
 //! Everything is stock's, except [`plonk::create_proof`] and [`plonk::create_proof_from_advice`]. They take stock's
-//! key, from wherever it came, and keep nothing between calls.
+//! key, from wherever it came, and keep nothing between calls. [`plonk::keygen_vk`] makes stock's key faster.
 //!
 //! These sources are compiled as a library and as a patch. `record.rs` is a link to the recorder of `aureole-axiom`.
 
 mod convert;
 mod key;
+mod keygen;
 mod prove;
 mod record;
 #[cfg(test)]
@@ -22,5 +23,8 @@ pub use key::prover;
 pub mod plonk {
     pub use halo2_axiom::plonk::*;
 
-    pub use crate::prove::{create_proof, create_proof_from_advice};
+    pub use crate::{
+        keygen::{keygen_pk2, keygen_vk, keygen_vk_custom},
+        prove::{create_proof, create_proof_from_advice},
+    };
 }

@@ -1,6 +1,6 @@
 //! The two calls that prove, with stock's signatures.
 
-use std::{hash::Hash, marker::PhantomData, mem};
+use std::{any::Any, hash::Hash, marker::PhantomData, mem};
 
 use aureole_ir::{CheckedCircuit, Phases};
 use aureole_kernels::{Arithmetic, Field as _, Wiped};
@@ -12,7 +12,7 @@ use halo2_axiom::{
         ff::WithSmallOrderMulGroup,
     },
     plonk::{self as stock, AdviceColumns, Circuit, ConstraintSystem, Error, ProvingKey},
-    poly::commitment::{self, CommitmentScheme, Params as _},
+    poly::commitment::{self, CommitmentScheme},
     transcript::{EncodedChallenge, TranscriptWrite},
 };
 use rand_core::RngCore;
@@ -21,7 +21,7 @@ use crate::{
     Prover,
     convert::{Randomness, Transcript, cast, invalid, stock_error},
     key,
-    witness::Witness,
+    witness::{EndPhase, Witness},
 };
 
 /// Writes one proof of all circuits, on the rayon pool that the call is made in. All blinding comes from `rng`.
@@ -59,42 +59,46 @@ where
     if circuits.is_empty() || circuits.len() != instances.len() {
         return Err(Error::InvalidInstances);
     }
-    if circuits.len() > 1 && checked.circuit().phases() != Phases::ONE {
+    let is_one_phase = checked.circuit().phases() == Phases::ONE;
+    if circuits.len() > 1 && !is_one_phase {
         return Err(invalid(
             "circuits with challenges or two phases cannot share a proof; prove each alone",
         ));
     }
+    let public = public(&checked, instances)?;
     let mut system = ConstraintSystem::default();
     #[cfg(feature = "circuit-params")]
     let config = ConcreteCircuit::configure_with_params(&mut system, circuits[0].params());
     #[cfg(not(feature = "circuit-params"))]
     let config = ConcreteCircuit::configure(&mut system);
 
-    let mut synthesis = |commit: CommitPhase<'_, Fr>| {
-        let mut waiting = Vec::new();
-        let mut end_phase = |columns| {
-            waiting.push(columns);
-            match waiting.len() == circuits.len() {
-                true => commit(mem::take(&mut waiting)),
-                false => Ok(Vec::new()),
-            }
+    let run = |index: usize, end_phase: EndPhase<'_>| {
+        Witness::new(&checked, instances[index], end_phase).synthesize(
+            &circuits[index],
+            &config,
+            system.constants(),
+        )
+    };
+    // Without challenges the circuits run first. Their cells are then freed before the key is copied.
+    let mut advice = Vec::new();
+    if is_one_phase {
+        let mut keep = |columns| {
+            advice.push(columns);
+            Ok(Vec::new())
         };
-        circuits
-            .iter()
-            .zip(instances)
-            .try_for_each(|(circuit, instance)| {
-                Witness::new(&checked, instance, &mut end_phase).synthesize(
-                    circuit,
-                    &config,
-                    system.constants(),
-                )
-            })
+        (0..circuits.len()).try_for_each(|index| run(index, &mut keep))?;
+    }
+    let mut synthesis = |commit: CommitPhase<'_, Fr>| match is_one_phase {
+        true => commit(mem::take(&mut advice))
+            .map(drop)
+            .map_err(stock_error),
+        false => run(0, &mut |columns| commit(vec![columns])),
     };
     prove::<Scheme, E>(
         &checked,
         params,
         pk,
-        instances,
+        &public,
         &mut synthesis,
         rng,
         transcript,
@@ -155,7 +159,7 @@ where
         &checked,
         params,
         pk,
-        &[instances],
+        &public(&checked, &[instances])?,
         &mut synthesis,
         rng,
         transcript,
@@ -172,17 +176,12 @@ fn logged(circuit: Result<CheckedCircuit, String>) -> Option<CheckedCircuit> {
     circuit.ok()
 }
 
-fn prove<Scheme: CommitmentScheme, E: EncodedChallenge<Scheme::Curve>>(
+/// The instance columns of each circuit, after stock's checks.
+fn public<F: Any>(
     circuit: &CheckedCircuit,
-    params: &Scheme::ParamsProver,
-    pk: &ProvingKey<Scheme::Curve>,
-    instances: &[&[&[Scheme::Scalar]]],
-    synthesis: &mut dyn FnMut(CommitPhase<'_, Fr>) -> Result<(), Error>,
-    rng: impl RngCore,
-    transcript: &mut impl TranscriptWrite<Scheme::Curve, E>,
-) -> Result<(), Error> {
-    let (pk, shape) = (cast::<ProvingKey<G1Affine>>(pk), circuit.shape());
-    let mut public = Vec::new();
+    instances: &[&[&[F]]],
+) -> Result<Vec<Vec<Vec<Fr>>>, Error> {
+    let (shape, mut public) = (circuit.shape(), Vec::new());
     for instance in instances {
         if instance.len() != shape.instance_columns as usize {
             return Err(Error::InvalidInstances);
@@ -198,16 +197,27 @@ fn prove<Scheme: CommitmentScheme, E: EncodedChallenge<Scheme::Curve>>(
             .map(|it| it.iter().map(|value| *cast::<Fr>(value)).collect());
         public.push(columns.collect());
     }
-    let mut written = Vec::new();
-    params.write(&mut written)?;
-    let key = key::read(circuit, written, pk)?;
+    Ok(public)
+}
+
+fn prove<Scheme: CommitmentScheme, E: EncodedChallenge<Scheme::Curve>>(
+    circuit: &CheckedCircuit,
+    params: &Scheme::ParamsProver,
+    pk: &ProvingKey<Scheme::Curve>,
+    public: &[Vec<Vec<Fr>>],
+    synthesis: &mut dyn FnMut(CommitPhase<'_, Fr>) -> Result<(), Error>,
+    rng: impl RngCore,
+    transcript: &mut impl TranscriptWrite<Scheme::Curve, E>,
+) -> Result<(), Error> {
+    let pk = cast::<ProvingKey<G1Affine>>(pk);
+    let key = key::read(circuit, key::written(params)?, pk)?;
     transcript.common_scalar(*cast(&pk.get_vk().transcript_repr()))?;
 
     // The prover's errors cannot carry the circuit's, so that one waits here.
     let mut failure = None;
     let proved = Shplonk::prove_columns(
         &key,
-        &public,
+        public,
         &mut |commit| {
             synthesis(commit).map_err(|error| {
                 failure = Some(error);

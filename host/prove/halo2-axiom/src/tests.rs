@@ -255,3 +255,14 @@ fn gwc_goes_to_stock() {
     )
     .unwrap();
 }
+
+#[test]
+fn keys_are_stocks_byte_for_byte() {
+    let (Keys(params, ours), format) = (Keys::new(Phasing::One, false), SerdeFormat::RawBytes);
+    let stock = halo2_axiom::plonk::keygen_pk2(&params, &square(3), false).unwrap();
+    assert_eq!(ours.to_bytes(format), stock.to_bytes(format));
+    assert_eq!(
+        keygen_vk(&params, &square(3)).unwrap().to_bytes(format),
+        stock.get_vk().to_bytes(format)
+    );
+}

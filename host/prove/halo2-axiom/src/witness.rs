@@ -17,7 +17,7 @@ use rayon::prelude::*;
 use crate::convert::{cast, stock_error};
 
 /// Takes a phase's columns, and returns the challenges that follow it.
-type EndPhase<'a> =
+pub(crate) type EndPhase<'a> =
     &'a mut dyn FnMut(Vec<kernels::Column<Fr>>) -> Result<Vec<Fr>, aureole_plonk::Error>;
 
 pub(crate) struct Witness<'a, F: Field> {
@@ -45,7 +45,10 @@ impl<'a, F: Field> Witness<'a, F> {
             phases,
             instance,
             end_phase,
-            advice: vec![Wiped(vec![None; shape.rows as usize]); shape.advice_columns as usize],
+            advice: (0..shape.advice_columns)
+                .into_par_iter()
+                .map(|_| Wiped(vec![None; shape.rows as usize]))
+                .collect(),
             challenges: vec![Value::unknown(); phases.challenges().len()],
             phase: 0,
             failure: None,
