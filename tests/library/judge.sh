@@ -1,74 +1,179 @@
 #!/usr/bin/env bash
-# Builds programs of this folder without and with the patch, runs both builds, and compares what they print.
-# Times go to standard error. A program's sources are the same in both builds.
+# Judges the libraries and patches by the unchanged code of others. README.md describes each step.
 #
-#   tests/library/judge.sh FOLDER orchard-0.16 orchard-0.15 snark-verifier
-#   tests/library/judge.sh FOLDER small    # unoptimised, for CI
+#   tests/library/judge.sh FOLDER small|bench|zakura|suites|packages
 set -euo pipefail
-root=$(cd "$(dirname "$0")/../.." && pwd)
-mkdir -p "${1:?name a folder to build in, and then the programs}"/{stock,patched,upstream}
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+mkdir -p "${1:?name a folder to build in, and then a step}"
 work=$(cd "$1" && pwd)
-shift
-export CARGO_TARGET_DIR=$work/target
-profile=release
-[[ $* != small ]] || profile=quick
+# shellcheck source=tests/library/workspaces.sh
+. "$root/tests/library/workspaces.sh"
+programs=(orchard-0.16 orchard-0.15 voting sha256 snark-verifier)
 
-for side in stock patched; do
-    cp -RLp "$root/tests/library/." "$work/$side"
-    cat >"$work/$side/Cargo.toml" <<END
-[workspace]
-resolver = "3"
-members = [$(printf '"%s", ' "$@")]
-[profile.release]
-codegen-units = 4
-lto = "off"
-[profile.quick]
-inherits = "dev"
-debug = false
-incremental = false
-[patch.crates-io]
-END
-done
-cd "$work/stock"
-cp "$root/Cargo.lock" .
-manifests=$(cargo metadata --format-version 1 | grep -o '"manifest_path":"[^"]*' | cut -d'"' -f4)
-cp Cargo.lock ../patched
-
-# Makes a folder a git repository, and prints its commit. Equal files give an equal commit, so builds are reused.
-commit() (
-    cd "$1"
-    export GIT_{AUTHOR,COMMITTER}_{NAME=judge,EMAIL=judge@localhost,DATE=2020-01-01T00:00:00Z}
-    export GIT_CONFIG_GLOBAL=/dev/null GIT_DIR=.git GIT_INDEX_FILE=.git/index
-    rm -rf .git && git init -qb main && git add -A && git commit -qm sources && git rev-parse HEAD
-)
-
-# The patches come from a copy of the working tree that differs in one line each: to need no GitHub, stock's
-# repository is a local one, with the crate that was published from the commit that the patch names.
-rm -rf "$work/aureole" && mkdir "$work/aureole"
-tar -C "$root" -cf - --exclude target Cargo.toml host/prove plugins/{ir,sdk,axiom} | tar -C "$work/aureole" -xf -
-cd "$work/patched"
-for patch in "$work"/aureole/host/prove/patch/*/Cargo.toml; do
-    field() { grep -o "$1 = \"[^\"]*" "$patch" | cut -d'"' -f2; }
-    name=$(field ^name) version=$(field ^version) rev=$(field rev)
-    manifest=$(grep -F "/$name-$version/" <<<"$manifests") || continue
-    cp -Rp "${manifest%/*}" ../upstream
-    upstream=$work/upstream/$name-$version
-    grep -q "$rev" "$upstream/.cargo_vcs_info.json" || { echo "$name $version is not from $rev" >&2; exit 1; }
-    sed -i.shipped "s|$(field git)|file://$upstream|; s|$rev|$(commit "$upstream")|" "$patch"
-    echo "$name-${version//./-} = { package = '$name', version = '$version', git = 'file://$work/aureole' }" >>Cargo.toml
-done
-commit "$work/aureole" >/dev/null
-
-for side in patched stock; do
-    cd "$work/$side"
-    cargo build --profile $profile
-    for program; do
-        echo "$program, $side:" >&2
-        cp "$CARGO_TARGET_DIR/$profile/${program//./-}" "$program.bin"
-        "./$program.bin" $side >"$program.out"
+# build SIDE [--release]. voting-circuits asks for a newer Rust than it needs.
+build() {
+    local profile=${2:---debug}
+    cd "$work/$1"
+    cargo build --workspace --examples --ignore-rust-version "${@:2}"
+    mkdir -p bin
+    for manifest in */Cargo.toml; do
+        local program=${manifest%/*}
+        local file=$CARGO_TARGET_DIR/${profile#--}/examples/${program//./-}
+        [[ ! -f $file ]] || cp "$file" "bin/$program"
     done
-done
-for program; do
-    cmp "$work/stock/$program.out" "$work/patched/$program.out"
-    echo "$program: both builds print the same $(wc -c <"$work/stock/$program.out") bytes"
-done
+}
+
+# run SIDE PROGRAM [ARGUMENT]
+run() {
+    cd "$work/$1"
+    local log=$2${3:+-$3}.log
+    PARAMS_DIR=$work/params "bin/$2" "$1" "${@:3}" >"$log" 2>&1 || { tail -n 30 "$log" >&2; exit 1; }
+}
+
+# compare PROGRAM [LOG]: the lines that begin with "same" must be stock's.
+compare() {
+    grep ^same "$work/stock/$1.log" | cmp - <(grep ^same "${2:-$work/patched/$1.log}")
+}
+
+# table PROGRAM [LOG]: rows of Markdown with our figures, the other's, and the ratios.
+table() {
+    awk -F'\t' -v program="$1" '
+        $1 != "measured" { next }
+        NR == FNR { clock[$2] = $3; processor[$2] = $4; peak[$2] = $5; next }
+        clock[$2] > 0 { printf "| %s: %s | %.3g / %.3g | **%.2f** | %.2f | %d / %d |\n",
+            program, $2, $3, clock[$2], $3 / clock[$2], $4 / processor[$2], $5, peak[$2] }
+    ' "${2:-$work/stock/$1.log}" "$work/patched/$1.log"
+}
+
+whole_workspaces() {
+    stock_workspace small "${programs[@]}"
+    for crate in orchard-0.16 orchard-0.15 voting-circuits-0.14 halo2-base-0.5 halo2-ecc-0.5; do add_suite $crate; done
+    # These two need a dependency from git, which the published crate does not name.
+    tee suites/halo2-base-0.5/src/poseidon/hasher/tests/{compatibility,hasher}.rs </dev/null
+    # The one size that its makers chose for their own CI.
+    cp suites/halo2-ecc-0.5/configs/secp256k1/bench_ecdsa{.t,}.config
+    skip_optimising
+    patched_workspace
+}
+
+# snark-verifier starts `solc`, and its contracts name this version.
+install_solc() {
+    npm install --silent --ignore-scripts --prefix "$work/solc" solc@0.8.19
+    cat >"$work/solc/solc" <<'END'
+#!/bin/sh
+cd "${0%/*}" && cat >v.sol && node_modules/.bin/solcjs --bin v.sol >&2 && cat v_sol_*.bin
+END
+    chmod +x "$work/solc/solc"
+    PATH=$work/solc:$PATH
+}
+
+# suite PROGRAM [ARGUMENTS]: its tests must pass, and our prover must make all their proofs.
+suite() {
+    cd "$work/patched"
+    PARAMS_DIR=$work/params cargo test --release --workspace --ignore-rust-version --test "$1" -- "${@:2}" >"$1.log" 2>&1 || { tail -n 60 "$1.log" >&2; exit 1; }
+    if grep prover=stock "$1.log" || ! grep -q prover=aureole "$1.log"; then
+        echo "$1 did not use our prover" >&2 && exit 1
+    fi
+    echo "$1: $(grep -o '[0-9]* passed' "$1.log"), $(grep -c prover=aureole "$1.log") calls of our prover"
+}
+
+# Each crate of a program keeps exactly the features that it has without the patch.
+keeps_features() {
+    tree() {
+        cargo tree -q --manifest-path "$work/$1/$2/Cargo.toml" -e normal,no-proc-macro --prefix none -f '{p} {f}' |
+            sed -E 's/ \([^)]*\)//g; /^halo2(_proofs|-axiom) /d' | sort -u
+    }
+    tree stock "$1" >"$work/features"
+    if tree patched "$1" | comm -23 "$work/features" - | grep .; then
+        echo "the patch changes the features of these crates of $1" >&2 && exit 1
+    fi
+}
+
+step_small() {
+    stock_workspace small
+    patched_workspace
+    keeps_features small
+    for side in patched stock; do
+        build $side
+        run $side small
+    done
+    compare small
+}
+
+step_bench() {
+    whole_workspaces
+    install_solc
+    for side in patched stock; do build $side --release; done
+    echo '| call | seconds, patched / stock | ratio | of processor time | peak so far, MiB |'
+    for program in "${programs[@]}"; do
+        for side in patched stock; do run $side "$program"; done
+        compare "$program"
+        table "$program"
+    done
+}
+
+step_zakura() {
+    cd "$work/stock/zakura"
+    for backend in halo2 sensei; do
+        cargo build --release --features $backend
+        "$CARGO_TARGET_DIR/release/zakura" >$backend.log 2>&1
+        echo "Beside Zakura's backend $backend:"
+        table orchard-0.16 $backend.log
+    done
+}
+
+step_suites() {
+    whole_workspaces
+    install_solc
+    for program in "${programs[@]}"; do keeps_features "$program"; done
+    build patched --release
+    run patched snark-verifier
+    for program in small snark-verifier; do run patched $program flat; done
+    for orchard in orchard-0-16 orchard-0-15; do
+        suite $orchard-builder
+        suite $orchard-lib circuit::tests pczt::tests builder::tests
+    done
+    suite voting-circuits-0-14-lib --include-ignored prove:: prove_error::
+    suite halo2-base-0-5-lib
+    suite halo2-ecc-0-5-lib assert_eq bench_secp256k1_ecdsa
+}
+
+# Makes a workspace of the unpacked packages, in which `small` has the library in place of halo2_proofs.
+packaged_workspace() {
+    rm -rf "$work/packaged" "$CARGO_TARGET_DIR/package" && mkdir "$work/packaged" && cd "$work/packaged"
+    for crate in plugins/ir host/prove/{kernels,plonk,openings,halo2,halo2-0.3,halo2-axiom}; do
+        cargo package -q --allow-dirty --no-verify --exclude-lockfile --manifest-path "$root/$crate/Cargo.toml"
+    done
+    cp -RLp "$root"/tests/library/{small,measure} "$root/Cargo.lock" .
+    sed -i.old 's/^halo2_proofs.*/halo2_proofs = { package = "aureole-halo2", version = "*" }/' small/Cargo.toml
+    printf '%s\n' '[workspace]' 'resolver = "3"' 'members = ["small", "aureole-*"]' \
+        '[profile.dev]' 'debug = false' 'incremental = false' '[patch.crates-io]' >Cargo.toml
+    for file in "$CARGO_TARGET_DIR"/package/*.crate; do
+        # Packages have one fixed date, by which cargo would miss a change.
+        tar -xmf "$file"
+        crate=$(basename "$file" .crate)
+        echo "${crate%-*}.path = '$crate'" >>Cargo.toml
+    done
+}
+
+other_targets() {
+    export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc
+    cargo build -p judge-small --examples --target aarch64-unknown-linux-gnu --target wasm32-wasip1
+    qemu-aarch64 -L /usr/aarch64-linux-gnu "$CARGO_TARGET_DIR/aarch64-unknown-linux-gnu/debug/examples/small" patched >arm.log
+    node "$root/tests/library/wasi.mjs" "$CARGO_TARGET_DIR/wasm32-wasip1/debug/examples/small.wasm" patched >wasm.log
+    for log in arm.log wasm.log; do compare small $log; done
+}
+
+step_packages() {
+    hash qemu-aarch64 aarch64-linux-gnu-gcc node ||
+        { echo "On Debian, run: sudo apt-get install qemu-user gcc-aarch64-linux-gnu nodejs" >&2; exit 1; }
+    rustup target add aarch64-unknown-linux-gnu wasm32-wasip1
+    stock_workspace small
+    build stock
+    run stock small
+    packaged_workspace
+    other_targets
+    cargo test --lib -p 'aureole-halo2*'
+}
+
+"step_${2:?name a step}"

@@ -1,4 +1,4 @@
-//! Prints a small circuit's proof, made with a seeded generator.
+//! Prints a small circuit's proofs, made with a seeded generator: without tables, and with them.
 
 mod circuit;
 
@@ -13,18 +13,26 @@ use rand::{SeedableRng as _, rngs::StdRng};
 fn main() -> Result<(), Error> {
     let (params, circuit) = (Params::<EqAffine>::new(4), circuit::Square::of(3));
     let key = keygen_pk(&params, keygen_vk(&params, &circuit)?, &circuit)?;
-    let (rng, mut proof) = (
-        StdRng::seed_from_u64(7),
-        Blake2bWrite::init(std::io::stdout()),
-    );
-    measure::call("proof", 1, || {
+    let mut rng = StdRng::seed_from_u64(7);
+    let mut prove = || {
+        let mut proof = Blake2bWrite::init(Vec::new());
         create_proof(
             &params,
             &key,
             &[circuit],
             &[&[&[9.into()]]],
-            rng,
+            &mut rng,
             &mut proof,
         )
-    })
+        .unwrap();
+        proof.finalize()
+    };
+    println!(
+        "same: {:x?}",
+        measure::call("two proofs", 2, || [prove(), prove()])
+    );
+    if measure::has_argument("flat") {
+        measure::memory_is_flat(prove);
+    }
+    Ok(())
 }

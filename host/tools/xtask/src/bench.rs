@@ -41,6 +41,8 @@ enum Verb {
         /// Measure only these circuits, and write no page
         cases: Vec<String>,
     },
+    /// Time and memory of published crates with the patch, compared with the same crates without it
+    Library,
     #[command(flatten)]
     One(Bench),
 }
@@ -156,6 +158,10 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let benches = match &options.verb {
         Some(Verb::Page) => return page::Page::kept(workspace)?.write(workspace),
         Some(Verb::Prove { cases }) => return prove(workspace, cases),
+        Some(Verb::Library) => {
+            let mut judge = Command::new(workspace.join("tests/library/judge.sh"));
+            return shell::run(judge.arg(workspace.join("target/library")).arg("bench"));
+        }
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),
     };
