@@ -17,14 +17,14 @@ pub struct Limits {
     pub columns_max: u32,
     /// Selectors. 256: halo2 compares every pair row by row, which takes half a second at k = 14.
     pub selectors_max: u32,
-    /// Queries of all kinds. 2,048: each is an evaluation of 32 bytes in every proof, and halo2
-    /// finds one by walking the list.
+    /// Queries of all kinds. 8,192: each is an evaluation of 32 bytes in every proof, and halo2
+    /// finds one by walking the list. Keccak circuits have thousands.
     pub queries_max: u32,
-    /// Gates. 1,024: names are interned for the life of the process.
+    /// Gates. 8,192: the Keccak of zkevm-hashes makes a gate for each cell that it queries.
     pub gates_max: u32,
-    /// Constraints of all gates. 4,096: each is a pass over the extended domain.
+    /// Constraints of all gates. 16,384: each is a pass over the extended domain.
     pub constraints_max: u32,
-    /// Lookups. 64: each costs five columns and two sorts.
+    /// Lookups. 512: each costs five columns and two sorts. Keccak circuits have over 200.
     pub lookups_max: u32,
     /// Columns of one lookup. 32: the widest table of the gadget crates has 3.
     pub lookup_columns_max: u32,
@@ -70,6 +70,11 @@ pub struct Limits {
 // === impl Limits ===
 
 impl Limits {
+    /// Queries of one column: 2,048 by default. halo2's verifier interpolates through them in cubic time.
+    pub(crate) fn column_queries_most(&self) -> u32 {
+        (self.queries_max / 4).max(2_048)
+    }
+
     /// The largest degree that any circuit may have; its domain is looked at once it is known.
     pub(crate) fn degree_most(&self) -> u32 {
         self.degree_max.max(self.degree_small_max)
@@ -82,10 +87,10 @@ impl Default for Limits {
             k_max: 14,
             columns_max: 512,
             selectors_max: 256,
-            queries_max: 2_048,
-            gates_max: 1_024,
-            constraints_max: 4_096,
-            lookups_max: 64,
+            queries_max: 8_192,
+            gates_max: 8_192,
+            constraints_max: 16_384,
+            lookups_max: 512,
             lookup_columns_max: 32,
             expressions_max: 65_536,
             expanded_max: 262_144,

@@ -175,9 +175,23 @@ fn too_many_queries_are_refused() {
         circuit
             .constraint_system
             .advice_queries
-            .resize(3_000, query(0, 0));
+            .resize(8_193, query(0, 0));
     });
-    assert_refused(&refusal, "ir.size", &["queries", "limit of 2048"]);
+    assert_refused(&refusal, "ir.size", &["queries", "limit of 8192"]);
+}
+
+#[test]
+fn too_many_rotations_of_one_column_are_refused() {
+    let refusal = refusal(|circuit| {
+        circuit.k = 14;
+        let queries = &mut circuit.constraint_system.advice_queries;
+        queries.extend((10..2_059).map(|rotation| query(0, rotation)));
+    });
+    assert_refused(
+        &refusal,
+        "ir.size",
+        &["queries of advice column 0", "limit of 2048"],
+    );
 }
 
 #[test]
@@ -417,20 +431,20 @@ fn too_many_nodes_gates_constraints_and_lookups_are_refused() {
     );
     let gates = refusal(|circuit| {
         let gate = circuit.constraint_system.gates[0].clone();
-        circuit.constraint_system.gates.resize(1_025, gate);
+        circuit.constraint_system.gates.resize(8_193, gate);
     });
-    assert_refused(&gates, "ir.size", &["gates", "limit of 1024"]);
+    assert_refused(&gates, "ir.size", &["gates", "limit of 8192"]);
     let constraints = refusal(|circuit| {
         let constraints = &mut circuit.constraint_system.gates[0].constraints;
         let constraint = constraints[0].clone();
-        constraints.resize(4_097, constraint);
+        constraints.resize(16_385, constraint);
     });
-    assert_refused(&constraints, "ir.size", &["constraints", "limit of 4096"]);
+    assert_refused(&constraints, "ir.size", &["constraints", "limit of 16384"]);
     let lookups = refusal(|circuit| {
         let lookup = circuit.constraint_system.lookups[0].clone();
-        circuit.constraint_system.lookups.resize(65, lookup);
+        circuit.constraint_system.lookups.resize(513, lookup);
     });
-    assert_refused(&lookups, "ir.lookup", &["lookups", "limit of 64"]);
+    assert_refused(&lookups, "ir.lookup", &["lookups", "limit of 512"]);
 }
 
 #[test]

@@ -30,8 +30,6 @@ pub(crate) const PANIC_MESSAGE_MAX: usize = 512;
 pub fn circuit_limits(k_max: u32) -> Limits {
     Limits {
         k_max,
-        // Keccak circuits have over 200.
-        lookups_max: 512,
         // The circuit's bytes bound these three.
         fixed_cells_max: u32::MAX,
         selector_rows_max: u32::MAX,

@@ -111,6 +111,17 @@ pub(super) fn queries(circuit: &Circuit, rows: &Rows, limits: &Limits) -> Result
                 ));
             }
         }
+        let mut queried = Vec::from_iter(list.iter().map(|query| query.column));
+        queried.sort_unstable();
+        if let Some(most @ [column, ..]) = queried.chunk_by(u32::eq).max_by_key(|same| same.len()) {
+            let item = format!("queries of {kind} column {column}");
+            at_most(
+                refusal::SIZE,
+                &item,
+                count(most).into(),
+                limits.column_queries_most(),
+            )?;
+        }
     }
     Ok(())
 }
