@@ -84,6 +84,12 @@ async fn forge_tests_and_deploys_the_project_and_viem_spends_its_nullifier_once(
 
     let tested = output(forge(&app)?.args(["test", "--via-ir"]))?;
     assert!(tested.contains("5 passed; 0 failed"), "{tested}");
+    // A script holds the verifier's code and more, so it must not count as a contract.
+    let sizes = output(forge(&app)?.args(["build", "--sizes"]))?;
+    assert!(
+        sizes.contains("| App ") && !sizes.contains("| Deploy "),
+        "{sizes}"
+    );
     let deploy = ["script", "script/Deploy.s.sol", "--broadcast", "--unlocked"];
     output(
         forge(&app)?
