@@ -38,8 +38,8 @@ pub use batch::{
 pub use bill::{Bill, BillLine};
 pub use check::{Cell, CheckReport, CheckRequest, Failure, Region};
 pub use circuit::{
-    Circuit, CircuitRequest, CircuitState, ConstraintFormula, Contract, ContractCost, Drawing,
-    Lint, LookupFormula, NamedRegions, PublicInput, Shape,
+    Circuit, CircuitRequest, CircuitSetup, CircuitState, ConstraintFormula, Contract, ContractCost,
+    Drawing, Lint, LookupFormula, NamedRegions, PublicInput, Shape,
 };
 pub use explain::{Estimate, Explanation, TaskEvent, Wait};
 pub use health::{Check, Health, Live};

@@ -81,8 +81,9 @@ pub(crate) struct Manifest {
 pub(crate) struct Kzg {
     /// SHA-256 of the ceremony's parameters in halo2's own form, for the circuit's number of rows.
     pub(crate) params_digest: String,
-    /// The chain whose contracts verify the proof.
-    pub(crate) proof_for: Chain,
+    /// The chain whose contracts verify the proof, if any can.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) proof_for: Option<Chain>,
 }
 
 /// A chain whose contracts can verify proofs.

@@ -235,9 +235,13 @@ pub(crate) fn circuit(circuit: &rest::Circuit) {
         );
         fact("degree", Some(shape.degree));
     }
+    let gates = circuit.gates.chunk_by(String::eq).map(|same| match same {
+        [name, _, ..] => format!("{name} ({} times)", same.len()),
+        _ => same.concat(),
+    });
     fact(
         "gates",
-        (!circuit.gates.is_empty()).then(|| circuit.gates.join(", ")),
+        (!circuit.gates.is_empty()).then(|| Vec::from_iter(gates).join(", ")),
     );
     for input in &circuit.public_inputs {
         let (name, column, rows) = (&input.name, input.column, input.rows);
@@ -252,8 +256,8 @@ pub(crate) fn circuit(circuit: &rest::Circuit) {
     );
     fact("digest", circuit.circuit_digest.as_deref());
     fact("key", circuit.key_digest.as_deref());
-    let forgeable = circuit.contract.as_ref().filter(|cost| cost.forgeable);
-    fact("warning", forgeable.map(|_| FORGEABLE));
+    fact("backend", circuit.setup.as_ref().map(|it| &it.backend));
+    fact("warning", circuit.is_forgeable().then_some(FORGEABLE));
     let trusted = aureole_client::ceremony::trusted(&circuit.params);
     fact("warning", trusted.as_deref().map(trusted_ceremony));
     lints(&circuit.lints);

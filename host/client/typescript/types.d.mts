@@ -201,6 +201,8 @@ export interface Circuit {
   regions?: NamedRegions[];
   /** When it was registered. */
   registered_at: string;
+  /** Its ceremony's parameters, if it needs any and has no contract. */
+  setup?: CircuitSetup;
   /** k, columns, degree, rows. */
   shape?: Shape;
   /** Its state. */
@@ -238,6 +240,16 @@ export interface CircuitRequest {
   params?: Sent;
   /** The plugin. */
   plugin: PluginRef;
+}
+
+/** The parameters that a circuit's proofs depend on. */
+export interface CircuitSetup {
+  /** The proof system, such as `halo2-kzg-poseidon`. */
+  backend: string;
+  /** Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs. */
+  forgeable: boolean;
+  /** SHA-256 of the ceremony's parameters. */
+  params_digest: string;
 }
 
 /**

@@ -211,7 +211,9 @@ async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them() -
         let submitted = node.client()?.submit(&request).await?;
         node.done(&submitted.id).await
     };
-    let proved = prove(2).await?.public_inputs.context("no public inputs")?;
+    let proved = prove(2).await?;
+    assert!(proved.proof.context("no proof")?.forgeable);
+    let proved = proved.public_inputs.context("no public inputs")?;
     assert_eq!(json!(proved), json!({"power": element(32)}));
     let refused = prove(16).await.expect_err("16 is not below 16");
     assert!(format!("{refused:?}").contains("witness.lookup"));
@@ -227,6 +229,40 @@ async fn proofs_of_a_node_without_a_ceremony_say_that_anybody_can_forge_them() -
     assert!(contract.text()?.contains("anybody can forge"));
     let source = fs::read_to_string(folder.join("Verifier.sol"))?;
     assert!(source.contains("contract ForgeableHalo2Verifier {"));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_proof_with_the_poseidon_transcript_verifies_everywhere_but_has_no_contract()
+-> anyhow::Result<()> {
+    let (folder, node) = (tempfile::tempdir()?, Node::start()?);
+    let folder = folder.path();
+    node.upload(fixture("power")?).await?;
+    fs::copy(fixture_path("power")?, folder.join("plugin.wasm"))?;
+    fs::write(folder.join("input.json"), r#"{"secret": 2}"#)?;
+    let at_node = |line: &str| cli::aureole(Some(node.url()), folder, line.split(' '));
+    let circuit = at_node("circuit show power --output json")?.json()?;
+    assert_eq!(circuit["setup"]["backend"], "halo2-kzg-poseidon");
+    let key = circuit["key_digest"].as_str().context("no key")?;
+
+    for plugin in ["power", "--local plugin.wasm"] {
+        for (flag, path) in [("-o", "proof"), ("--file", "proof.json")] {
+            let said =
+                at_node(&format!("prove {plugin} --input input.json {flag} {path}"))?.text()?;
+            assert!(!said.contains("contract"), "{said}");
+            assert_eq!(
+                run(folder, &format!("verify {path} --key {key}"))?["valid"],
+                true
+            );
+            let verdict = at_node(&format!("verify {path} --on-node"))?.text()?;
+            assert!(verdict.starts_with("valid\n"), "{verdict}");
+        }
+        assert!(!folder.join("proof/calldata.hex").exists());
+    }
+    for plugin in ["power", "plugin.wasm"] {
+        let refused = at_node(&format!("circuit contract {plugin} -o Verifier.sol"))?.stderr;
+        assert!(refused.contains("need the Keccak transcript"), "{refused}");
+    }
     Ok(())
 }
 

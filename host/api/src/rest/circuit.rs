@@ -91,9 +91,41 @@ pub struct Circuit {
     /// The cost of the Ethereum contract that verifies its proofs. Missing if no contract can.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contract: Option<ContractCost>,
+    /// Its ceremony's parameters, if it needs any and has no contract.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub setup: Option<CircuitSetup>,
     /// Why it was rejected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<Problem>,
+}
+
+impl Circuit {
+    /// SHA-256 of its ceremony's parameters, if it needs any.
+    #[must_use]
+    pub fn params_digest(&self) -> Option<&str> {
+        let of_contract = self.contract.as_ref().map(|it| &*it.params_digest);
+        of_contract.or(self.setup.as_ref().map(|it| &*it.params_digest))
+    }
+
+    /// Whether its keys were made with the parameters of `--unsafe-setup`.
+    #[must_use]
+    pub fn is_forgeable(&self) -> bool {
+        self.contract.as_ref().is_some_and(|it| it.forgeable)
+            || self.setup.as_ref().is_some_and(|it| it.forgeable)
+    }
+}
+
+/// The parameters that a circuit's proofs depend on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+pub struct CircuitSetup {
+    /// The proof system, such as `halo2-kzg-poseidon`.
+    pub backend: String,
+    /// SHA-256 of the ceremony's parameters.
+    #[cfg_attr(feature = "schema", schemars(regex(pattern = form::DIGEST)))]
+    pub params_digest: String,
+    /// Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs.
+    pub forgeable: bool,
 }
 
 /// A contract's cost on Ethereum, and the parameters that its proofs depend on.

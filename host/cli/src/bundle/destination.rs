@@ -50,7 +50,7 @@ impl Destination {
     }
 
     /// Says what was written, and how to use it.
-    pub(crate) fn announce(&self, is_for_evm: bool) {
+    pub(crate) fn announce(&self, has_contract: bool) {
         let Some(path) = self.path() else { return };
         if self.is_page() {
             return print::line(format_args!(
@@ -59,7 +59,7 @@ impl Destination {
             ));
         }
         print::written(path);
-        if is_for_evm && self.out.is_some() {
+        if has_contract && self.out.is_some() {
             print::call(path);
         }
     }

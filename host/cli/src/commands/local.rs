@@ -48,6 +48,12 @@ pub(crate) async fn run(
             "contracts on Ethereum verify the proofs of {plugin}: make them with `aureole plugin \
              prove --for evm`"
         ),
+        // The flag also chooses the build of a crate for both fields.
+        (None, Some(Chain::Evm)) if circuit.backend.transcript().is_some() => {
+            print::remark(format_args!(
+                "warning: no contract can verify the proofs of {plugin}: contracts need the Keccak transcript"
+            ))
+        }
         (None, Some(Chain::Evm)) => bail!(
             "the proofs of {plugin} are not for Ethereum: build the plugin with `--for evm`, or \
              leave that flag out"
@@ -133,9 +139,17 @@ pub(crate) async fn run(
         calldata = Some(format!("0x{}", hex::encode(bytes)));
         manifest.kzg = Some(Kzg {
             params_digest: contract.params_digest.clone(),
-            proof_for: Chain::Evm,
+            proof_for: Some(Chain::Evm),
+        });
+    } else if let Some(setup) = prepared.report.setup {
+        document["params_digest"] = json!(setup.params_digest);
+        manifest.kzg = Some(Kzg {
+            params_digest: setup.params_digest,
+            proof_for: None,
         });
     }
+    let words = proved.public_inputs.len() as u64 / 32;
+    let fits = contract.map(|it| check_contract(it.code_bytes, it.code_bytes_max, words));
     if to.path().is_some() {
         let bundle = Bundle {
             manifest,
@@ -158,27 +172,23 @@ pub(crate) async fn run(
         print::line(statement.order.pretty(document).unwrap_or_default());
         // Scripts read standard output as JSON.
         stated.iter().for_each(print::remark);
-        to.announce(contract.is_some());
+        to.announce(matches!(fits, Some(Ok(()))));
     })?;
-    let words = proved.public_inputs.len() as u64 / 32;
-    if let Some(Err(problem)) =
-        contract.map(|it| check_contract(it.code_bytes, it.code_bytes_max, words))
-    {
+    if let Some(Err(problem)) = fits {
         print::remark(format_args!("warning: {}", problem.detail));
     }
     Ok(())
 }
 
-/// Writes a bundle as one file, with the plugin's claim and, for Ethereum, the verifying key.
+/// Writes a bundle as one file, with the plugin's claim and, with KZG, the verifying key.
 async fn write_file(recorded: &Recorded, bundle: Bundle, to: &Destination) -> anyhow::Result<()> {
-    let (recording, is_for_evm) = (&recorded.recording, bundle.manifest.kzg.is_some());
+    let (recording, is_kzg) = (&recorded.recording, bundle.manifest.kzg.is_some());
     let mut whole = bundle.into_file();
     whole.presentation = Presentation::of_schema(&recorded.description().params_schema);
     whole.ceremony = ceremony::named(&recording.params).map(str::to_owned);
-    if is_for_evm {
+    if is_kzg {
         let verifier = &recorded.host.bench.verifier;
-        let contract = verifier.contract(&recording.digest).await?;
-        whole.verifying_key = Some(Bytes(contract.verifying_key));
+        whole.verifying_key = verifier.key_for_file(&recording.digest).await?.map(Bytes);
     }
     to.write_file(whole.write()?.as_bytes())
 }

@@ -10,8 +10,10 @@ use aureole_proof_file::ProofFile;
 use super::{Context, local, read_json, task};
 use crate::arguments::{Deadline, Output, Prove};
 use crate::bundle::{Bundle, Chain, Destination, Kzg, Manifest};
+use crate::host::check_contract;
 use crate::inputs::{self, Inputs, Lines};
 use crate::order::InputOrder;
+use crate::print;
 
 /// How long `--example` waits for a plugin that is still being inspected.
 const EXAMPLE_WAIT: Duration = Duration::from_secs(30);
@@ -90,7 +92,7 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     let for_evm = proof.is_some_and(|proof| proof.calldata.is_some());
     if options.chain.is_some() && !for_evm {
         bail!(
-            "the proof of task {} is not for Ethereum: build the plugin with `--for evm` and publish it",
+            "the proof of task {} is not for Ethereum: build the plugin with `--for evm` and the Keccak transcript, and publish it",
             task.id
         );
     }
@@ -106,9 +108,23 @@ pub(crate) async fn run(context: &Context, options: Prove) -> anyhow::Result<()>
     } else if options.to.path().is_some() {
         download(&client, &task.id, &options.to).await?;
     }
+    let fits = match &task.circuit {
+        Some(circuit) if for_evm && context.output == Output::Text => {
+            let circuit = client.circuit(circuit, Duration::ZERO).await?;
+            let proof_bytes = circuit.proof_bytes.unwrap_or(0);
+            circuit.contract.map(|it| {
+                let words = it.calldata_bytes.saturating_sub(proof_bytes) / 32;
+                check_contract(it.code_bytes, it.code_bytes_max, words)
+            })
+        }
+        _ => None,
+    };
     task::show(context, task).await?;
     if context.output == Output::Text {
-        options.to.announce(for_evm);
+        options.to.announce(matches!(fits, Some(Ok(()))));
+    }
+    if let Some(Err(problem)) = fits {
+        print::remark(format_args!("warning: {}", problem.detail));
     }
     Ok(())
 }
@@ -146,6 +162,10 @@ pub(super) async fn download(
     };
     let downloaded = client.bundle(task).await?;
     let order = InputOrder::of_view(&downloaded.circuit);
+    let kzg = downloaded.circuit.params_digest().map(|digest| Kzg {
+        params_digest: digest.to_owned(),
+        proof_for: downloaded.circuit.contract.as_ref().map(|_| Chain::Evm),
+    });
     let public_inputs = downloaded.task.public_inputs.unwrap_or_default();
     let mut manifest = Manifest::new(
         downloaded.circuit.plugin.unwrap_or_default(),
@@ -158,10 +178,7 @@ pub(super) async fn download(
     );
     manifest.order = order;
     manifest.revoked = downloaded.revoked;
-    manifest.kzg = downloaded.circuit.contract.map(|contract| Kzg {
-        params_digest: contract.params_digest,
-        proof_for: Chain::Evm,
-    });
+    manifest.kzg = kzg;
     let bundle = Bundle {
         manifest,
         circuit: downloaded.circuit_bytes.into(),

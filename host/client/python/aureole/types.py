@@ -233,6 +233,8 @@ class Circuit(Document):
     """Its named regions in the order of their rows: the 64 names with the most rows."""
     registered_at: str
     """When it was registered."""
+    setup: CircuitSetup | None
+    """Its ceremony's parameters, if it needs any and has no contract."""
     shape: Shape | None
     """k, columns, degree, rows."""
     state: CircuitState
@@ -270,6 +272,17 @@ class CircuitRequest(_CircuitRequestRequired, total=False):
 
     params: Any | None
     """Its parameters. Default: the plugin's own."""
+
+
+class CircuitSetup(Document):
+    """The parameters that a circuit's proofs depend on."""
+
+    backend: str
+    """The proof system, such as `halo2-kzg-poseidon`."""
+    forgeable: bool
+    """Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs."""
+    params_digest: str
+    """SHA-256 of the ceremony's parameters."""
 
 
 class ClusterMember(Document):

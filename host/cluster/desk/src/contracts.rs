@@ -19,8 +19,13 @@ impl Handle<GetContract> for Desk {
     ) -> Result<rest::Contract, Problem> {
         let facts = self.ready_facts(caller, &circuit)?;
         let record = self.circuit_record(caller, &circuit)?;
-        if self.circuit_view(&record).await?.contract.is_none() {
-            let detail = format!("contracts cannot verify the proofs of circuit {circuit}");
+        let view = self.circuit_view(&record).await?;
+        if view.contract.is_none() {
+            let backend = view.setup.as_ref().map_or("halo2-ipa", |it| &it.backend);
+            let detail = format!(
+                "contracts cannot verify the proofs of circuit {circuit}: it is for {backend}, and they need \
+                 the Keccak transcript over BN254"
+            );
             return Err(Problem::new(codes::circuit::NO_CONTRACT, detail));
         }
         let written = self.verifications.contract(&caller.tenant, &facts);
@@ -104,15 +109,11 @@ impl Desk {
     }
 }
 
-/// Whether a circuit's keys were made with the parameters of `--unsafe-setup`.
-pub(super) fn is_forgeable(circuit: &rest::Circuit) -> bool {
-    circuit.contract.as_ref().is_some_and(|cost| cost.forgeable)
-}
-
 /// Returns the field of a circuit's public inputs.
 pub(super) fn field(circuit: &rest::Circuit) -> Field {
-    match circuit.contract {
-        Some(_) => Field::Bn254Scalar,
-        None => Field::PallasBase,
+    match (&circuit.contract, &circuit.setup) {
+        (None, None) => Field::PallasBase,
+        (_, Some(setup)) if setup.backend == "midnight" => Field::Bls12381Scalar,
+        _ => Field::Bn254Scalar,
     }
 }

@@ -12,7 +12,7 @@ use aureole_store::DepotError;
 use aureole_verbs::{Blob, Caller, GetProof, GetProofFile, GetReceipt, GetTask, Perform};
 use aureole_worker_engine::together;
 
-use super::{Desk, Handle, blocking, contracts::is_forgeable, storage};
+use super::{Desk, Handle, blocking, storage};
 
 /// Size of the cache. An application fetches many files of a few circuits.
 const KEPT_MAX: usize = 8;
@@ -74,7 +74,7 @@ impl Handle<GetProofFile> for Desk {
         );
         file.verifying_key.clone_from(&shared.verifying_key);
         file.inputs = view.inputs;
-        file.forgeable = is_forgeable(&view);
+        file.forgeable = view.is_forgeable();
         file.ceremony = ceremony::named(&view.params).map(str::to_owned);
         file.params = Some(view.params);
         file.presentation = self.presentation(&record.plugin).await?;
@@ -145,14 +145,15 @@ impl Desk {
             CircuitBytes::compressed(together::split(&bytes).1)
         });
         let circuit = circuit.await?;
-        let verifying_key = match (&view.verifying_key, &view.contract) {
+        let verifying_key = match (&view.verifying_key, view.params_digest()) {
             (Some(stored), _) => {
                 let damaged = |error| storage(&error, "the stored verifying key is damaged");
                 Some(hex::decode(stored).map_err(damaged)?)
             }
             (None, Some(_)) => {
-                let contract = self.verifications.contract(&caller.tenant, facts).await?;
-                Some(contract.verifying_key)
+                self.verifications
+                    .key_for_file(&caller.tenant, facts)
+                    .await?
             }
             (None, None) => None,
         };

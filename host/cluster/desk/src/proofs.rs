@@ -9,7 +9,7 @@ use aureole_ledger::Digest;
 use aureole_verbs::{Blob, Caller, GetProof, VerifyProof};
 use bytes::Bytes;
 
-use super::contracts::{field, is_forgeable};
+use super::contracts::field;
 use super::{Desk, Handle, storage};
 
 /// Proofs are a few kilobytes; a circuit with a thousand columns stays below this.
@@ -98,7 +98,7 @@ pub(super) fn wrong_length(
         verifies: Some(false),
         reason: Some(reason),
         revoked,
-        forgeable: is_forgeable(circuit),
+        forgeable: circuit.is_forgeable(),
         trusted_ceremony: aureole_api::ceremony::trusted(&circuit.params),
     }
 }
@@ -123,7 +123,7 @@ pub(super) fn verdict(
         verifies: Some(verifies),
         reason,
         revoked,
-        forgeable: is_forgeable(circuit),
+        forgeable: circuit.is_forgeable(),
         trusted_ceremony: aureole_api::ceremony::trusted(&circuit.params),
     }
 }

@@ -88,6 +88,18 @@ impl Verifications {
             .await
     }
 
+    /// Returns the verifying key for a proof file.
+    pub(super) async fn key_for_file(
+        &self,
+        tenant: &TenantId,
+        facts: &CircuitFacts,
+    ) -> Result<Option<Vec<u8>>, Problem> {
+        self.verifier.expect_key(facts);
+        let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
+        self.run(tenant, async move { verifier.key_for_file(circuit).await })
+            .await
+    }
+
     /// Runs the work if the tenant gets a permit.
     async fn run<T: Send + 'static>(
         &self,

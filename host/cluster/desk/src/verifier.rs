@@ -64,6 +64,17 @@ impl ChildVerifier {
         self.builds.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns the verifying key for a proof file.
+    pub(crate) async fn key_for_file(
+        &self,
+        circuit: Digest,
+    ) -> Result<Option<Vec<u8>>, VerifyError> {
+        let key = self.provers(&circuit).key_for_file(&circuit).await;
+        key.map_err(|error| VerifyError {
+            reason: error.to_string(),
+        })
+    }
+
     /// Writes the contract that verifies a circuit's proofs on Ethereum.
     pub(crate) async fn contract(&self, circuit: Digest) -> Result<Contract, VerifyError> {
         let written = self.provers(&circuit).contract(&circuit).await;

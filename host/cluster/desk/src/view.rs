@@ -135,6 +135,7 @@ impl Desk {
             lints: Vec::new(),
             estimate: None,
             contract: None,
+            setup: None,
             problem: None,
         };
         match &record.state {
@@ -157,6 +158,7 @@ impl Desk {
                 view.lints = part(&report, "lints")?.unwrap_or_default();
                 view.estimate = part(&report, "estimate")?;
                 view.contract = part(&report, "contract")?;
+                view.setup = part(&report, "setup")?;
             }
         }
         Ok(view)
@@ -215,7 +217,11 @@ impl Desk {
         {
             let report = self.documents.get(&facts.report).await?;
             let contract: Option<rest::ContractCost> = part(&report, "contract")?;
-            let trusted_ceremony = match contract {
+            let setup: Option<rest::CircuitSetup> = part(&report, "setup")?;
+            let forgeable = contract
+                .map(|it| it.forgeable)
+                .or(setup.map(|it| it.forgeable));
+            let trusted_ceremony = match forgeable {
                 Some(_) => {
                     aureole_api::ceremony::trusted(&*self.documents.get(&circuit.params).await?)
                 }
@@ -227,7 +233,7 @@ impl Desk {
                 url: format!("/api/v1/tasks/{}/proof", record.id),
                 base64: None,
                 calldata: None,
-                forgeable: contract.is_some_and(|cost| cost.forgeable),
+                forgeable: forgeable == Some(true),
                 trusted_ceremony,
             });
             let (named, inputs) = self.public_inputs(&facts.report, public_inputs).await?;

@@ -95,6 +95,9 @@ pub(crate) enum Request {
     /// Prover child: the contract that verifies a circuit's proofs, as JSON. Blobs: none. Reply:
     /// [`Reply::Made`].
     Contract { circuit: Key },
+    /// Prover child: the verifying key for a proof file. Blobs: none. Reply: [`Reply::Done`], with the key if the
+    /// proof system can read one.
+    KeyForFile { circuit: Key },
     /// Prover child: a circuit's picture and formulas, as JSON. Blobs: the annotations, if there are any. Reply:
     /// [`Reply::Made`].
     Draw { circuit: Key, title: String },

@@ -274,6 +274,15 @@ impl Provers {
         self.with_key(circuit, write).await
     }
 
+    /// Returns the verifying key for a proof file, if the circuit's proof system can read one.
+    ///
+    /// # Errors
+    /// As [`Provers::verifying_key`].
+    pub async fn key_for_file(&self, circuit: &Digest) -> Result<Option<Vec<u8>>, Error> {
+        let write = |mut session: Session| to_its_end(async move { session.key_for_file().await });
+        self.with_key(circuit, write).await
+    }
+
     /// Takes a process for one circuit, waiting for a free one.
     ///
     /// # Errors

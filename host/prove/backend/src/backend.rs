@@ -5,7 +5,9 @@ use std::fmt;
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
 use rayon::ThreadPool;
 
-use crate::{Contract, Cost, Error, KeyFacts, KeyFiles, Proof, ProofJob, StoredKey, Verdict};
+use crate::{
+    CircuitSetup, Contract, Cost, Error, KeyFacts, KeyFiles, Proof, ProofJob, StoredKey, Verdict,
+};
 
 /// A proof system over the circuit's IR. All calls block, and may be made from any thread.
 ///
@@ -40,6 +42,22 @@ pub trait Backend: WarmKeys + fmt::Debug + Send + Sync {
     /// # Errors
     /// As [`Backend::keygen`].
     fn export_key(&self, _circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
+        Ok(None)
+    }
+
+    /// The verifying key as a proof file has it. Unlike [`Backend::export_key`], this leaves the key in memory.
+    ///
+    /// # Errors
+    /// As [`Backend::keygen`].
+    fn key_for_file(&self, _circuit: &CheckedCircuit) -> Result<Option<Vec<u8>>, Error> {
+        Ok(None)
+    }
+
+    /// Names the ceremony's parameters of a circuit that has no contract to name them.
+    ///
+    /// # Errors
+    /// As [`Backend::keygen`].
+    fn setup(&self, _circuit: &CheckedCircuit) -> Result<Option<CircuitSetup>, Error> {
         Ok(None)
     }
 

@@ -33,5 +33,5 @@ pub use options::{Options, ProverKind};
 pub use proof::{Proof, Timings};
 pub use randomness::OsRandomness;
 pub use rayon::ThreadPool;
-pub use report::{CircuitReport, ReportedInput, ReportedLint};
+pub use report::{CircuitReport, CircuitSetup, ReportedInput, ReportedLint};
 pub use verdict::{Reason, Verdict, split_public_inputs};

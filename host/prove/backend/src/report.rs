@@ -27,6 +27,9 @@ pub struct CircuitReport {
     /// The cost of its contract, if a chain can verify its proofs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contract: Option<ContractCost>,
+    /// Its ceremony's parameters, if it needs any and has no contract.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub setup: Option<CircuitSetup>,
     /// The verifying key of a large circuit in hex, if its backend can read one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verifying_key: Option<String>,
@@ -52,6 +55,17 @@ pub struct ReportedLint {
     pub item: String,
     /// What is odd about it.
     pub detail: String,
+}
+
+/// The parameters that a circuit's proofs depend on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CircuitSetup {
+    /// The proof system, such as `halo2-kzg-poseidon`.
+    pub backend: String,
+    /// SHA-256 of the ceremony's parameters.
+    pub params_digest: String,
+    /// Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs.
+    pub forgeable: bool,
 }
 
 // === impl CircuitReport ===
@@ -85,6 +99,7 @@ impl CircuitReport {
             proof_bytes: facts.proof_bytes,
             estimate,
             contract: None,
+            setup: None,
             verifying_key: None,
         }
     }

@@ -3,14 +3,14 @@
 use std::{sync::Arc, time::Instant};
 
 use aureole_backend::{
-    Backend, Contract, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts, KeyFiles, Options,
-    Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict, WarmKeys, within,
-    witness_count,
+    Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
+    KeyFiles, Options, Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict,
+    WarmKeys, within, witness_count,
 };
 use aureole_ir::{CheckedCircuit, CircuitDigest, Shape, Witness};
 
 use crate::{
-    ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys, cost,
+    Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys, cost,
     limits::STORED_KEYS_BYTES,
     warm::{WarmKey, contract, facts},
 };
@@ -174,6 +174,25 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         }))
     }
 
+    fn key_for_file(&self, circuit: &CheckedCircuit) -> Result<Option<Vec<u8>>, Error> {
+        Ok(Some(self.verifying(circuit)?.export()))
+    }
+
+    fn setup(&self, circuit: &CheckedCircuit) -> Result<Option<CircuitSetup>, Error> {
+        if ProofFormat::of(circuit) == ProofFormat::Evm {
+            return Ok(None);
+        }
+        let digest = match self.proving.get(&circuit.digest()) {
+            Some(warm) => warm.params.digest(),
+            None => self.verifying(circuit)?.params().digest(),
+        };
+        Ok(Some(CircuitSetup {
+            backend: circuit.circuit().backend.name().to_owned(),
+            params_digest: digest.to_string(),
+            forgeable: <S::Origin as Origin>::FORGEABLE,
+        }))
+    }
+
     fn import_key(&self, circuit: &CheckedCircuit, key: StoredKey) {
         let (digest, bytes) = (circuit.digest(), key.bytes.len() as u64);
         if self.stored.get(&digest).as_deref() != Some(&key) {
@@ -224,7 +243,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     ) -> Result<Vec<Verdict>, Error> {
         witness_count(circuit, witnesses as usize)?;
         let keys = self.verifying(circuit)?;
-        let results = keys.verify_batch_of(witnesses, proofs, ProofFormat::Evm);
+        let results = keys.verify_batch_of(witnesses, proofs, ProofFormat::of(circuit));
         results.into_iter().map(verdict).collect()
     }
 
@@ -234,6 +253,10 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         witnesses: u32,
     ) -> Result<Option<Contract>, Error> {
         witness_count(circuit, witnesses as usize)?;
+        crate::supports(circuit)?;
+        if ProofFormat::of(circuit) != ProofFormat::Evm {
+            return Ok(None);
+        }
         Ok(Some(match self.proving.get(&circuit.digest()) {
             Some(warm) => warm.contract(circuit, witnesses)?,
             None => contract(&*self.verifying(circuit)?, witnesses)?,

@@ -22,8 +22,7 @@ use halo2_axiom::{
         },
     },
     transcript::{
-        Blake2bRead, Blake2bWrite, Challenge255, EncodedChallenge, TranscriptReadBuffer,
-        TranscriptWriterBuffer,
+        Blake2bRead, Challenge255, EncodedChallenge, TranscriptRead, TranscriptReadBuffer,
     },
 };
 use rand_core::OsRng;
@@ -35,6 +34,7 @@ use crate::{
     keys::{Columns, compresses_selectors},
     phases::InPhases,
     rebuild::{Description, Rebuilt, guard, run},
+    transcript::{Writer, poseidon, written},
     values,
 };
 
@@ -126,25 +126,17 @@ impl Prover<'_> {
         second: SecondPhase<'_>,
         format: ProofFormat,
     ) -> Result<Vec<u8>, Error> {
-        match format {
-            ProofFormat::Halo2 => {
-                self.prove_in::<Blake2bWrite<_, _, Challenge255<_>>, _>(witnesses, second)
-            }
-            ProofFormat::Evm => {
-                self.prove_in::<EvmTranscript<_, NativeLoader, _, _>, _>(witnesses, second)
-            }
-        }
+        written(format, |transcript| {
+            self.prove_in(witnesses, second, transcript)
+        })
     }
 
-    fn prove_in<T, E>(
+    fn prove_in(
         self,
         witnesses: Vec<Columns>,
         second: SecondPhase<'_>,
-    ) -> Result<Vec<u8>, Error>
-    where
-        T: TranscriptWriterBuffer<Vec<u8>, G1Affine, E>,
-        E: EncodedChallenge<G1Affine>,
-    {
+        transcript: Writer<'_>,
+    ) -> Result<(), Error> {
         let (mut advice, instances): (Vec<_>, Vec<_>) = witnesses
             .into_iter()
             .map(|it| (it.advice, it.instance))
@@ -152,9 +144,8 @@ impl Prover<'_> {
         let columns = slices(&instances);
         let columns: Vec<&[&[Fr]]> = columns.iter().map(Vec::as_slice).collect();
         let (params, key) = (self.params, self.key);
-        let mut transcript = T::init(Vec::new());
         let mut ordered = InputsFirst {
-            transcript: &mut transcript,
+            transcript,
             inputs: Some(instances.concat().concat()),
         };
         if let ([advice], Phases::ONE) = (advice.as_mut_slice(), self.circuit.circuit().phases()) {
@@ -185,7 +176,7 @@ impl Prover<'_> {
             });
             proved.map_err(|error| circuits.iter().find_map(InPhases::stopped).unwrap_or(error))?;
         }
-        Ok(transcript.finalize())
+        Ok(())
     }
 }
 
@@ -209,12 +200,17 @@ impl<'p> Verifier<'p> {
                 .map(|part| values::instance(self.circuit.circuit(), part));
             let instance = instance.collect::<Result<Vec<_>, _>>()?;
             sum = match format {
-                ProofFormat::Halo2 => {
-                    self.read::<Blake2bRead<_, _, Challenge255<_>>, _>(&instance, proof, sum)
-                }
-                ProofFormat::Evm => {
-                    self.read::<EvmTranscript<_, NativeLoader, _, _>, _>(&instance, proof, sum)
-                }
+                ProofFormat::Halo2 => self.read(
+                    &instance,
+                    Blake2bRead::<_, _, Challenge255<_>>::init(*proof),
+                    sum,
+                ),
+                ProofFormat::Evm => self.read(
+                    &instance,
+                    EvmTranscript::<_, NativeLoader, _, _>::init(*proof),
+                    sum,
+                ),
+                ProofFormat::Poseidon => self.read(&instance, poseidon(*proof), sum),
             }?;
         }
         let holds = guard("verify_proof", || {
@@ -226,14 +222,14 @@ impl<'p> Verifier<'p> {
     }
 
     /// Reads a proof, and adds the equation that its commitments must satisfy.
-    fn read<'a, T, E>(
+    fn read<T, E>(
         self,
         instances: &[Vec<Vec<Fr>>],
-        proof: &'a [u8],
+        mut transcript: T,
         sum: AccumulatorStrategy<'p, Bn256>,
     ) -> Result<AccumulatorStrategy<'p, Bn256>, Error>
     where
-        T: TranscriptReadBuffer<&'a [u8], G1Affine, E>,
+        T: TranscriptRead<G1Affine, E>,
         E: EncodedChallenge<G1Affine>,
     {
         let columns = slices(instances);
@@ -244,7 +240,7 @@ impl<'p> Verifier<'p> {
                 self.key,
                 sum,
                 &instances,
-                &mut T::init(proof),
+                &mut transcript,
             )
         })?;
         read.map_err(|_| Error::Invalid)

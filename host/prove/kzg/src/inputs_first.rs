@@ -5,26 +5,28 @@
 
 use std::io;
 
+use aureole_kernels::Affine;
 use halo2_axiom::{
     halo2curves::bn256::{Fr, G1Affine},
     transcript::{EncodedChallenge, Transcript, TranscriptWrite},
 };
+use snark_verifier::system::halo2::transcript::halo2::ChallengeScalar;
 
-pub(crate) struct InputsFirst<'a, T> {
-    pub(crate) transcript: &'a mut T,
+use crate::transcript::Writer;
+
+pub(crate) struct InputsFirst<'a> {
+    pub(crate) transcript: Writer<'a>,
     /// The public inputs of all witnesses, until they are hashed.
     pub(crate) inputs: Option<Vec<Fr>>,
 }
 
-impl<E: EncodedChallenge<G1Affine>, T: Transcript<G1Affine, E>> Transcript<G1Affine, E>
-    for InputsFirst<'_, T>
-{
-    fn squeeze_challenge(&mut self) -> E {
-        self.transcript.squeeze_challenge()
+impl Transcript<G1Affine, ChallengeScalar<G1Affine>> for InputsFirst<'_> {
+    fn squeeze_challenge(&mut self) -> ChallengeScalar<G1Affine> {
+        ChallengeScalar::new(&self.transcript.challenge())
     }
 
-    fn common_point(&mut self, point: G1Affine) -> io::Result<()> {
-        self.transcript.common_point(point)
+    fn common_point(&mut self, G1Affine { x, y }: G1Affine) -> io::Result<()> {
+        self.transcript.common_point(Affine { x, y })
     }
 
     /// The prover calls this with the key's hash, and after that only with public inputs.
@@ -37,11 +39,9 @@ impl<E: EncodedChallenge<G1Affine>, T: Transcript<G1Affine, E>> Transcript<G1Aff
     }
 }
 
-impl<E: EncodedChallenge<G1Affine>, T: TranscriptWrite<G1Affine, E>> TranscriptWrite<G1Affine, E>
-    for InputsFirst<'_, T>
-{
-    fn write_point(&mut self, point: G1Affine) -> io::Result<()> {
-        self.transcript.write_point(point)
+impl TranscriptWrite<G1Affine, ChallengeScalar<G1Affine>> for InputsFirst<'_> {
+    fn write_point(&mut self, G1Affine { x, y }: G1Affine) -> io::Result<()> {
+        self.transcript.write_point(Affine { x, y })
     }
 
     fn write_scalar(&mut self, scalar: Fr) -> io::Result<()> {

@@ -169,6 +169,9 @@ impl<O: Origin> VerifyingKeys<O> {
         format: ProofFormat,
     ) -> Result<Vec<&'a [u8]>, Error> {
         check_length(proof, self.proof_bytes_of(witnesses, format))?;
+        if !format.is_canonical(proof) {
+            return Err(Error::Invalid);
+        }
         Ok(split_public_inputs(
             &self.circuit,
             witnesses,
@@ -235,7 +238,7 @@ pub fn supports(circuit: &CheckedCircuit) -> Result<(), Error> {
 }
 
 pub(crate) fn compresses_selectors(circuit: &CheckedCircuit) -> Result<bool, Error> {
-    match (circuit.circuit().backend, circuit.circuit().field) {
+    match (circuit.circuit().backend.base(), circuit.circuit().field) {
         (
             Backend::Halo2Kzg {
                 compress_selectors, ..

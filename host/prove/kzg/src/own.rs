@@ -1,6 +1,6 @@
 //! Keys and proofs by our prover.
 
-use std::{marker::PhantomData, sync::Arc};
+use std::sync::Arc;
 
 use aureole_backend::{JobWitness, KeyFile, SecondPhase};
 use aureole_ir::{CheckedCircuit, FieldElement};
@@ -15,9 +15,7 @@ use halo2_axiom::{
     },
     plonk::VerifyingKey,
     poly::{commitment::ParamsProver as _, kzg::commitment::ParamsKZG},
-    transcript::{Blake2bWrite, Challenge255, EncodedChallenge, TranscriptWriterBuffer},
 };
-use snark_verifier::{loader::native::NativeLoader, system::halo2::transcript::evm::EvmTranscript};
 use zeroize::Zeroize as _;
 
 use crate::{
@@ -25,7 +23,7 @@ use crate::{
     keys::compresses_selectors,
     rebuild::{Description, Rebuilt, guard},
     stored,
-    transcript::Transcript,
+    transcript::written,
 };
 
 /// Bytes of k, and of a point, where halo2-axiom writes parameters.
@@ -137,28 +135,13 @@ impl Key {
             witness.advice_values.zeroize();
             columns.into_iter().collect()
         };
-        let prove = |transcript: &mut dyn aureole_plonk::Transcript<Bn254>| {
-            transcript.common_scalar(self.hash)?;
-            Shplonk::prove(&self.key, witnesses, &mut second, transcript, randomness)
-        };
-        guard("create_proof", || match format {
-            ProofFormat::Halo2 => written::<Blake2bWrite<_, _, Challenge255<_>>, _>(prove),
-            ProofFormat::Evm => written::<EvmTranscript<_, NativeLoader, _, _>, _>(prove),
-        })?
+        written(format, |transcript| {
+            Ok(guard("create_proof", || {
+                transcript.common_scalar(self.hash)?;
+                Shplonk::prove(&self.key, witnesses, &mut second, transcript, randomness)
+            })??)
+        })
     }
-}
-
-/// The proof that `prove` writes into a transcript of this type.
-fn written<T, E>(
-    prove: impl FnOnce(&mut dyn aureole_plonk::Transcript<Bn254>) -> Result<(), aureole_plonk::Error>,
-) -> Result<Vec<u8>, Error>
-where
-    T: TranscriptWriterBuffer<Vec<u8>, G1Affine, E>,
-    E: EncodedChallenge<G1Affine>,
-{
-    let mut transcript = Transcript(T::init(Vec::new()), PhantomData);
-    prove(&mut transcript)?;
-    Ok(transcript.0.finalize())
 }
 
 /// A verifying key as `VerifyingKey::write` writes it.

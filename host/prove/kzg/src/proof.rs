@@ -3,12 +3,13 @@
 //! halo2-axiom's verifiers ignore bytes after a proof, natively and in a contract. Here a proof has one
 //! length, which follows from the circuit's columns, queries and degree.
 
+use aureole_ir::{CheckedCircuit, Transcript};
 use halo2_axiom::{halo2curves::bn256::G1Affine, plonk::VerifyingKey};
 
 /// Bytes of a scalar, and of a coordinate.
 pub(crate) const SCALAR_BYTES: u64 = 32;
 
-/// For which verifiers a proof is. One key serves both; the proofs are not the same.
+/// For which verifiers a proof is. One key serves all; the proofs are not the same.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProofFormat {
     /// For halo2-axiom's own verifier: points take 32 bytes, challenges come from BLAKE2b.
@@ -16,6 +17,8 @@ pub enum ProofFormat {
     /// For a contract on Ethereum and chains like it: points take 64 bytes, challenges come from
     /// Keccak-256, numbers are big-endian.
     Evm,
+    /// For snark-verifier-sdk's aggregation circuits: points take 32 bytes, challenges come from Poseidon.
+    Poseidon,
 }
 
 /// The parts of a proof, in their order.
@@ -32,9 +35,30 @@ pub(crate) struct Parts {
 // === impl ProofFormat ===
 
 impl ProofFormat {
+    /// The format that a circuit has chosen with its transcript.
+    #[must_use]
+    pub fn of(circuit: &CheckedCircuit) -> Self {
+        match circuit.circuit().backend.transcript() {
+            Some(Transcript::Keccak) => Self::Evm,
+            Some(Transcript::Poseidon) => Self::Poseidon,
+            _ => Self::Halo2,
+        }
+    }
+
+    /// Whether each compressed point has its one encoding: halo2curves ignores the flag for infinity beside other
+    /// bits. No valid scalar has that bit.
+    pub(crate) fn is_canonical(self, proof: &[u8]) -> bool {
+        const INFINITY: u8 = 0x80;
+        let mut words = proof.as_chunks::<32>().0.iter();
+        self == Self::Evm
+            || words.all(|[rest @ .., last]| {
+                *last < INFINITY || (*last == INFINITY && *rest == [0; 31])
+            })
+    }
+
     fn point_bytes(self) -> u64 {
         match self {
-            Self::Halo2 => SCALAR_BYTES,
+            Self::Halo2 | Self::Poseidon => SCALAR_BYTES,
             Self::Evm => 2 * SCALAR_BYTES,
         }
     }

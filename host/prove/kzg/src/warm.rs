@@ -20,7 +20,7 @@ use crate::{
 pub(crate) struct WarmKey<O> {
     pub(crate) key: Key,
     pub(crate) facts: KeyFacts,
-    params: Arc<Params<O>>,
+    pub(crate) params: Arc<Params<O>>,
     commitments: Vec<u8>,
     /// The last contract, with its number of witnesses. A worker asks for it before each proof.
     contract: Mutex<Option<(u32, Contract)>>,
@@ -49,9 +49,14 @@ impl<O: Origin> WarmKey<O> {
     ) -> Result<Proof, Error> {
         let count = u32::try_from(witnesses.len()).unwrap_or(u32::MAX);
         let params = self.params.halo2();
-        let proof = self
-            .key
-            .prove(circuit, params, witnesses, second, ProofFormat::Evm, None)?;
+        let proof = self.key.prove(
+            circuit,
+            params,
+            witnesses,
+            second,
+            ProofFormat::of(circuit),
+            None,
+        )?;
         check_length(&proof.bytes, self.facts.proof_bytes_of(count))?;
         Ok(proof)
     }
@@ -80,13 +85,12 @@ impl<O> fmt::Debug for WarmKey<O> {
 }
 
 pub(crate) fn facts<O: Origin>(keys: &VerifyingKeys<O>) -> KeyFacts {
-    let shape = keys.circuit().shape();
+    let (shape, format) = (keys.circuit().shape(), ProofFormat::of(keys.circuit()));
     KeyFacts {
         key_digest: KeyDigest(keys.digest()),
         pinned_sha256: keys.pinned_sha256(),
-        proof_bytes: keys.proof_bytes(ProofFormat::Evm),
-        witness_bytes: keys.proof_bytes_of(2, ProofFormat::Evm)
-            - keys.proof_bytes(ProofFormat::Evm),
+        proof_bytes: keys.proof_bytes(format),
+        witness_bytes: keys.proof_bytes_of(2, format) - keys.proof_bytes(format),
         memory_bytes: cost::key_bytes(shape),
         verifying_bytes: cost::verifying_key_bytes(shape),
     }

@@ -12,10 +12,11 @@
 mod registry;
 
 pub use aureole_backend::{
-    Backend, CircuitReport, Contract, ContractCost, Cost, Error, Estimate, JobWitness, KeyCache,
-    KeyDigest, KeyFacts, KeyFiles, LARGE_KEY_CELLS, Options, Proof, ProofJob, ProverKind, Reason,
-    ReportedInput, ReportedLint, SecondPhase, StoredKey, ThreadPool, Timings, Verdict,
-    WITNESSES_MAX, WarmKeys, circuit_limits, key_cells, split_public_inputs, witness_count,
+    Backend, CircuitReport, CircuitSetup, Contract, ContractCost, Cost, Error, Estimate,
+    JobWitness, KeyCache, KeyDigest, KeyFacts, KeyFiles, LARGE_KEY_CELLS, Options, Proof, ProofJob,
+    ProverKind, Reason, ReportedInput, ReportedLint, SecondPhase, StoredKey, ThreadPool, Timings,
+    Verdict, WITNESSES_MAX, WarmKeys, circuit_limits, key_cells, split_public_inputs,
+    witness_count,
 };
 pub use aureole_check::{
     Cell, CellLocation, CellValue, Effort, FAILURE_CELLS_MAX, FAILURES_MAX, FINDINGS_MAX, Failure,

@@ -211,7 +211,9 @@ fn check_proof(
     let found = match statement.circuit.circuit().backend {
         Backend::Halo2Ipa => with_ipa(statement, parameters)?,
         #[cfg(feature = "evm")]
-        Backend::Halo2Kzg { .. } => crate::evm::verify(statement, recipient, parameters)?,
+        Backend::Halo2Kzg { .. } | Backend::Halo2KzgWith { .. } => {
+            crate::evm::verify(statement, recipient, parameters)?
+        }
         other => return Err(Error::Backend(other.name())),
     };
     Ok(match &found.key_digest {

@@ -1,4 +1,4 @@
-//! Verifies proofs for Ethereum, with the file's verifying key or with a ceremony's parameters.
+//! Verifies proofs over BN254, with the file's verifying key or with a ceremony's parameters.
 
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ pub(crate) fn verify(
     };
     let keys = keys.map_err(Error::key)?;
     let proof = [(statement.flat, file.proof.0.as_slice())];
-    let mut results = keys.verify_batch_of(statement.witnesses, &proof, ProofFormat::Evm);
+    let mut results = keys.verify_batch_of(statement.witnesses, &proof, ProofFormat::of(circuit));
     let fault = match results.pop().unwrap_or(Err(KzgError::Invalid)) {
         Ok(()) => None,
         Err(error @ (KzgError::Invalid | KzgError::ProofLength { .. } | KzgError::Refused(_))) => {

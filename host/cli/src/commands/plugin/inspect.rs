@@ -32,6 +32,7 @@ pub(crate) struct Inspect {
 #[derive(Debug, Serialize)]
 struct Inspection {
     plugin: String,
+    backend: &'static str,
     circuit_digest: String,
     shape: Shape,
     gates: Vec<Gate>,
@@ -131,6 +132,7 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
     );
     Ok(Inspection {
         plugin: recorded.label(),
+        backend: circuit.backend.name(),
         circuit_digest: recorded.recording.circuit.digest().to_string(),
         gates: gates.collect(),
         lookups: system
@@ -183,6 +185,7 @@ fn show(inspection: &Inspection) {
         "{}  circuit {}",
         inspection.plugin, inspection.circuit_digest
     ));
+    print::line(format_args!("  backend    {}", inspection.backend));
     print::line(format_args!(
         "  size       k = {}: {} rows, {} usable, {} used, {} free",
         shape.k,

@@ -98,7 +98,7 @@ async fn prepare(
     };
     let known = BundleVerdict {
         reason: bundle.calldata_fault()?,
-        forgeable: circuit.contract.as_ref().is_some_and(|cost| cost.forgeable),
+        forgeable: circuit.is_forgeable(),
         plugin: circuit.plugin.clone(),
         order: InputOrder::of_view(circuit),
         together: of_each_input(&manifest.public_inputs, inputs),
@@ -168,7 +168,7 @@ fn check_circuit(circuit: &Circuit, name: &str, bundle: &Bundle) -> anyhow::Resu
         "the node's key of the circuit is {key}, bundle.json says {}",
         manifest.key_digest.escape_debug()
     );
-    let ceremony = circuit.contract.as_ref().map(|cost| &*cost.params_digest);
+    let ceremony = circuit.params_digest();
     let claimed = manifest.kzg.as_ref().map(|kzg| &*kzg.params_digest);
     // A file does not name the parameters: the key's digest covers them.
     ensure!(

@@ -197,6 +197,13 @@ impl Prover {
                 self.require_key(&circuit)?;
                 self.contract(&circuit)
             }
+            Request::KeyForFile { circuit } => {
+                let circuit = self.circuit(circuit)?;
+                self.require_key(&circuit)?;
+                let key = self.backend(&circuit)?.key_for_file(&circuit);
+                let key = key.map_err(|error| refusal(&error, During::Keygen))?;
+                Ok((Reply::Done, Vec::from_iter(key)))
+            }
             Request::Draw { circuit, ref title } => {
                 super::drawing::draw(&self.circuit(circuit)?.circuit, title, &blobs)
             }
@@ -358,6 +365,7 @@ impl Prover {
                 .contract_for(circuit, circuit.witnesses())
                 .map_err(refused)?;
             report.contract = contract.map(|contract| contract.cost);
+            report.setup = backend.setup(circuit).map_err(refused)?;
             report.verifying_key = exported.map(|key| hex::encode(key.bytes));
         }
         let too_long = |_| Reply::Failed {
@@ -468,8 +476,15 @@ impl Prover {
             .contract_for(circuit, circuit.witnesses());
         let contract = contract.map_err(|error| refusal(&error, During::Keygen))?;
         let contract = contract.ok_or_else(|| {
-            let detail =
-                "no contract can verify the proofs of this circuit: its plugin is not for Ethereum";
+            let backend = circuit.circuit().backend;
+            let reason = match backend.transcript() {
+                Some(_) => format!(
+                    "it is for {}, and contracts need the Keccak transcript over BN254",
+                    backend.name()
+                ),
+                None => "its plugin is not for Ethereum".to_owned(),
+            };
+            let detail = format!("no contract can verify the proofs of this circuit: {reason}");
             Reply::Refused(Problem::new("circuit.backend", detail))
         })?;
         let reply = Reply::Made {

@@ -323,6 +323,18 @@ impl Session {
         contract.ok_or_else(|| self.lease.unexpected(during))
     }
 
+    pub(super) async fn key_for_file(&mut self) -> Result<Option<Vec<u8>>, Error> {
+        let during = "writing the verifying key";
+        let request = Request::KeyForFile {
+            circuit: self.key(),
+        };
+        let limit = self.inner.config.keygen_timeout;
+        match self.call(&request, &[], during, limit, &mut |_| {}).await? {
+            (Reply::Done, mut blobs) => Ok(blobs.pop()),
+            _ => Err(self.lease.unexpected(during)),
+        }
+    }
+
     /// Verifies pairs of public inputs and proof, alternating.
     pub(super) async fn verify(&mut self, blobs: &[&[u8]]) -> Result<Verdicts, Error> {
         let request = Request::Verify {

@@ -139,6 +139,8 @@ const keySection = (circuit, context) => {
   return place;
 };
 
+const forgeable = () => h("div", { class: "problem" }, h("p", {}, "For trials only: this node was started with --unsafe-setup, and anybody can forge its proofs."));
+
 const ready = (circuit, plugin, tasks, context) => [
   context.may("admin", "author", "submitter") && section("Make a proof", trial(circuit, plugin, context)),
   section("Shape", shapeTiles(circuit), circuit.lints?.length > 0 && lints(circuit.lints),
@@ -151,8 +153,11 @@ const ready = (circuit, plugin, tasks, context) => [
   section("Gates and layout", reading(circuit, context.signal)),
   section("Cost", cost(circuit, tasks)),
   circuit.contract && section("Contract on Ethereum",
-    circuit.contract.forgeable && h("div", { class: "problem" }, h("p", {}, "For trials only: this node was started with --unsafe-setup, and anybody can forge its proofs.")),
+    circuit.contract.forgeable && forgeable(),
     onChain(circuit, context)),
+  circuit.setup && section("Proof system",
+    circuit.setup.forgeable && forgeable(),
+    h("p", {}, h("code", {}, circuit.setup.backend), ". No contract on Ethereum verifies its proofs.")),
   section("Verifying key", keySection(circuit, context)),
 ];
 

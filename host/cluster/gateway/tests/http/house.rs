@@ -208,6 +208,7 @@ fn circuit() -> Circuit {
         lints: Vec::new(),
         estimate: None,
         contract: None,
+        setup: None,
         inputs: None,
         problem: None,
     }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use aureole_ir::{CheckedCircuit, Field, FieldElement, Limits, Phases, Witness};
+use aureole_ir::{CheckedCircuit, Field, FieldElement, Limits, Phases, Transcript, Witness};
 use aureole_prover::{
     BACKENDS, Backend, Backends, Error, JobWitness, Options, ProofJob, ProverKind, Reason, Setup,
     Verdict, WITNESSES_MAX,
@@ -25,7 +25,13 @@ fn circuit(backend: &str) -> CheckedCircuit {
         compress_selectors: false,
         phases: Phases::ONE,
     };
-    if backend == kzg.name() {
+    let each = [
+        Transcript::Keccak,
+        Transcript::Poseidon,
+        Transcript::Blake2b,
+    ]
+    .map(|it| kzg.with_transcript(it));
+    if let Some(kzg) = each.into_iter().find(|kzg| kzg.name() == backend) {
         (circuit.backend, circuit.field) = (kzg, Field::Bn254Scalar);
     }
     assert_eq!(circuit.backend.name(), backend, "give it a circuit here");
@@ -78,9 +84,12 @@ fn verdict(
 #[test]
 fn the_registry_has_the_backends_that_it_names_and_each_refuses_the_circuits_of_the_others() {
     let backends = open(defaults());
-    assert_eq!(Vec::from_iter(backends.all().map(Backend::name)), BACKENDS);
+    let base = |name: &&str| circuit(name).circuit().backend.base().name();
+    let mut names = Vec::from_iter(BACKENDS.iter().map(base));
+    names.dedup();
+    assert_eq!(Vec::from_iter(backends.all().map(Backend::name)), names);
     for backend in backends.all() {
-        for other in BACKENDS.iter().filter(|name| **name != backend.name()) {
+        for other in BACKENDS.iter().filter(|name| base(name) != backend.name()) {
             let circuit = circuit(other);
             let job = ProofJob::new([witness(2, 3)]);
             for error in [
@@ -229,7 +238,7 @@ fn a_contract_takes_the_public_inputs_of_each_witness_and_the_proof() {
         for witnesses in [1, 3] {
             let contract = backend.contract_for(circuit, witnesses).unwrap();
             let bytes = 32 * u64::from(witnesses) + facts.proof_bytes_of(witnesses);
-            let for_chain = circuit.circuit().field == Field::Bn254Scalar;
+            let for_chain = circuit.circuit().backend.transcript() == Some(Transcript::Keccak);
             let calldata_bytes = contract.map(|contract| contract.cost.calldata_bytes);
             assert_eq!(calldata_bytes, for_chain.then_some(bytes));
         }
