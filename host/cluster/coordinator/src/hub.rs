@@ -112,6 +112,8 @@ struct Inner {
     leads_since: Option<tokio::time::Instant>,
     /// Leases that are granted and not yet in their worker's stream.
     on_their_way: BTreeSet<AttemptRef>,
+    /// Attempts whose proofs wait for a batch.
+    parked: BTreeSet<AttemptRef>,
 }
 
 /// The joined workers.
@@ -412,6 +414,19 @@ impl Hub {
             inner.on_their_way.remove(attempt);
         }
         sent
+    }
+
+    /// Notes whether an attempt's proof waits for a batch.
+    pub(crate) fn set_parked(&self, attempt: AttemptRef, is_parked: bool) {
+        match is_parked {
+            true => self.lock().parked.insert(attempt),
+            false => self.lock().parked.remove(&attempt),
+        };
+    }
+
+    /// Returns the attempts whose proofs wait for a batch.
+    pub(crate) fn parked(&self) -> BTreeSet<AttemptRef> {
+        self.lock().parked.clone()
     }
 
     /// Remembers the stage of an attempt.

@@ -1,5 +1,6 @@
 //! The limits of the coordinator, each with its reason.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Commands in one log entry. The ledger defines the number.
@@ -44,7 +45,7 @@ pub(crate) const MISSED_MAX: usize = WORKERS_MAX;
 /// Warm circuits remembered of a worker: as many as a worker announces.
 pub(crate) const WARM_CIRCUITS_MAX: usize = 64;
 
-/// Backends a worker may name, and bytes of a name. There are two today.
+/// Backends a worker may name, and bytes of a name.
 pub(crate) const BACKENDS_MAX: usize = 8;
 /// See [`BACKENDS_MAX`].
 pub(crate) const BACKEND_BYTES_MAX: usize = 64;
@@ -70,6 +71,25 @@ pub(crate) const PUBLIC_INPUT_BYTES_MAX: u64 = 1024 * 1024;
 /// Proofs in one batch verification. Larger batches are no cheaper for each proof, and the verifier
 /// accepts no more in one call.
 pub(crate) const VERIFY_BATCH_MAX: usize = 256;
+
+/// Waiting proofs that start a verification at once. More would save little for each proof.
+pub(crate) const VERIFY_BATCH_ENOUGH: usize = 16;
+
+/// Queued tasks from which a proof waits for a batch. The last proofs of a queue are verified at once.
+pub(crate) const PARK_QUEUE_MIN: u64 = 8;
+
+/// A proof waits for a batch an eighth of the time that its task was queued, so a task that passed the queue is
+/// not held up.
+pub(crate) const PARK_SHARE: u64 = 8;
+
+/// The bounds of that wait. A shorter one gathers too few proofs, and is skipped.
+pub(crate) const PARK_MS: RangeInclusive<u64> = 125..=1_000;
+
+/// The longest attempt whose proof waits. Longer ones end too rarely to meet, and are costly to lose.
+pub(crate) const PARK_ATTEMPT_MS_MAX: u64 = 3_000;
+
+/// Leases of a worker up to which its proofs wait. It bounds them when the verifier falls behind.
+pub(crate) const PARK_LEASES_MAX: usize = 64;
 
 /// Bytes of proofs and public inputs in one batch, which must fit into one message to the verifier.
 pub(crate) const VERIFY_BATCH_BYTES_MAX: usize = 64 << 20;

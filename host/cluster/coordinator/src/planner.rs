@@ -22,7 +22,9 @@ use std::time::Duration;
 
 use aureole_ledger::commands::{LeaseTask, RenewLeases};
 use aureole_ledger::limits::RENEWALS_MAX;
-use aureole_ledger::{AttemptRef, Command, Millis, Outcome, PlanOptions, State, WorkerId, plan};
+use aureole_ledger::{
+    AttemptRef, Command, Millis, Outcome, PlanOptions, State, WorkerId, plan_with_parked,
+};
 use futures::future::join_all;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use tokio::task::{JoinHandle, JoinSet};
@@ -168,9 +170,10 @@ impl Inner {
         };
         let workers = self.hub.views(now);
         let backends = self.placement.backends();
+        let parked = self.hub.parked();
         let commands = self.facts.read(|state| {
             self.placement.see_params(state, now);
-            plan(state, now, &options, &workers, &backends)
+            plan_with_parked(state, now, &options, &workers, &backends, &parked)
         });
         if self.read_backends(&commands, now).await {
             return true;

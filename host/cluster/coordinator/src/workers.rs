@@ -7,6 +7,7 @@ mod complete;
 mod confirm;
 mod fail;
 mod measured;
+mod parked;
 
 use std::fmt;
 use std::pin::Pin;

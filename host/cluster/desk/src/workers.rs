@@ -39,7 +39,8 @@ impl Handle<ListWorkers> for Desk {
                 slots: Some(worker.slots),
                 cores: Some(worker.cores),
                 draining: worker.draining,
-                leases,
+                // Further leases only wait for their verification.
+                leases: leases.min(worker.slots.into()),
                 warm: worker.warm.len() as u64,
                 backends: worker.backends.into_iter().collect(),
                 k_max: Some(worker.k_max).filter(|k| *k > 0),

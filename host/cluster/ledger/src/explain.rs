@@ -123,7 +123,7 @@ pub fn explain(
     backends: &PluginBackends,
 ) -> Option<Explanation> {
     let task = state.task(id)?;
-    let places = FreeWorkers::new(state, workers);
+    let places = FreeWorkers::new(state, workers, &BTreeSet::new());
     let ahead = ahead(state, now, task);
     let demand = Demand::of(state, task, now, workers, backends);
     let wait = wait(state, now, task)

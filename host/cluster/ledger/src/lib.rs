@@ -57,7 +57,7 @@ pub use level::LEVEL;
 pub use outage::Outage;
 pub use outcome::{LogLeaf, Outcome, Refusal};
 pub use place::{WorkerHealth, WorkerView};
-pub use plan::{PlanOptions, plan};
+pub use plan::{PlanOptions, plan, plan_with_parked};
 pub use plugin::{PluginFacts, PluginRecord, PluginState, Visibility};
 pub use problem::{Problem, codes};
 pub use published::{Revocation, VerifyingKeyName, VerifyingKeyVersion};

@@ -8,11 +8,11 @@
 //! tasks leave one slot free. And a reserved worker takes short tasks while long ones keep it from the reserved task.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::demand::Demand;
 use crate::limits::THREADS_MAX;
-use crate::{Digest, Need, State, WorkerId};
+use crate::{AttemptRef, Digest, Lease, Need, State, WorkerId};
 
 /// A worker as the leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -186,14 +186,33 @@ impl Only<'_> {
 impl<'a> FreeWorkers<'a> {
     /// Subtracts each worker's leases from its capacity. Workers that are draining, set aside or in
     /// quarantine are left out.
-    pub(crate) fn new(state: &'a State, workers: &'a [WorkerView]) -> Self {
+    pub(crate) fn new(
+        state: &'a State,
+        workers: &'a [WorkerView],
+        parked: &BTreeSet<AttemptRef>,
+    ) -> Self {
+        let mut idle = BTreeMap::<&WorkerId, Vec<&Lease>>::new();
+        for lease in parked
+            .iter()
+            .filter_map(|it| state.task(&it.task)?.lease_of(it.attempt))
+        {
+            idle.entry(&lease.worker).or_default().push(lease);
+        }
         let takes =
             |view: &&WorkerView| view.takes_tasks() && !state.distrust(&view.id).is_quarantined();
         let places = workers.iter().filter(takes).map(|view| {
             let held = state.held_by(&view.id);
-            let (attempts, threads, memory_bytes) = held.map_or((0, 0, 0), |held| {
+            let (mut attempts, mut threads, mut memory_bytes) = held.map_or((0, 0, 0), |held| {
                 (held.attempts.len() as u64, held.threads, held.memory_bytes)
             });
+            let idle = idle
+                .get(&view.id)
+                .filter(|_| view.health == WorkerHealth::Healthy);
+            for lease in idle.into_iter().flatten() {
+                attempts = attempts.saturating_sub(1);
+                threads = threads.saturating_sub(lease.threads.into());
+                memory_bytes = memory_bytes.saturating_sub(lease.memory_bytes);
+            }
             let slots = match view.health {
                 WorkerHealth::OnTrial => view.slots.min(1),
                 WorkerHealth::Healthy | WorkerHealth::SetAside => view.slots,

@@ -5,7 +5,7 @@
 //!   tenant's first task by the end of one running task at most.
 //! - Within a tenant inspections go first, then preparations, then proofs. Proofs go by priority
 //!   plus age, so no proof starves: see `limits::PRIORITY_STEP_MS`.
-//! - A worker's attempts never exceed its slots or its memory. When a task is next and has waited
+//! - A worker's running attempts never exceed its slots or its memory. When a task is next and has waited
 //!   `limits::RESERVE_AFTER_MS` for room, one worker is reserved and takes nothing else until the
 //!   task fits. There is one reservation at a time, and it is replicated. So a large task is
 //!   delayed by running tasks and by earlier large tasks, never by a stream of small ones. Short tasks still
@@ -19,6 +19,8 @@
 //!
 //! The cost of planning grows with the plan, not the queue: only the heads of the queues are read,
 //! and each worker and tenant once.
+
+use std::collections::BTreeSet;
 
 use crate::commands::{ExpireLease, ExpireTask, LeaseTask, RefuseTask, ReserveWorker};
 use crate::demand::Demand;
@@ -55,6 +57,18 @@ pub fn plan(
     workers: &[WorkerView],
     backends: &PluginBackends,
 ) -> Vec<Command> {
+    plan_with_parked(state, now, options, workers, backends, &BTreeSet::new())
+}
+
+/// As [`plan`]. The `parked` attempts only wait for a verdict, so they take nothing of their workers.
+pub fn plan_with_parked(
+    state: &State,
+    now: Millis,
+    options: &PlanOptions,
+    workers: &[WorkerView],
+    backends: &PluginBackends,
+    parked: &BTreeSet<AttemptRef>,
+) -> Vec<Command> {
     let mut commands = expirations(state, now);
     let mut round = Round {
         state,
@@ -63,7 +77,7 @@ pub fn plan(
         leads_since: options.leads_since,
         workers,
         backends,
-        places: FreeWorkers::new(state, workers),
+        places: FreeWorkers::new(state, workers, parked),
         reservation: state.reservation(),
     };
     let mut queue = FairQueue::new(state, now);

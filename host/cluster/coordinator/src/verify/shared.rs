@@ -2,6 +2,7 @@
 //!
 //! If no verification of the circuit is running, a proof is verified at once. Proofs that arrive
 //! meanwhile share the next verification: 64 proofs together cost a tenth of 64 single ones.
+//! A caller may also let its proof wait for others: see `workers/parked.rs`.
 
 use std::collections::BTreeMap;
 use std::slice;
@@ -9,12 +10,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use aureole_ledger::{CircuitFacts, Digest};
-use tokio::sync::oneshot;
-use tokio::time::timeout;
+use tokio::sync::{Notify, oneshot};
+use tokio::time::{Instant, timeout, timeout_at};
 use tracing::{Instrument as _, Span};
 
 use super::{CircuitKey, Claim, Verdict, Verifier, VerifyError};
-use crate::limits::{VERIFY_BATCH_BYTES_MAX, VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE};
+use crate::limits::{
+    VERIFY_BATCH_BYTES_MAX, VERIFY_BATCH_ENOUGH, VERIFY_BATCH_MAX, VERIFY_BATCH_PATIENCE,
+};
 
 type Answer = Result<Verdict, VerifyError>;
 
@@ -26,6 +29,8 @@ pub(crate) struct SharedVerifier {
     patience: Duration,
     /// Proofs that wait. A circuit has an entry as long as a verification runs for it.
     circuits: Mutex<BTreeMap<Digest, Vec<Waiting>>>,
+    /// Wakes the verifications that wait for more proofs.
+    arrived: Notify,
 }
 
 /// A proof that waits for its verdict.
@@ -33,6 +38,10 @@ pub(crate) struct SharedVerifier {
 struct Waiting {
     claim: Claim,
     answer: oneshot::Sender<Answer>,
+    /// When it stops waiting for more proofs.
+    due: Instant,
+    /// Dropped when its verification begins.
+    _queued: oneshot::Sender<()>,
     /// The trace of its completion.
     span: Span,
 }
@@ -45,6 +54,7 @@ impl SharedVerifier {
             verifier,
             patience: VERIFY_BATCH_PATIENCE,
             circuits: Mutex::default(),
+            arrived: Notify::new(),
         }
     }
 
@@ -63,25 +73,37 @@ impl SharedVerifier {
         self.verifier.key(circuit).await
     }
 
-    /// Returns the verdict on one proof.
+    /// Returns the verdict on one proof, and the part of `wait` that it spent waiting for more proofs.
     ///
     /// # Cancel safety
     /// A call that is dropped before its proof's verification begins has no effect.
-    pub(crate) async fn verify(self: &Arc<Self>, circuit: Digest, claim: Claim) -> Answer {
+    pub(crate) async fn verify(
+        self: &Arc<Self>,
+        circuit: Digest,
+        claim: Claim,
+        wait: Duration,
+    ) -> (Answer, Duration) {
+        let (start, (queued, begun)) = (Instant::now(), oneshot::channel());
         let (answer, answered) = oneshot::channel();
         let waiting = Waiting {
             claim,
             answer,
+            due: start + wait,
+            _queued: queued,
             span: Span::current(),
         };
         if self.add(circuit, waiting) {
             tokio::spawn(Arc::clone(self).run(circuit));
         }
-        answered.await.unwrap_or_else(|_| {
+        self.arrived.notify_waiters();
+        let _ = begun.await;
+        let waited = start.elapsed().min(wait);
+        let answer = answered.await.unwrap_or_else(|_| {
             Err(VerifyError {
                 reason: "the verification ended without a verdict".to_owned(),
             })
-        })
+        });
+        (answer, waited)
     }
 
     /// Adds a proof to those that wait. Returns whether it is the first: then no verification runs yet.
@@ -94,7 +116,7 @@ impl SharedVerifier {
 
     /// Verifies a circuit's proofs until none waits.
     async fn run(self: Arc<Self>, circuit: Digest) {
-        while let Some(batch) = self.next(&circuit) {
+        while let Some(batch) = self.gather(&circuit).await {
             // The first proof's trace shows the work.
             let span = batch
                 .first()
@@ -102,6 +124,22 @@ impl SharedVerifier {
             let judged = judge(Arc::clone(&self.verifier), self.patience, circuit, batch);
             // In a task of its own, so that a panic fails these proofs and not the next ones.
             let _ = tokio::spawn(judged.instrument(span)).await;
+        }
+    }
+
+    /// Takes the next batch once a proof is due, or enough proofs wait.
+    async fn gather(&self, circuit: &Digest) -> Option<Vec<Waiting>> {
+        loop {
+            let arrived = self.arrived.notified();
+            let due = self
+                .lock()
+                .get(circuit)
+                .filter(|all| all.len() < VERIFY_BATCH_ENOUGH)
+                .and_then(|all| all.iter().map(|waiting| waiting.due).min());
+            match due {
+                Some(due) if due > Instant::now() => _ = timeout_at(due, arrived).await,
+                _ => return self.next(circuit),
+            }
         }
     }
 
@@ -176,7 +214,7 @@ mod tests {
     use async_trait::async_trait;
     use futures::future::join_all;
     use futures::poll;
-    use tokio::sync::{Notify, Semaphore};
+    use tokio::sync::Semaphore;
 
     use super::*;
 
@@ -255,7 +293,7 @@ mod tests {
                 public_inputs,
                 proof,
             };
-            Box::pin(async move { shared.verify(circuit, claim).await })
+            Box::pin(async move { shared.verify(circuit, claim, Duration::ZERO).await.0 })
         };
         let first = tokio::spawn(verify(GOOD));
         verifier.begun.notified().await;
@@ -268,6 +306,45 @@ mod tests {
         assert_eq!(first.await.unwrap().unwrap(), Verdict::Valid);
         let sizes = verifier.calls.lock().unwrap().clone();
         (answers, sizes)
+    }
+
+    /// Lets a proof arrive every 10 ms, each willing to wait so many. Returns how long each waited, and the sizes of
+    /// all calls.
+    async fn one_after_another(waits: &[u64]) -> (Vec<u128>, Vec<usize>) {
+        let verifier = Arc::new(Gated {
+            begun: Notify::new(),
+            gate: Semaphore::new(1_000),
+            calls: Mutex::default(),
+        });
+        let shared = &Arc::new(SharedVerifier::new(verifier.clone()));
+        let calls = (0..).zip(waits).map(|(index, wait)| async move {
+            tokio::time::sleep(Duration::from_millis(10 * index)).await;
+            let claim = Claim {
+                public_inputs: Vec::new(),
+                proof: GOOD.to_vec(),
+            };
+            let (answer, waited) = shared
+                .verify(Digest::of(b"circuit"), claim, Duration::from_millis(*wait))
+                .await;
+            assert_eq!(answer.unwrap(), Verdict::Valid);
+            waited.as_millis()
+        });
+        let waited = join_all(calls).await;
+        (waited, verifier.calls.lock().unwrap().clone())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn proofs_wait_for_each_other_until_one_is_due_or_there_are_enough() {
+        assert_eq!(one_after_another(&[0, 0]).await, (vec![0, 0], vec![1, 1]));
+        assert_eq!(
+            one_after_another(&[500, 500]).await,
+            (vec![500, 490], vec![2])
+        );
+        assert_eq!(
+            one_after_another(&[500, 500, 0]).await,
+            (vec![20, 10, 0], vec![3])
+        );
+        assert_eq!(one_after_another(&[500; 20]).await.1, [16, 4]);
     }
 
     #[tokio::test]

@@ -9,7 +9,7 @@
 )]
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use aureole_api::internal::v1;
 use aureole_ledger::commands::{CompleteMeasured, CompleteTask, FailAttempt};
@@ -102,6 +102,8 @@ impl Inner {
             // later.
             Err(refusal) => return Ok(wire::refused(&refusal)),
         };
+        let parked = facts.and_then(|_| self.park(reported.attempt));
+        let wait = parked.as_ref().map_or(Duration::ZERO, |parked| parked.wait);
         let checked = match (&reported.completion, facts) {
             (
                 Completion::Proved {
@@ -112,9 +114,11 @@ impl Inner {
             ) => {
                 self.report_stage(reported.attempt, Stage::Verify);
                 let started = Instant::now();
-                let checked = self.check_proof(&facts, proof, public_inputs);
+                let checked = self.check_proof(&facts, proof, public_inputs, wait);
                 let checked = checked.instrument(verify_span()).await;
-                checked.map(|acceptance| (Some(micros_since(started)), acceptance))
+                // The wait for a batch is no work, and must not be charged or predicted as such.
+                checked
+                    .map(|(acceptance, waited)| (Some(micros_since(started + waited)), acceptance))
             }
             (Completion::Proved { .. }, None) => Err(invalid("its circuit is not known")),
             _ => match self.check_prepared(&reported).await {
@@ -299,13 +303,14 @@ impl Inner {
         answer.map_err(|error| Problem::new(VERIFIER_FAILED, error.to_string()))
     }
 
-    /// Reads the proof and verifies it under the circuit's key.
+    /// Reads the proof and verifies it under the circuit's key. Also returns how long it waited for a batch.
     async fn check_proof(
         &self,
         facts: &CircuitFacts,
         proof: &Digest,
         public_inputs: &Digest,
-    ) -> Result<Acceptance, Problem> {
+        wait: Duration,
+    ) -> Result<(Acceptance, Duration), Problem> {
         let expected = u64::from(facts.proof_bytes);
         let proof = match self.depot.get(proof, expected).await {
             Err(DepotError::TooLarge { .. }) => {
@@ -328,9 +333,12 @@ impl Inner {
             proof: proof.to_vec(),
         };
         self.verifier.expect_key(facts);
-        let verdict = self.verifier.verify(facts.circuit_digest, claim).await;
+        let (verdict, waited) = self
+            .verifier
+            .verify(facts.circuit_digest, claim, wait)
+            .await;
         match self.verifiers_answer(facts, verdict).await? {
-            Verdict::Valid => self.acceptance(facts).await,
+            Verdict::Valid => Ok((self.acceptance(facts).await?, waited)),
             Verdict::Invalid { reason } => Err(invalid(&reason)),
         }
     }

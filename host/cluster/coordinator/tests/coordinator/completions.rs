@@ -262,3 +262,34 @@ async fn a_key_that_the_verifier_does_not_make_too_is_a_strike() {
     assert_eq!(refused.code, "circuit.key_mismatch");
     assert_eq!(node.task(5).strikes, 1);
 }
+
+/// Reports the first proof of a queue on a worker with one slot. Returns whether the next lease came before the verdict.
+async fn is_parked(tasks: u8, queued_seconds: u64) -> bool {
+    let node = Node::ready().await;
+    join_all((1..=tasks).map(|task| node.submit(task))).await;
+    node.clock
+        .pass(std::time::Duration::from_secs(queued_seconds));
+    let mut worker = node.join("w").await;
+    let proof = node.depot.put(PROOF.to_vec()).await.unwrap();
+    let public_inputs = node.depot.put(b"public inputs".to_vec()).await.unwrap();
+    let request = v1::CompleteRequest {
+        worker_id: worker.id.clone(),
+        attempt: Some(attempt_of(&worker.lease().await)),
+        result: Some(proved(&proof, &public_inputs)),
+        ..v1::CompleteRequest::default()
+    };
+    let mut client = node.client();
+    let (reply, running) = tokio::join!(client.complete(request), async {
+        worker.lease().await;
+        node.coordinator.read(aureole_ledger::State::running_count)
+    });
+    assert_eq!(reply.unwrap().into_inner().refused, None);
+    running == 2
+}
+
+#[tokio::test]
+async fn only_a_proof_from_a_deep_queue_waits_for_a_batch_and_its_worker_goes_on() {
+    assert!(is_parked(12, 8).await);
+    assert!(!is_parked(2, 8).await);
+    assert!(!is_parked(12, 0).await);
+}
