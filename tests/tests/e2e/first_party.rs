@@ -25,10 +25,8 @@ fn as_users_start_it() -> Options {
 async fn ready(node: &Node) -> anyhow::Result<Vec<Plugin>> {
     let client = node.client()?;
     let mut plugins = once_compiled("the list of plugins", || async {
-        match client.plugins().await {
-            Err(error) if error.to_string().contains("node.starting") => Ok(None),
-            listed => Ok(Some(listed?.plugins)),
-        }
+        let plugins = client.plugins().await?.plugins;
+        Ok(plugins.iter().all(Plugin::is_settled).then_some(plugins))
     })
     .await?;
     plugins.retain(|plugin| plugin.state == PluginState::Ready);
@@ -130,6 +128,9 @@ async fn a_new_node_proves_the_readme_request_without_an_upload_and_registers_it
 #[tokio::test]
 async fn a_new_node_lets_a_request_wait_only_for_a_plugin_that_it_brings() -> anyhow::Result<()> {
     let node = Node::start_with(as_users_start_it())?;
+    let listed = node.client()?.plugins().await?.plugins;
+    let member = listed.iter().find(|plugin| plugin.label() == "member");
+    assert_eq!(member.map(|it| it.state), Some(PluginState::Inspecting));
     let first = http::get(node.url(), "/api/v1/plugins/range")?;
     assert!([200, 503].contains(&first.status), "{}", first.json()?);
     assert_eq!(http::get(node.url(), "/api/v1/plugins/other")?.status, 404);

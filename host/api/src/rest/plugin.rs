@@ -108,6 +108,7 @@ impl Plugin {
     pub fn label(&self) -> String {
         match (&self.name, &self.version) {
             (Some(name), Some(version)) => format!("{name}@{version}"),
+            (Some(name), None) => name.clone(),
             _ => self.digest.chars().take(12).collect(),
         }
     }

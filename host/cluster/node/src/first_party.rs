@@ -16,7 +16,7 @@ mod pending;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use aureole_api::{Problem, codes, rest};
 use aureole_gateway::Platform;
@@ -168,6 +168,40 @@ async fn register_all(
 #[must_use]
 pub fn first_party_component(name: &str) -> Option<&'static [u8]> {
     bundled(name).map(|(_, component)| component)
+}
+
+/// Adds the first-party plugins with these names to a list, as being inspected.
+pub(crate) fn list_unprepared(list: &mut rest::PluginList, names: &[&str]) {
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() * 1000;
+    for (name, component) in names.iter().copied().filter_map(bundled) {
+        let digest = Digest::of(component).to_string();
+        if let Some(uploaded) = list.plugins.iter_mut().find(|it| it.digest == digest) {
+            uploaded.name = Some(name.to_owned());
+            continue;
+        }
+        list.plugins.push(rest::Plugin {
+            digest,
+            bytes: component.len() as u64,
+            state: rest::PluginState::Inspecting,
+            registered_at: rest::Timestamp::from_millis(now),
+            name: Some(name.to_owned()),
+            task: None,
+            signer: None,
+            version: None,
+            summary: None,
+            backend: None,
+            field: None,
+            params_schema: None,
+            input_schema: None,
+            default_params: None,
+            default_circuit: None,
+            public_inputs: Vec::new(),
+            lints: Vec::new(),
+            problem: None,
+            sharing: None,
+        });
+    }
+    list.plugins.sort_by(|a, b| a.name.cmp(&b.name));
 }
 
 fn bundled(name: &str) -> Option<(&'static str, &'static [u8])> {

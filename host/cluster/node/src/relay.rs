@@ -24,6 +24,7 @@ mod tests;
 mod tokens;
 mod unknown_keys;
 
+use std::any::Any;
 use std::fmt;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -43,7 +44,7 @@ use self::probe::LeaderProbe;
 use self::remote::Remote;
 use self::retries::{Retries, Wait};
 use crate::desk::Desk;
-use crate::first_party::Pending;
+use crate::first_party::{Pending, list_unprepared};
 use crate::health;
 use crate::hot::TaskCache;
 use crate::tls::Transport;
@@ -162,7 +163,7 @@ impl Relay {
         }
     }
 
-    /// Performs a verb on a new node. If the verb needs a first-party plugin, it waits for it.
+    /// Performs a verb on a new node. If the verb needs a first-party plugin, it waits for it. A list does not wait.
     async fn with_first_party<V: Verb>(
         &self,
         caller: &Caller,
@@ -172,13 +173,18 @@ impl Relay {
         Desk: Perform<V>,
     {
         if V::NAME == <aureole_verbs::ListPlugins as Verb>::NAME {
-            self.first_party.want_all();
-        } else {
-            let unknown = [codes::plugin::UNKNOWN, codes::circuit::UNKNOWN];
-            match self.at_leader(caller, verb.clone()).await {
-                Err(problem) if unknown.into_iter().any(|code| problem.is(code)) => {}
-                answer => return answer,
+            // Read first, so that a plugin that gets ready meanwhile is in one of the two lists.
+            let unprepared = self.first_party.want_all();
+            let mut answer = self.at_leader(caller, verb).await?;
+            if let Some(list) = (&mut answer as &mut dyn Any).downcast_mut() {
+                list_unprepared(list, &unprepared);
             }
+            return Ok(answer);
+        }
+        let unknown = [codes::plugin::UNKNOWN, codes::circuit::UNKNOWN];
+        match self.at_leader(caller, verb.clone()).await {
+            Err(problem) if unknown.into_iter().any(|code| problem.is(code)) => {}
+            answer => return answer,
         }
         self.first_party.wait(verb.plugin()).await?;
         self.at_leader(caller, verb).await

@@ -16,7 +16,7 @@ const STAGES_NOW = {
 
 const visibility = (plugin) => plugin.sharing?.visibility ?? "shared with you";
 
-export const pluginName = (plugin) => (plugin.name ? `${plugin.name}@${plugin.version}` : `${plugin.digest.slice(0, 12)}…`);
+export const pluginName = (plugin) => (plugin.version ? `${plugin.name}@${plugin.version}` : `${plugin.digest.slice(0, 12)}…`);
 
 const versions = (plugins) => {
   const sorted = [...plugins].sort((a, b) =>

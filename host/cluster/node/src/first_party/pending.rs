@@ -80,10 +80,11 @@ impl Pending {
         let _ = self.0.subscribe().wait_for(|all| holds(all)).await;
     }
 
-    /// Has the plugins on demand prepared too, after the others.
-    pub(crate) fn want_all(&self) {
+    /// Has the plugins on demand prepared too, after the others. Returns the names of all that are pending.
+    pub(crate) fn want_all(&self) -> Vec<&'static str> {
         self.0
             .send_modify(|all| all.iter_mut().for_each(|entry| entry.is_listed = true));
+        self.0.borrow().iter().map(|entry| entry.name).collect()
     }
 
     /// Counts the plugins that are prepared without a request.
