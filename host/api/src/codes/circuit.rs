@@ -42,7 +42,7 @@ codes! {
         "The parameters match the schema, but the plugin's own check refused them.",
         "Correct the value that the path names; the detail is the plugin's message.";
     PARAMS_TOO_LARGE = "params.too_large", 413, "the parameters are too large",
-        "Parameters may have up to 64 KiB as JSON.",
+        "Parameters may have up to 64 KiB as JSON, and 800 KiB more in strings at their top level.",
         "Move large data into the input.";
     COST = "limits.cost", 422, "the circuit needs too much memory or time",
         "One proof would take more than the operator allows the tenant, or more memory than this machine has.",

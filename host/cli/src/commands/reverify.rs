@@ -52,7 +52,9 @@ pub(super) async fn run(context: &Context, circuit: &str) -> anyhow::Result<()> 
     };
     loop {
         let page = client.tasks(&query).await?;
-        let of_circuit = |task: &&Task| task.circuit.as_deref() == Some(circuit);
+        // The proofs of Midnight's requests are not kept.
+        let of_circuit =
+            |task: &&Task| task.circuit.as_deref() == Some(circuit) && task.proof.is_some();
         for task in page.tasks.iter().filter(of_circuit) {
             let verdict = verify(&client, circuit, &task.id).await;
             let verdict = verdict.with_context(|| format!("the proof of {}", task.id))?;

@@ -10,7 +10,7 @@ use aureole_api::{Problem, codes, rest};
 use aureole_ledger::{Digest, TenantId};
 use aureole_prover::{Failure, Fault, Values};
 use aureole_store::Secret;
-use aureole_verbs::{Caller, CheckInput, DrawCircuit};
+use aureole_verbs::{Blob, Caller, CheckInput, DrawCircuit, RunPlugin};
 use aureole_worker_engine::{Provers, Sandboxes, SecondPhase, Unsatisfied};
 
 use super::{Desk, Handle, blocking, circuits::usable, permits::Permits, storage};
@@ -23,7 +23,7 @@ const CHECKS_MAX: usize = 4;
 /// better than holding the connection open.
 const CHECK_WAIT: Duration = Duration::from_secs(55);
 
-/// Read limit for stored parameters. The desk accepts at most 64 KiB.
+/// Read limit for stored parameters. The desk accepts less.
 const PARAMS_BYTES_MAX: u64 = 1 << 20;
 
 /// Runs checks in the worker's child processes.
@@ -199,6 +199,38 @@ impl Handle<CheckInput> for Desk {
             }
             Err(error) => Err(super::api_problem(&error.to_problem().0)),
         }
+    }
+}
+
+impl Handle<RunPlugin> for Desk {
+    async fn handle(&self, caller: &Caller, run: RunPlugin) -> Result<Blob, Problem> {
+        let record = self.plugin_record(caller, &run.plugin)?;
+        usable(&record, &run.plugin)?;
+        let sandboxes = self.checker.sandboxes.clone();
+        let work = async move {
+            let texts = move || {
+                (
+                    run.params.to_string(),
+                    Secret::new(run.input.to_string().into_bytes()),
+                )
+            };
+            let (params, input) = blocking(texts).await?;
+            let made = sandboxes
+                .witness(&record.component, params.as_bytes(), &input)
+                .await;
+            let made = made.map_err(|error| super::api_problem(&error.to_problem().0))?;
+            let witness = aureole_ir::Witness::decode(made.value.expose()).map_err(|_| {
+                Problem::new(
+                    codes::plugin::OUTPUT_MALFORMED,
+                    "the plugin's witness is malformed",
+                )
+            })?;
+            Ok(Blob {
+                digest: Digest::of(&witness.public_inputs),
+                bytes: witness.public_inputs.into(),
+            })
+        };
+        in_time(&self.checker.permits, &caller.tenant, "try again", work).await?
     }
 }
 

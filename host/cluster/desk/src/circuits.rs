@@ -16,6 +16,10 @@ use crate::ids;
 /// Parameters are a few numbers and choices.
 const PARAMS_BYTES_MAX: usize = 64 << 10;
 
+/// Further bytes for the strings at their top level, such as a program that the plugin interprets. Unlike lists and
+/// objects, a string does not grow when it is parsed.
+const PARAMS_TEXT_BYTES_MAX: usize = 800 << 10;
+
 /// Largest circuit: the most that a plugin may return.
 const CIRCUIT_BYTES_MAX: u64 = 2 << 30;
 
@@ -109,19 +113,23 @@ impl Desk {
             });
         };
         let canonical = params.to_string();
-        if canonical.len() > PARAMS_BYTES_MAX {
+        let members = params.as_object().into_iter().flatten();
+        let texts: usize = members.filter_map(|(_, it)| Some(it.as_str()?.len())).sum();
+        let limit = PARAMS_BYTES_MAX + texts.min(PARAMS_TEXT_BYTES_MAX);
+        if canonical.len() > limit {
             return Err(Problem::new(
                 codes::circuit::PARAMS_TOO_LARGE,
                 format!(
-                    "params have {} bytes, the limit is {PARAMS_BYTES_MAX}",
+                    "params have {} bytes, the limit is {limit}",
                     canonical.len()
                 ),
             )
             .at("/params"));
         }
         let schema = self.schema(&facts.description, "params_schema").await?;
-        schema
-            .check(&ceremony::for_plugin(params))
+        let for_plugin = ceremony::for_plugin(params).into_owned();
+        blocking(move || schema.check(&for_plugin))
+            .await?
             .map_err(|mismatch| {
                 Problem::new(codes::circuit::PARAMS_SCHEMA, mismatch.message)
                     .at(format!("/params{}", mismatch.path))

@@ -26,6 +26,7 @@ mod proof_file;
 mod proofs;
 mod receipts;
 mod schema;
+mod sealed;
 pub mod secret;
 pub mod signers;
 #[cfg(test)]

@@ -35,6 +35,10 @@ impl Handle<GetProof> for Desk {
                     bytes: self.proof_blob(&digest).await?,
                 })
             }
+            (rest::TaskState::Done, _, None) if id.is_sealed() => Err(Problem::new(
+                codes::task::NO_PROOF,
+                format!("the proof of task {id} went to its caller and was not kept"),
+            )),
             (rest::TaskState::Done, _, None) => Err(Problem::new(
                 codes::task::NO_PROOF,
                 format!("task {id} has no proof: it inspected a plugin or prepared a circuit"),

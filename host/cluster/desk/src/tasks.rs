@@ -8,7 +8,7 @@ use aureole_ledger::commands;
 use aureole_ledger::{
     CircuitId, Digest, Millis, Outcome, Role, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId,
 };
-use aureole_store::{ArchivedTask, Cursor, Order, Page, Secret};
+use aureole_store::{ArchivedTask, Cursor, InputKey, Order, Page, Secret};
 use aureole_telemetry::traceparent;
 use aureole_verbs::{Caller, CancelTask, GetTask, ListTasks, Sort, SubmitTask};
 use base64::Engine as _;
@@ -29,7 +29,7 @@ pub(crate) const INPUT_BYTES_MAX: usize = 8 << 20;
 
 impl Handle<SubmitTask> for Desk {
     async fn handle(&self, caller: &Caller, submission: SubmitTask) -> Result<rest::Task, Problem> {
-        self.submit(caller, submission, None).await
+        self.submit(caller, submission, None, None).await
     }
 }
 
@@ -42,6 +42,7 @@ impl Desk {
         caller: &Caller,
         submission: SubmitTask,
         inputs: Option<u32>,
+        input_key: Option<InputKey>,
     ) -> Result<rest::Task, Problem> {
         let (desk, caller) = (self.clone(), caller.clone());
         let id = submission.task;
@@ -52,7 +53,9 @@ impl Desk {
                 Arc::clone(submitting.entry(id).or_default())
             };
             let held = turn.lock().await;
-            let made = desk.submit_task(&caller, submission, inputs).await;
+            let made = desk
+                .submit_task(&caller, submission, inputs, input_key)
+                .await;
             drop(held);
             made
         };
@@ -212,6 +215,7 @@ impl Desk {
         caller: &Caller,
         submission: SubmitTask,
         inputs: Option<u32>,
+        input_key: Option<InputKey>,
     ) -> Result<rest::Task, Problem> {
         let SubmitTask {
             task: fresh,
@@ -259,7 +263,7 @@ impl Desk {
             bytes: input_bytes,
         };
         let reservation = self.reserve(&caller.tenant, incoming)?;
-        let input = self.seal(fresh, plain).await?;
+        let input = self.seal(input_key, fresh, plain).await?;
         let command = commands::SubmitTask {
             task: fresh,
             circuit,
@@ -375,10 +379,15 @@ impl Desk {
     }
 
     /// Encrypts an input with its own key and stores it. The plaintext goes no further.
-    async fn seal(&self, task: TaskId, plain: Secret) -> Result<Digest, Problem> {
+    async fn seal(
+        &self,
+        key: Option<InputKey>,
+        task: TaskId,
+        plain: Secret,
+    ) -> Result<Digest, Problem> {
         let sealed = self
             .keys
-            .seal(task, plain)
+            .seal_with(key, task, plain)
             .await
             .map_err(|error| self.not_stored(&error, "the input cannot be sealed"))?;
         let stored = self.depot.put(sealed.bytes.into()).await;

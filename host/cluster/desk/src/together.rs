@@ -21,7 +21,7 @@ impl Handle<SubmitTogether> for Desk {
     ) -> Result<rest::Task, Problem> {
         let inputs = rest::together_count(submission.input.as_array().map_or(0, Vec::len))?;
         submission.target = self.with_params(caller, submission.target).await?;
-        self.submit(caller, submission, Some(inputs)).await
+        self.submit(caller, submission, Some(inputs), None).await
     }
 }
 

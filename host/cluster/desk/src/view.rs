@@ -213,6 +213,7 @@ impl Desk {
             }),
             Some(circuit),
         ) = (record.completion(), &circuit)
+            && !record.id.is_sealed()
             && let CircuitState::Ready(facts) = &circuit.state
         {
             let report = self.documents.get(&facts.report).await?;

@@ -18,6 +18,9 @@ pub type Millis = u64;
 /// Separates circuit ids from every other use of SHA-256 here.
 const CIRCUIT_DOMAIN: &[u8] = b"aureole circuit id v1";
 
+/// The end of a sealed task's id. The other 80 bits are random.
+const SEALED_SUFFIX: &[u8; 6] = b"sealed";
+
 /// Why a text is not a valid id.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
@@ -177,6 +180,22 @@ byte_id! {
 byte_id! {
     /// The publisher of a component: `ed25519:` and a public key, 64 lower-case hexadecimal digits.
     Signer, 32, "ed25519:"
+}
+
+// === impl TaskId ===
+
+impl TaskId {
+    /// Makes the id of a [sealed](Self::is_sealed) task from random bytes.
+    pub fn sealed(mut random: [u8; 16]) -> Self {
+        random[16 - SEALED_SUFFIX.len()..].copy_from_slice(SEALED_SUFFIX);
+        Self(random)
+    }
+
+    /// Says whether the task's proof and public inputs are encrypted with the key of its input. The
+    /// cluster destroys that key when the task ends, so only the submitter can read them afterwards.
+    pub fn is_sealed(&self) -> bool {
+        self.0.ends_with(SEALED_SUFFIX)
+    }
 }
 
 // === impl Digest ===

@@ -274,20 +274,28 @@ impl fmt::Debug for InputKey {
 pub fn seal_input(task: TaskId, input: &[u8]) -> Result<Sealed, VaultError> {
     let mut key = Zeroizing::new([0; 32]);
     getrandom::fill(key.as_mut()).map_err(VaultError::Randomness)?;
+    seal_with(InputKey(key), task, input)
+}
+
+/// As [`seal_input`], under a given key. Nonces are random, so one key may seal several texts.
+///
+/// # Errors
+/// As [`seal_input`].
+pub fn seal_with(key: InputKey, task: TaskId, input: &[u8]) -> Result<Sealed, VaultError> {
     let mut nonce = [0; NONCE_BYTES];
     getrandom::fill(&mut nonce).map_err(VaultError::Randomness)?;
     let mut bytes = Vec::with_capacity(input.len() + SEALED_OVERHEAD_BYTES);
     bytes.extend_from_slice(&nonce);
     bytes.extend_from_slice(input);
     let (_, text) = bytes.split_at_mut(NONCE_BYTES);
-    let tag = cipher(&key)
+    let tag = cipher(key.expose())
         .encrypt_inout_detached(&XNonce::from(nonce), &associated(task), text.into())
         .map_err(|_| VaultError::Unopenable { task })?;
     bytes.extend_from_slice(&tag);
     Ok(Sealed {
         digest: Digest::of(&bytes),
         bytes,
-        key: InputKey(key),
+        key,
     })
 }
 

@@ -16,6 +16,7 @@ mod key;
 mod keys;
 mod plugins;
 mod proofs;
+mod sealed;
 mod tasks;
 mod tenants;
 mod together;
@@ -34,6 +35,7 @@ pub use keys::{
 };
 pub use plugins::{GetPlugin, ListPlugins, ListVersions, PutPlugin, RetirePlugin, SharePlugin};
 pub use proofs::{Claim, GetProofFile, GetReceipt, ReadLog, VerifyProof, VerifyProofs};
+pub use sealed::{OpenProof, RunPlugin, SubmitSealed, TaskKey};
 pub use tasks::{
     CancelTask, ExplainTask, GetProof, GetTask, ListTasks, Seen, Sort, SubmitTask, Target,
     WatchTask,
@@ -187,6 +189,9 @@ verbs! {
         CheckInput,
         SubmitTask,
         SubmitTogether,
+        SubmitSealed,
+        OpenProof,
+        RunPlugin,
         GetTask,
         WatchTask,
         ListTasks,

@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use aureole_ledger::{Digest, State, TaskId, TaskKind};
-use aureole_store::{InputKey, InputVault, KeyInfo, Sealed, Secret, VaultError, seal_input};
+use aureole_store::{
+    InputKey, InputVault, KeyInfo, Sealed, Secret, VaultError, seal_input, seal_with,
+};
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use thiserror::Error;
 
@@ -142,7 +144,24 @@ impl KeyRing {
     /// # Errors
     /// [`KeysError::NoMajority`], [`KeysError::Vault`]: nothing may rely on the input.
     pub async fn seal(&self, task: TaskId, input: Secret) -> Result<Sealed, KeysError> {
-        let sealed = blocking(move || seal_input(task, input.expose())).await?;
+        self.seal_with(None, task, input).await
+    }
+
+    /// As [`Self::seal`], under the submitter's key if it has one.
+    ///
+    /// # Errors
+    /// As [`Self::seal`].
+    pub async fn seal_with(
+        &self,
+        key: Option<InputKey>,
+        task: TaskId,
+        input: Secret,
+    ) -> Result<Sealed, KeysError> {
+        let sealed = blocking(move || match key {
+            Some(key) => seal_with(key, task, input.expose()),
+            None => seal_input(task, input.expose()),
+        })
+        .await?;
         let (digest, key) = (sealed.digest, sealed.key.clone());
         let (here, there) = tokio::join!(
             self.keep(task, digest, key.clone()),

@@ -17,7 +17,7 @@ use aureole_ledger::{
     Acceptance, AttemptRef, CircuitFacts, Command, Completion, Digest, Outcome, Problem, Refusal,
     Salt, Stage, State, TaskId, TaskKind, Timings, WorkerId, codes,
 };
-use aureole_store::DepotError;
+use aureole_store::{DepotError, SEALED_OVERHEAD_BYTES, open_input};
 use aureole_telemetry::{adopt, is_on};
 use tracing::{Instrument as _, Span};
 
@@ -114,7 +114,8 @@ impl Inner {
             ) => {
                 self.report_stage(reported.attempt, Stage::Verify);
                 let started = Instant::now();
-                let checked = self.check_proof(&facts, proof, public_inputs, wait);
+                let checked =
+                    self.check_proof(reported.attempt.task, &facts, proof, public_inputs, wait);
                 let checked = checked.instrument(verify_span()).await;
                 // The wait for a batch is no work, and must not be charged or predicted as such.
                 checked
@@ -306,12 +307,14 @@ impl Inner {
     /// Reads the proof and verifies it under the circuit's key. Also returns how long it waited for a batch.
     async fn check_proof(
         &self,
+        task: TaskId,
         facts: &CircuitFacts,
         proof: &Digest,
         public_inputs: &Digest,
         wait: Duration,
     ) -> Result<(Acceptance, Duration), Problem> {
-        let expected = u64::from(facts.proof_bytes);
+        let overhead = u64::from(task.is_sealed()) * SEALED_OVERHEAD_BYTES as u64;
+        let expected = u64::from(facts.proof_bytes) + overhead;
         let proof = match self.depot.get(proof, expected).await {
             Err(DepotError::TooLarge { .. }) => {
                 return Err(invalid(&format!(
@@ -328,10 +331,13 @@ impl Inner {
         }
         let read = self.depot.get(public_inputs, PUBLIC_INPUT_BYTES_MAX).await;
         let public_inputs = read.map_err(|error| missing("public inputs", &error))?;
-        let claim = Claim {
+        let mut claim = Claim {
             public_inputs: public_inputs.to_vec(),
             proof: proof.to_vec(),
         };
+        if task.is_sealed() {
+            claim = self.unseal(task, &claim).await?;
+        }
         self.verifier.expect_key(facts);
         let (verdict, waited) = self
             .verifier
@@ -341,6 +347,24 @@ impl Inner {
             Verdict::Valid => Ok((self.acceptance(facts).await?, waited)),
             Verdict::Invalid { reason } => Err(invalid(&reason)),
         }
+    }
+
+    /// Decrypts the result of a sealed task with the key of its input.
+    async fn unseal(&self, task: TaskId, sealed: &Claim) -> Result<Claim, Problem> {
+        let key = match self.facts.read(|state| Some(state.task(&task)?.kind)) {
+            Some(TaskKind::Prove { input, .. }) => self.keys.key(task, input).await.ok().flatten(),
+            _ => None,
+        };
+        let detail = "the key of the task's encrypted result could not be read";
+        let key = key.ok_or_else(|| Problem::new("node.input_key", detail))?;
+        let open = |bytes| match open_input(&key, task, bytes) {
+            Ok(plain) => Ok(plain.expose().to_vec()),
+            Err(_) => Err(invalid("it is not encrypted with the task's key")),
+        };
+        Ok(Claim {
+            public_inputs: open(&sealed.public_inputs)?,
+            proof: open(&sealed.proof)?,
+        })
     }
 
     /// Checks an inspection or a preparation: its blobs exist, and the verifier or a second worker has its key too.

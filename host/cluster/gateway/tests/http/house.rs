@@ -64,6 +64,7 @@ pub(crate) struct Facts {
     pub(crate) plugins: BTreeMap<String, Plugin>,
     pub(crate) tasks: BTreeMap<String, Task>,
     pub(crate) submissions: Vec<SubmitTask>,
+    pub(crate) runs: Vec<RunPlugin>,
     pub(crate) verifications: Vec<Claim>,
     pub(crate) filters: Vec<ListTasks>,
     pub(crate) tenant_changes: Vec<PutTenant>,
@@ -635,6 +636,41 @@ impl Perform<SubmitTask> for FakePlatform {
 impl Perform<SubmitTogether> for FakePlatform {
     async fn perform(&self, caller: &Caller, together: SubmitTogether) -> Result<Task, Problem> {
         self.perform(caller, together.0).await
+    }
+}
+
+#[async_trait]
+impl Perform<SubmitSealed> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: SubmitSealed) -> Result<Task, Problem> {
+        let mut accepted = task(&verb.submission.task.to_string());
+        accepted.tenant = caller.tenant.to_string();
+        self.change(|facts| {
+            facts.submissions.push(verb.submission);
+            facts.tasks.insert(accepted.id.clone(), accepted.clone());
+        });
+        Ok(accepted)
+    }
+}
+
+#[async_trait]
+impl Perform<OpenProof> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: OpenProof) -> Result<Blob, Problem> {
+        self.perform(caller, GetProof { task: verb.task }).await
+    }
+}
+
+#[async_trait]
+impl Perform<RunPlugin> for FakePlatform {
+    async fn perform(&self, _: &Caller, run: RunPlugin) -> Result<Blob, Problem> {
+        let numbers: &[u64] = match run.input["ask"] == "k" {
+            true => &[14],
+            false => &[0, 4, 65, (1 << 14) + 1, (1 << 32) + 1],
+        };
+        self.change(|facts| facts.runs.push(run));
+        let words = numbers.iter().flat_map(|number| [*number, 0, 0, 0]);
+        let bytes: Bytes = words.flat_map(u64::to_le_bytes).collect();
+        let digest = Digest::of(&bytes);
+        Ok(Blob { digest, bytes })
     }
 }
 

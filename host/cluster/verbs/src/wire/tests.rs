@@ -421,3 +421,35 @@ fn another_verb_and_arguments_that_cannot_be_are_refused() {
     assert!(verify("00", "").is_err());
     assert!(verify(&"00".repeat(32), "%").is_err());
 }
+
+#[test]
+fn verbs_of_sealed_work_keep_their_form_and_show_neither_key_nor_input() {
+    let (task, bytes) = (TASK, [201; 32]);
+    let open = OpenProof {
+        task,
+        key: TaskKey(bytes),
+    };
+    is_written_as(&open, &json!({"open_proof": {"task": task, "key": bytes}}));
+    let submission = SubmitTask {
+        task,
+        target: Target::Circuit(CIRCUIT),
+        input: json!(201),
+        priority: Priority::DEFAULT,
+        deadline: None,
+        idempotency_key: None,
+    };
+    let expected = json!({"submit_sealed": {"submission": submission, "key": bytes}});
+    let submit = SubmitSealed {
+        submission,
+        key: TaskKey(bytes),
+    };
+    is_written_as(&submit, &expected);
+    let run = RunPlugin {
+        plugin: merkle(),
+        params: json!(1),
+        input: json!(201),
+    };
+    let expected = json!({"run_plugin": {"plugin": "merkle@0.1.0", "params": 1, "input": 201}});
+    is_written_as(&run, &expected);
+    assert!(!format!("{open:?} {submit:?} {run:?}").contains("201"));
+}

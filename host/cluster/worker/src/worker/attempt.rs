@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use aureole_api::internal::v1::{self, complete_request, lease};
-use aureole_store::{DepotError, Digest, Secret, open_input};
+use aureole_store::{DepotError, Digest, InputKey, Secret, open_input, seal_with};
 use bytes::Bytes;
 use tokio::time::{Instant, sleep_until};
 use tracing::{Instrument as _, Span};
-use zeroize::Zeroize;
 
 use super::join::BACKENDS;
 use super::offer::{Offer, is_missing};
@@ -227,18 +226,20 @@ async fn regions(
 async fn prove(
     context: &Context,
     key: &AttemptKey,
-    work: v1::Prove,
+    mut work: v1::Prove,
     threads: u32,
     offer: &Offer,
     stock: bool,
 ) -> Result<Done, Error> {
+    let input_key = InputKey::from_bytes(std::mem::take(&mut work.input_key))
+        .ok_or_else(|| lost("the key of the encrypted input is lost"))?;
     let component = digest(&work.component)?;
     let circuit = digest(&work.circuit)?;
     let params = digest(&work.params)?;
     context.reporter.stage(key, Stage::Witness);
     let (params, input) = tokio::join!(
         context.depot.get(&params, PARAMS_BYTES_MAX),
-        open(context, key, work),
+        open(context, key, &work, &input_key),
     );
     let (params, input) = (params?, input?);
     let (inputs, params) = together::split(&params);
@@ -275,10 +276,10 @@ async fn prove(
         },
     };
     context.config.meters.looked("keys", warm);
-    let (proof, public_inputs) = tokio::try_join!(
-        keep(context, proved.proof.into()),
-        keep(context, proved.public_inputs.into())
-    )?;
+    let proof = as_stored(key, &input_key, proved.proof)?;
+    let public_inputs = as_stored(key, &input_key, proved.public_inputs)?;
+    let (proof, public_inputs) =
+        tokio::try_join!(keep(context, proof), keep(context, public_inputs))?;
     let result = v1::Proved {
         proof: proof.as_bytes().to_vec(),
         public_inputs: public_inputs.as_bytes().to_vec(),
@@ -317,26 +318,36 @@ async fn keep(context: &Context, bytes: Bytes) -> Result<Digest, DepotError> {
 }
 
 /// Fetches and opens the sealed input.
-async fn open(context: &Context, key: &AttemptKey, mut work: v1::Prove) -> Result<Secret, Error> {
-    let lost = |detail: &str| Error::Refused(Problem::new("task.input_lost", detail));
-    let input_key = <[u8; 32]>::try_from(work.input_key.as_slice());
-    work.input_key.zeroize();
-    let mut input_key = input_key.map_err(|_| lost("the key of the encrypted input is lost"))?;
-    let sealed = match context
-        .depot
-        .get(&digest(&work.input)?, SEALED_BYTES_MAX)
-        .await
-    {
-        Ok(sealed) => Ok(sealed),
+async fn open(
+    context: &Context,
+    key: &AttemptKey,
+    work: &v1::Prove,
+    input_key: &InputKey,
+) -> Result<Secret, Error> {
+    let input = digest(&work.input)?;
+    match context.depot.get(&input, SEALED_BYTES_MAX).await {
+        Ok(sealed) => open_input(input_key.expose(), key.task, &sealed)
+            .map_err(|_| lost("the encrypted input cannot be decrypted with its key")),
         Err(DepotError::NotFound { .. }) => Err(lost("the encrypted input is no longer stored")),
         Err(error) => Err(error.into()),
-    };
-    let input = sealed.and_then(|sealed: Bytes| {
-        open_input(&input_key, key.task, &sealed)
-            .map_err(|_| lost("the encrypted input cannot be decrypted with its key"))
-    });
-    input_key.zeroize();
-    input
+    }
+}
+
+fn lost(detail: &str) -> Error {
+    Error::Refused(Problem::new("task.input_lost", detail))
+}
+
+/// Encrypts a part of a sealed task's result. Other results are stored as they are.
+fn as_stored(key: &AttemptKey, input_key: &InputKey, bytes: Vec<u8>) -> Result<Bytes, Error> {
+    if !key.task.is_sealed() {
+        return Ok(bytes.into());
+    }
+    match seal_with(input_key.clone(), key.task, &bytes) {
+        Ok(sealed) => Ok(sealed.bytes.into()),
+        Err(error) => Err(Error::Lease {
+            detail: error.to_string(),
+        }),
+    }
 }
 
 /// Builds the refusal of an input, and stores its report in the depot. If storing fails, the input
