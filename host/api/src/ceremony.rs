@@ -7,6 +7,9 @@ use serde_json::Value;
 /// The member's name.
 pub const MEMBER: &str = "$ceremony";
 
+/// Midnight's proof system, and the only ceremony that it uses.
+pub const MIDNIGHT: &str = "midnight";
+
 /// The ceremony that parameters name.
 #[must_use]
 pub fn named(params: &Value) -> Option<&str> {

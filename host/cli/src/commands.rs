@@ -14,6 +14,7 @@ mod local;
 mod me;
 #[cfg(feature = "apps")]
 pub(crate) mod member;
+pub(crate) mod midnight;
 mod migrate;
 #[cfg(feature = "evm")]
 pub(crate) mod params;
@@ -88,6 +89,7 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Circuit(verb) => return circuit::run(&context, verb).await,
         #[cfg(feature = "evm")]
         Command::Params(verb) => params::run(&context, &verb).await?,
+        Command::Midnight(verb) => midnight::run(&context, verb).await?,
         Command::Prove(options) => prove::run(&context, options).await?,
         Command::Verify(options) => return verify::run(&context, &options).await,
         Command::Task(verb) => return task::run(&context, verb).await,

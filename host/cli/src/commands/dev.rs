@@ -27,6 +27,9 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
             config.ceremony_dir = config.ceremony_dir.or(imported);
         }
     }
+    if config.params_dir.is_none() && config.midnight.circuits_dir.is_none() {
+        config.midnight.circuits_dir = super::midnight::installed_dir().ok();
+    }
     let told = telemetry::install(&config)?;
     let first = match config.access {
         // A user who configured the first key already has it.
@@ -44,7 +47,7 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
     let wanted = !options.no_plugins && config.is(NodeRole::Worker);
     mark_for_first_party(&config, wanted)?;
     let forgeable = config.unsafe_setup;
-    let ended = serve::node(context, config, |url| {
+    let ended = serve::node(context, config, |url, midnight| {
         let url = url.unwrap_or_default();
         print::announce(format_args!("aureole is ready at {url}"));
         let flags = flags(url, first.as_ref().map(|(_, path)| path.as_path()));
@@ -67,6 +70,11 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
         print::announce(format_args!(
             "  upload a plugin:  aureole plugin upload FILE.wasm{flags}"
         ));
+        if let Some(url) = midnight {
+            print::announce(format_args!(
+                "  for Midnight:     {url} is the proof server"
+            ));
+        }
         print::announce("  stop:             Ctrl-C");
         if forgeable {
             print::announce(format_args!("warning: {}", print::FORGEABLE));

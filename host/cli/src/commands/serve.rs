@@ -26,7 +26,7 @@ pub(crate) async fn run(context: &Context, options: Serve) -> anyhow::Result<Exi
     let logs_json = config.log.format == NodeLogFormat::Json;
     let roles: Vec<_> = config.roles.iter().map(|role| role.name()).collect();
     let roles = roles.join(", ");
-    let greet = |url: Option<&str>| match url {
+    let greet = |url: Option<&str>, _: Option<&str>| match url {
         _ if logs_json => {}
         Some(url) => print::announce(format!("aureole ({roles}) is ready at {url}")),
         None => print::announce(format!("aureole ({roles}) is ready")),
@@ -58,11 +58,12 @@ pub(super) async fn close(told: telemetry::Installed) -> anyhow::Result<()> {
     Ok(tokio::task::spawn_blocking(move || told.close()).await?)
 }
 
-/// Runs a node until SIGINT or SIGTERM; telemetry is installed.
+/// Runs a node until SIGINT or SIGTERM; telemetry is installed. `greet` gets the URLs of the API and of
+/// Midnight's listener.
 pub(super) async fn node(
     context: &Context,
     config: Config,
-    greet: impl FnOnce(Option<&str>),
+    greet: impl FnOnce(Option<&str>, Option<&str>),
 ) -> anyhow::Result<()> {
     no_core_files()?;
     raise_open_file_limit();
@@ -87,8 +88,13 @@ pub(super) async fn node(
     let url = node.http_addr().map(|address| format!("http://{address}"));
     let metrics = node.metrics_addr();
     let metrics = metrics.map(|address| format!("http://{address}/metrics"));
-    let ready = json!({"event": "ready", "url": url, "metrics": metrics});
-    print::announcement(context.output, &ready, |_| greet(url.as_deref()))?;
+    let midnight = node
+        .midnight_addr()
+        .map(|address| format!("http://{address}"));
+    let ready = json!({"event": "ready", "url": url, "metrics": metrics, "midnight": midnight});
+    print::announcement(context.output, &ready, |_| {
+        greet(url.as_deref(), midnight.as_deref())
+    })?;
     match node.run_until(asked).await {
         // A failure, so that a supervisor starts it again and an operator hears of it.
         Some(reason) => Err(anyhow!(reason)),
@@ -164,6 +170,7 @@ pub(super) fn configure(
     }
     config.traces.endpoint = options.traces_endpoint.or(config.traces.endpoint);
     config.metrics.listen = options.metrics_listen.or(config.metrics.listen);
+    config.midnight.listen = options.midnight.or(config.midnight.listen);
     if let Some(slots) = options.slots {
         config.worker.slots = slots;
     }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
+use aureole_api::ceremony::MIDNIGHT;
 use aureole_api::internal::v1;
 use aureole_ledger::commands::FailAttempt;
 use aureole_ledger::{
@@ -89,10 +90,13 @@ impl Inner {
             let backend = state.plugin_of(&task.kind).and_then(|it| backends.get(&it));
             // The parameters are large, and this backend makes its own.
             let is_needed = backend.is_none_or(|backend| backend != "halo2-ipa");
-            let files = match is_needed {
+            let mut files = match is_needed {
                 true => ceremony_files(state, &task.kind),
                 false => Vec::new(),
             };
+            if let Some(backend) = backend {
+                files.retain(|file| (file.ceremony == MIDNIGHT) == (backend == MIDNIGHT));
+            }
             Some((work(state, attempt, allowance)?, lease.threads, files))
         });
         let Some((work, threads, ceremony_files)) = found else {

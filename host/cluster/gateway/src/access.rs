@@ -23,6 +23,7 @@ use axum::{
 };
 
 use crate::{
+    Midnight,
     answer::Refusal,
     client_address::Client,
     limits::CREDENTIAL_MAX,
@@ -109,6 +110,23 @@ async fn identify(
     headers: &HeaderMap,
     client: Option<Client>,
 ) -> Result<Caller, Problem> {
+    let caller = match shared.config.midnight.as_ref().and_then(Midnight::caller) {
+        Some(caller) => caller,
+        None => authenticate(shared, headers, client).await?,
+    };
+    let span = tracing::Span::current();
+    span.record("tenant", caller.tenant.as_str());
+    span.record("credential", tracing::field::display(&caller.credential));
+    let admitted = Arc::clone(&shared.limiter);
+    admitted.admit(&caller).await.map_err(too_many)?;
+    Ok(caller)
+}
+
+async fn authenticate(
+    shared: &Shared,
+    headers: &HeaderMap,
+    client: Option<Client>,
+) -> Result<Caller, Problem> {
     let credential = bearer(headers).ok_or_else(unauthenticated)?;
     let caller = match ApiKey::parse(credential) {
         Some(key) => {
@@ -119,13 +137,7 @@ async fn identify(
         }
         None => shared.platform.authenticate_token(credential).await?,
     };
-    let caller = caller.ok_or_else(unauthenticated)?;
-    let span = tracing::Span::current();
-    span.record("tenant", caller.tenant.as_str());
-    span.record("credential", tracing::field::display(&caller.credential));
-    let admitted = Arc::clone(&shared.limiter);
-    admitted.admit(&caller).await.map_err(too_many)?;
-    Ok(caller)
+    caller.ok_or_else(unauthenticated)
 }
 
 fn too_many(wait: Duration) -> Problem {

@@ -184,7 +184,7 @@ fn signature(headers: &HeaderMap) -> Result<Option<ComponentSignature>, Problem>
 
 /// Streams at most `max` bytes of the body, with a timeout for each pause. A body that keeps moving
 /// at [`SLOWEST_UPLOAD`] or faster may take any time. The stream ends after its first error.
-fn chunks(
+pub(crate) fn chunks(
     shared: &Shared,
     body: Body,
     max: u64,

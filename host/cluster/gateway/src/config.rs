@@ -5,7 +5,7 @@ use std::time::Duration;
 use aureole_telemetry::HttpMeters;
 use ipnet::IpNet;
 
-use crate::limits;
+use crate::{Midnight, limits};
 
 /// The gateway's limits and timeouts.
 #[derive(Clone, Debug)]
@@ -52,6 +52,8 @@ pub struct Config {
     pub meters: HttpMeters,
     /// The default `wait` of uploads, registrations and `POST /tasks/{plugin}`.
     pub wait_default: Duration,
+    /// The routes of Midnight's proof server. Off by default.
+    pub midnight: Option<Midnight>,
 }
 
 // === impl Config ===
@@ -87,6 +89,7 @@ impl Default for Config {
             trusted_proxies: Vec::new(),
             meters: HttpMeters::default(),
             wait_default: limits::WAIT_DEFAULT,
+            midnight: None,
         }
     }
 }

@@ -23,6 +23,7 @@ use crate::{
     client_address::{self, Client, Peer},
     grpc,
     limits::REQUEST_ID_MAX,
+    midnight,
     shared::Shared,
 };
 
@@ -41,7 +42,8 @@ pub(crate) async fn run(
     let start = Instant::now();
     let id = request_id(request.headers());
     let method = request.method().clone();
-    let is_grpc = grpc::is_grpc(request.headers());
+    let is_midnight = request.extensions().get::<midnight::TextErrors>().is_some();
+    let is_grpc = !is_midnight && grpc::is_grpc(request.headers());
     // Log the route's template, because the path is text from the client.
     let route = request.extensions().get::<MatchedPath>().cloned();
     let route = route.as_ref().map_or("none", MatchedPath::as_str);
@@ -81,6 +83,9 @@ pub(crate) async fn run(
     } else {
         render(response, &id)
     };
+    if let Some(problem) = problem.as_ref().filter(|_| is_midnight) {
+        span.in_scope(|| midnight::rewrite(&mut response, problem));
+    }
     let headers = response.headers_mut();
     if let Ok(id) = HeaderValue::from_str(&id) {
         headers.insert(REQUEST_ID, id);
@@ -94,7 +99,7 @@ pub(crate) async fn run(
         .or_insert(HeaderValue::from_static("no-store"));
     let _entered = span.enter();
     // A failed gRPC call has HTTP status 200, so metrics use the problem's status.
-    let status = problem.as_ref().map(Problem::status);
+    let status = problem.as_ref().filter(|_| is_grpc).map(Problem::status);
     let status = status.and_then(|status| StatusCode::from_u16(status).ok());
     let status = status.unwrap_or_else(|| response.status());
     if is_on() {

@@ -185,3 +185,25 @@ pub const REQUEST_ID_MAX: u32 = 64;
 pub const PAGE_MAX: u32 = 200;
 /// The default number of items in a page.
 pub const PAGE_DEFAULT: u32 = 50;
+
+/// Field elements in the lists of a Midnight preimage. As base64 they take at most 5.5 of an input's 8 MiB.
+pub const PREIMAGE_ELEMENTS_MAX: usize = 1 << 17;
+
+/// Bytes of the name of a preimage's circuit.
+pub const KEY_LOCATION_MAX: usize = 1024;
+
+/// Bytes of a ZKIR program: two hundred times the largest built-in one. With its verifying key it must fit a
+/// circuit's parameters.
+pub const ZKIR_MAX: usize = 512 * 1024;
+
+/// Bytes of a Midnight verifying key. The built-in ones have up to 2,311.
+pub const MIDNIGHT_VERIFYING_KEY_MAX: usize = 64 * 1024;
+
+/// Bytes of a Midnight request. Nearly all are the proving key, which is not kept.
+pub const MIDNIGHT_BODY_MAX: usize = 2 << 30;
+
+/// The deadline of a Midnight request's task. It ends the task if its gateway dies and cannot cancel it.
+pub const MIDNIGHT_TASK_MAX: Duration = Duration::from_secs(3600);
+
+/// How long a Midnight request outlasts a busy or leaderless cluster. Their clients wait for five minutes.
+pub const MIDNIGHT_OUTAGE_MAX: Duration = Duration::from_secs(60);

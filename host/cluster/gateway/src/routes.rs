@@ -520,7 +520,7 @@ async fn no_route() -> Refusal {
     ))
 }
 
-async fn no_method() -> Refusal {
+pub(crate) async fn no_method() -> Refusal {
     Refusal(Problem::new(
         request::METHOD,
         "the Allow header lists the methods of this route",

@@ -23,7 +23,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 pub(crate) use self::stream::Streaming;
 use self::{connection::Connections, refuse::BusyResponder, slots::Slots};
-use crate::{Config, Limiter, Platform, routes, shared::Shared};
+use crate::{Config, Limiter, Platform, midnight, routes, shared::Shared};
 
 /// The first pause after `accept` failed; it doubles up to [`PAUSE_MAX`].
 const PAUSE_FIRST: Duration = Duration::from_millis(10);
@@ -46,7 +46,12 @@ pub async fn serve(
     let tasks = TaskTracker::new();
     let slots = Slots::new(&config);
     let shared = Shared::new(platform, limiter, config.clone(), stopping.clone());
-    let connections = Connections::new(routes::router(shared), &config, stopping.clone());
+    let router = match &config.midnight {
+        None => routes::router(shared),
+        Some(own) if own.tenant.is_some() => midnight::router(shared, own),
+        Some(own) => routes::router(shared.clone()).merge(midnight::router(shared, own)),
+    };
+    let connections = Connections::new(router, &config, stopping.clone());
     let busy_responder = BusyResponder::new();
     let mut shutdown = pin!(shutdown);
     let mut pause = PAUSE_FIRST;

@@ -42,6 +42,8 @@ mod leavers;
 mod log;
 #[path = "http/methods.rs"]
 mod methods;
+#[path = "http/midnight.rs"]
+mod midnight;
 #[path = "http/neighbours.rs"]
 mod neighbours;
 #[path = "http/openapi.rs"]

@@ -5,6 +5,7 @@
 mod access;
 mod cluster;
 mod depot;
+mod midnight;
 mod paths;
 mod services;
 mod signers;
@@ -24,6 +25,7 @@ use serde::{Deserialize, Serialize};
 pub use access::{Access, TokenIssuer};
 pub use cluster::{Cluster, Founding, NodeRole, Tls};
 pub use depot::{Depot, S3};
+pub use midnight::Midnight;
 pub use services::{Archive, Cache, ServiceUrl, Span};
 pub use telemetry::{Log, LogFormat, Metrics, Traces};
 pub use webhooks::Webhooks;
@@ -73,6 +75,8 @@ pub struct Config {
     pub receipts: Receipts,
     /// Webhook delivery.
     pub webhooks: Webhooks,
+    /// The proof server for Midnight.
+    pub midnight: Midnight,
     /// Prometheus metrics.
     pub metrics: Metrics,
     /// Trace export.
@@ -261,6 +265,7 @@ impl Default for Config {
             plugins: Plugins::default(),
             receipts: Receipts::default(),
             webhooks: Webhooks::default(),
+            midnight: Midnight::default(),
             metrics: Metrics::default(),
             traces: Traces::default(),
             log: Log::default(),
@@ -421,6 +426,7 @@ impl Config {
         let per_mille = self.traces.per_mille.into();
         within("traces.per_mille", per_mille, 0..=1000, "0 to 1000")?;
         self.traces.validate()?;
+        midnight::validate(&self)?;
         self.plugins.signers()?;
         Ok(self)
     }

@@ -213,7 +213,7 @@ fn bundled(name: &str) -> Option<(&'static str, &'static [u8])> {
 }
 
 /// Uploads a component, waits for its inspection, and shares it with all tenants.
-async fn register_one(
+pub(crate) async fn register_one(
     platform: &dyn Platform,
     administrator: &Caller,
     component: &'static [u8],

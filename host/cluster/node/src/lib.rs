@@ -40,8 +40,8 @@ pub use aureole_desk::{Mismatch, Schema};
 pub use aureole_gateway::{ApiKey, KeyHash};
 pub use config::{
     Access, Archive, Cache, Cluster, Config, ConfigError, Depot, Founding, Http, Limits, Log,
-    LogFormat, Metrics, NodeRole, Plugins, Receipts, S3, ServiceUrl, Span, Tls, TokenIssuer,
-    Traces, Webhooks, Worker,
+    LogFormat, Metrics, Midnight, NodeRole, Plugins, Receipts, S3, ServiceUrl, Span, Tls,
+    TokenIssuer, Traces, Webhooks, Worker,
 };
 pub use descriptors::raise_open_file_limit;
 pub use enrol::{EnrolError, enrol, needs_enrolment};

@@ -4,6 +4,7 @@ mod acceptor;
 mod bucket;
 mod ceremony;
 mod coordinator;
+mod midnight;
 mod params;
 mod runtimes;
 mod settings;
@@ -17,6 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aureole_gateway::{Limiter, MemoryLimiter, Rates};
+use aureole_ledger::TenantId;
 use aureole_store::{Cache, SharedBlobs};
 use aureole_telemetry::Meters;
 use aureole_worker::{ChildCommand, ProversConfig, SandboxesConfig, Setup, Worker, cores};
@@ -60,6 +62,11 @@ pub enum StartError {
         #[source]
         source: io::Error,
     },
+    /// The address for Midnight's wallets cannot be listened on.
+    #[error(
+        "cannot listen on {0}; is another proof server running? --midnight takes another address"
+    )]
+    MidnightListen(SocketAddr, #[source] io::Error),
     /// Connections between the cluster's processes cannot be set up.
     #[error("cannot set up connections between the cluster's processes")]
     Transport(#[from] TransportError),
@@ -108,6 +115,7 @@ pub enum StartError {
 #[derive(Debug)]
 pub struct Node {
     http_addr: Option<SocketAddr>,
+    midnight_addr: Option<SocketAddr>,
     member: Option<Member>,
     worker: Option<Worker>,
     metrics_addr: Option<SocketAddr>,
@@ -142,6 +150,8 @@ impl Node {
             Some(address) => Some(bind(address).await?),
             None => None,
         };
+        let wallets = midnight::bind(&config).await?;
+        let midnight_addr = address_of(wallets.as_ref());
         let http_addr = address_of(listener.as_ref());
         let metrics_addr = address_of(collector.as_ref());
         // Without a metrics listener, nothing is counted.
@@ -199,10 +209,20 @@ impl Node {
         // Before the first request, which must find the plugins pending.
         let administrator = sources.platform.clone().zip(administrator);
         let pending = relay.first_party.clone();
+        let midnight = midnight::start(&config, administrator.clone(), &stop);
         let first_party = first_party::register(&config, administrator, pending, &stop);
         let gateway = listener.map(|listener| {
             let limiter = limiter(&config, cache);
-            serve(&config, listener, relay, limiter, &meters, &gateway_stop)
+            let settings = gateway_config(&config, &meters, midnight);
+            let wallets = wallets.map(|it| (it, config.midnight.tenant.clone()));
+            tokio::spawn(serve(
+                listener,
+                wallets,
+                relay,
+                limiter,
+                settings,
+                gateway_stop.clone(),
+            ))
         });
         if let Some(blobs) = blobs {
             params::make_missing(&config, blobs, first_party.clone(), &stop)?;
@@ -212,11 +232,13 @@ impl Node {
         tracing::info!(
             address = http_addr.map(tracing::field::display),
             metrics = metrics_addr.map(tracing::field::display),
+            midnight = midnight_addr.map(tracing::field::display),
             data = %config.data_dir.display(),
             "the node is ready"
         );
         Ok(Self {
             http_addr,
+            midnight_addr,
             metrics_addr,
             member,
             worker,
@@ -232,6 +254,12 @@ impl Node {
     #[must_use]
     pub fn metrics_addr(&self) -> Option<SocketAddr> {
         self.metrics_addr
+    }
+
+    /// The address for Midnight's wallets, if there is one.
+    #[must_use]
+    pub fn midnight_addr(&self) -> Option<SocketAddr> {
+        self.midnight_addr
     }
 
     /// Where the REST API listens, if this process serves it.
@@ -348,18 +376,45 @@ fn relay(
     })
 }
 
-/// Serves the API until `stop` is cancelled.
-fn serve(
-    config: &Config,
-    listener: TcpListener,
+/// Serves the API, and Midnight's wallets as one tenant, until `stop` is cancelled.
+async fn serve(
+    api: TcpListener,
+    wallets: Option<(TcpListener, TenantId)>,
     relay: Arc<Relay>,
     limiter: Arc<dyn Limiter>,
+    mut settings: aureole_gateway::Config,
+    stop: CancellationToken,
+) {
+    let mut listeners = vec![(api, settings.clone())];
+    if let (Some((listener, tenant)), Some(midnight)) = (wallets, &mut settings.midnight) {
+        midnight.tenant = Some(tenant);
+        listeners.push((listener, settings));
+    }
+    let mut served = Vec::new();
+    for (listener, settings) in listeners {
+        let (relay, limiter) = (relay.clone(), limiter.clone());
+        served.push(aureole_gateway::serve(
+            listener,
+            relay,
+            limiter,
+            settings,
+            stop.cancelled(),
+        ));
+    }
+    futures::future::join_all(served).await;
+}
+
+fn gateway_config(
+    config: &Config,
     meters: &Meters,
-    stop: &CancellationToken,
-) -> JoinHandle<()> {
+    midnight: Option<aureole_gateway::Midnight>,
+) -> aureole_gateway::Config {
     let ordinary = aureole_gateway::Config::default();
-    let connections = descriptors::connections("http", ordinary.connections_max);
-    let settings = aureole_gateway::Config {
+    let listeners = 1 + u32::from(config.midnight.listen.is_some());
+    let connections =
+        descriptors::connections("http", listeners * ordinary.connections_max).div_ceil(listeners);
+    aureole_gateway::Config {
+        midnight,
         connections_max: connections,
         connections_of_address_max: (connections / 2).max(1),
         trusted_proxies: config.http.trusted_proxies.clone(),
@@ -370,10 +425,7 @@ fn serve(
             most => most,
         },
         ..ordinary
-    };
-    let stopped = stop.clone().cancelled_owned();
-    let served = aureole_gateway::serve(listener, relay, limiter, settings, stopped);
-    tokio::spawn(served)
+    }
 }
 
 fn limiter(config: &Config, cache: Option<Cache>) -> Arc<dyn Limiter> {

@@ -46,6 +46,7 @@ struct Part {
     log: PathBuf,
     url: Option<String>,
     metrics: Option<String>,
+    midnight: Option<String>,
     process: Child,
 }
 
@@ -82,8 +83,10 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
         }
     });
     let mut parts = Vec::new();
+    // Wallets know one address, so the first gateway takes it.
+    let mut midnight = settings.midnight;
     for config in &laid.configs {
-        parts.push(start(config, &params, settings)?);
+        parts.push(start(config, &params, settings, midnight.take())?);
     }
     let ready = async {
         for part in &mut parts {
@@ -182,7 +185,12 @@ fn free_addresses(count: usize) -> anyhow::Result<Vec<SocketAddr>> {
     Ok(free)
 }
 
-fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Part> {
+fn start(
+    config: &Path,
+    params: &Path,
+    settings: &Settings,
+    midnight: Option<SocketAddr>,
+) -> anyhow::Result<Part> {
     let folder = config
         .parent()
         .context("a configuration without a folder")?;
@@ -215,6 +223,9 @@ fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Pa
     if let Some(endpoint) = &settings.traces_endpoint {
         command.args(["--traces-endpoint", endpoint]);
     }
+    if let Some(address) = midnight {
+        command.args(["--midnight", &address.to_string()]);
+    }
     if let Some(slots) = settings.slots {
         command.args(["--slots", &slots.to_string()]);
     }
@@ -232,6 +243,7 @@ fn start(config: &Path, params: &Path, settings: &Settings) -> anyhow::Result<Pa
         log,
         url: None,
         metrics: None,
+        midnight: None,
         process,
     })
 }
@@ -250,6 +262,7 @@ fn tell(
             "url": part.url,
             "internal": internal(index),
             "metrics": part.metrics,
+            "midnight": part.midnight,
         })
     });
     let ready = json!({
@@ -279,6 +292,9 @@ fn tell(
     print::announce(format_args!(
         "  use it:    export AUREOLE_URL={url} AUREOLE_KEY_FILE={admin}/admin.key"
     ));
+    if let Some(url) = parts.first().and_then(|part| part.midnight.as_ref()) {
+        print::announce(format_args!("  Midnight:  {url} is the proof server"));
+    }
     print::announce("  kill one:  kill -9 PID; the others continue without it");
     print::announce(format_args!("  logs:      {}/*/log", folder.display()));
     print::announce("  stop:      Ctrl-C; the same command continues this cluster");
@@ -304,6 +320,7 @@ impl Part {
         let ready: Value = serde_json::from_str(&line)?;
         let text = |name: &str| ready.get(name).and_then(Value::as_str).map(str::to_owned);
         (self.url, self.metrics) = (text("url"), text("metrics"));
+        self.midnight = text("midnight");
         Ok(())
     }
 

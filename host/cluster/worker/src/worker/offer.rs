@@ -39,8 +39,8 @@ impl Offer {
 
     /// Fetches the file for a circuit that was just recorded with these parameters.
     pub(super) async fn fetch_for(&self, provers: &Provers, params: &[u8], circuit: &[u8]) {
-        if let Ok((Backend::Halo2Kzg { .. } | Backend::Halo2KzgWith { .. }, k)) =
-            Circuit::decode_head(together::split(circuit).1)
+        if let Ok((backend, k)) = Circuit::decode_head(together::split(circuit).1)
+            && backend != Backend::Halo2Ipa
         {
             self.fetch(provers, params, k).await;
         }
@@ -52,7 +52,15 @@ impl Offer {
             return;
         }
         let params = serde_json::from_slice(params).unwrap_or_default();
-        let name = ceremony::named(&params).unwrap_or(CeremonyParams::DEFAULT);
+        // The leader offers only the files of the plugin's proof system.
+        let name = match self
+            .files
+            .iter()
+            .all(|file| file.ceremony == ceremony::MIDNIGHT)
+        {
+            true => ceremony::MIDNIGHT,
+            false => ceremony::named(&params).unwrap_or(CeremonyParams::DEFAULT),
+        };
         let file = self
             .files
             .iter()

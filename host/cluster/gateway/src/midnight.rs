@@ -1,0 +1,183 @@
+//! The routes of Midnight's proof server: below `/midnight` with API keys, or on a listener of one tenant without.
+//!
+//! Midnight defines their paths, bodies and statuses, so they are not in the table of routes or the OpenAPI document.
+
+mod circuit;
+mod reader;
+mod status;
+mod wire;
+mod work;
+
+use std::{path::PathBuf, sync::Arc};
+
+use aureole_api::{Problem, codes, rest::PluginRef};
+use aureole_ledger::{Role, TenantId};
+use aureole_verbs::{Caller, Credential, GetMe, RunPlugin, SubmitSealed};
+use axum::{
+    Extension, Router,
+    extract::Request,
+    http::{HeaderValue, Method, StatusCode, header},
+    middleware::{Next, from_fn, from_fn_with_state},
+    response::{IntoResponse as _, Response},
+    routing::{get, post},
+};
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use serde_json::json;
+use tokio::sync::watch;
+
+use self::{circuit::Circuit, reader::Reader, work::Work};
+use crate::{
+    access::{self, Access, Guard, of},
+    answer::{Answer, Refusal},
+    edge,
+    limits::ZKIR_MAX,
+    routes,
+    shared::Shared,
+};
+
+/// The release of Midnight's ledger whose requests these routes take.
+const VERSION: &str = "8.1.3";
+
+/// The settings of Midnight's routes.
+#[derive(Clone, Debug)]
+pub struct Midnight {
+    /// The plugin that interprets ZKIR 2.
+    pub plugin: PluginRef,
+    /// Becomes true when the node has registered the plugin, or given up. Requests wait for that.
+    pub registered: watch::Receiver<bool>,
+    /// The folder of the built-in circuits.
+    pub circuits_dir: PathBuf,
+    /// Whether proofs and public inputs stay readable, as those of other tasks do.
+    pub keep_proofs: bool,
+    /// With a tenant, the listener serves only these routes, at its root and without API keys.
+    pub tenant: Option<TenantId>,
+}
+
+/// Marks a request whose errors are [rewritten](rewrite).
+#[derive(Clone, Copy)]
+pub(crate) struct TextErrors;
+
+impl Midnight {
+    /// The caller of every request, on a listener without API keys.
+    pub(crate) fn caller(&self) -> Option<Caller> {
+        Some(Caller {
+            tenant: self.tenant.clone()?,
+            role: Role::Submitter,
+            credential: Credential::Token("midnight-listener".to_owned()),
+        })
+    }
+}
+
+pub(crate) fn router(shared: Shared, settings: &Midnight) -> Router {
+    let (mut router, prefix) = match settings.tenant {
+        Some(_) => (Router::new().fallback(no_route), ""),
+        None => (Router::new(), "/midnight"),
+    };
+    for (path, access, handler) in [
+        ("/", Access::Open, get(status::health)),
+        ("/health", Access::Open, get(status::health)),
+        ("/version", Access::Open, get(VERSION)),
+        ("/proof-versions", Access::Open, get(r#"["V2"]"#)),
+        ("/ready", of::<GetMe>(), get(status::ready)),
+        ("/prove", of::<SubmitSealed>(), post(prove)),
+        ("/check", of::<RunPlugin>(), post(check)),
+        ("/k", of::<RunPlugin>(), post(k)),
+    ] {
+        let shared = shared.clone();
+        let guard = from_fn_with_state(Guard { shared, access }, access::guard);
+        router = router.route(&format!("{prefix}{path}"), handler.route_layer(guard));
+    }
+    router
+        .method_not_allowed_fallback(routes::no_method)
+        .layer(from_fn_with_state(shared.clone(), edge::run))
+        .layer(from_fn(cors))
+        .layer(Extension(Arc::new(settings.clone())))
+        .layer(Extension(TextErrors))
+        .with_state(shared)
+}
+
+async fn prove(work: Work, request: Request) -> Answer {
+    let mut reader = Reader::new(&work.shared, request);
+    let (preimage, circuit, binding_input) = wire::prove_request(&mut reader).await?;
+    let params = Circuit::resolve(circuit, &preimage.key_location, &work.settings)
+        .await?
+        .params()?;
+    let mut input = json!({"preimage": STANDARD.encode(preimage.bytes)});
+    if let Some(binding_input) = binding_input {
+        input["binding_input"] = STANDARD.encode(binding_input).into();
+    }
+    let proof = work.prove(params, input, reader.reservation).await?;
+    Ok(wire::proof(&proof).into_response())
+}
+
+async fn check(work: Work, request: Request) -> Answer {
+    let mut reader = Reader::new(&work.shared, request);
+    let (preimage, circuit) = wire::check_request(&mut reader).await?;
+    let params = Circuit::resolve(circuit, &preimage.key_location, &work.settings)
+        .await?
+        .params()?;
+    let input = json!({"ask": "skips", "preimage": STANDARD.encode(preimage.bytes)});
+    Ok(wire::skips(&work.ask(params, input).await?).into_response())
+}
+
+async fn k(work: Work, request: Request) -> Answer {
+    let mut reader = Reader::new(&work.shared, request);
+    let circuit = Circuit::without_key(reader.rest("the ZKIR", ZKIR_MAX).await?);
+    match work.ask(circuit.params()?, json!({"ask": "k"})).await?[..] {
+        [k] => Ok(k.to_string().into_response()),
+        _ => Err(Problem::new(codes::node::INTERNAL, "the plugin did not return one k").into()),
+    }
+}
+
+async fn no_route() -> Refusal {
+    let detail =
+        "this proof server has /prove, /check, /k, /version, /proof-versions, /health and /ready";
+    Refusal(Problem::new(codes::request::ROUTE, detail))
+}
+
+/// Lets pages of any origin call. Cookies stay out, so a page cannot borrow a user's session with a proxy.
+async fn cors(request: Request, next: Next) -> Response {
+    let mut response = if request.method() == Method::OPTIONS {
+        let allowed = [
+            (header::ACCESS_CONTROL_ALLOW_METHODS, "GET, POST"),
+            // The wildcard does not cover `authorization`.
+            (
+                header::ACCESS_CONTROL_ALLOW_HEADERS,
+                "*, authorization, content-type",
+            ),
+            (header::ACCESS_CONTROL_MAX_AGE, "3600"),
+        ];
+        allowed.into_response()
+    } else {
+        next.run(request).await
+    };
+    for name in [
+        header::ACCESS_CONTROL_ALLOW_ORIGIN,
+        header::ACCESS_CONTROL_EXPOSE_HEADERS,
+    ] {
+        response
+            .headers_mut()
+            .insert(name, HeaderValue::from_static("*"));
+    }
+    response
+}
+
+/// Gives an error the form that Midnight's clients expect: text, and 400 for bad input. They retry 500 and 503.
+pub(crate) fn rewrite(response: &mut Response, problem: &Problem) {
+    let status = match problem.status() {
+        400 | 413 | 422 => StatusCode::BAD_REQUEST,
+        401 | 403 | 405 | 408 | 429 | 503 => response.status(),
+        _ if problem.is(codes::request::ROUTE) => StatusCode::NOT_FOUND,
+        _ => StatusCode::INTERNAL_SERVER_ERROR,
+    };
+    if status == StatusCode::BAD_REQUEST {
+        // midnight-js shows only the status, so users find the cause here.
+        tracing::warn!(%problem, "refused a Midnight request");
+    }
+    let (text, kind) = (problem.to_string(), "text/plain; charset=utf-8");
+    let headers = response.headers_mut();
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(kind));
+    headers.insert(header::CONTENT_LENGTH, text.len().into());
+    *response.status_mut() = status;
+    *response.body_mut() = text.into();
+}

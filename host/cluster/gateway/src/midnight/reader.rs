@@ -1,0 +1,159 @@
+//! Reads the values of Midnight's encoding from a body as it streams. Errors never quote the body, which holds secrets.
+
+use aureole_api::{Problem, codes::request};
+use axum::extract::Request;
+use bytes::Bytes;
+use futures::{StreamExt as _, stream::BoxStream};
+
+use crate::{
+    body,
+    budget::{Reservation, Weight},
+    limits::MIDNIGHT_BODY_MAX,
+    shared::Shared,
+};
+
+/// Each method takes the name of the part that it reads, for errors.
+pub(super) struct Reader {
+    chunks: BoxStream<'static, Result<Bytes, Problem>>,
+    /// The unread rest of the newest chunk.
+    chunk: Bytes,
+    /// The bytes read since the last [`Self::take`], without the skipped ones.
+    kept: Vec<u8>,
+    weight: Weight,
+    /// Covers all bytes that were kept.
+    pub(super) reservation: Reservation,
+}
+
+impl Reader {
+    pub(super) fn new(shared: &Shared, request: Request) -> Self {
+        let reservation = body::reservation_of(shared, request.extensions());
+        let over = || too_large("the body", MIDNIGHT_BODY_MAX, "bytes");
+        let chunks = body::chunks(shared, request.into_body(), MIDNIGHT_BODY_MAX as u64, over);
+        Self {
+            chunks: chunks.boxed(),
+            chunk: Bytes::new(),
+            kept: Vec::new(),
+            weight: Weight::default(),
+            reservation,
+        }
+    }
+
+    /// Returns the bytes that were read since the last call.
+    pub(super) fn take(&mut self) -> Vec<u8> {
+        std::mem::take(&mut self.kept)
+    }
+
+    async fn has_more(&mut self) -> Result<bool, Problem> {
+        while self.chunk.is_empty() {
+            match self.chunks.next().await {
+                Some(chunk) => self.chunk = chunk?,
+                None => return Ok(false),
+            }
+        }
+        Ok(true)
+    }
+
+    /// Reads between one and `max` bytes.
+    async fn some(&mut self, part: &str, max: usize) -> Result<Bytes, Problem> {
+        if !self.has_more().await? {
+            return Err(malformed(&format!(
+                "the body ends within {part}; send all of it"
+            )));
+        }
+        Ok(self.chunk.split_to(max.min(self.chunk.len())))
+    }
+
+    async fn exactly(&mut self, part: &str, count: usize) -> Result<&[u8], Problem> {
+        let start = self.kept.len();
+        while self.kept.len() < start + count {
+            let bytes = self.some(part, start + count - self.kept.len()).await?;
+            self.weight = self.weight.of_bytes(&bytes);
+            self.reservation.grow_to(self.weight)?;
+            self.kept.extend_from_slice(&bytes);
+        }
+        Ok(&self.kept[start..])
+    }
+
+    pub(super) async fn byte(&mut self, part: &str) -> Result<u8, Problem> {
+        Ok(self.exactly(part, 1).await?[0])
+    }
+
+    /// Reads whether an optional value follows.
+    pub(super) async fn is_present(&mut self, part: &str) -> Result<bool, Problem> {
+        match self.byte(part).await? {
+            flag @ (0 | 1) => Ok(flag == 1),
+            _ => Err(malformed(&format!(
+                "{part} must begin with the byte 0 or 1"
+            ))),
+        }
+    }
+
+    /// Reads a SCALE compact integer: a length or a field element. The result saturates.
+    pub(super) async fn number(&mut self, part: &str) -> Result<usize, Problem> {
+        let first = usize::from(self.byte(part).await?);
+        // The two low bits give the width. In the widest form, the other six count the bytes.
+        let (more, scale, low) = match first & 3 {
+            3 => (first / 4 + 4, 1, 0),
+            width => ((1 << width) - 1, 64, first / 4),
+        };
+        if more > 32 {
+            return Err(malformed(&format!(
+                "{part} has a number of more than 32 bytes"
+            )));
+        }
+        let bytes = self.exactly(part, more).await?.iter();
+        let high = bytes.rfold(0_usize, |sum, byte| {
+            sum.saturating_mul(256) | usize::from(*byte)
+        });
+        Ok(high.saturating_mul(scale) | low)
+    }
+
+    async fn length(&mut self, part: &str, max: usize) -> Result<usize, Problem> {
+        match self.number(part).await? {
+            length if length > max => Err(too_large(part, max, "bytes")),
+            length => Ok(length),
+        }
+    }
+
+    /// Reads a length and so many bytes.
+    pub(super) async fn string(&mut self, part: &str, max: usize) -> Result<Vec<u8>, Problem> {
+        let length = self.length(part, max).await?;
+        Ok(self.exactly(part, length).await?.to_vec())
+    }
+
+    /// As [`Self::string`], but drops each chunk as it arrives.
+    pub(super) async fn skip_string(&mut self, part: &str) -> Result<(), Problem> {
+        let mut left = self.length(part, MIDNIGHT_BODY_MAX).await?;
+        while left > 0 {
+            left -= self.some(part, left).await?.len();
+        }
+        Ok(())
+    }
+
+    /// Reads to the end of the body.
+    pub(super) async fn rest(&mut self, part: &str, max: usize) -> Result<Vec<u8>, Problem> {
+        while self.has_more().await? {
+            if self.kept.len() + self.chunk.len() > max {
+                return Err(too_large(part, max, "bytes"));
+            }
+            self.exactly(part, self.chunk.len()).await?;
+        }
+        Ok(self.take())
+    }
+
+    pub(super) async fn end(&mut self) -> Result<(), Problem> {
+        match self.has_more().await? {
+            true => Err(malformed("the body has bytes after the end of the request")),
+            false => Ok(()),
+        }
+    }
+}
+
+pub(super) fn malformed(detail: &str) -> Problem {
+    Problem::new(request::BODY, detail)
+}
+
+pub(super) fn too_large(part: &str, max: usize, unit: &str) -> Problem {
+    let detail = format!("{part} is larger than the limit of {max} {unit}");
+    Problem::new(request::TOO_LARGE, detail)
+}
