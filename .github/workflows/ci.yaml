@@ -80,6 +80,7 @@ jobs:
         run: |
           cargo check --locked --manifest-path tests/peers/Cargo.toml
           cargo check --locked --manifest-path tests/large/Cargo.toml
+          cargo check --locked --manifest-path tests/midnight/Cargo.toml
 
   deployments:
     name: Validate deployments

@@ -28,6 +28,7 @@ pub mod http;
 mod inputs;
 mod key;
 pub mod linear;
+pub mod midnight;
 mod native;
 mod net;
 mod node;

@@ -11,6 +11,8 @@ mod cold_start;
 mod figures;
 #[path = "bench/memory.rs"]
 mod memory;
+#[path = "bench/midnight.rs"]
+mod midnight;
 #[path = "bench/overhead.rs"]
 mod overhead;
 #[path = "bench/peer.rs"]
@@ -41,6 +43,7 @@ async fn main() -> anyhow::Result<()> {
     let line = match name.as_str() {
         "cold-start" => cold_start::run(count).await?,
         "memory" => memory::run(count, quick).await?,
+        "midnight" => midnight::run(count).await?,
         "overhead" => overhead::run(count).await?,
         "throughput" => throughput::run(count).await?,
         other => bail!("there is no measurement `{other}`"),

@@ -24,6 +24,7 @@ mod files;
 mod kills;
 mod large;
 mod losses;
+mod midnight;
 mod network;
 mod object_store;
 mod outages;

@@ -80,6 +80,12 @@ enum Bench {
         #[arg(long, default_value_t = 3)]
         proofs: u32,
     },
+    /// Time and memory of Midnight's built-in circuits through a node, compared with Midnight's prover
+    Midnight {
+        /// Warm requests for each circuit on each side
+        #[arg(long, default_value_t = 3)]
+        rounds: u32,
+    },
     /// Number of cores that can prove for a coordinator, measured with workers that return recorded
     /// proofs
     Replay {
@@ -195,7 +201,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
 
 /// The benches of the page, in its order. `neighbour` is not among them: it times 33 attacks, which
 /// takes minutes, and its figures are in `tests/BENCHES.md`. Nor is `fleet`, whose figures are in
-/// `docs/operating/size.md`.
+/// `docs/operating/size.md`, or `midnight`, whose figures are in `docs/midnight.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
     vec![
@@ -317,6 +323,7 @@ impl Bench {
             Self::Throughput { proofs } => of_bench("throughput", proofs),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),
+            Self::Midnight { rounds } => of_bench("midnight", rounds),
             Self::Replay { proofs } => Program {
                 binary: "control_plane",
                 arguments: vec!["replay".to_owned(), proofs.to_string()],
