@@ -13,10 +13,11 @@
 
 use std::fmt;
 
+use aureole_poseidon::{Pow5Chip, Pow5Config};
 use aureole_sdk::Fp;
 use halo2_gadgets::{
     poseidon::{
-        Hash, Pow5Chip, Pow5Config,
+        Hash,
         primitives::{ConstantLength, P128Pow5T3},
     },
     utilities::{bool_check, decompose_running_sum::RunningSumConfig},

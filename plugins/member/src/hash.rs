@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use aureole_poseidon::{Pow5Chip, Pow5Config};
 use aureole_sdk::bn254::{self, Fr, PoseidonConfig};
 use aureole_sdk::{CircuitField, Fp};
 use halo2_gadgets::poseidon::{
-    Hash, Pow5Chip, Pow5Config,
+    Hash,
     primitives::{self, ConstantLength, P128Pow5T3},
 };
 use halo2_proofs::{
