@@ -99,7 +99,7 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
             .map_or_else(C::Params::default, |circuit| circuit.params());
         let mut system = ConstraintSystem::default();
         let own = C::configure_with_params(&mut system, params);
-        if foreign::is_foreign(&system) {
+        if wrapper::needs_gates() && foreign::is_foreign(&system) {
             wrapper::declare(wrapper::Foreign {
                 system: record::record(&system),
                 #[cfg(not(target_arch = "wasm32"))]

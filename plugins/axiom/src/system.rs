@@ -9,7 +9,7 @@ use aureole_sdk::halo2_proofs::plonk::{
     VirtualCells,
 };
 use aureole_sdk::halo2_proofs::poly::Rotation;
-use aureole_sdk::{ir, phases};
+use aureole_sdk::{ir, phases, wrapper};
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
@@ -41,7 +41,7 @@ struct Queries {
 // === impl Columns ===
 
 impl Columns {
-    /// Makes the system again; of a [foreign](is_foreign) one, only the columns and the permutation.
+    /// Makes the system again; of a [foreign](is_foreign) one or for a witness, only columns and permutation.
     pub(crate) fn new(
         system: &axiom::ConstraintSystem<AxiomFr>,
         phases: ir::Phases,
@@ -58,7 +58,10 @@ impl Columns {
                 meta.fixed_column();
             }
         }
-        let simple = simple_selectors(system);
+        let simple = match wrapper::needs_gates() {
+            true => simple_selectors(system),
+            false => BTreeSet::new(),
+        };
         let selectors = (0..system.num_selectors()).map(|index| match simple.contains(&index) {
             true => meta.selector(),
             false => meta.complex_selector(),
@@ -77,7 +80,7 @@ impl Columns {
                 .map(|_| scratch.fixed_column())
                 .collect(),
         };
-        if is_foreign(system) {
+        if !wrapper::needs_gates() || is_foreign(system) {
             meta.create_gate(STAND_IN, |_| [Expression::Constant(Fr::ONE)]);
         } else {
             columns.constrain(system, meta, &table_columns);
@@ -92,7 +95,9 @@ impl Columns {
                 meta.enable_constant(*column);
             }
         }
-        if let Some(degree) = system.minimum_degree() {
+        if wrapper::needs_gates()
+            && let Some(degree) = system.minimum_degree()
+        {
             meta.set_minimum_degree(degree);
         }
         columns

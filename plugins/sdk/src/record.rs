@@ -16,6 +16,7 @@ use crate::{CircuitField, K, phases, wrapper};
 
 mod annotations;
 mod assignment;
+mod columns;
 mod debug;
 mod handles;
 mod layout;
@@ -355,8 +356,9 @@ fn same(what: &'static str, found: u32, expected: u32) -> Result<(), RecordError
 impl<F: CircuitField, C: Circuit<F>> Configured<F, C> {
     pub(crate) fn new() -> Result<Self, RecordError> {
         let mut cs = ConstraintSystem::default();
-        let (config, phases) = phases::declared_by(|| C::configure(&mut cs));
-        let shape = debug::parse_without_gates(&cs)?;
+        let (config, phases) =
+            wrapper::without_gates(|| phases::declared_by(|| C::configure(&mut cs)));
+        let shape = columns::of(cs).map_err(RecordError::Synthesis)?;
         Ok(Self {
             shape,
             phases,

@@ -1,6 +1,6 @@
 //! What a wrapper of another halo2, such as `aureole-axiom`, tells the recorder past `halo2_proofs`.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 
 use aureole_ir as ir;
@@ -19,6 +19,27 @@ pub struct Foreign {
 thread_local! {
     static DECLARED: RefCell<Option<Foreign>> = const { RefCell::new(None) };
     static REFUSED: RefCell<Option<String>> = const { RefCell::new(None) };
+    static NEEDS_GATES: Cell<bool> = const { Cell::new(true) };
+}
+
+/// False while a circuit is configured for a witness, which needs only its columns and constants.
+#[must_use]
+pub fn needs_gates() -> bool {
+    NEEDS_GATES.get()
+}
+
+/// Runs a circuit's `configure` for a witness.
+pub(crate) fn without_gates<T>(configure: impl FnOnce() -> T) -> T {
+    /// Acts also when the circuit panics.
+    struct Reset;
+    impl Drop for Reset {
+        fn drop(&mut self) {
+            NEEDS_GATES.set(true);
+        }
+    }
+    NEEDS_GATES.set(false);
+    let _reset = Reset;
+    configure()
 }
 
 /// Declares the constraint system of the circuit that is being configured.
