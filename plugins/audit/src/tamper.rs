@@ -5,6 +5,7 @@
 
 use std::{cell::RefCell, marker::PhantomData};
 
+use aureole_sdk::bn254::VartimeField;
 use ff::Field;
 use halo2_proofs::{
     circuit::Value,
@@ -14,7 +15,6 @@ use halo2_proofs::{
         FloorPlanner, Instance, Selector,
     },
 };
-use pasta_curves::arithmetic::VartimeField;
 
 /// An assigned advice cell.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,10 +15,17 @@
 //! Its constraint system is rebuilt with the same columns, queries and order, and its assignments
 //! are forwarded call by call. So its key is the one that stock `halo2-axiom` makes of the wrapped
 //! circuit: with plain `keygen_vk` if the plugin sets `COMBINE_SELECTORS` to `false`.
+//!
+//! With the feature `pse` the same code wraps circuits of PSE's fork, from which halo2-axiom descends.
+
+pub extern crate halo2_wrapped as halo2_axiom;
 
 mod compare;
 mod foreign;
+#[cfg(not(feature = "pse"))]
 mod leaked;
+#[cfg(feature = "pse")]
+mod pse;
 mod randomness;
 mod record;
 mod rows;
@@ -34,12 +41,18 @@ use aureole_sdk::ff::PrimeField as _;
 use aureole_sdk::halo2_proofs::circuit::Layouter;
 use aureole_sdk::halo2_proofs::plonk;
 use aureole_sdk::{ir, wrapper};
-pub use halo2_axiom;
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
-use halo2_axiom::halo2curves::ff::PrimeField as _;
 use halo2_axiom::halo2curves::serde::SerdeObject as _;
 use halo2_axiom::plonk::{Circuit, Column, ConstraintSystem, Fixed, FloorPlanner as _};
 
+#[cfg(feature = "pse")]
+pub use self::{Axiom as Pse, from_axiom as from_pse, to_axiom as to_pse};
+#[cfg(feature = "pse")]
+#[allow(
+    unused_imports,
+    reason = "unused with the fork's feature `circuit-params`"
+)]
+use pse::NoParams as _;
 pub use randomness::allow_predictable_randomness;
 use rows::{Forward, Job, Planner};
 use system::Columns;
@@ -57,7 +70,7 @@ pub struct Config<C> {
     constants: Vec<Column<Fixed>>,
     columns: Rc<Columns>,
     /// Why the circuit cannot be proved. `configure` has no way to say it.
-    refusal: Option<ir::Refusal>,
+    refusal: Option<String>,
 }
 
 thread_local! {
@@ -96,7 +109,7 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
         });
         let params = wrapped
             .as_ref()
-            .map_or_else(C::Params::default, |circuit| circuit.params());
+            .map_or_else(Default::default, |circuit| C::params(circuit));
         let mut system = ConstraintSystem::default();
         let own = C::configure_with_params(&mut system, params);
         if wrapper::needs_gates() && foreign::is_foreign(&system) {
@@ -109,9 +122,12 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
             });
         }
         let phases = ir::Phases::new(&system.advice_column_phase(), &system.challenge_phase());
+        let refusal = phases.as_ref().err().map(ToString::to_string);
+        #[cfg(feature = "pse")]
+        let refusal = refusal.or_else(|| pse::refusal(&system));
         Config {
             own,
-            refusal: phases.clone().err(),
+            refusal,
             constants: system.constants().clone(),
             columns: Rc::new(Columns::new(&system, phases.unwrap_or_default(), meta)),
         }
@@ -120,7 +136,7 @@ impl<C: Circuit<AxiomFr> + 'static> plonk::Circuit<Fr> for Axiom<C> {
     /// Leaves the layout to [`Planner`], which calls this.
     fn synthesize(&self, config: Self::Config, _: impl Layouter<Fr>) -> Result<(), plonk::Error> {
         if let Some(refusal) = &config.refusal {
-            return Err(wrapper::refuse(refusal.to_string()));
+            return Err(wrapper::refuse(refusal.clone()));
         }
         let circuit = Rc::clone(&self.0);
         Job::leave(move |rows| {
@@ -143,8 +159,7 @@ impl<C> fmt::Debug for Axiom<C> {
 /// The same element for `halo2-axiom`.
 #[must_use]
 pub fn to_axiom(value: Fr) -> AxiomFr {
-    // Both take what is below the same modulus.
-    Option::from(AxiomFr::from_repr(value.to_repr())).unwrap_or_default()
+    AxiomFr::from_raw(ir::FieldElement(value.to_repr()).to_limbs())
 }
 
 /// The same element for the SDK.
@@ -156,7 +171,11 @@ pub fn from_axiom(value: AxiomFr) -> Fr {
 /// The Montgomery form, which both fields keep.
 fn montgomery(value: &AxiomFr) -> [u8; 32] {
     let mut bytes = [0; 32];
-    let _ = value.write_raw(&mut Limbs(bytes.as_chunks_mut().0.iter_mut()));
+    let written = value.write_raw(&mut Limbs(bytes.as_chunks_mut().0.iter_mut()));
+    assert!(
+        written.is_ok(),
+        "this version of halo2curves is not supported"
+    );
     bytes
 }
 

@@ -3,11 +3,28 @@
 use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 
-use halo2_axiom::halo2curves::{bn256::Fr, ff::PrimeField as _};
+use halo2_axiom::halo2curves::bn256::Fr;
 use halo2_axiom::plonk::{Any, Column, ColumnType, ConstraintSystem, Expression};
 use halo2_axiom::poly::Rotation;
 
 use crate::ir::{self, Expression as Node};
+
+/// The getter that PSE's fork lacks. halo2-axiom's own method takes precedence.
+#[allow(dead_code, reason = "unused with halo2-axiom")]
+pub(crate) trait MinimumDegree: std::fmt::Debug {
+    fn minimum_degree(&self) -> Option<usize> {
+        let text = format!("{self:?}");
+        let (_, last_field) = text.rsplit_once("minimum_degree: ")?;
+        last_field
+            .strip_prefix("Some(")?
+            .split_once(')')?
+            .0
+            .parse()
+            .ok()
+    }
+}
+
+impl MinimumDegree for ConstraintSystem<Fr> {}
 
 /// The system as data, in the form that the SDK gives those of `halo2_proofs`.
 pub(crate) fn record(system: &ConstraintSystem<Fr>) -> ir::ConstraintSystem {
@@ -94,7 +111,7 @@ impl Nodes {
     }
 
     fn add_tree(&self, tree: &Expression<Fr>, system: &ir::ConstraintSystem) -> ir::NodeIndex {
-        let element = |value: Fr| ir::FieldElement(value.to_repr());
+        let element = |value: Fr| ir::FieldElement(value.to_bytes());
         let cell = |node: fn(u32) -> Node, list: &[ir::Query], column, at| {
             let found = list.iter().position(|other| *other == query(column, at));
             self.add(node(found.map_or(u32::MAX, |index| index as u32)))
@@ -154,7 +171,7 @@ fn queries<C: ColumnType>(list: &[(Column<C>, Rotation)]) -> Vec<ir::Query> {
 
 fn column(column: &Column<Any>) -> ir::Column {
     let kind = match column.column_type() {
-        Any::Advice(_) => ir::ColumnKind::Advice,
+        Any::Advice { .. } => ir::ColumnKind::Advice,
         Any::Fixed => ir::ColumnKind::Fixed,
         Any::Instance => ir::ColumnKind::Instance,
     };

@@ -18,8 +18,13 @@ use aureole_sdk::wrapper;
 use halo2_axiom::circuit::Value as AxiomValue;
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
+#[cfg(not(feature = "pse"))]
+use halo2_axiom::plonk::Error as ForkError;
 
+#[cfg(not(feature = "pse"))]
 use crate::leaked::Leaked;
+#[cfg(feature = "pse")]
+use crate::pse::Error as ForkError;
 use crate::system::Columns;
 use crate::{from_axiom, to_axiom};
 
@@ -27,6 +32,18 @@ type Result<T = ()> = std::result::Result<T, Error>;
 
 /// A cell's value as the wrapped circuit gives it, if it is known.
 type Given<'a> = Option<&'a axiom::Assigned<AxiomFr>>;
+
+/// The value of an assignment. PSE's circuits give a closure, which must run only when their own halo2 would run it.
+#[cfg(feature = "pse")]
+type Source<'a> = &'a mut dyn FnMut() -> Option<axiom::Assigned<AxiomFr>>;
+#[cfg(not(feature = "pse"))]
+type Source<'a> = Given<'a>;
+
+/// What the fork's `copy` returns.
+#[cfg(feature = "pse")]
+type Copied = std::result::Result<(), ForkError>;
+#[cfg(not(feature = "pse"))]
+type Copied = ();
 
 /// The region in which halo2-base writes out the cells that it has computed. It reads none of them back.
 const BASE_REGION: &str = "BaseCircuitBuilder generated circuit";
@@ -53,8 +70,8 @@ pub(crate) trait Rows {
     fn pop_namespace(&mut self, gadget: Option<String>);
     fn selector(&mut self, selector: &Selector, row: usize) -> Result;
     fn instance(&self, column: Column<Instance>, row: usize) -> Result<Value<Fr>>;
-    fn advice(&mut self, column: Column<Advice>, row: usize, value: Given<'_>) -> Result;
-    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result;
+    fn advice(&mut self, column: Column<Advice>, row: usize, value: Source<'_>) -> Result;
+    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Source<'_>) -> Result;
     fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result;
     fn fill(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result;
 }
@@ -76,12 +93,15 @@ pub(crate) struct Forward<'a> {
     region: u32,
     /// Whether the region may read the values of the cells that it assigns.
     reads_back: bool,
+    #[cfg(not(feature = "pse"))]
     leaked: Leaked,
     /// By column, the advice cells that were assigned, while there is no witness.
+    #[cfg(not(feature = "pse"))]
     taken: Vec<Vec<Taken>>,
 }
 
 /// 64 rows of a column, a bit for each.
+#[cfg(not(feature = "pse"))]
 #[derive(Clone, Copy, Default)]
 struct Taken {
     /// The last region to assign one of them.
@@ -124,6 +144,13 @@ fn typed<T: Copy + 'static, U: Copy + 'static>(value: T) -> Option<U> {
     value.downcast_ref().copied()
 }
 
+fn evaluated<F: Field>(value: Source<'_>) -> Value<Assigned<F>> {
+    #[cfg(feature = "pse")]
+    return converted(value().as_ref());
+    #[cfg(not(feature = "pse"))]
+    converted(value)
+}
+
 fn converted<F: Field>(value: Given<'_>) -> Value<Assigned<F>> {
     let element = |value: &AxiomFr| typed(from_axiom(*value)).unwrap_or(F::ZERO);
     match value {
@@ -164,14 +191,14 @@ impl<F: Field, CS: Assignment<F>> Rows for Writer<'_, F, CS> {
         known.ok_or(Error::Synthesis)
     }
 
-    fn advice(&mut self, column: Column<Advice>, row: usize, value: Given<'_>) -> Result {
+    fn advice(&mut self, column: Column<Advice>, row: usize, value: Source<'_>) -> Result {
         self.to
-            .assign_advice(|| "", column, row, || converted::<F>(value))
+            .assign_advice(|| "", column, row, || evaluated::<F>(value))
     }
 
-    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Given<'_>) -> Result {
+    fn fixed(&mut self, column: Column<Fixed>, row: usize, value: Source<'_>) -> Result {
         self.to
-            .assign_fixed(|| "", column, row, || converted::<F>(value))
+            .assign_fixed(|| "", column, row, || evaluated::<F>(value))
     }
 
     fn copy(&mut self, left: (Column<Any>, usize), right: (Column<Any>, usize)) -> Result {
@@ -234,13 +261,15 @@ impl<'a> Forward<'a> {
             wrong: None,
             region: 0,
             reads_back: true,
+            #[cfg(not(feature = "pse"))]
             leaked: Leaked::new(),
+            #[cfg(not(feature = "pse"))]
             taken: vec![Vec::new(); columns.advice.len()],
         }
     }
 
     /// The first error, if there was one.
-    pub(crate) fn finish(self, laid_out: std::result::Result<(), axiom::Error>) -> Result {
+    pub(crate) fn finish(self, laid_out: std::result::Result<(), ForkError>) -> Result {
         match self.wrong {
             Some(error) => Err(error),
             None => laid_out.map_err(|_| Error::Synthesis),
@@ -254,6 +283,7 @@ impl<'a> Forward<'a> {
     }
 
     /// Regions of halo2-axiom all begin in row 0, and one may overwrite another in silence.
+    #[cfg(not(feature = "pse"))]
     fn take(&mut self, column: usize, row: usize) {
         let region = self.region;
         let Some(rows) = self.taken.get_mut(column) else {
@@ -305,7 +335,7 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         _: A,
         selector: &axiom::Selector,
         row: usize,
-    ) -> std::result::Result<(), axiom::Error>
+    ) -> std::result::Result<(), ForkError>
     where
         A: FnOnce() -> AR,
         AR: Into<String>,
@@ -323,17 +353,68 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         &self,
         column: axiom::Column<axiom::Instance>,
         row: usize,
-    ) -> std::result::Result<AxiomValue<AxiomFr>, axiom::Error> {
+    ) -> std::result::Result<AxiomValue<AxiomFr>, ForkError> {
         let column = self.columns.instance.get(column.index());
-        let column = column.ok_or(axiom::Error::BoundsFailure)?;
+        let column = column.ok_or(ForkError::BoundsFailure)?;
         let value = self.rows.instance(*column, row);
         let mut known = AxiomValue::unknown();
         let _ = value
-            .map_err(|_| axiom::Error::Synthesis)?
+            .map_err(|_| ForkError::Synthesis)?
             .map(|value| known = AxiomValue::known(to_axiom(value)));
         Ok(known)
     }
 
+    #[cfg(feature = "pse")]
+    fn assign_advice<V, VR, A, AR>(
+        &mut self,
+        _: A,
+        column: axiom::Column<axiom::Advice>,
+        row: usize,
+        to: V,
+    ) -> std::result::Result<(), ForkError>
+    where
+        V: FnOnce() -> AxiomValue<VR>,
+        VR: Into<axiom::Assigned<AxiomFr>>,
+    {
+        let column = self
+            .columns
+            .advice
+            .get(column.index())
+            .ok_or(ForkError::BoundsFailure)?;
+        let mut to = Some(to);
+        let written = self
+            .rows
+            .advice(*column, row, &mut || known(to.take()?()).map(Into::into));
+        self.note(written);
+        Ok(())
+    }
+
+    #[cfg(feature = "pse")]
+    fn assign_fixed<V, VR, A, AR>(
+        &mut self,
+        _: A,
+        column: axiom::Column<axiom::Fixed>,
+        row: usize,
+        to: V,
+    ) -> std::result::Result<(), ForkError>
+    where
+        V: FnOnce() -> AxiomValue<VR>,
+        VR: Into<axiom::Assigned<AxiomFr>>,
+    {
+        let column = self
+            .columns
+            .fixed
+            .get(column.index())
+            .ok_or(ForkError::BoundsFailure)?;
+        let mut to = Some(to);
+        let written = self
+            .rows
+            .fixed(*column, row, &mut || known(to.take()?()).map(Into::into));
+        self.note(written);
+        Ok(())
+    }
+
+    #[cfg(not(feature = "pse"))]
     fn assign_advice<'v>(
         &mut self,
         column: axiom::Column<axiom::Advice>,
@@ -355,6 +436,7 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         AxiomValue::unknown()
     }
 
+    #[cfg(not(feature = "pse"))]
     fn assign_fixed(
         &mut self,
         column: axiom::Column<axiom::Fixed>,
@@ -374,12 +456,14 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         left_row: usize,
         right: axiom::Column<axiom::Any>,
         right_row: usize,
-    ) {
+    ) -> Copied {
         let copied = match (self.columns.any(left), self.columns.any(right)) {
             (Some(left), Some(right)) => self.rows.copy((left, left_row), (right, right_row)),
             _ => Err(Error::BoundsFailure),
         };
         self.note(copied);
+        #[cfg(feature = "pse")]
+        Ok(())
     }
 
     fn fill_from_row(
@@ -387,7 +471,7 @@ impl axiom::Assignment<AxiomFr> for Forward<'_> {
         column: axiom::Column<axiom::Fixed>,
         row: usize,
         to: AxiomValue<axiom::Assigned<AxiomFr>>,
-    ) -> std::result::Result<(), axiom::Error> {
+    ) -> std::result::Result<(), ForkError> {
         let filled = match self.columns.fixed.get(column.index()) {
             Some(column) => self.rows.fill(*column, row, known(to).as_ref()),
             None => Err(Error::BoundsFailure),

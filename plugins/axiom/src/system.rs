@@ -13,6 +13,8 @@ use aureole_sdk::{ir, phases, wrapper};
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
+#[cfg(feature = "pse")]
+use crate::record::MinimumDegree as _;
 use crate::record::{column_of, simple_selectors};
 use crate::{foreign::is_foreign, from_axiom};
 
@@ -211,7 +213,7 @@ impl Columns {
     pub(crate) fn any(&self, column: axiom::Column<axiom::Any>) -> Option<Column<Any>> {
         let index = column.index();
         match column.column_type() {
-            axiom::Any::Advice(_) => self.advice.get(index).map(|column| (*column).into()),
+            axiom::Any::Advice { .. } => self.advice.get(index).map(|column| (*column).into()),
             axiom::Any::Fixed => self.fixed.get(index).map(|column| (*column).into()),
             axiom::Any::Instance => self.instance.get(index).map(|column| (*column).into()),
         }

@@ -11,11 +11,17 @@ use std::fmt;
 
 use ff::helpers::{sqrt_ratio_generic, sqrt_tonelli_shanks};
 use ff::{Field, FieldBits, FromUniformBytes, PrimeField, PrimeFieldBits, WithSmallOrderMulGroup};
-use pasta_curves::arithmetic::VartimeField;
-use rand_core::TryRng;
 use subtle::{Choice, ConditionallySelectable, ConstantTimeEq, CtOption};
 
 use limbs::{Limbs, MODULUS};
+
+// What `MockProver` asks of a field. Only halo2_proofs 0.4 asks for more than `Field`.
+#[cfg(feature = "no-vartime")]
+#[doc(hidden)]
+pub use ff::Field as VartimeField;
+#[cfg(not(feature = "no-vartime"))]
+#[doc(hidden)]
+pub use pasta_curves::arithmetic::VartimeField;
 
 /// An element of BN254's scalar field.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -100,7 +106,15 @@ impl Field for Fr {
     const ZERO: Self = Self([0; 4]);
     const ONE: Self = Self::from_canonical([1, 0, 0, 0]);
 
-    fn try_random<R: TryRng + ?Sized>(rng: &mut R) -> Result<Self, R::Error> {
+    #[cfg(feature = "ff-13")]
+    fn random(mut rng: impl rand_core_06::RngCore) -> Self {
+        let mut bytes = [0; 64];
+        rng.fill_bytes(&mut bytes);
+        Self::from_uniform_bytes(&bytes)
+    }
+
+    #[cfg(not(feature = "ff-13"))]
+    fn try_random<R: rand_core::TryRng + ?Sized>(rng: &mut R) -> Result<Self, R::Error> {
         let mut bytes = [0; 64];
         rng.try_fill_bytes(&mut bytes)?;
         Ok(Self::from_uniform_bytes(&bytes))
@@ -137,6 +151,7 @@ impl Field for Fr {
     }
 }
 
+#[cfg(not(feature = "no-vartime"))]
 impl VartimeField for Fr {}
 
 impl PrimeField for Fr {

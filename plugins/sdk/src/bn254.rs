@@ -4,4 +4,6 @@
 mod poseidon;
 
 pub use aureole_bn254::Fr;
+#[doc(hidden)]
+pub use aureole_bn254::VartimeField;
 pub use poseidon::{Cell, PoseidonConfig, poseidon};

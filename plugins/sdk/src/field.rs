@@ -2,7 +2,7 @@
 
 use aureole_ir as ir;
 use ff::{FromUniformBytes, PrimeField, PrimeFieldBits, WithSmallOrderMulGroup};
-use pasta_curves::{Fp, arithmetic::VartimeField};
+use pasta_curves::Fp;
 
 use crate::{Problem, bn254};
 
@@ -14,7 +14,7 @@ pub trait CircuitField:
     + PrimeFieldBits
     + FromUniformBytes<64>
     + WithSmallOrderMulGroup<3>
-    + VartimeField
+    + bn254::VartimeField
     + Ord
     + sealed::Sealed
 {

@@ -108,7 +108,7 @@ pub enum RecordError {
     },
     /// halo2's debug form is not what this crate was written for.
     #[error(
-        "the constraint system's debug form cannot be read; check that halo2_proofs has version 0.4"
+        "the constraint system's debug form cannot be read; use halo2_proofs 0.3 or 0.4, or Zakura's"
     )]
     Debug(#[from] ParseError),
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 26] = [
+const OWNERS: [(&str, &[&str]); 27] = [
     ("wasmtime", &["host/sandbox/runtime"]),
     (
         "wasmparser",
@@ -16,10 +16,8 @@ const OWNERS: [(&str, &[&str]); 26] = [
         ],
     ),
     ("wit-bindgen", &["plugins/sdk"]),
-    (
-        "halo2-axiom",
-        &["host/prove/kzg", "host/prove/halo2-axiom", "plugins/axiom"],
-    ),
+    ("halo2-axiom", &["host/prove/kzg", "host/prove/halo2-axiom"]),
+    ("halo2-wrapped", &["plugins/axiom"]),
     ("snark-verifier", &["host/prove/kzg", "tests/large"]),
     ("openraft", &["host/cluster/coordinator"]),
     ("sqlx", &["host/cluster/store"]),
