@@ -1,8 +1,8 @@
-//! Lets plugins depend on halo2-base and halo2-ecc.
+//! Lets plugins depend on crates that ask for halo2's default features.
 //!
-//! Those crates always turn on the feature `multicore` of halo2-axiom, which refuses to compile for WebAssembly with
-//! it. Cargo cannot turn a feature off. So it starts rustc through a script that leaves this one out. The feature
-//! only chooses how halo2-axiom proves, and a plugin never proves.
+//! halo2 refuses to compile for WebAssembly with `multicore`, and cargo cannot turn a dependency's feature off. So it
+//! starts rustc through a script that leaves this one out. The feature only chooses how halo2 proves, and a plugin
+//! never proves. `batch` brings getrandom 0.2, which compiles only with the feature `custom`; the script adds that.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt as _;

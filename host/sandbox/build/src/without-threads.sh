@@ -1,10 +1,14 @@
 #!/bin/sh
-# Compiles halo2-axiom without threads, which plugins and the verifier for browsers do not have.
-if [ "$CARGO_PKG_NAME" = halo2-axiom ]; then
+# Compiles halo2 without threads and without the system's randomness, which plugins and the verifier for browsers lack.
+case "$CARGO_PKG_NAME $CARGO_PKG_VERSION $*" in
+halo2-axiom\ * | halo2_proofs\ *--target\ wasm32* | zakura-*--target\ wasm32*)
     for argument do
         shift
         [ "$argument" = 'feature="multicore"' ] && argument=without_threads
         set -- "$@" "$argument"
     done
-fi
+    ;;
+getrandom\ 0.2.*'feature="custom"'*) ;;
+getrandom\ 0.2.*--target\ wasm32-unknown*) set -- "$@" --cfg 'feature="custom"' ;;
+esac
 exec "$@"
