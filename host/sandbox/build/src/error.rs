@@ -50,6 +50,21 @@ pub enum Error {
         /// The folder.
         folder: PathBuf,
     },
+    /// The plugin's manifest does not single out one halo2 among its dependencies.
+    #[error(
+        "cannot tell which halo2 the circuit uses: in Cargo.toml, below [package.metadata.aureole], \
+         set `halo2` to one of {found:?}"
+    )]
+    WhichHalo2 {
+        /// The candidates, as `NAME@VERSION`.
+        found: Vec<String>,
+    },
+    /// The circuit's halo2 has other traits than the SDK needs.
+    #[error("{halo2} is too old for plugins: move the circuit to version 0.3 or later")]
+    OldHalo2 {
+        /// As `NAME@VERSION`.
+        halo2: String,
+    },
     /// The toolchain lacks the target that plugins are compiled for.
     #[error(
         "plugins compile to {target}, which this toolchain lacks: `rustup target add {target}` \

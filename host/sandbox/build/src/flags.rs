@@ -23,10 +23,13 @@ const CHECKS: [&str; 2] = ["overflow-checks=true", "debug-assertions=true"];
 
 /// As in every release build, the debug assertions of dependencies are left out: they cost a fifth of the
 /// size. Field arithmetic carries from limb to limb by intent, and is most of a witness's time.
-const DEPENDENCIES: [&str; 5] = [
+const DEPENDENCIES: [&str; 8] = [
     "profile.release.package.\"*\".overflow-checks=true",
     "profile.release.package.\"*\".debug-assertions=false",
     "profile.release.package.pasta_curves.overflow-checks=false",
+    "profile.release.package.zakura-pasta-curves.overflow-checks=false",
+    "profile.release.package.halo2curves.overflow-checks=false",
+    "profile.release.package.halo2curves.opt-level=3",
     "profile.release.package.halo2curves-axiom.overflow-checks=false",
     "profile.release.package.halo2curves-axiom.opt-level=3",
 ];

@@ -16,7 +16,9 @@
 mod cargo;
 mod component;
 mod error;
+mod fit;
 mod flags;
+mod fork;
 mod limits;
 mod planner;
 mod target;
@@ -27,6 +29,7 @@ mod world;
 
 pub use component::Component;
 pub use error::Error;
+pub use fork::{Family, Halo2};
 pub use target::ensure_target;
 pub use wide::{has_wide_arithmetic, lower_wide_arithmetic, raise_wide_arithmetic};
 pub use workspace::{Locked, Package, Workspace};

@@ -37,7 +37,7 @@ impl Workspace {
         let packages = asked(&mut cargo, "cargo tree")?;
         Ok(packages
             .lines()
-            .any(|package| package.starts_with("halo2_proofs ") && package.contains(FEATURE)))
+            .any(|package| package.contains("proofs v") && package.contains(FEATURE)))
     }
 }
 

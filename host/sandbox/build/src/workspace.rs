@@ -47,6 +47,8 @@ pub struct Package {
     pub(crate) id: String,
     /// Whether it can be built for Ethereum as well, and whether it is.
     pub(crate) evm: Evm,
+    /// `halo2` in its `[package.metadata.aureole]`: `auto`, or `NAME@VERSION`.
+    pub(crate) halo2: Option<String>,
 }
 
 /// What a package has to do with its feature [`EVM`].
@@ -294,6 +296,9 @@ impl Package {
             folder: manifest.parent()?.to_owned(),
             library: library["name"].as_str()?.replace('-', "_"),
             id: package["id"].as_str()?.to_owned(),
+            halo2: package["metadata"]["aureole"]["halo2"]
+                .as_str()
+                .map(str::to_owned),
             evm: match package["features"].get(EVM) {
                 Some(_) => Evm::Off,
                 None => Evm::Missing,

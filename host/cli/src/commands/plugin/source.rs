@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use aureole_build::{Component, Locked, Workspace};
+use aureole_build::{Component, Error, Family, Halo2, Locked, Workspace};
 use clap::Args;
 
 use super::checkout;
@@ -75,7 +75,16 @@ pub(super) fn build(
     };
     let for_evm = chain.and_then(|Chain::Evm| package.for_evm());
     let package = for_evm.as_ref().unwrap_or(package);
-    let built = workspace.build(std::slice::from_ref(package), locked)?;
+    let fitted = workspace.fit_sdk(package, &folder.join(checkout::PLACE))?;
+    let built = workspace.build(std::slice::from_ref(package), locked);
+    if let Err(Error::Failed { .. }) = built
+        && let Ok(Some(halo2)) = workspace.halo2(package)
+        && let Some(advice) = advice(&halo2, fitted.is_some())
+    {
+        let Halo2 { through, name, .. } = halo2;
+        print::remark(format_args!("note: `{through}` brings {name}. {advice}"));
+    }
+    let built = built?;
     let Ok([component]) = <[Component; 1]>::try_from(built) else {
         bail!("cargo did not build {}", package.name);
     };
@@ -93,4 +102,27 @@ pub(super) fn build(
         .join(format!("{}.wasm", component.package));
     component.write(&path)?;
     Ok((component, path))
+}
+
+/// What a plugin needs for this halo2. The compiler only says that `Circuit` is not implemented.
+fn advice(halo2: &Halo2, fitted: bool) -> Option<&'static str> {
+    Some(match halo2.family {
+        Family::Zcash if halo2.is_default() => return None,
+        Family::Axiom => {
+            "Its circuits need `Plugin<bn254::Fr>`, the wrapper `aureole_axiom::Axiom`, and in Cargo.toml\n  \
+             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\" }"
+        }
+        _ if !fitted => {
+            "To use it, remove the folder .aureole-sdk and add to Cargo.toml\n  \
+             [package.metadata.aureole]\n  halo2 = \"auto\""
+        }
+        Family::Zcash => {
+            "The SDK uses it too: import `aureole_sdk::halo2_proofs`, and remove any other halo2 from Cargo.toml. \
+             If a crate requires a newer rustc, raise `channel` in rust-toolchain.toml"
+        }
+        Family::Pse => {
+            "Circuits of PSE's fork need `Plugin<bn254::Fr>`, the wrapper `aureole_axiom::Pse`, and in Cargo.toml\n  \
+             aureole-axiom = { path = \".aureole-sdk/plugins/axiom\", features = [\"pse\"] }"
+        }
+    })
 }

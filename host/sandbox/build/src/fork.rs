@@ -1,0 +1,306 @@
+//! Finds the halo2 that a plugin's circuit is written for, in the output of `cargo metadata`.
+
+use std::collections::HashSet;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use crate::error::Error;
+
+const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
+
+/// The SDK's crates. Their halo2 says nothing about the author's.
+const SDK: [&str; 4] = [
+    "aureole-sdk",
+    "aureole-axiom",
+    "aureole-poseidon",
+    "aureole-audit",
+];
+
+/// Forks of halo2 that share an interface for circuits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Family {
+    /// Zcash's `halo2_proofs`, and Zakura's.
+    Zcash,
+    /// `halo2-axiom`.
+    Axiom,
+    /// PSE's `halo2_proofs`.
+    Pse,
+}
+
+/// The halo2 of a plugin's circuit.
+#[derive(Clone, Debug)]
+pub struct Halo2 {
+    /// The package, as `NAME@VERSION`.
+    pub name: String,
+    /// Its interface.
+    pub family: Family,
+    /// The plugin's dependency that brings it, as Rust code names it.
+    pub through: String,
+    /// The dependencies that the SDK needs in place of its own: key and TOML value.
+    pub(crate) replacements: Vec<(&'static str, String)>,
+}
+
+impl Halo2 {
+    /// Whether the SDK comes with this halo2.
+    #[must_use]
+    pub fn is_default(&self) -> bool {
+        self.replacements.is_empty()
+    }
+}
+
+/// The halo2 that is nearest to the plugin, or the one whose `NAME@VERSION` begins with `wanted`.
+pub(crate) fn find(
+    metadata: &Value,
+    plugin: &str,
+    wanted: Option<&str>,
+) -> Result<Option<Halo2>, Error> {
+    let mut found = Vec::new();
+    let mut seen = HashSet::new();
+    let mut level = dependencies(metadata, plugin);
+    let mut depth = 0;
+    while !level.is_empty() {
+        for (through, package) in std::mem::take(&mut level) {
+            let id = text(&package["id"]);
+            if let Some(halo2) = read(metadata, package, through) {
+                // Every new plugin depends on the SDK's halo2_proofs, so that comes last.
+                let of_template = depth == 0 && halo2.family == Family::Zcash && halo2.is_default();
+                found.push((if of_template { usize::MAX } else { depth }, halo2));
+            } else if !SDK.contains(&text(&package["name"])) && seen.insert(id) {
+                level.extend(
+                    dependencies(metadata, id)
+                        .into_iter()
+                        .map(|(_, next)| (through, next)),
+                );
+            }
+        }
+        depth += 1;
+    }
+    let mut names: Vec<_> = found.iter().map(|(_, halo2)| halo2.name.clone()).collect();
+    names.sort_unstable();
+    names.dedup();
+    found.retain(|(_, halo2)| wanted.is_none_or(|wanted| halo2.name.starts_with(wanted)));
+    let Some((depth, nearest)) = found.iter().min_by_key(|(depth, _)| depth) else {
+        return wanted.map_or(Ok(None), |_| Err(Error::WhichHalo2 { found: names }));
+    };
+    if found
+        .iter()
+        .any(|(at, other)| at == depth && other.replacements != nearest.replacements)
+    {
+        return Err(Error::WhichHalo2 { found: names });
+    }
+    if ["halo2_proofs@0.1.", "halo2_proofs@0.2."]
+        .iter()
+        .any(|old| nearest.name.starts_with(old))
+    {
+        return Err(Error::OldHalo2 {
+            halo2: nearest.name.clone(),
+        });
+    }
+    Ok(Some(nearest.clone()))
+}
+
+/// The package as a halo2, if it is one. PSE's has the name of Zcash's, and other curves.
+fn read(metadata: &Value, package: &Value, through: &str) -> Option<Halo2> {
+    let name = text(&package["name"]);
+    if !["halo2_proofs", "zakura-halo2-proofs", "halo2-axiom"].contains(&name) {
+        return None;
+    }
+    let own = dependencies(metadata, text(&package["id"]));
+    let uses = |library| {
+        own.iter()
+            .find(|(name, _)| *name == library)
+            .map(|(_, package)| *package)
+    };
+    let (family, replacements) = if name == "halo2-axiom" {
+        (Family::Axiom, Vec::new())
+    } else if uses("halo2curves").is_some() {
+        (
+            Family::Pse,
+            vec![("halo2-wrapped", dependency(package, &[]))],
+        )
+    } else if name == "halo2_proofs" && series(package) == "0.4" && package["source"] == CRATES_IO {
+        (Family::Zcash, Vec::new())
+    } else {
+        let (curves, ff) = (uses("pasta_curves")?, uses("ff")?);
+        let features = match (series(ff), text(&curves["name"])) {
+            ("0.13", _) => json!(["ff-13", "no-vartime"]),
+            (_, "pasta_curves") => json!([]),
+            _ => json!(["no-vartime"]),
+        };
+        let replacements = vec![
+            ("halo2_proofs", dependency(package, &[])),
+            ("pasta_curves", dependency(curves, &["alloc", "bits"])),
+            ("ff", dependency(ff, &["std", "bits"])),
+            (
+                "aureole-bn254",
+                format!("{{ path = \"plugins/bn254\", features = {features} }}"),
+            ),
+        ];
+        (Family::Zcash, replacements)
+    };
+    Some(Halo2 {
+        name: format!("{name}@{}", text(&package["version"])),
+        family,
+        through: through.to_owned(),
+        replacements,
+    })
+}
+
+/// The libraries that a package links, each with the name that its code uses.
+fn dependencies<'a>(metadata: &'a Value, id: &str) -> Vec<(&'a str, &'a Value)> {
+    list(&metadata["resolve"]["nodes"])
+        .filter(|node| node["id"] == id)
+        .flat_map(|node| list(&node["deps"]))
+        .filter(|edge| list(&edge["dep_kinds"]).any(|kind| kind["kind"].is_null()))
+        .filter_map(|edge| {
+            let package =
+                list(&metadata["packages"]).find(|package| package["id"] == edge["pkg"])?;
+            Some((text(&edge["name"]), package))
+        })
+        .collect()
+}
+
+/// A TOML value that cargo resolves to this very package. JSON's strings and lists are TOML's too.
+fn dependency(package: &Value, features: &[&str]) -> String {
+    let source = text(&package["source"]);
+    let place = if source.is_empty() {
+        format!(
+            "path = {}",
+            json!(Path::new(text(&package["manifest_path"])).parent())
+        )
+    } else if let Some(git) = source.strip_prefix("git+") {
+        let git = git.split_once('#').map_or(git, |(git, _commit)| git);
+        let (url, reference) = git.split_once('?').unwrap_or((git, ""));
+        match reference.split_once('=') {
+            Some((kind, name)) => {
+                format!("git = {}, {kind} = {}", json!(url), json!(unescaped(name)))
+            }
+            None => format!("git = {}", json!(url)),
+        }
+    } else {
+        format!("version = {}", json!(series(package)))
+    };
+    let (name, features) = (&package["name"], json!(features));
+    format!("{{ package = {name}, {place}, default-features = false, features = {features} }}")
+}
+
+/// The part of a version that compatible releases share. The author's lock file chooses among them.
+fn series(package: &Value) -> &str {
+    let version = text(&package["version"]);
+    let dot = version
+        .match_indices('.')
+        .nth(version.starts_with("0.").into());
+    dot.filter(|_| !version.contains('-'))
+        .map_or(version, |(at, _)| &version[..at])
+}
+
+/// Cargo escapes the name of a branch as part of a URL.
+fn unescaped(name: &str) -> String {
+    let mut parts = name.split('%');
+    let mut bytes = Vec::from(parts.next().unwrap_or_default());
+    for part in parts {
+        let (digits, rest) = part.split_at_checked(2).unwrap_or(("", part));
+        bytes.extend(hex::decode(digits).unwrap_or_default());
+        bytes.extend(rest.bytes());
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    //! Tests of the choice. `tests/forks` builds and proves with the real forks.
+    #![allow(clippy::unwrap_used, reason = "a test that cannot go on fails")]
+
+    use super::*;
+
+    const STOCK: &str = "halo2_proofs@0.4.2";
+    const OLDER: &str = "halo2_proofs@0.3.5";
+
+    /// The halo2 of a plugin with these dependencies.
+    fn chosen(direct: &[&str], wanted: Option<&str>) -> Result<String, String> {
+        let curves = &["pasta_curves@0.5.2", "ff@0.13.1"];
+        let graph: [(&str, &[&str]); 10] = [
+            ("plugin@1.0.0", direct),
+            ("aureole-sdk@0.1.0", &[OLDER]),
+            ("votes@1.0.0", &[OLDER]),
+            ("wallet@1.0.0", &["votes@1.0.0"]),
+            ("gadgets@1.0.0", &[STOCK]),
+            (STOCK, &[]),
+            (OLDER, curves),
+            ("halo2_proofs@0.2.0", curves),
+            (curves[0], &[]),
+            (curves[1], &[]),
+        ];
+        let packages = graph.map(|(id, edges)| {
+            let edge =
+                |id: &&str| json!({"pkg": id, "name": id.split('@').next(), "dep_kinds": [{}]});
+            let edges: Vec<_> = edges.iter().map(edge).collect();
+            let (name, version) = id.split_once('@').unwrap();
+            json!({"id": id, "name": name, "version": version, "source": CRATES_IO, "deps": edges})
+        });
+        let metadata = json!({"packages": packages, "resolve": {"nodes": packages}});
+        let found = find(&metadata, "plugin@1.0.0", wanted).map_err(|error| error.to_string())?;
+        Ok(found.unwrap().name)
+    }
+
+    #[test]
+    fn the_nearest_halo2_wins_and_those_of_the_template_and_the_sdk_give_way() {
+        for (direct, halo2) in [
+            ([STOCK, "wallet@1.0.0"], OLDER),
+            ([STOCK, "aureole-sdk@0.1.0"], STOCK),
+            (["wallet@1.0.0", "gadgets@1.0.0"], STOCK),
+            ([OLDER, "gadgets@1.0.0"], OLDER),
+        ] {
+            assert_eq!(chosen(&direct, None).unwrap(), halo2, "{direct:?}");
+        }
+    }
+
+    #[test]
+    fn the_author_chooses_between_two_that_are_equally_near() {
+        let direct = ["votes@1.0.0", "gadgets@1.0.0"];
+        for wanted in [None, Some("halo3")] {
+            let error = chosen(&direct, wanted).unwrap_err();
+            assert!(error.contains(STOCK) && error.contains(OLDER), "{error}");
+        }
+        assert_eq!(chosen(&direct, Some("halo2_proofs@0.3")).unwrap(), OLDER);
+    }
+
+    #[test]
+    fn a_halo2_before_version_0_3_is_refused() {
+        assert!(
+            chosen(&["halo2_proofs@0.2.0"], None)
+                .unwrap_err()
+                .contains("too old")
+        );
+    }
+
+    #[test]
+    fn the_sdk_takes_a_package_from_where_the_author_takes_it() {
+        for (source, version, place) in [
+            (CRATES_IO, "0.3.5", r#"version = "0.3","#),
+            (CRATES_IO, "2.2.0", r#"version = "2","#),
+            (CRATES_IO, "5.0.0-rc.1", r#"version = "5.0.0-rc.1","#),
+            ("git+file:///h#1f", "", r#"git = "file:///h", default"#),
+            (
+                "git+file:///h?branch=a%2Fb#1f",
+                "",
+                r#"/h", branch = "a/b","#,
+            ),
+            ("", "", r#"path = "/h","#),
+        ] {
+            let package =
+                json!({"source": source, "version": version, "manifest_path": "/h/Cargo.toml"});
+            let written = dependency(&package, &[]);
+            assert!(written.contains(place), "{written}");
+        }
+    }
+}
