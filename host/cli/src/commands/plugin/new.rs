@@ -2,6 +2,7 @@
 //! changes.
 
 mod from;
+mod port;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use aureole_build::Workspace;
 use clap::Args;
 use serde_json::json;
 
-use self::from::Original;
+use self::from::{Origin, OriginParser};
 use super::checkout;
 use crate::bundle::Chain;
 use crate::commands::Context;
@@ -31,9 +32,10 @@ pub(crate) struct New {
     /// Chain whose contracts are to verify the proofs [default: none; nodes verify them]
     #[arg(long = "for", value_name = "CHAIN")]
     chain: Option<Chain>,
-    /// First-party plugin to copy, with the tests of its circuit [default: a small example]
-    #[arg(long, value_name = "PLUGIN", conflicts_with = "chain")]
-    from: Option<Original>,
+    /// Crate that has your circuit, as a folder or NAME@VERSION; or a first-party plugin to copy, with its tests
+    /// [default: a small example]
+    #[arg(long, value_name = "CRATE", value_parser = OriginParser, conflicts_with = "chain")]
+    from: Option<Origin>,
 }
 
 /// The crate's files; in them `__name__` is the plugin's name and `__ident__` the library's.
@@ -202,12 +204,25 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         folder.display()
     );
     let around = workspace_around(&folder);
-    let files = match (from, chain) {
-        (Some(original), _) => original.files(&FILES),
+    let files = match (&from, chain) {
+        (Some(Origin::FirstParty(original)), _) => original.files(&FILES),
+        (Some(Origin::Crate(_)), _) => port::files(&FILES),
         (None, Some(Chain::Evm)) => FILES.map(|(path, text)| (path, for_evm(text))).into(),
         (None, None) => FILES.map(|(path, text)| (path, text.to_owned())).into(),
     };
     write(&folder, &name, &files, checkout.as_deref())?;
+    let next = match &from {
+        Some(Origin::Crate(dependency)) => {
+            // A half-made crate would be in the way of the next try.
+            let halo2 = port::finish(&folder, &name, dependency)
+                .inspect_err(|_| drop(fs::remove_dir_all(&folder)))?;
+            format!(
+                "it uses {}; edit the numbered places in src/lib.rs",
+                halo2.name
+            )
+        }
+        _ => "the circuit is in src/circuit.rs".to_owned(),
+    };
     // It has a workspace of its own, which one around it must not claim.
     let claimed_by = around.filter(|root| Workspace::open(root).is_err());
     let sdk = checkout.unwrap_or_else(|| folder.join(checkout::PLACE));
@@ -216,9 +231,7 @@ pub(super) fn run(context: &Context, options: New) -> anyhow::Result<()> {
         context.output,
         &json!({"name": name, "folder": folder, "sdk": sdk, "exclude_from": claimed_by}),
         |_| {
-            print::line(format_args!(
-                "{name} is in {shown}; the circuit is in src/circuit.rs"
-            ));
+            print::line(format_args!("{name} is in {shown}; {next}"));
             print::line(format_args!("  cd {shown}"));
             print::line("  aureole plugin check   # what a node checks on upload");
             print::line("  aureole plugin test    # proves the inputs of examples/");

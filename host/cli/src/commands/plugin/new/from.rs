@@ -1,6 +1,22 @@
-//! `aureole plugin new --from`: the files of a crate that begins as a copy of a first-party plugin.
+//! `aureole plugin new --from`: its values, and the files of a copy of a first-party plugin.
+
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
 
 use clap::ValueEnum;
+use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
+
+/// What a new plugin begins with.
+#[derive(Clone, Debug)]
+pub(super) enum Origin {
+    FirstParty(Original),
+    /// The crate with an author's circuit, as arguments of `cargo add`.
+    Crate(Vec<OsString>),
+}
+
+/// Reads an [`Origin`], and offers the first-party plugins in help and completions.
+#[derive(Clone, Debug)]
+pub(super) struct OriginParser;
 
 /// A first-party plugin to copy.
 #[derive(Clone, Copy, Debug, ValueEnum)]
@@ -31,8 +47,41 @@ thiserror = "2"
 
 /// The template's input and summary, which a copy replaces.
 const TEMPLATE_INPUT: &str = "echo '{\"factors\": [3, 5, 7]}' > input.json";
-const TEMPLATE_SUMMARY: &str =
+pub(super) const TEMPLATE_SUMMARY: &str =
     "description = \"Proves knowledge of numbers with a given product.\"\n";
+
+// === impl OriginParser ===
+
+impl TypedValueParser for OriginParser {
+    type Value = Origin;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        argument: Option<&clap::Arg>,
+        value: &OsStr,
+    ) -> Result<Origin, clap::Error> {
+        let parser = StringValueParser::new().try_map(|text| {
+            if let Ok(original) = Original::from_str(&text, false) {
+                Ok(Origin::FirstParty(original))
+            } else if let Ok(folder) = Path::new(&text).canonicalize()
+                && folder.join("Cargo.toml").is_file()
+            {
+                Ok(Origin::Crate(vec!["--path".into(), folder.into()]))
+            } else if text.contains('@') {
+                Ok(Origin::Crate(vec!["--".into(), text.into()]))
+            } else {
+                Err("give merkle, range, member, a crate's folder, or NAME@VERSION")
+            }
+        });
+        parser.parse_ref(command, argument, value)
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        let originals = Original::value_variants().iter();
+        Some(Box::new(originals.filter_map(Original::to_possible_value)))
+    }
+}
 
 // === impl Original ===
 

@@ -1,0 +1,103 @@
+//! `aureole plugin new --from CRATE`: a plugin around an author's own crate, in the form that its halo2 needs.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Context as _, ensure};
+use aureole_build::{Family, Halo2, Workspace};
+
+use super::from::TEMPLATE_SUMMARY;
+use super::{checkout, put};
+
+const SOURCE: &str = include_str!("../../../../templates/plugin/port.rs");
+
+/// What a wrapped circuit has in place of the same text in [`SOURCE`].
+const WRAPPED: [(&str, &str); 9] = [
+    (
+        "use aureole_sdk::{Fp, ",
+        "use aureole_axiom::{Axiom, to_axiom};\nuse aureole_sdk::{",
+    ),
+    (
+        ", field_element}",
+        ", Transcript, bn254::Fr, field_element}",
+    ),
+    ("Fp", "Fr"),
+    ("impl Plugin for", "impl Plugin<Fr> for"),
+    (
+        "\n    type Params",
+        "    // As in your halo2's plain `keygen_vk`.\n    const COMBINE_SELECTORS: bool = false;\n    \
+         // As in your verifier: `Keccak` for contracts, `Blake2b` or `Poseidon`.\n    \
+         const TRANSCRIPT: Transcript = Transcript::Keccak;\n\n    type Params",
+    ),
+    ("= MyCircuit", "= Axiom<MyCircuit>"),
+    ("MyCircuit::default()", "Axiom::new(MyCircuit::default())"),
+    (
+        "MyCircuit::new(secret)",
+        "Axiom::new(MyCircuit::new(to_axiom(secret)))",
+    ),
+    ("export!(Port)", "export!(Over<Port, Fr>)"),
+];
+
+/// What differs again for PSE's fork.
+const PSE: [(&str, &str); 3] = [
+    ("Axiom", "Pse"),
+    ("to_axiom", "to_pse"),
+    ("= false", "= true"),
+];
+
+/// The files of the template that a port begins with. It has no halo2 of its own.
+pub(super) fn files(template: &[(&'static str, &str)]) -> Vec<(&'static str, String)> {
+    let files = template.iter().filter_map(|&(path, text)| match path {
+        "Cargo.toml" => {
+            let kept = |line: &&str| *line != TEMPLATE_SUMMARY && !line.starts_with("halo2_proofs");
+            Some((path, text.split_inclusive('\n').filter(kept).collect()))
+        }
+        ".gitignore" | "src/lib.rs" => Some((path, text.to_owned())),
+        _ => None,
+    });
+    files.collect()
+}
+
+/// Adds the author's crate to the new one, given as arguments of `cargo add`, and writes the plugin for its halo2.
+pub(super) fn finish(folder: &Path, name: &str, dependency: &[OsString]) -> anyhow::Result<Halo2> {
+    add(folder, dependency)?;
+    let workspace = Workspace::open(folder)?;
+    let package = &workspace.plugins_in(folder)?[0];
+    let halo2 = workspace.fit_sdk(package, &folder.join(checkout::PLACE))?.context(
+        "the crate's default features bring none of halo2_proofs, zakura-halo2-proofs and halo2-axiom: \
+         leave out --from, and add it to Cargo.toml with the features that it needs",
+    )?;
+    let wrapper = OsString::from("--path=.aureole-sdk/plugins/axiom");
+    let changes = match halo2.family {
+        Family::Zcash => Vec::new(),
+        Family::Axiom => {
+            add(folder, &[wrapper])?;
+            WRAPPED.into()
+        }
+        Family::Pse => {
+            add(folder, &[wrapper, "--features=pse".into()])?;
+            [&WRAPPED[..], &PSE].concat()
+        }
+    };
+    let names = [("__name__", name), ("__crate__", &halo2.through)];
+    let changes = changes.into_iter().chain(names);
+    let source = changes.fold(SOURCE.to_owned(), |text, (from, to)| text.replace(from, to));
+    put(&folder.join("src/lib.rs"), source.as_bytes())?;
+    Ok(halo2)
+}
+
+fn add(folder: &Path, dependency: &[OsString]) -> anyhow::Result<()> {
+    let mut cargo = Command::new("cargo");
+    cargo
+        .current_dir(folder)
+        .args(["add", "--quiet"])
+        .args(dependency);
+    let added = cargo.output().context("could not start cargo")?;
+    ensure!(
+        added.status.success(),
+        "`cargo add` failed: {}",
+        String::from_utf8_lossy(&added.stderr).trim()
+    );
+    Ok(())
+}
