@@ -8,6 +8,7 @@ mod author;
 mod beginning;
 mod digest;
 mod ethereum;
+mod forks;
 mod guide;
 mod liabilities;
 mod member;
