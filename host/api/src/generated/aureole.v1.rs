@@ -267,6 +267,9 @@ pub struct Circuit {
     /// A large circuit's verifying key in hex, if workers have stored it. `key_digest` covers it.
     #[prost(string, optional, tag = "19")]
     pub verifying_key: ::core::option::Option<::prost::alloc::string::String>,
+    /// Its ceremony's parameters, if it needs any and has no contract.
+    #[prost(message, optional, tag = "20")]
+    pub setup: ::core::option::Option<CircuitSetup>,
 }
 /// Nested message and enum types in `Circuit`.
 pub mod circuit {
@@ -298,6 +301,18 @@ pub mod circuit {
         #[prost(uint32, tag = "6")]
         pub end_row: u32,
     }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CircuitSetup {
+    /// The proof system, such as `halo2-kzg-poseidon`.
+    #[prost(string, tag = "1")]
+    pub backend: ::prost::alloc::string::String,
+    /// SHA-256 of the ceremony's parameters.
+    #[prost(string, tag = "2")]
+    pub params_digest: ::prost::alloc::string::String,
+    /// Whether the parameters are those of `--unsafe-setup`: then anybody can forge proofs.
+    #[prost(bool, tag = "3")]
+    pub forgeable: bool,
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
