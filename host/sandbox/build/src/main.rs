@@ -6,6 +6,8 @@
 //!
 //! This is a separate program, so that other xtask commands need not compile its dependencies.
 
+mod zkir;
+
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -37,9 +39,13 @@ fn main() -> anyhow::Result<()> {
             "fixtures" => fixtures(&workspace, &[])?,
             "short" => for_short_tests(&workspace)?,
             "bundle" => bundle(&workspace)?,
+            "zkir" => eprintln!(
+                "    {}",
+                BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join(BUNDLED))?
+            ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, short, bundle or lower"
+                "unknown argument `{what}`: give first-party, fixtures, short, bundle, zkir or lower"
             ),
         }
     }
@@ -154,12 +160,13 @@ fn check_bundled(workspace: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Each committed component, and where it is built.
+/// Each committed component, and where it is built. `zkir` has a build of its own.
 fn bundled(workspace: &Path) -> anyhow::Result<Vec<(PathBuf, PathBuf)>> {
     let mut components = Vec::new();
     for entry in fs::read_dir(workspace.join(BUNDLED))? {
         let committed = entry?.path();
         if let Some(name) = committed.file_name()
+            && name != "zkir.wasm"
             && Path::new(name)
                 .extension()
                 .is_some_and(|kind| kind == "wasm")

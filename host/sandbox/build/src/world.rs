@@ -18,7 +18,7 @@ struct Version {
 }
 
 /// Every version, the oldest first.
-const VERSIONS: [Version; 3] = [
+const VERSIONS: [Version; 4] = [
     Version {
         contract: include_str!("../../../../wit/circuit.wit"),
         world: "circuit-plugin",
@@ -33,6 +33,11 @@ const VERSIONS: [Version; 3] = [
         contract: include_str!("../../../../wit/0.3.0/circuit.wit"),
         world: "circuit-in-pieces",
         exports: "aureole:circuit/pieces@0.3.",
+    },
+    Version {
+        contract: include_str!("../../../../wit/0.4.0/circuit.wit"),
+        world: "encoded-circuit",
+        exports: "aureole:circuit/encoded@0.4.",
     },
 ];
 
@@ -148,6 +153,7 @@ mod tests {
             ("plugin@0.1.0", "circuit-plugin"),
             ("plugin@0.2.0", "circuit-component"),
             ("pieces@0.3.0", "circuit-in-pieces"),
+            ("encoded@0.4.0", "encoded-circuit"),
         ] {
             let text = format!(r#"(module (func (export "aureole:circuit/{release}#circuit")))"#);
             let mut module = wat::parse_str(text).unwrap();

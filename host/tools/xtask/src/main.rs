@@ -65,6 +65,9 @@ enum Verb {
         /// Also update the components in plugins/bundled, which `aureole` contains
         #[arg(long)]
         bundle: bool,
+        /// Only build plugins/bundled/zkir.wasm, which needs clang and llvm-ar
+        #[arg(long, conflicts_with = "bundle")]
+        zkir: bool,
     },
     /// Build the verifier for browsers and Node into host/verify/page/web
     Verifier {
@@ -105,7 +108,8 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
         Verb::Schemathesis(options) => schemathesis::run(&workspace()?, options),
         Verb::DeployCheck(options) => deploy_check::run(&workspace()?, options),
         Verb::Package(options) => package::run(&workspace()?, options),
-        Verb::Plugins { bundle } => {
+        Verb::Plugins { zkir: true, .. } => test::build_plugins(&workspace()?, &["zkir"]),
+        Verb::Plugins { bundle, .. } => {
             let all = ["bundle", "first-party", "fixtures"];
             test::build_plugins(&workspace()?, if *bundle { &all } else { &all[1..] })
         }

@@ -39,6 +39,8 @@ fn the_table_has_the_circuits_and_claims_of_the_bundled_plugins() {
 
     let components = fs::read_dir(path("../../../plugins/bundled")).unwrap();
     let mut components = Vec::from_iter(components.map(|entry| entry.unwrap().path()));
+    // Its circuits come with the requests.
+    components.retain(|path| !path.ends_with("zkir.wasm"));
     components.sort();
     let mut table = Vec::new();
     for component in components {
