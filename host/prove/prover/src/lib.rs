@@ -4,9 +4,10 @@
 //! also exports what its users need of the crates below it.
 //!
 //! ```text
-//!   prover ──▶ ipa ──┐
-//!      ├─────▶ kzg ──┼──▶ backend
-//!      └─────▶ check ┘
+//!   prover ──▶ ipa ───────┐
+//!      ├─────▶ kzg ───────┼──▶ backend
+//!      ├─────▶ midnight ──┤
+//!      └─────▶ check ─────┘
 //! ```
 
 mod registry;
@@ -27,6 +28,8 @@ pub use aureole_ipa::{
     BATCH_MAX, CRATES, Halo2Ipa, K_MAX, KEY_DOMAIN, ParamsDir, ProvingKeys, Speed, VerifyingKeys,
     Vesta, VestaPoint, estimate, mock, processor, proof_work, verifying_bytes,
 };
+#[cfg(feature = "midnight")]
+pub use aureole_midnight as midnight;
 pub use registry::{
     BACKENDS, Backends, CeremonyFile, Setup, USES_CEREMONY, ceremony_files, crates,
 };

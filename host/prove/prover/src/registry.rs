@@ -16,12 +16,25 @@ pub const BACKENDS: &[&str] = &[
     "halo2-kzg-poseidon",
     #[cfg(feature = "evm")]
     "halo2-kzg-blake2b",
+    #[cfg(feature = "midnight")]
+    "midnight",
 ];
 
-/// Whether a proof system of this build needs the parameters of a ceremony.
-pub const USES_CEREMONY: bool = cfg!(feature = "evm");
+/// The proof systems that need a ceremony: how each is opened, and how its files are found.
+const WITH_CEREMONY: &[(Open, ListFiles)] = &[
+    #[cfg(feature = "evm")]
+    (kzg::open, kzg::files),
+    #[cfg(feature = "midnight")]
+    (midnight::open, midnight::files),
+];
 
-/// Which public parameters proofs for Ethereum are made with.
+type Open = fn(&Path, Setup, Options) -> Result<Box<dyn Backend>, Error>;
+type ListFiles = fn(&Path) -> Result<Vec<CeremonyFile>, Error>;
+
+/// Whether a proof system of this build needs the parameters of a ceremony.
+pub const USES_CEREMONY: bool = !WITH_CEREMONY.is_empty();
+
+/// Which public parameters proofs for Ethereum and Midnight are made with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Setup {
@@ -36,8 +49,7 @@ pub enum Setup {
 #[derive(Debug)]
 pub struct Backends {
     ipa: Halo2Ipa,
-    /// Absent in a build without `evm`.
-    kzg: Option<Box<dyn Backend>>,
+    with_ceremony: Vec<Box<dyn Backend>>,
     /// Most bytes of all warm proving keys together.
     key_cache_bytes: u64,
 }
@@ -57,7 +69,10 @@ impl Backends {
     ) -> Result<Self, Error> {
         Ok(Self {
             ipa: Halo2Ipa::with_options(ParamsDir::open(params_dir)?, options),
-            kzg: kzg::open(ceremony_dir, setup, options)?,
+            with_ceremony: WITH_CEREMONY
+                .iter()
+                .map(|(open, _)| open(ceremony_dir, setup, options))
+                .collect::<Result<_, _>>()?,
             key_cache_bytes: options.key_cache_bytes,
         })
     }
@@ -65,8 +80,8 @@ impl Backends {
     /// Keeps the proving keys of large circuits as files too.
     #[must_use]
     pub fn with_key_files(mut self, files: KeyFiles) -> Self {
-        if let Some(kzg) = &mut self.kzg {
-            kzg.keep_keys_in(files.clone());
+        for backend in &mut self.with_ceremony {
+            backend.keep_keys_in(files.clone());
         }
         self.ipa.keep_keys_in(files);
         self
@@ -89,7 +104,7 @@ impl Backends {
     /// All proof systems, in the order of [`BACKENDS`].
     pub fn all(&self) -> impl Iterator<Item = &dyn Backend> {
         let ipa: &dyn Backend = &self.ipa;
-        std::iter::once(ipa).chain(self.kzg.as_deref())
+        std::iter::once(ipa).chain(self.with_ceremony.iter().map(|it| &**it as &dyn Backend))
     }
 
     /// The public parameters that each machine generates itself.
@@ -135,14 +150,16 @@ impl Backends {
 /// Names the crates of a proof system with their versions, and says if its proofs can be forged.
 #[must_use]
 pub fn crates(backend: &aureole_ir::Backend, setup: Setup) -> String {
-    match (backend.base(), setup) {
+    let (crates, setup) = match (backend.base(), setup) {
         #[cfg(feature = "evm")]
-        (aureole_ir::Backend::Halo2Kzg { .. }, Setup::Ceremony) => aureole_kzg::CRATES.to_owned(),
-        #[cfg(feature = "evm")]
-        (aureole_ir::Backend::Halo2Kzg { .. }, Setup::Unsafe) => {
-            format!("{}, unsafe setup (forgeable)", aureole_kzg::CRATES)
-        }
-        _ => aureole_ipa::CRATES.to_owned(),
+        (aureole_ir::Backend::Halo2Kzg { .. }, _) => (aureole_kzg::CRATES, setup),
+        #[cfg(feature = "midnight")]
+        (aureole_ir::Backend::Midnight(_), _) => (aureole_midnight::CRATES, setup),
+        _ => (aureole_ipa::CRATES, Setup::Ceremony),
+    };
+    match setup {
+        Setup::Ceremony => crates.to_owned(),
+        Setup::Unsafe => format!("{crates}, unsafe setup (forgeable)"),
     }
 }
 
@@ -160,12 +177,16 @@ pub struct CeremonyFile {
 }
 
 /// The files of a folder that are worth copying to other machines: each ceremony's largest, and those that are
-/// slow to cut from it. A build without `evm` finds none.
+/// slow to cut from it.
 ///
 /// # Errors
 /// If the folder cannot be read.
 pub fn ceremony_files(folder: &Path) -> Result<Vec<CeremonyFile>, Error> {
-    kzg::files(folder)
+    let mut files = Vec::new();
+    for (_, list) in WITH_CEREMONY {
+        files.extend(list(folder)?);
+    }
+    Ok(files)
 }
 
 #[cfg(feature = "evm")]
@@ -178,11 +199,11 @@ mod kzg {
         folder: &Path,
         setup: Setup,
         options: Options,
-    ) -> Result<Option<Box<dyn Backend>>, Error> {
-        Ok(Some(match setup {
+    ) -> Result<Box<dyn Backend>, Error> {
+        Ok(match setup {
             Setup::Ceremony => Box::new(Halo2Kzg::with_options(ParamsDir::open(folder)?, options)),
             Setup::Unsafe => Box::new(Halo2Kzg::with_options(UnsafeSetup::beside(folder), options)),
-        }))
+        })
     }
 
     pub(super) fn files(folder: &Path) -> Result<Vec<super::CeremonyFile>, Error> {
@@ -203,15 +224,36 @@ mod kzg {
     }
 }
 
-#[cfg(not(feature = "evm"))]
-mod kzg {
-    use super::{Backend, Error, Options, Path, Setup};
+#[cfg(feature = "midnight")]
+mod midnight {
+    use aureole_midnight::{Midnight, ParamsDir};
 
-    pub(super) fn open(_: &Path, _: Setup, _: Options) -> Result<Option<Box<dyn Backend>>, Error> {
-        Ok(None)
+    use super::{Backend, CeremonyFile, Error, Options, Path, Setup};
+
+    pub(super) fn open(
+        folder: &Path,
+        setup: Setup,
+        options: Options,
+    ) -> Result<Box<dyn Backend>, Error> {
+        let params = match setup {
+            Setup::Ceremony => ParamsDir::within(folder),
+            Setup::Unsafe => ParamsDir::within(folder).forgeable(),
+        };
+        Ok(Box::new(Midnight::new(params, options)))
     }
 
-    pub(super) fn files(_: &Path) -> Result<Vec<super::CeremonyFile>, Error> {
-        Ok(Vec::new())
+    pub(super) fn files(folder: &Path) -> Result<Vec<CeremonyFile>, Error> {
+        let dir = ParamsDir::within(folder);
+        let largest = dir.list().last();
+        let worth = dir
+            .list()
+            .filter(|file| file.k >= aureole_midnight::K_SLOW || Some(*file) == largest);
+        let files = worth.map(|file| CeremonyFile {
+            ceremony: aureole_ir::Midnight::CEREMONY.to_owned(),
+            k: file.k,
+            digest: file.digest(),
+            path: dir.path(file),
+        });
+        Ok(files.collect())
     }
 }

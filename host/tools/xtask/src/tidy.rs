@@ -54,6 +54,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("plugins/preimage-evm", &["sdk"]),
     ("plugins/member", &["sdk", "poseidon"]),
     ("plugins/liabilities", &["sdk", "poseidon"]),
+    ("plugins/zkir", &["ir"]),
     ("plugins/audit", &["ir", "sdk"]),
     ("host/sandbox/build", &[]),
     ("host/tools/features", &[]),
@@ -80,8 +81,12 @@ const ARROWS: &[(&str, &[&str])] = &[
         &["ir", "backend", "kernels", "plonk", "openings"],
     ),
     (
+        "host/prove/midnight",
+        &["ir", "backend", "kernels", "plonk", "openings"],
+    ),
+    (
         "host/prove/prover",
-        &["ir", "backend", "check", "ipa", "kzg"],
+        &["ir", "backend", "check", "ipa", "kzg", "midnight"],
     ),
     ("host/verify/proof-file", &[]),
     (

@@ -1,8 +1,14 @@
 //! What every backend of the registry promises, through the trait alone.
 
+#[cfg(feature = "midnight")]
+#[path = "../../../midnight/tests/bls/sample.rs"]
+mod midnight;
+
 use std::path::Path;
 
 use aureole_ir::{CheckedCircuit, Field, FieldElement, Limits, Phases, Transcript, Witness};
+#[cfg(feature = "midnight")]
+use aureole_prover::midnight::constraint_system;
 use aureole_prover::{
     BACKENDS, Backend, Backends, Error, JobWitness, Options, ProofJob, ProverKind, Reason, Setup,
     Verdict, WITNESSES_MAX,
@@ -34,6 +40,10 @@ fn circuit(backend: &str) -> CheckedCircuit {
     if let Some(kzg) = each.into_iter().find(|kzg| kzg.name() == backend) {
         (circuit.backend, circuit.field) = (kzg, Field::Bn254Scalar);
     }
+    #[cfg(feature = "midnight")]
+    if backend == "midnight" {
+        circuit = midnight::circuit();
+    }
     assert_eq!(circuit.backend.name(), backend, "give it a circuit here");
     circuit.check(&Limits::default()).unwrap()
 }
@@ -43,9 +53,10 @@ fn elements(numbers: &[u64]) -> Vec<u8> {
     numbers.iter().flat_map(element).collect()
 }
 
-fn witness(a: u64, b: u64) -> JobWitness<'static> {
+fn witness(circuit: &CheckedCircuit, a: u64, b: u64) -> JobWitness<'static> {
+    let columns = 0..circuit.shape().advice_columns;
     JobWitness::owned(Witness {
-        advice_rows: vec![1, 1, 1],
+        advice_rows: columns.map(|column| u32::from(column < 3)).collect(),
         advice_values: elements(&[a, b, a * b]),
         denominators: Vec::new(),
         public_inputs: elements(&[a * b]),
@@ -61,12 +72,21 @@ fn each(options: Options, test: impl Fn(&dyn Backend, &CheckedCircuit)) {
     }
 }
 
+/// Leaves out Midnight, whose proofs have one witness.
+fn each_of_several_witnesses(test: impl Fn(&dyn Backend, &CheckedCircuit)) {
+    each(defaults(), |backend, circuit| {
+        if backend.name() != "midnight" {
+            test(backend, circuit);
+        }
+    });
+}
+
 fn defaults() -> Options {
     Options::new(1 << 30)
 }
 
 fn prove(backend: &dyn Backend, circuit: &CheckedCircuit) -> Vec<u8> {
-    let proof = backend.create_proof(circuit, ProofJob::new([witness(2, 3)]));
+    let proof = backend.create_proof(circuit, ProofJob::new([witness(circuit, 2, 3)]));
     proof.unwrap().bytes
 }
 
@@ -91,7 +111,7 @@ fn the_registry_has_the_backends_that_it_names_and_each_refuses_the_circuits_of_
     for backend in backends.all() {
         for other in BACKENDS.iter().filter(|name| base(name) != backend.name()) {
             let circuit = circuit(other);
-            let job = ProofJob::new([witness(2, 3)]);
+            let job = ProofJob::new([witness(&circuit, 2, 3)]);
             for error in [
                 backend.keygen(&circuit).unwrap_err(),
                 backend.verifying_key(&circuit).unwrap_err(),
@@ -147,7 +167,7 @@ fn proofs_verify_with_each_prover_on_any_threads_and_with_or_without_tables() {
         };
         each(options, |backend, circuit| {
             for (stock, pool) in [(false, None), (false, Some(&pool)), (true, Some(&pool))] {
-                let mut job = ProofJob::new([witness(2, 3)]);
+                let mut job = ProofJob::new([witness(circuit, 2, 3)]);
                 (job.stock, job.pool) = (stock, pool);
                 let proof = backend.create_proof(circuit, job).unwrap().bytes;
                 assert_eq!(verdict(backend, circuit, &[6], &proof), Verdict::Valid);
@@ -233,7 +253,7 @@ fn more_witnesses_cost_more_but_less_than_as_many_proofs() {
 
 #[test]
 fn a_contract_takes_the_public_inputs_of_each_witness_and_the_proof() {
-    each(defaults(), |backend, circuit| {
+    each_of_several_witnesses(|backend, circuit| {
         let facts = backend.verifying_key(circuit).unwrap();
         for witnesses in [1, 3] {
             let contract = backend.contract_for(circuit, witnesses).unwrap();
@@ -247,8 +267,12 @@ fn a_contract_takes_the_public_inputs_of_each_witness_and_the_proof() {
 
 #[test]
 fn one_proof_of_several_witnesses_holds_for_their_public_inputs_in_their_order() {
-    each(defaults(), |backend, circuit| {
-        let job = ProofJob::new([witness(2, 3), witness(1, 5), witness(3, 7)]);
+    each_of_several_witnesses(|backend, circuit| {
+        let job = ProofJob::new([
+            witness(circuit, 2, 3),
+            witness(circuit, 1, 5),
+            witness(circuit, 3, 7),
+        ]);
         let proof = backend.create_proof(circuit, job).unwrap().bytes;
         let facts = backend.verifying_key(circuit).unwrap();
         assert_eq!(proof.len() as u64, facts.proof_bytes_of(3));
@@ -281,8 +305,12 @@ fn one_proof_of_several_witnesses_holds_for_their_public_inputs_in_their_order()
 
 #[test]
 fn stock_halo2_proves_several_witnesses_too() {
-    each(defaults(), |backend, circuit| {
-        let mut job = ProofJob::new([witness(2, 3), witness(1, 5), witness(3, 7)]);
+    each_of_several_witnesses(|backend, circuit| {
+        let mut job = ProofJob::new([
+            witness(circuit, 2, 3),
+            witness(circuit, 1, 5),
+            witness(circuit, 3, 7),
+        ]);
         job.stock = true;
         let proof = backend.create_proof(circuit, job).unwrap().bytes;
         assert_eq!(

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 27] = [
+const OWNERS: [(&str, &[&str]); 29] = [
     ("wasmtime", &["host/sandbox/runtime"]),
     (
         "wasmparser",
@@ -15,7 +15,12 @@ const OWNERS: [(&str, &[&str]); 27] = [
             "host/sandbox/runtime",
         ],
     ),
-    ("wit-bindgen", &["plugins/sdk"]),
+    ("wit-bindgen", &["plugins/sdk", "plugins/zkir"]),
+    (
+        "midnight-proofs",
+        &["host/prove/midnight", "plugins/zkir", "tests/midnight"],
+    ),
+    ("midnight-zkir", &["plugins/zkir", "tests/midnight"]),
     ("halo2-axiom", &["host/prove/kzg", "host/prove/halo2-axiom"]),
     ("halo2-wrapped", &["plugins/axiom"]),
     ("snark-verifier", &["host/prove/kzg", "tests/large"]),
