@@ -1,6 +1,8 @@
-//! `aureole params`: the public parameters of a ceremony, which proofs for Ethereum need.
+//! `aureole params`: the public parameters of a ceremony, which proofs for Ethereum and Midnight need.
 
 mod fetch;
+#[cfg(feature = "midnight")]
+mod midnight;
 
 use std::path::PathBuf;
 
@@ -20,19 +22,25 @@ pub(crate) enum Params {
         /// The circuit has 2^K rows
         #[arg(value_name = "K", value_parser = clap::value_parser!(u32).range(1..=i64::from(K_MAX)))]
         k: u32,
-        /// The address of a folder with the files that `aureole params files` lists
+        /// The address of a folder with the files that `aureole params files` lists [default: https://circom.info, or
+        /// https://srs.midnight.network for Midnight]
+        #[allow(rustdoc::bare_urls, reason = "it is the text of --help")]
         #[arg(
             long,
             value_name = "URL",
             env = "AUREOLE_PARAMS_MIRROR",
-            hide_env_values = true,
-            default_value = "https://circom.info"
+            hide_env_values = true
         )]
-        mirror: String,
+        mirror: Option<String>,
+        /// Download the files of this ceremony instead
+        #[cfg(feature = "midnight")]
+        #[arg(long, value_name = "NAME", value_parser = ["midnight"])]
+        ceremony: Option<String>,
     },
     /// Check a ceremony's file and keep its parameters for later commands
     ///
     /// FILE is a .ptau file, or parameters as halo2 writes them, of one of `aureole params ceremonies`.
+    /// It may also be one of Midnight's files `bls_midnight_2pK`.
     /// Parameters for 2^K rows also serve all smaller circuits.
     Import {
         /// The ceremony's file
@@ -64,7 +72,22 @@ pub(crate) enum Params {
 /// Runs the verb.
 pub(crate) async fn run(context: &Context, verb: &Params) -> anyhow::Result<()> {
     match verb {
-        Params::Fetch { k, mirror } => show(context, &fetch::run(context, *k, mirror).await?),
+        #[cfg(feature = "midnight")]
+        Params::Fetch {
+            k,
+            mirror,
+            ceremony: Some(_),
+        } => midnight::fetch(context, *k, mirror.as_deref()).await,
+        #[cfg(feature = "midnight")]
+        Params::Import {
+            file,
+            k,
+            trust: None,
+        } if midnight::is_its_file(file) => midnight::import(context, file, *k),
+        Params::Fetch { k, mirror, .. } => {
+            let mirror = mirror.as_deref().unwrap_or("https://circom.info");
+            show(context, &fetch::run(context, *k, mirror).await?)
+        }
         Params::Ceremonies => ceremonies(context),
         Params::Import { file, k, trust } => {
             let spinner = progress::spinner(context.output, "checking the parameters");
@@ -73,18 +96,21 @@ pub(crate) async fn run(context: &Context, verb: &Params) -> anyhow::Result<()> 
             show(context, &imported?)
         }
         Params::List => {
-            let listed = evm::imported()?.list()?;
-            let documents: Vec<Value> = listed.iter().map(document).collect();
+            let listed = evm::imported()?.list()?.into_iter().map(|stored| {
+                let line = format!(
+                    "{}  {}  {}",
+                    stored.digest,
+                    served(stored.k),
+                    stored.ceremony
+                );
+                (document(&stored), line)
+            });
+            #[cfg(feature = "midnight")]
+            let listed = listed.chain(midnight::list()?);
+            let (documents, lines): (Vec<Value>, Vec<String>) = listed.unzip();
             print::result(context.output, &json!({"params": documents}), |_| {
-                for stored in &listed {
-                    print::line(format_args!(
-                        "{}  {}  {}",
-                        stored.digest,
-                        served(stored.k),
-                        stored.ceremony
-                    ));
-                }
-                if listed.is_empty() {
+                lines.iter().for_each(print::line);
+                if lines.is_empty() {
                     print::line(
                         "no parameters are imported; circuits of more than 2^8 rows need `aureole params fetch K`",
                     );

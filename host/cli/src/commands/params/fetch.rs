@@ -1,6 +1,7 @@
 //! `aureole params fetch`: downloads a file of the default ceremony and imports it.
 
 use std::fs::{self, File};
+use std::path::PathBuf;
 
 use anyhow::Context as _;
 use aureole_client::download;
@@ -27,23 +28,7 @@ pub(super) async fn run(context: &Context, k: u32, mirror: &str) -> anyhow::Resu
     {
         return Ok(stored);
     }
-    let path = imported_dir()?.join(format!("{name}.part"));
-    let file = File::options().create(true).append(true).open(&path);
-    let file = file.with_context(|| format!("could not create {}", path.display()))?;
-    file.try_lock()
-        .with_context(|| format!("another command is downloading {name}"))?;
-    let mut file = tokio::fs::File::from_std(file);
-
-    let url = format!("{}/{name}", mirror.trim_end_matches('/'));
-    let bar = progress::bytes(context.output, ROW_BYTES << k, &name);
-    let show = |done, total| progress::set(&bar, (done, total));
-    let downloaded = download::resume(&url, &mut file, (ROW_BYTES << k) + REST_BYTES, show).await;
-    bar.finish_and_clear();
-    downloaded.with_context(|| {
-        format!(
-            "could not download {name}; run the command again to continue, or give another --mirror"
-        )
-    })?;
+    let (path, _lock) = download(context, mirror, &name, ROW_BYTES << k).await?;
 
     let spinner = progress::spinner(context.output, "checking the parameters");
     let imported = kept.import_of(Some(CEREMONIES[0].name.parse()?), &path, Some(k));
@@ -62,4 +47,31 @@ pub(super) async fn run(context: &Context, k: u32, mirror: &str) -> anyhow::Resu
     imported.with_context(|| {
         format!("the download is not the published {name} and was removed; try another --mirror")
     })
+}
+
+/// Downloads a file of about so many bytes. Other commands leave it alone until the handle is dropped.
+pub(super) async fn download(
+    context: &Context,
+    mirror: &str,
+    name: &str,
+    bytes: u64,
+) -> anyhow::Result<(PathBuf, tokio::fs::File)> {
+    let path = imported_dir()?.join(format!("{name}.part"));
+    let file = File::options().create(true).append(true).open(&path);
+    let file = file.with_context(|| format!("could not create {}", path.display()))?;
+    file.try_lock()
+        .with_context(|| format!("another command is downloading {name}"))?;
+    let mut file = tokio::fs::File::from_std(file);
+
+    let url = format!("{}/{name}", mirror.trim_end_matches('/'));
+    let bar = progress::bytes(context.output, bytes, name);
+    let show = |done, total| progress::set(&bar, (done, total));
+    let downloaded = download::resume(&url, &mut file, bytes + REST_BYTES, show).await;
+    bar.finish_and_clear();
+    downloaded.with_context(|| {
+        format!(
+            "could not download {name}; run the command again to continue, or give another --mirror"
+        )
+    })?;
+    Ok((path, file))
 }
