@@ -16,7 +16,7 @@ use crate::config::{Config, Midnight};
 use crate::first_party::register_one;
 
 #[cfg(feature = "midnight")]
-static ZKIR: &[u8] = b"";
+static ZKIR: &[u8] = include_bytes!("../../../../../plugins/bundled/zkir.wasm");
 /// Never used: such a build refuses the configuration.
 #[cfg(not(feature = "midnight"))]
 static ZKIR: &[u8] = &[];
