@@ -14,7 +14,10 @@ use midnight_proofs::{
 use midnight_zk_stdlib::{MidnightVK, ZkStdLib, ZkStdLibArch};
 use sha2::{Digest as _, Sha256};
 
-use crate::{CRATES, Kzg, ParamsDir, Transcript, cost, failed, guard, stock::elements, system};
+use crate::{Kzg, ParamsDir, Transcript, cost, failed, guard, stock::elements, system};
+
+/// The first part of every key's digest. Digests are stored and signed, so it stays when the crates change.
+const KEY_LABEL: &[u8] = b"aureole key of midnight, 1";
 
 /// The verifying key that a circuit names.
 #[derive(Debug)]
@@ -124,8 +127,7 @@ impl VerifyingKey {
         let key = MidnightVK::read(&mut &bytes[..], SerdeFormat::Processed)
             .map_err(failed("keygen_vk"))?;
         let identity = [
-            b"aureole key ",
-            CRATES.as_bytes(),
+            KEY_LABEL,
             &[params.is_forgeable.into()],
             &circuit.digest().0,
         ];
