@@ -125,6 +125,14 @@ pub fn run(command: &mut Command) -> anyhow::Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
+/// Runs the package's tests, which compare the plugin `zkir` with Midnight's interpreter.
+pub fn test_plugin() -> anyhow::Result<()> {
+    run(cargo("test")
+        .args(["--release", "--test", "zkir", "--target-dir"])
+        .arg(target_dir()?.join("midnight")))
+    .map(drop)
+}
+
 fn cargo(verb: &str) -> Command {
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args([verb, "--locked"]).current_dir(PACKAGE);

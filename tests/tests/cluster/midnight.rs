@@ -173,3 +173,8 @@ fn holders(files: &[PathBuf], traces: &[Vec<u8>]) -> Vec<PathBuf> {
     };
     files.iter().filter(holds).cloned().collect()
 }
+
+#[test]
+fn the_plugin_agrees_with_their_interpreter() -> anyhow::Result<()> {
+    aureole_tests::midnight::test_plugin()
+}
