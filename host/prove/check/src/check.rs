@@ -215,7 +215,7 @@ fn malformed(code: &str, detail: String) -> Unsatisfied {
     }
 }
 
-/// Constraints under one simple selector share a program, and so their common subexpressions.
+/// Constraints under one selector share a program, and so their common subexpressions.
 fn check_gate<F: Field>(
     circuit: &Circuit,
     cells: &Cells<F>,
@@ -237,7 +237,7 @@ fn check_gate<F: Field>(
                 _ => None,
             });
         groups
-            .entry(simple)
+            .entry(simple.or_else(|| leading_selector(&system.expressions, constraint.expression)))
             .or_default()
             .push((index, constraint.expression));
     }
@@ -289,6 +289,17 @@ fn check_gate<F: Field>(
     }
     found.sort_by_key(|(index, _)| *index);
     Ok(found.into_iter().map(|(_, found)| found).collect())
+}
+
+/// The selector of a constraint `selector * rest`, which holds wherever that selector is off.
+fn leading_selector(nodes: &[Expression], root: NodeIndex) -> Option<u32> {
+    let Expression::Product(left, _) = nodes.get(root as usize)? else {
+        return None;
+    };
+    match nodes.get(*left as usize)? {
+        Expression::Selector(selector) => Some(*selector),
+        _ => None,
+    }
 }
 
 fn tally<F: Field>(program: &Program<F>, cells: &Cells<F>, rows: &[u32]) -> Vec<Tally> {
