@@ -34,7 +34,8 @@ pub enum Error {
     },
     /// This build lacks the circuit's proof system.
     #[error(
-        "this program cannot verify proofs of {0}: for Ethereum, build it with the feature `evm`"
+        "this program cannot verify proofs of {0}: for Ethereum, build it with the feature `evm`; \
+         for Midnight, ask a node"
     )]
     Backend(&'static str),
     /// The public parameters are missing, or the caller declined the work.
