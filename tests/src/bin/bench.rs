@@ -39,11 +39,12 @@ async fn main() -> anyhow::Result<()> {
         .parse()
         .context("give how many times to measure, such as 10")?;
     ensure!(count > 0, "measure at least once");
-    let quick = arguments.next().is_some_and(|argument| argument == "quick");
+    let rest: Vec<String> = arguments.collect();
+    let quick = rest.first().is_some_and(|argument| argument == "quick");
     let line = match name.as_str() {
         "cold-start" => cold_start::run(count).await?,
         "memory" => memory::run(count, quick).await?,
-        "midnight" => midnight::run(count).await?,
+        "midnight" => midnight::run(count, &rest).await?,
         "overhead" => overhead::run(count).await?,
         "throughput" => throughput::run(count).await?,
         other => bail!("there is no measurement `{other}`"),

@@ -85,6 +85,9 @@ enum Bench {
         /// Warm requests for each circuit on each side
         #[arg(long, default_value_t = 3)]
         rounds: u32,
+        /// Measure only these circuits
+        #[arg(value_parser = ["zswap-output", "zswap-sign", "dust-spend", "zswap-spend"])]
+        circuits: Vec<String>,
     },
     /// Number of cores that can prove for a coordinator, measured with workers that return recorded
     /// proofs
@@ -323,7 +326,11 @@ impl Bench {
             Self::Throughput { proofs } => of_bench("throughput", proofs),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),
-            Self::Midnight { rounds } => of_bench("midnight", rounds),
+            Self::Midnight { rounds, circuits } => {
+                let mut program = of_bench("midnight", rounds);
+                program.arguments.extend_from_slice(circuits);
+                program
+            }
             Self::Replay { proofs } => Program {
                 binary: "control_plane",
                 arguments: vec!["replay".to_owned(), proofs.to_string()],

@@ -30,10 +30,14 @@ struct Sides {
     body: Vec<u8>,
 }
 
-pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
+/// Measures the circuits that are named, or all.
+pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
     let files = Midnight::open(Path::new("target/midnight/bench"))?;
     let mut line = json!({"bench": "midnight", "rounds": rounds});
     for (name, k) in CIRCUITS {
+        if !only.is_empty() && !only.iter().any(|it| it == name) {
+            continue;
+        }
         let mut sides = Sides::start(&files, name, k).await?;
         let first = sides.turn()?;
         // The second proof makes the tables.
