@@ -9,7 +9,7 @@ use aureole_ir::{
 const KEY_HEADER: [u8; 17] = [1, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 8];
 
 /// SHA-256 of the key that Midnight's `keygen_vk` makes with the forgeable parameters.
-const KEY_DIGEST: &str = "0000000000000000000000000000000000000000000000000000000000000000";
+const KEY_DIGEST: &str = "8a3ac5323837be0bb50f1433a6bd22523aa145c06b826ac5e1c275d4504d6090";
 
 pub(crate) fn circuit() -> Circuit {
     let (constraint_system, trash_arguments) = super::constraint_system(KEY_HEADER).unwrap();
