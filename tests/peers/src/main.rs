@@ -73,7 +73,12 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
         println!("the crate orchard verifies our proof of two Actions");
     }
     let provers: &[Prover] = match backend.name() {
-        "halo2-ipa" => &[Prover::Aureole, Prover::Zakura, Prover::Stock],
+        "halo2-ipa" => &[
+            Prover::Aureole,
+            Prover::Scalar,
+            Prover::Zakura,
+            Prover::Stock,
+        ],
         _ => &[Prover::Aureole, Prover::Stock],
     };
     let is_judged = |proof: &[u8]| {
@@ -93,9 +98,11 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
             "stock halo2 refuses the proof of {prover:?}"
         );
         let mut figures = json!({"key_s": key.seconds, "first_s": first.seconds, "first_mib": first.peak_mib, "mib": first.peak_mib});
-        if *prover == Prover::Aureole {
+        if matches!(prover, Prover::Aureole | Prover::Scalar) {
             // This proof makes the tables.
             side.ask(Request::Prove(cores))?;
+        }
+        if *prover == Prover::Aureole {
             let counted = side.ask(Request::Count(cores))?;
             figures["multiplications"] = counted.multiplications.into();
             figures["least_s"] = counted.seconds.into();
@@ -105,7 +112,10 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
         sides.push((side, figures, [Vec::new(), Vec::from_iter(on_all_cores)]));
     }
     let cost = backend.cost(shape, case.witnesses as u32);
-    let mut estimates = Vec::new();
+    let (mut estimates, mut forecasts) = (
+        Vec::new(),
+        [1, cores, 16, 64].map(|cores| (cores, Vec::new())),
+    );
     for round in 0..case.rounds {
         let speed = Speed::measure(
             &*judge
@@ -121,6 +131,9 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
                 {
                     continue;
                 }
+                if (*prover, index) == (Prover::Scalar, 1) {
+                    continue;
+                }
                 let step = side.ask(Request::Prove(threads))?;
                 ensure!(
                     round > 0 || is_judged(&step.proof)?,
@@ -130,6 +143,14 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
                 seconds[index].push(step.seconds);
             }
         }
+        for (cores, times) in &mut forecasts {
+            let step = sides[0].0.ask(Request::Forecast(*cores))?;
+            ensure!(
+                round > 0 || is_judged(&step.proof)?,
+                "stock halo2 refuses the proof that was cut for {cores} cores"
+            );
+            times.extend(step.forecast);
+        }
     }
 
     let mut row = json!({
@@ -137,6 +158,11 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
         "lookups": shape.lookups, "degree": shape.degree, "work": cost.work, "estimated_s": estimates,
         "estimated_mib": cost.memory.whole_bytes() as f64 / f64::from(1 << 20),
     });
+    for (name, (_, times)) in ["one", "all", "16", "64"].into_iter().zip(forecasts) {
+        for (index, figure) in ["work_s", "path_s", "time_s"].into_iter().enumerate() {
+            row["forecast"][name][figure] = times.iter().map(|times| times[index]).collect();
+        }
+    }
     for (prover, (_, mut figures, [one, all])) in provers.iter().zip(sides) {
         (figures["one_thread_s"], figures["all_cores_s"]) = (one.into(), all.into());
         row[format!("{prover:?}")] = figures;

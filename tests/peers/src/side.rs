@@ -10,9 +10,11 @@ use std::{
 };
 
 use anyhow::Context as _;
-use aureole_kernels::{Bn254, Curve, Multiplications, Vesta};
+use aureole_kernels::{Arithmetic, Bn254, Curve, Forecast, Multiplications, Vesta};
 use aureole_peer_zakura::{Zakura, author::Author};
-use aureole_prover::{Backends, JobWitness, Options, ProofJob, ProverKind, Setup};
+use aureole_prover::{
+    Backend, Backends, Halo2Ipa, JobWitness, Options, ParamsDir, ProofJob, ProverKind, Setup,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::cases::Case;
@@ -20,6 +22,8 @@ use crate::cases::Case;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Prover {
     Aureole,
+    /// Ours without AVX2.
+    Scalar,
     Zakura,
     Stock,
 }
@@ -33,6 +37,8 @@ pub struct Step {
     pub proof: Vec<u8>,
     /// Only after [`Request::Count`]. Then `seconds` is the least time that they take on one thread.
     pub multiplications: Option<u64>,
+    /// Only after [`Request::Forecast`]: seconds of work, of the critical path, and on those cores.
+    pub forecast: Option<[f64; 3]>,
 }
 
 /// What a side is asked for, on so many threads.
@@ -42,6 +48,8 @@ pub enum Request {
     Prove(usize),
     /// A proof of ours whose field multiplications are counted.
     Count(usize),
+    /// A proof of ours that is cut for so many threads, and runs on one.
+    Forecast(usize),
 }
 
 pub struct Side {
@@ -105,7 +113,12 @@ pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
         },
     );
     let backends = backends(folder, kind)?;
-    let (backend, mut zakura) = (backends.of(&circuit)?, None);
+    let scalar = ParamsDir::open(folder)?.with_arithmetic(Arithmetic::SCALAR);
+    let (scalar, mut zakura) = (Halo2Ipa::new(scalar, u64::MAX), None);
+    let backend: &dyn Backend = match prover {
+        Prover::Scalar => &scalar,
+        _ => backends.of(&circuit)?,
+    };
     match prover {
         Prover::Zakura => {
             zakura = Some(Zakura::new(&fs::read(
@@ -130,13 +143,17 @@ pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
     let mut proofs = 0;
     for line in std::io::stdin().lines() {
         let request = serde_json::from_str(&line?)?;
-        let (Request::Key(threads) | Request::Prove(threads) | Request::Count(threads)) = request;
+        let threads = match request {
+            Request::Key(threads) | Request::Prove(threads) | Request::Count(threads) => threads,
+            Request::Forecast(_) => 1,
+        };
         let pool = rayon::ThreadPoolBuilder::new()
             .num_threads(threads)
             .build()?;
         if let (Some(zakura), 1) = (&zakura, proofs) {
             zakura.make_tables();
         }
+        let mut forecast = None;
         let mut work = || {
             pool.install(|| match (request, &mut zakura) {
                 (Request::Key(_), Some(zakura)) => zakura.keygen(&circuit).map(|()| Vec::new()),
@@ -145,7 +162,15 @@ pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
                 (_, None) => {
                     let job =
                         ProofJob::new((0..case.witnesses).map(|_| JobWitness::borrowed(&witness)));
-                    backend.create_proof(&circuit, job).map(|proof| proof.bytes)
+                    let prove = || backend.create_proof(&circuit, job).map(|proof| proof.bytes);
+                    let Request::Forecast(cores) = request else {
+                        return prove();
+                    };
+                    let (times, proof) = Forecast::of(cores, prove);
+                    forecast = Some(
+                        [times.work, times.critical_path, times.time].map(|it| it.as_secs_f64()),
+                    );
+                    proof
                 }
             })
         };
@@ -165,6 +190,7 @@ pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
             peak_mib: peak_mib().unwrap_or(0.0),
             proof,
             multiplications,
+            forecast,
         };
         proofs += usize::from(matches!(request, Request::Prove(_)));
         println!("{}", serde_json::to_string(&step)?);

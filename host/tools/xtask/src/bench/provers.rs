@@ -32,6 +32,15 @@ fn median(times: &Value) -> Option<(f64, f64)> {
     ))
 }
 
+fn middle(times: &Value) -> Option<f64> {
+    median(times).map(|(median, _)| median)
+}
+
+fn over(a: Option<f64>, b: Option<f64>) -> String {
+    a.zip(b)
+        .map_or_else(|| "–".to_owned(), |(a, b)| format!("{:.2}", a / b))
+}
+
 /// Three significant digits.
 fn rounded(value: f64) -> String {
     let decimals = (2.0 - value.log10().floor()).clamp(0.0, 4.0) as usize;
@@ -119,8 +128,16 @@ fn page(line: &Value, rows: &[Value]) -> String {
         },
     );
     let one_thread = table(
-        "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer",
-        &|row| seconds(row, "one_thread_s"),
+        "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer | without AVX2 / Zakura",
+        &|row| {
+            let [scalar, zakura] =
+                ["Scalar", "Zakura"].map(|side| middle(&row[side]["one_thread_s"]));
+            format!(
+                "{} | {}",
+                seconds(row, "one_thread_s"),
+                over(scalar, zakura)
+            )
+        },
     );
     let keys = table(
         "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer",
@@ -137,11 +154,26 @@ fn page(line: &Value, rows: &[Value]) -> String {
             )
         },
     );
-    let middle = |times: &Value| median(times).map(|(median, _)| median);
-    let over = |a: Option<f64>, b: Option<f64>| {
-        a.zip(b)
-            .map_or_else(String::new, |(a, b)| format!("{:.2}", a / b))
-    };
+    let many_cores = table(
+        "work, s | critical path, s | speed-up on 16 | on 64 | calculated / measured, one core | all cores",
+        &|row| {
+            let calculated = |cores: &str, figure: &str| middle(&row["forecast"][cores][figure]);
+            let time = |cores| calculated(cores, "time_s");
+            let [one, all] = ["one_thread_s", "all_cores_s"].map(|on| middle(&row["Aureole"][on]));
+            let [work, path] = ["work_s", "path_s"]
+                .map(|it| calculated("64", it).map(rounded).unwrap_or_default());
+            let ratios = [
+                (one, time("16")),
+                (one, time("64")),
+                (time("one"), one),
+                (time("all"), all),
+            ];
+            format!(
+                "{work} | {path} | {}",
+                ratios.map(|(a, b)| over(a, b)).join(" | ")
+            )
+        },
+    );
     let limit = table(
         "multiplications, millions | their least time, s | one thread / that time",
         &|row| {
@@ -178,6 +210,8 @@ fn page(line: &Value, rows: &[Value]) -> String {
          `cargo xtask bench prove` measures all of this and writes this page; [the method](../tests/BENCHES.md#prove) describes the circuits.\n\
          See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
          ## On one thread\n\n{one_thread}\n\
+         ## On many cores (calculated)\n\n[Replayed](../tests/BENCHES.md#prove) from the times of a proof's jobs. \
+         Work and critical path are those of the cut for 64 cores.\n\n{many_cores}\n\
          ## Making the proving key\n\nOn all cores, with the verifying key and without tables.\n\n{keys}\n\
          ## Without tables\n\nThe first proof of a key, on all cores, and the peak memory up to its end.\n\n{first}\n\
          ## The limit\n\nThe field multiplications of one proof with tables, counted while it is made. \
