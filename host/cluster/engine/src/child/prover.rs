@@ -477,15 +477,21 @@ impl Prover {
         let contract = contract.map_err(|error| refusal(&error, During::Keygen))?;
         let contract = contract.ok_or_else(|| {
             let backend = circuit.circuit().backend;
-            let reason = match backend.transcript() {
-                Some(_) => format!(
-                    "it is for {}, and contracts need the Keccak transcript over BN254",
-                    backend.name()
+            let (code, reason) = match backend.transcript() {
+                Some(_) => (
+                    "circuit.no_contract",
+                    format!(
+                        "it is for {}, and contracts need the Keccak transcript over BN254",
+                        backend.name()
+                    ),
                 ),
-                None => "its plugin is not for Ethereum".to_owned(),
+                None => (
+                    "circuit.backend",
+                    "its plugin is not for Ethereum".to_owned(),
+                ),
             };
             let detail = format!("no contract can verify the proofs of this circuit: {reason}");
-            Reply::Refused(Problem::new("circuit.backend", detail))
+            Reply::Refused(Problem::new(code, detail))
         })?;
         let reply = Reply::Made {
             log: Vec::new(),
