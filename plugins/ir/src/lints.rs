@@ -87,6 +87,12 @@ fn gates(checked: &CheckedCircuit, nodes: &Nodes) -> Vec<Lint> {
             never_on.push(name);
         }
     }
+    // Keccak circuits have a thousand empty gates, which must not crowd out the other lints.
+    let more = lints.len().saturating_sub(NAMED_MAX);
+    lints.truncate(NAMED_MAX);
+    if let Some(last) = lints.last_mut().filter(|_| more > 0) {
+        last.item.push_str(&format!(" and {more} more"));
+    }
     // One for all: a gadget crate brings gates that a circuit has no use for.
     if !never_on.is_empty() {
         let more = never_on.len().saturating_sub(NAMED_MAX);

@@ -258,3 +258,15 @@ fn no_more_lints_are_given_than_a_screen_holds() {
     let many = |circuit: &mut Circuit| circuit.constraint_system.advice_columns += 100;
     assert_eq!(lints(many).len(), 32);
 }
+
+#[test]
+fn many_empty_gates_leave_room_for_other_lints() {
+    let lints = lints(|circuit| {
+        let cs = &mut circuit.constraint_system;
+        cs.advice_columns += 1;
+        cs.expressions.push(Expression::Constant(element(0)));
+        (0..1_300).for_each(|_| constrain(circuit));
+    });
+    assert_eq!(lints[7].item, "gate 8 `added` and 1292 more");
+    assert_eq!(lints[8].code, "lint.column_unconstrained");
+}
