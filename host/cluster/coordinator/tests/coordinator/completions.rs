@@ -264,9 +264,9 @@ async fn a_key_that_the_verifier_does_not_make_too_is_a_strike() {
 }
 
 /// Reports the first proof of a queue on a worker with one slot. Returns whether the next lease came before the verdict.
-async fn is_parked(tasks: u8, queued_seconds: u64) -> bool {
+async fn is_parked(tasks: u32, queued_seconds: u64) -> bool {
     let node = Node::ready().await;
-    join_all((1..=tasks).map(|task| node.submit(task))).await;
+    join_all((1..=tasks).map(|task| crate::fairness::submit(&node, task, "acme"))).await;
     node.clock
         .pass(std::time::Duration::from_secs(queued_seconds));
     let mut worker = node.join("w").await;

@@ -15,14 +15,15 @@ fn task(number: u32) -> TaskId {
     TaskId::from_bytes(bytes)
 }
 
-async fn submit(node: &Node, number: u32, tenant: &str) {
+/// Submits a task at the time that the node's clock shows.
+pub(crate) async fn submit(node: &Node, number: u32, tenant: &str) {
     let command = SubmitTask {
         task: task(number),
         circuit: circuit_id(),
         input: Digest::of(b"sealed"),
         priority: Priority::DEFAULT,
         idempotency: None,
-        now: 1_000_000,
+        now: node.coordinator.now(),
         tenant: TenantId::new(tenant).unwrap(),
         deadline: None,
         input_bytes: 0,

@@ -302,10 +302,25 @@ impl Worker {
                 result: Some(v1::complete_request::Result::Proved(proved)),
                 ..v1::CompleteRequest::default()
             };
-            if let Some(refused) = client.complete(request).await?.into_inner().refused {
-                self.shared.count_error(refused.code);
-            }
-            running.send_replace(None);
+            // Like a real worker, it takes the next lease while its proof waits for a batch.
+            let (mut client, running) = (client.clone(), watch::Sender::clone(running));
+            let (shared, attempt) = (Arc::clone(&self.shared), request.attempt.clone());
+            tokio::spawn(async move {
+                match client
+                    .complete(request)
+                    .await
+                    .map(|it| it.into_inner().refused)
+                {
+                    Ok(None) => {}
+                    Ok(Some(refused)) => shared.count_error(refused.code),
+                    Err(status) => shared.count_error(status.code().to_string()),
+                }
+                running.send_modify(|held| {
+                    if *held == attempt {
+                        *held = None;
+                    }
+                });
+            });
         }
     }
 
