@@ -14,7 +14,6 @@ use aureole_sdk::halo2_proofs::plonk::{
     Advice, Any, Assigned, Assignment, Circuit, Column, Error, Fixed, FloorPlanner, Instance,
     Selector,
 };
-use aureole_sdk::wrapper;
 use halo2_axiom::circuit::Value as AxiomValue;
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
@@ -297,7 +296,7 @@ impl<'a> Forward<'a> {
         }
         taken.by_any |= bit;
         if taken.by_earlier & bit != 0 {
-            self.wrong = Some(wrapper::refuse(format!(
+            self.wrong = Some(aureole_sdk::wrapper::refuse(format!(
                 "two regions assign row {row} of advice column {column}, and the second would overwrite the first: \
                  every region of halo2-axiom begins in row 0, so give each its own rows"
             )));
