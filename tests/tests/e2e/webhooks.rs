@@ -77,7 +77,7 @@ async fn the_end_of_a_proof_is_told_signed_and_without_what_went_in() -> anyhow:
     let event = told.event()?;
     assert_eq!(event["type"], "task.done");
     assert_eq!(event["data"]["id"], task.id.as_str());
-    assert_eq!(event["data"]["plugin"], "preimage@0.1.6");
+    assert_eq!(event["data"]["plugin"], "preimage@0.1.7");
     let done = client.task(&task.id, Duration::ZERO).await?;
     let proof = done.proof.context("no proof")?;
     assert_eq!(event["data"]["proof"]["digest"], proof.digest.as_str());
