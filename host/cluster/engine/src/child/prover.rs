@@ -6,6 +6,8 @@
 //! wiped after each request. A proof uses all of the child's threads, or the requested number: when
 //! tasks queue, several proofs with one thread each finish sooner.
 
+mod errors;
+
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -18,6 +20,7 @@ use aureole_store::Digest;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use serde_json::json;
 
+pub(super) use self::errors::{malformed, refusal};
 use super::key_makers::KeyMakers;
 use super::loaded::{Arriving, Loaded};
 use super::process::{Connection, forget_peak, peak_bytes, wipe_witness};
@@ -569,44 +572,4 @@ pub(super) fn thread_pool(threads: usize) -> Result<ThreadPool, Reply> {
     pool.build().map_err(|error| Reply::Failed {
         detail: format!("{threads} prover threads could not be started: {error}"),
     })
-}
-
-pub(super) fn malformed(error: &aureole_ir::DecodeError) -> Reply {
-    Reply::Refused(clean_problem("ir.malformed", error))
-}
-
-/// Converts an error to a reply that blames the circuit or the node. The message of a panic during
-/// a proof is hidden, because it may contain witness values.
-pub(super) fn refusal(error: &Error, during: During) -> Reply {
-    match error {
-        Error::Refused(refusal) => Reply::Refused(clean_problem(refusal.code, refusal)),
-        Error::K { .. } => Reply::Refused(clean_problem("ir.k", error)),
-        Error::Rotation { .. } => Reply::Refused(clean_problem("ir.rotation", error)),
-        Error::Backend { .. }
-        | Error::Params {
-            code: "ceremony.missing",
-            ..
-        } => Reply::Refused(clean_problem(error.code(), error)),
-        Error::Halo2 { .. } | Error::Panicked { .. } if during == During::Keygen => {
-            Reply::Refused(clean_problem("circuit.keygen", error))
-        }
-        Error::Panicked { during, .. } => Reply::Failed {
-            detail: format!("halo2 panicked during {during}"),
-        },
-        error => Reply::Failed {
-            detail: chain(error),
-        },
-    }
-}
-
-/// An error with its causes.
-fn chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text.push_str(": ");
-        text.push_str(&error.to_string());
-        cause = error.source();
-    }
-    text
 }

@@ -1,0 +1,47 @@
+//! The replies for the prover's errors.
+
+use aureole_prover::Error;
+
+use super::During;
+use crate::message::Reply;
+use crate::problem::clean_problem;
+
+pub(in crate::child) fn malformed(error: &aureole_ir::DecodeError) -> Reply {
+    Reply::Refused(clean_problem("ir.malformed", error))
+}
+
+/// Converts an error to a reply that blames the circuit or the node. The message of a panic during
+/// a proof is hidden, because it may contain witness values.
+pub(in crate::child) fn refusal(error: &Error, during: During) -> Reply {
+    match error {
+        Error::Refused(refusal) => Reply::Refused(clean_problem(refusal.code, refusal)),
+        Error::K { .. } => Reply::Refused(clean_problem("ir.k", error)),
+        Error::Rotation { .. } => Reply::Refused(clean_problem("ir.rotation", error)),
+        Error::Backend { .. }
+        | Error::Params {
+            code: "ceremony.missing",
+            ..
+        } => Reply::Refused(clean_problem(error.code(), error)),
+        Error::Halo2 { .. } | Error::Panicked { .. } if during == During::Keygen => {
+            Reply::Refused(clean_problem("circuit.keygen", error))
+        }
+        Error::Panicked { during, .. } => Reply::Failed {
+            detail: format!("halo2 panicked during {during}"),
+        },
+        error => Reply::Failed {
+            detail: chain(error),
+        },
+    }
+}
+
+/// An error with its causes.
+fn chain(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    let mut cause = error.source();
+    while let Some(error) = cause {
+        text.push_str(": ");
+        text.push_str(&error.to_string());
+        cause = error.source();
+    }
+    text
+}
