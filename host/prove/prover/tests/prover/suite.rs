@@ -65,8 +65,8 @@ fn witness(circuit: &CheckedCircuit, a: u64, b: u64) -> JobWitness<'static> {
 
 /// Runs a test on each backend, with empty caches.
 fn each(options: Options, test: impl Fn(&dyn Backend, &CheckedCircuit)) {
-    let backends = open(options);
     for name in BACKENDS {
+        let backends = open(options);
         let circuit = circuit(name);
         test(backends.of(&circuit).unwrap(), &circuit);
     }
