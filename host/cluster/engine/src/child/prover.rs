@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 
 use aureole_ir::{Annotations, CheckedCircuit, Circuit, FieldElement, Phases, Witness};
 use aureole_prover::{
-    Backend, Backends, CircuitReport, Cost, Error, JobWitness, KeyDigest, Proof, ProofJob,
-    StoredKey, check, check_drawn, circuit_limits, explain, key_cells,
+    Backend, Backends, CircuitReport, Cost, JobWitness, KeyDigest, Proof, ProofJob, StoredKey,
+    check, check_drawn, circuit_limits, explain, key_cells,
 };
 use aureole_store::Digest;
 use rayon::{ThreadPool, ThreadPoolBuilder};
