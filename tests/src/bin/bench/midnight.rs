@@ -40,11 +40,12 @@ pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
         }
         let mut sides = Sides::start(&files, name, k).await?;
         let first = sides.turn()?;
-        // The second proof makes the tables.
-        files.judge(
-            &request(name),
-            &post(sides.node.url(), "prove", &sides.body)?,
-        )?;
+        // After the second proof, the node has its tables.
+        let answer = post(sides.node.url(), "prove", &sides.body)?;
+        // The judge has only the ceremony's parameters.
+        if k <= SHIPPED_K {
+            files.judge(&request(name), &answer)?;
+        }
         let (ours, theirs): (Vec<_>, Vec<_>) = (0..rounds)
             .map(|_| sides.turn())
             .collect::<anyhow::Result<_>>()?;
