@@ -54,7 +54,7 @@ END
         [[ ! -f $file ]] || echo '#[ctor::ctor] fn listen() { measure::listen() }' >>"$file"
     done
     sed -i.old "s|^members = .|&'$suite', |" Cargo.toml
-    echo "suite-$name.opt-level = 1" >>Cargo.toml
+    echo "suite-$name.opt-level = 0" >>Cargo.toml
 }
 
 # The EVM and the tools of tests are not measured, and would double the time of the build.
