@@ -3,12 +3,14 @@
 //! A circuit that exceeds a limit is refused. The limits are checked before a number from a plugin
 //! is used for an allocation, a loop or a recursion in halo2.
 
+#[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
 /// Limits on one circuit. A node may lower or raise them; the defaults suit a machine that gives
 /// a prover 4 GiB.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
+#[cfg_attr(feature = "serde", serde(default, deny_unknown_fields))]
 pub struct Limits {
     /// Largest k. 14: parameters take 9 s to make once, a proof of six columns 4 s.
     pub k_max: u32,

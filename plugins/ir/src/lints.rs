@@ -4,6 +4,7 @@
 //! nothing, and a circuit without lints may still be unsound: `aureole plugin fuzz` also looks at a
 //! witness.
 
+#[cfg(feature = "serde")]
 use serde::Serialize;
 
 use crate::{CheckedCircuit, ColumnKind};
@@ -20,17 +21,15 @@ const LINTS_MAX: usize = 32;
 const NAMED_MAX: usize = 8;
 
 /// Something odd.
-// Texts are written as `str`, so that the libraries need not turn on serde's `alloc` in a user's program.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(Serialize))]
 pub struct Lint {
     /// Stable: `lint.no_gates`, `lint.gate_always_zero`, `lint.gate_never_on`,
     /// `lint.column_unconstrained`, `lint.public_input_unbound` or `lint.public_input_free`.
     pub code: &'static str,
     /// What it is about, such as `` gate 2 `sum` ``.
-    #[serde(serialize_with = "str::serialize")]
     pub item: String,
     /// What is odd about it, and what it may mean.
-    #[serde(serialize_with = "str::serialize")]
     pub detail: String,
 }
 

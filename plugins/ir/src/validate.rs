@@ -3,6 +3,7 @@
 //! Every number is checked before it is used. No check recurses, and none does more work than a
 //! small multiple of the description's own size, which the limits bound first.
 
+#[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
 use crate::{Circuit, CircuitDigest, Expression, FieldElement, Limits, Phases, Refusal};
@@ -19,7 +20,8 @@ mod witness;
 pub use names::unprintable;
 
 /// The figures of a checked circuit.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub struct Shape {
     /// The circuit has 2^k rows.
     pub k: u32,
