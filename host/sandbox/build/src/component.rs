@@ -123,6 +123,7 @@ mod tests {
 
     fn package() -> Package {
         Package {
+            halo2: None,
             name: "circles".to_owned(),
             version: "1.0.0".to_owned(),
             folder: "/nowhere".into(),
