@@ -68,6 +68,10 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/prove/plonk", &["ir", "kernels"]),
     ("host/prove/halo2", &["ir", "kernels", "plonk", "openings"]),
     (
+        "host/prove/halo2-0.3",
+        &["ir", "kernels", "plonk", "openings"],
+    ),
+    (
         "host/prove/halo2-axiom",
         &["ir", "kernels", "plonk", "openings"],
     ),
