@@ -21,7 +21,8 @@ fn rows(page: &str) -> anyhow::Result<Vec<Row>> {
         let [number, _, _, proved] = cells.as_slice() else {
             return None;
         };
-        let is_number = number.trim_start_matches('T').parse::<u8>().is_ok();
+        let first = number.split(", ").next()?;
+        let is_number = first.trim_start_matches('T').parse::<u8>().is_ok();
         let tests = proved
             .split('`')
             .filter_map(|quoted| quoted.rsplit_once("::"));
@@ -55,7 +56,12 @@ fn every_test_that_the_page_names_exists() -> anyhow::Result<()> {
 
 #[test]
 fn every_case_every_threat_and_every_request_has_its_row() -> anyhow::Result<()> {
-    let found: BTreeSet<String> = rows(PAGES[0])?.into_iter().map(|row| row.number).collect();
+    // A case shares its row with the threats that it covers: "34, T2, T3".
+    let found: BTreeSet<String> = rows(PAGES[0])?
+        .iter()
+        .flat_map(|row| row.number.split(", "))
+        .map(str::to_owned)
+        .collect();
     let threats = (1..=30).map(|number| format!("T{number}"));
     let expected: BTreeSet<String> = (1..=57)
         .map(|case| case.to_string())
