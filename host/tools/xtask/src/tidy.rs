@@ -2,7 +2,7 @@
 //!
 //! - Every Rust file has a header and a limited length.
 //! - The top level has only the known names.
-//! - Crates import only what `docs/architecture.md` allows, and each heavy dependency has one owner.
+//! - Crates import only what `ARROWS` allows, and each heavy dependency has one owner.
 //! - No dependency is older than its safe version, or built twice because tests need more features.
 //! - The pages' links lead somewhere, and every page can be reached from the README.
 
