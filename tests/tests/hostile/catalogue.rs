@@ -56,7 +56,7 @@ fn every_test_that_the_page_names_exists() -> anyhow::Result<()> {
 
 #[test]
 fn every_case_every_threat_and_every_request_has_its_row() -> anyhow::Result<()> {
-    // A case shares its row with the threats that it covers: "34, T2, T3".
+    // Cases and threats with the same answer share a row: "34, T2, T3".
     let found: BTreeSet<String> = rows(PAGES[0])?
         .iter()
         .flat_map(|row| row.number.split(", "))
