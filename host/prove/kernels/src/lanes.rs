@@ -2,6 +2,8 @@
 
 #[cfg(target_arch = "x86_64")]
 mod avx2;
+#[cfg(avx512)]
+mod avx512;
 mod scalar;
 #[cfg(test)]
 mod tests;
@@ -19,6 +21,8 @@ pub(crate) const LANES: usize = 8;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arithmetic {
     avx2: bool,
+    /// For multiplications. It implies `avx2`.
+    avx512: bool,
 }
 
 /// The vector of a field's width.
@@ -41,7 +45,10 @@ pub(crate) struct Lanes<F> {
 
 impl Arithmetic {
     /// The arithmetic of the curves' libraries, one element after another.
-    pub const SCALAR: Self = Self { avx2: false };
+    pub const SCALAR: Self = Self {
+        avx2: false,
+        avx512: false,
+    };
 
     /// The fastest arithmetic of this processor.
     #[must_use]
@@ -50,43 +57,71 @@ impl Arithmetic {
         let avx2 = std::arch::is_x86_feature_detected!("avx2");
         #[cfg(not(target_arch = "x86_64"))]
         let avx2 = false;
-        Self { avx2 }
+        #[cfg(avx512)]
+        let avx512 = avx2 && std::arch::is_x86_feature_detected!("avx512f");
+        #[cfg(not(avx512))]
+        let avx512 = false;
+        Self { avx2, avx512 }
     }
 
-    /// Every arithmetic of this processor.
+    /// Every arithmetic of this processor, the slowest first.
     #[must_use]
     pub fn all() -> Vec<Self> {
-        let mut all = vec![Self::SCALAR, Self::fastest()];
+        let narrow = Self {
+            avx512: false,
+            ..Self::fastest()
+        };
+        let mut all = vec![Self::SCALAR, narrow, Self::fastest()];
         all.dedup();
         all
     }
 
-    /// `avx2` or `scalar`.
+    /// `avx512`, `avx2` or `scalar`.
     #[must_use]
     pub const fn name(self) -> &'static str {
-        if self.avx2 { "avx2" } else { "scalar" }
+        match (self.avx2, self.avx512) {
+            (_, true) => "avx512",
+            (true, _) => "avx2",
+            _ => "scalar",
+        }
     }
 }
 
 // === impl Lanes ===
 
-/// Defines methods that call the function of the same name in `avx2` or in `scalar`.
+/// Defines methods that call the function of the same name in the best of the named modules that the processor has
+/// the instructions for, or else in `scalar`.
 macro_rules! dispatch {
-    ($($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*) $(-> $result:ty)?;)*) => {$(
+    ($modules:tt $($(#[$doc:meta])* fn $name:ident($($argument:ident: $type:ty),*) $(-> $result:ty)?;)*) => {$(
         $(#[$doc])*
         #[inline]
-        #[allow(unsafe_code, reason = "AVX2 is detected at run time")]
+        #[allow(unsafe_code, reason = "the instructions are detected at run time")]
         pub(crate) fn $name(self, $($argument: $type),*) $(-> $result)? {
             #[cfg(feature = "count")]
             crate::count::note(stringify!($name));
-            #[cfg(target_arch = "x86_64")]
-            if self.arithmetic.avx2 {
-                // SAFETY: only `Arithmetic::fastest` sets the flag, after it has asked the processor.
-                return unsafe { avx2::Avx2::<F>::$name($($argument),*) };
-            }
+            call_first!(self, $modules, $name($($argument),*));
             scalar::Scalar::<F>::$name($($argument),*)
         }
     )*};
+}
+
+/// Returns the result of the first module whose flag is set.
+macro_rules! call_first {
+    ($lanes:ident, [avx512, avx2], $name:ident $arguments:tt) => {
+        #[cfg(avx512)]
+        if $lanes.arithmetic.avx512 {
+            // SAFETY: only `Arithmetic::fastest` sets the flag, after it has asked the processor.
+            return unsafe { avx512::Avx512::<F>::$name $arguments };
+        }
+        call_first!($lanes, [avx2], $name $arguments);
+    };
+    ($lanes:ident, [avx2], $name:ident $arguments:tt) => {
+        #[cfg(target_arch = "x86_64")]
+        if $lanes.arithmetic.avx2 {
+            // SAFETY: as above.
+            return unsafe { avx2::Avx2::<F>::$name $arguments };
+        }
+    };
 }
 
 impl<F: Coordinate> Lanes<F> {
@@ -98,11 +133,16 @@ impl<F: Coordinate> Lanes<F> {
     }
 
     dispatch! {
+        [avx512, avx2]
         fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
         fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
         fn square(out: &mut VectorOf<F>, a: &VectorOf<F>);
         /// `a b + c d`, which is cheaper than two multiplications. All four must be reduced.
         fn mul_pair(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>, c: &VectorOf<F>, d: &VectorOf<F>);
+    }
+
+    dispatch! {
+        [avx2]
         fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);
         fn add_assign(a: &mut VectorOf<F>, b: &VectorOf<F>);
         fn add_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>);

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The most limbs of an element.
-const LIMBS_MAX: usize = 14;
+pub(super) const LIMBS_MAX: usize = 14;
 
 /// Repeats a block for each number, so that every index is a constant.
 macro_rules! unrolled {
@@ -41,6 +41,9 @@ macro_rules! unrolled {
     )*}};
 }
 
+#[cfg(avx512)]
+pub(super) use unrolled;
+
 /// An expression for each limb.
 macro_rules! limbs {
     ($index:ident => $limb:expr) => {{
@@ -53,10 +56,10 @@ macro_rules! limbs {
 pub(super) struct Avx2<F>(PhantomData<F>);
 
 /// A prime, in the 64-bit lanes of a multiplication.
-struct Modulus {
-    limbs: [__m256i; LIMBS_MAX],
+pub(super) struct Modulus {
+    pub(super) limbs: [__m256i; LIMBS_MAX],
     /// The prime's inverse modulo 2^32.
-    inverse: __m256i,
+    pub(super) inverse: __m256i,
     /// What each column of a product starts with.
     ///
     /// AVX2 cannot shift a signed 64-bit lane, so each column has a bias of 2^63, less the bias in the carry that it
@@ -111,7 +114,7 @@ fn plus_product(sum: __m256i, a: __m256i, b: __m256i) -> __m256i {
 
 /// Makes the compiler read a value from memory at each use, where it costs no register.
 #[inline]
-fn in_memory<T>(value: &T) -> &T {
+pub(super) fn in_memory<T>(value: &T) -> &T {
     let mut pointer = std::ptr::from_ref(value);
     // SAFETY: the assembly is a comment, so the pointer is still the reference that was given.
     unsafe {
@@ -123,7 +126,7 @@ fn in_memory<T>(value: &T) -> &T {
 /// The count of a shift. The compiler turns a constant one into an immediate.
 #[target_feature(enable = "avx2")]
 #[inline]
-fn by(bits: usize) -> __m128i {
+pub(super) fn by(bits: usize) -> __m128i {
     _mm_cvtsi32_si128(bits as i32)
 }
 
@@ -150,13 +153,13 @@ fn transposed(rows: [__m256i; 8]) -> [__m256i; 8] {
 
 impl<F: Coordinate> Avx2<F> {
     const WORDS: usize = size_of::<F::Words>() / 8;
-    const LIMBS: usize = size_of::<VectorOf<F>>() / 32;
-    const LAST: usize = Self::LIMBS - 1;
-    const BITS: usize = F::Words::LIMB_BITS;
-    const MASK: i32 = (1 << Self::BITS) - 1;
+    pub(super) const LIMBS: usize = size_of::<VectorOf<F>>() / 32;
+    pub(super) const LAST: usize = Self::LIMBS - 1;
+    pub(super) const BITS: usize = F::Words::LIMB_BITS;
+    pub(super) const MASK: i32 = (1 << Self::BITS) - 1;
 
-    const PRIME: [i32; LIMBS_MAX] = Self::split(F::ORDER);
-    const MODULUS: Modulus = Modulus::new(Self::PRIME, Self::LIMBS, Self::BITS);
+    pub(super) const PRIME: [i32; LIMBS_MAX] = Self::split(F::ORDER);
+    pub(super) const MODULUS: Modulus = Modulus::new(Self::PRIME, Self::LIMBS, Self::BITS);
 
     /// Factors that change the power of two which an element is multiplied by.
     const FROM_LIBRARY: [i32; LIMBS_MAX] =

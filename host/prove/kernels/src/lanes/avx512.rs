@@ -1,0 +1,150 @@
+//! The multiplications of [`Lanes`](super::Lanes) in AVX-512F, on the vectors of [AVX2](super::avx2).
+//!
+//! A register has a 64-bit lane for each of the eight elements, so one pass does what takes AVX2 two. The columns of a
+//! product, their bounds and the limbs of the result are the same. All other operations stay in AVX2.
+
+#![allow(unsafe_code, reason = "an empty piece of assembly guides the compiler")]
+#![allow(
+    clippy::incompatible_msrv,
+    reason = "`build.rs` leaves this module out for older compilers"
+)]
+
+use std::{
+    arch::{asm, x86_64::*},
+    marker::PhantomData,
+};
+
+use super::{
+    VectorOf,
+    avx2::{Avx2, LIMBS_MAX, by, in_memory, unrolled},
+};
+use crate::Coordinate;
+
+pub(super) struct Avx512<F>(PhantomData<F>);
+
+/// Makes the compiler finish a value here. Otherwise it reorders the sums until they no longer fit the registers.
+#[target_feature(enable = "avx512f")]
+#[inline]
+fn in_register(mut value: __m512i) -> __m512i {
+    // SAFETY: the assembly is a comment.
+    unsafe { asm!("/* {0} */", inout(zmm_reg) value, options(nomem, nostack, preserves_flags)) };
+    value
+}
+
+/// Each 32-bit lane as the low half of a 64-bit lane.
+#[target_feature(enable = "avx512f")]
+#[inline]
+fn wide(limb: __m256i) -> __m512i {
+    in_register(_mm512_cvtepu32_epi64(limb))
+}
+
+/// A constant of AVX2, whose lanes are equal, in all eight lanes.
+#[target_feature(enable = "avx512f")]
+#[inline]
+fn spread(constant: &__m256i) -> __m512i {
+    _mm512_set1_epi64(_mm256_extract_epi64::<0>(*constant))
+}
+
+/// `sum + a b`, of the signed low halves of the lanes of `a` and `b`.
+#[target_feature(enable = "avx512f")]
+#[inline]
+fn plus_product(sum: __m512i, a: __m512i, b: __m512i) -> __m512i {
+    in_register(_mm512_add_epi64(sum, _mm512_mul_epi32(a, b)))
+}
+
+impl<F: Coordinate> Avx512<F> {
+    const LIMBS: usize = Avx2::<F>::LIMBS;
+    const LAST: usize = Avx2::<F>::LAST;
+    const PRIME: [i32; LIMBS_MAX] = Avx2::<F>::PRIME;
+
+    /// Montgomery's multiplication, row by row: `a b`, with `SQUARE` `a a`, with `PAIR` `a b + c d`. Without `a`, `out`
+    /// stands for it.
+    #[target_feature(enable = "avx512f")]
+    #[inline(never)]
+    fn product<const SQUARE: bool, const PAIR: bool>(
+        out: &mut VectorOf<F>,
+        a: Option<&VectorOf<F>>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
+        let (zero, bits, narrow_a) = (_mm512_setzero_si512(), Avx2::<F>::BITS, a.unwrap_or(out));
+        let (mut columns, mut a, mut wide_c) =
+            ([zero; LIMBS_MAX + 1], [zero; LIMBS_MAX], [zero; LIMBS_MAX]);
+        unrolled!(j below Self::LIMBS, {
+            a[j] = wide(narrow_a[j]);
+            if PAIR {
+                wide_c[j] = wide(c[j]);
+            }
+        });
+        let modulus = in_memory(&Avx2::<F>::MODULUS);
+        let mask = _mm512_set1_epi64(Avx2::<F>::MASK.into());
+        unrolled!(i below Self::LIMBS, {
+            // The upper columns begin with p * 2^(n b - 1), which centres the result.
+            columns[Self::LAST] = _mm512_set1_epi64(i64::from(Self::PRIME[i]) << (bits - 1));
+            let b = if SQUARE { a[i] } else { wide(b[i]) };
+            let d = if PAIR { wide(d[i]) } else { zero };
+            let twice = _mm512_add_epi32(b, b);
+            unrolled!(j below Self::LIMBS, {
+                if !SQUARE || j >= i {
+                    columns[j] = plus_product(columns[j], a[j], if SQUARE && j > i { twice } else { b });
+                }
+                if PAIR {
+                    columns[j] = plus_product(columns[j], wide_c[j], d);
+                }
+            });
+            // If the prime's first limb is one, the digit is the column's low bits, and the shift takes it away.
+            let low = if Self::PRIME[0] == 1 { columns[0] } else { _mm512_mul_epu32(columns[0], spread(&modulus.inverse)) };
+            let digit = _mm512_and_si512(low, mask);
+            unrolled!(j below Self::LIMBS, {
+                if Self::PRIME[j] > i32::from(j == 0) {
+                    columns[j] = in_register(_mm512_sub_epi64(columns[j], _mm512_mul_epu32(digit, spread(&modulus.limbs[j]))));
+                }
+            });
+            columns[1] = _mm512_add_epi64(columns[1], _mm512_sra_epi64(columns[0], by(bits)));
+            unrolled!(j below Self::LAST, { columns[j] = columns[j + 1]; });
+        });
+        columns[Self::LAST] = zero;
+        unrolled!(j below Self::LAST, {
+            columns[j + 1] = _mm512_add_epi64(columns[j + 1], _mm512_sra_epi64(columns[j], by(bits)));
+        });
+        // Two limbs at a time are narrowed, and cut to the bits that were not carried.
+        let low_halves =
+            _mm512_setr_epi32(0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30);
+        let kept = |j: usize| if j < Self::LAST { Avx2::<F>::MASK } else { -1 };
+        unrolled!(j in [0 2 4 6 8 10 12] below Self::LIMBS, {
+            let masks = _mm512_mask_blend_epi32(0xff00, _mm512_set1_epi32(kept(j)), _mm512_set1_epi32(kept(j + 1)));
+            let both = _mm512_and_si512(_mm512_permutex2var_epi32(columns[j], low_halves, columns[j + 1]), masks);
+            out[j] = _mm512_castsi512_si256(both);
+            if j < Self::LAST {
+                out[j + 1] = _mm512_extracti64x4_epi64::<1>(both);
+            }
+        });
+    }
+
+    #[target_feature(enable = "avx512f")]
+    pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
+        Self::product::<false, false>(out, Some(a), b, a, b);
+    }
+
+    #[target_feature(enable = "avx512f")]
+    pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
+        Self::product::<false, false>(a, None, b, b, b);
+    }
+
+    #[target_feature(enable = "avx512f")]
+    pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
+        Self::product::<true, false>(out, Some(a), a, a, a);
+    }
+
+    #[target_feature(enable = "avx512f")]
+    pub(super) fn mul_pair(
+        out: &mut VectorOf<F>,
+        a: &VectorOf<F>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
+        Self::product::<false, true>(out, Some(a), b, c, d);
+    }
+}
