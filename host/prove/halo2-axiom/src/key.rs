@@ -1,15 +1,15 @@
-//! Our key, read from stock's public columns for one proof. That takes no commitment and only three transforms.
+//! Our key for one proof. It borrows stock's public columns, and takes no commitment and only three transforms.
 
 use std::sync::Arc;
 
 use aureole_ir::{Backend, CheckedCircuit, Field, Layout, Phases};
 use aureole_kernels::{Affine, Arithmetic};
 use aureole_openings::{Shplonk, library};
-use aureole_plonk::{Budget, Generators};
+use aureole_plonk::{BorrowedKey, Generators, KeyPolynomials};
 use halo2_axiom::{
     arithmetic::CurveAffine,
     halo2curves::{
-        bn256::{Bn256, Fq, G1Affine},
+        bn256::{Bn256, Fq, Fr, G1Affine},
         serde::SerdeObject as _,
     },
     plonk::{Error, ProvingKey},
@@ -92,30 +92,29 @@ pub(crate) fn written<'params, C: CurveAffine>(
     Ok(bytes)
 }
 
-/// `params` is from [`written`].
-pub(crate) fn read(
-    circuit: &CheckedCircuit,
-    params: Vec<u8>,
-    pk: &ProvingKey<G1Affine>,
-) -> Result<aureole_plonk::ProvingKey<Shplonk>, Error> {
-    let rows = circuit.shape().rows as usize;
-    let generators = points(params, rows)
-        .map(|points| Generators::new(Arithmetic::fastest(), &points[..rows], &points[rows..]))?;
+/// The fixed columns and then the permutation's, each as its values and its coefficients.
+pub(crate) fn polynomials(pk: &ProvingKey<G1Affine>) -> Vec<[&[Fr]; 2]> {
     let values = pk
         .fixed_values()
         .iter()
         .chain(pk.permutation().permutations());
     let coefficients = pk.fixed_polys().iter().chain(pk.permutation().polys());
-    let polynomials = values
+    values
         .zip(coefficients)
-        .map(|(values, coefficients)| [&values[..], &coefficients[..]]);
-    Shplonk::key_from_polynomials(
-        circuit,
-        Arc::new(generators),
-        Budget::unshared(0),
-        &Vec::from_iter(polynomials),
-    )
-    .ok_or_else(|| {
+        .map(|(values, coefficients)| [&values[..], &coefficients[..]])
+        .collect()
+}
+
+/// `params` is from [`written`].
+pub(crate) fn borrow<'a>(
+    circuit: &CheckedCircuit,
+    params: Vec<u8>,
+    polynomials: KeyPolynomials<'a, Fr>,
+) -> Result<BorrowedKey<'a, Shplonk>, Error> {
+    let rows = circuit.shape().rows as usize;
+    let generators = points(params, rows)
+        .map(|points| Generators::new(Arithmetic::fastest(), &points[..rows], &points[rows..]))?;
+    Shplonk::borrowed_key(circuit, Arc::new(generators), polynomials).ok_or_else(|| {
         invalid("the proving key's columns are not those of its circuit; make the key again")
     })
 }

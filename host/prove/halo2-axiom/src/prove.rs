@@ -79,7 +79,7 @@ where
             system.constants(),
         )
     };
-    // Without challenges the circuits run first. Their cells are then freed before the key is copied.
+    // Without challenges the circuits run first. Their cells are then freed before the parameters are copied.
     let mut advice = Vec::new();
     if is_one_phase {
         let mut keep = |columns| {
@@ -210,12 +210,13 @@ fn prove<Scheme: CommitmentScheme, E: EncodedChallenge<Scheme::Curve>>(
     transcript: &mut impl TranscriptWrite<Scheme::Curve, E>,
 ) -> Result<(), Error> {
     let pk = cast::<ProvingKey<G1Affine>>(pk);
-    let key = key::read(circuit, key::written(params)?, pk)?;
+    let polynomials = key::polynomials(pk);
+    let key = key::borrow(circuit, key::written(params)?, &polynomials)?;
     transcript.common_scalar(*cast(&pk.get_vk().transcript_repr()))?;
 
     // The prover's errors cannot carry the circuit's, so that one waits here.
     let mut failure = None;
-    let proved = Shplonk::prove_columns(
+    let proved = Shplonk::prove_borrowed(
         &key,
         public,
         &mut |commit| {

@@ -27,17 +27,6 @@ macro_rules! compile {
                 ProvingKey::with_commitments(circuit, generators, tables, file, known)
             }
 
-            /// [`ProvingKey::from_polynomials`].
-            #[must_use]
-            pub fn key_from_polynomials(
-                circuit: &CheckedCircuit,
-                generators: Arc<Generators<$curve>>,
-                tables: Budget,
-                polynomials: &[[&[Scalar<Self>]; 2]],
-            ) -> Option<ProvingKey<Self>> {
-                ProvingKey::from_polynomials(circuit, generators, tables, polynomials)
-            }
-
             /// A column with a numerator for each row, and [denominators](divide_cells) for some.
             pub fn column(
                 arithmetic: Arithmetic,
@@ -86,3 +75,27 @@ compile!(crate::Ipa, aureole_kernels::Vesta);
 compile!(crate::Shplonk, aureole_kernels::Bn254);
 #[cfg(feature = "midnight")]
 compile!(crate::Midnight, aureole_kernels::Bls12381);
+
+#[cfg(feature = "shplonk")]
+impl crate::Shplonk {
+    /// [`aureole_plonk::BorrowedKey::new`].
+    #[must_use]
+    pub fn borrowed_key<'a>(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<aureole_kernels::Bn254>>,
+        polynomials: aureole_plonk::KeyPolynomials<'a, Scalar<Self>>,
+    ) -> Option<aureole_plonk::BorrowedKey<'a, Self>> {
+        aureole_plonk::BorrowedKey::new(circuit, generators, polynomials)
+    }
+
+    /// [`aureole_plonk::BorrowedKey::prove_columns`].
+    pub fn prove_borrowed(
+        key: &aureole_plonk::BorrowedKey<'_, Self>,
+        instances: &[Vec<Vec<Scalar<Self>>>],
+        synthesis: Synthesis<'_, Scalar<Self>>,
+        transcript: &mut dyn Transcript<aureole_kernels::Bn254>,
+        randomness: &mut dyn Randomness,
+    ) -> Result<(), Error> {
+        key.prove_columns(instances, synthesis, transcript, randomness)
+    }
+}

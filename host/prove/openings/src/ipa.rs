@@ -37,7 +37,9 @@ impl Scheme for Ipa {
     fn open(prover: &mut Prover<'_, Self>, sets: &[PointSet<'_, Fp>]) -> Result<(), Error> {
         let (x1, x2) = (prover.transcript.challenge(), prover.transcript.challenge());
         let of_set = |set: &PointSet<'_, Fp>| {
-            let sum = horner(x1, set.polynomials.iter().copied());
+            let mut weights = Vec::from_iter(powers(x1).take(set.polynomials.len()));
+            weights.reverse();
+            let sum = set.combination(&weights);
             (sum.coefficients.without_roots(&set.points), sum)
         };
         let (quotients, sums): (Vec<_>, Vec<_>) = jobs::map(sets, of_set);

@@ -1,7 +1,7 @@
 //! The first step of both openings of KZG commitments.
 
 use aureole_kernels::{Column, Field, jobs, powers};
-use aureole_plonk::{PointSet, Polynomial};
+use aureole_plonk::PointSet;
 
 /// Folds each set's polynomials to q_i by the powers of `within`. Returns them, and `sum_i across^i q_i(X) / Z_i(X)`
 /// without remainders, where Z_i is zero on the set's points.
@@ -11,8 +11,8 @@ pub(crate) fn fold<F: Field>(
     across: F,
 ) -> (Vec<Column<F>>, Column<F>) {
     let (quotients, sums): (Vec<_>, Vec<_>) = jobs::map(sets, |set| {
-        let terms = powers(within).zip(set.polynomials.iter().copied());
-        let sum = Polynomial::combination(terms).coefficients;
+        let weights = Vec::from_iter(powers(within).take(set.polynomials.len()));
+        let sum = set.combination(&weights).coefficients;
         (sum.without_roots(&set.points), sum)
     });
     let quotient = Column::combination(&powers(across).zip(&quotients).collect::<Vec<_>>());

@@ -1,5 +1,6 @@
 //! The proving key: all that proofs of one circuit share.
 
+mod borrowed;
 mod file;
 
 use std::{
@@ -15,7 +16,11 @@ use aureole_kernels::{
     Affine, Arithmetic, Column, Curve, Domain, Field, Integer, ScalarField, jobs, powers,
 };
 
-pub use self::file::KeyStore;
+pub(crate) use self::borrowed::KeyColumns;
+pub use self::{
+    borrowed::{BorrowedKey, KeyPolynomials},
+    file::KeyStore,
+};
 use crate::{
     Budget, Committer, Generators, Mask, Point, Scalar, Scheme, Selectors, budget::Reservation,
     constraints::Programs, generators::Tables, openings::Queries, permutation, quotient, selectors,
@@ -69,38 +74,6 @@ impl<S: Scheme> ProvingKey<S> {
         table_budget: u64,
     ) -> (Self, KeyCommitments<S::Curve>) {
         Self::make(circuit, generators, table_budget.into(), None)
-    }
-
-    /// Takes the polynomials of a key that was made elsewhere: the fixed columns and then the permutation's, each as
-    /// its values and its coefficients. The circuit's selectors are fixed columns already, and its layout is not read.
-    ///
-    /// Returns `None` if the polynomials' number or length is not the circuit's.
-    #[must_use]
-    pub fn from_polynomials(
-        circuit: &CheckedCircuit,
-        generators: Arc<Generators<S::Curve>>,
-        table_budget: Budget,
-        polynomials: &[[&[Scalar<S>]; 2]],
-    ) -> Option<Self> {
-        let mut key =
-            Self::without_columns(circuit, &Selectors::new(circuit), generators, table_budget);
-        let (arithmetic, rows) = (key.arithmetic(), key.domain.rows());
-        let mut lists = polynomials.as_flattened().iter();
-        if polynomials.len() != key.slots.sigma.end || lists.any(|list| list.len() != rows) {
-            return None;
-        }
-        let column = |list: &[_]| Column::from_elements(arithmetic, list.len(), list);
-        (key.values, key.coefficients) = jobs::map(
-            polynomials.iter().zip(key.read_on_domain()),
-            |([values, coefficients], is_read)| {
-                (
-                    column(if is_read { values } else { &[] }),
-                    column(coefficients),
-                )
-            },
-        );
-        key.complete(Vec::new());
-        Some(key)
     }
 
     fn make(

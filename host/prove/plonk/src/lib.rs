@@ -28,7 +28,7 @@ pub use budget::Budget;
 pub use cost::Footprint;
 pub use error::Error;
 pub use generators::{Committer, Generators};
-pub use key::{KeyCommitments, KeyStore, ProvingKey};
+pub use key::{BorrowedKey, KeyCommitments, KeyPolynomials, KeyStore, ProvingKey};
 pub use openings::{PointSet, Polynomial};
 pub use prove::{CommitPhase, SecondPhase, Synthesis};
 #[cfg(feature = "os-random")]

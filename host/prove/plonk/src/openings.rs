@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use aureole_ir::{CheckedCircuit, Query};
 use aureole_kernels::{Column, Field, jobs};
 
-use crate::{Error, Prover, ProvingKey, Scalar, Scheme, scheme::opens_instance, slots::Slots};
+use crate::{Error, Prover, Scalar, Scheme, key::KeyColumns, scheme::opens_instance, slots::Slots};
 
 /// A committed polynomial.
 #[derive(Debug)]
@@ -24,6 +24,9 @@ pub struct PointSet<'a, F> {
     pub points: Vec<F>,
     /// The coefficients of each polynomial, and the blind of its commitment.
     pub polynomials: Vec<(&'a Column<F>, F)>,
+    /// The coefficients that a [`BorrowedKey`](crate::BorrowedKey) has, by their place among `polynomials`. Their
+    /// columns are empty, so a scheme reads a set through [`PointSet::combination`].
+    borrowed: BTreeMap<usize, &'a [F]>,
 }
 
 /// Slots and rotations.
@@ -52,7 +55,7 @@ enum Owner {
 
 /// All polynomials of a proof.
 pub(crate) struct Polynomials<'a, S: Scheme> {
-    pub(crate) key: &'a ProvingKey<S>,
+    pub(crate) of_key: &'a KeyColumns<'a, S>,
     pub(crate) witnesses: &'a [Vec<Polynomial<Scalar<S>>>],
     /// The quotient's pieces, combined for the point of evaluation.
     pub(crate) quotient: &'a Polynomial<Scalar<S>>,
@@ -113,9 +116,10 @@ impl Queries {
 impl<'a, S: Scheme> Polynomials<'a, S> {
     /// Writes the evaluations at `x` and its rotations, and has the scheme prove them.
     pub(crate) fn open(&self, prover: &mut Prover<'_, S>, x: Scalar<S>) -> Result<(), Error> {
-        let (queries, rows) = (&self.key.queries, self.key.domain.rows());
+        let key = self.of_key.key;
+        let (queries, rows) = (&key.queries, key.domain.rows());
         let row = |rotation: i32| rotation.rem_euclid(rows as i32) as usize;
-        let point = |row: usize| x * self.key.domain.omega().power(row);
+        let point = |row: usize| x * key.domain.omega().power(row);
         let witnesses = || (0..self.witnesses.len()).map(Owner::Witness);
         let at_x = vec![(0, 0)];
 
@@ -131,8 +135,13 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
         let written: Vec<_> = written
             .flat_map(|(owner, list)| list.iter().map(move |query| (owner, *query)))
             .collect();
-        let evaluate =
-            |(owner, (slot, rotation))| self.get(owner, slot).0.evaluate(point(row(rotation)));
+        let evaluate = |(owner, (slot, rotation))| {
+            let at = point(row(rotation));
+            match owner {
+                Owner::Key => self.of_key.coefficients(slot).evaluate(at),
+                _ => self.get(owner, slot).0.evaluate(at),
+            }
+        };
         for value in jobs::map::<_, _, Vec<_>>(written, evaluate) {
             prover.transcript.write_scalar(value)?;
         }
@@ -168,22 +177,56 @@ impl<'a, S: Scheme> Polynomials<'a, S> {
                 sets.push(PointSet {
                     points: rows.iter().copied().map(point).collect(),
                     polynomials: Vec::new(),
+                    borrowed: BTreeMap::new(),
                 });
                 sets.len() - 1
             });
-            sets[set].polynomials.push(self.get(owner, slot));
+            let set = &mut sets[set];
+            if let (Owner::Key, Some([_, coefficients])) = (owner, self.of_key.borrowed.get(slot)) {
+                set.borrowed.insert(set.polynomials.len(), *coefficients);
+            }
+            set.polynomials.push(self.get(owner, slot));
         }
         S::open(prover, &sets)
     }
 
     fn get(&self, owner: Owner, slot: usize) -> (&'a Column<Scalar<S>>, Scalar<S>) {
+        let key = self.of_key.key;
         let polynomial = match owner {
-            Owner::Key => return (&self.key.coefficients[slot], Field::ONE),
-            Owner::Witness(witness) => &self.witnesses[witness][slot - self.key.slots.witness()],
+            Owner::Key => return (&key.coefficients[slot], Field::ONE),
+            Owner::Witness(witness) => &self.witnesses[witness][slot - key.slots.witness()],
             Owner::Quotient => self.quotient,
             Owner::Mask => self.mask,
         };
         (&polynomial.coefficients, polynomial.blind)
+    }
+}
+
+impl<F: Field> PointSet<'_, F> {
+    /// The sum of the polynomials, each times its weight. Only one borrowed polynomial is converted at a time.
+    #[must_use]
+    pub fn combination(&self, weights: &[F]) -> Polynomial<F> {
+        let (mut terms, mut blind) = (Vec::new(), F::ZERO);
+        for (place, (column, own_blind)) in self.polynomials.iter().enumerate() {
+            blind += weights[place] * *own_blind;
+            if !self.borrowed.contains_key(&place) {
+                terms.push((weights[place], *column));
+            }
+        }
+        let arithmetic = self.polynomials[0].0.arithmetic();
+        let mut coefficients = match self.borrowed.values().next() {
+            Some(first) if terms.is_empty() => Column::zeros(arithmetic, first.len()),
+            _ => Column::combination(&terms),
+        };
+        for (place, elements) in &self.borrowed {
+            let mut column = Column::from_elements(arithmetic, elements.len(), elements);
+            column.scale(weights[*place], F::ONE);
+            coefficients.add_column(&column);
+        }
+        Polynomial {
+            coefficients,
+            blind,
+        }
     }
 }
 

@@ -13,12 +13,15 @@
 //! | the pieces of the quotient | x |
 //! | the evaluations at x and its rotations | the challenges of the opening argument |
 
+use std::collections::BTreeMap;
+
 use aureole_ir::{FieldElement, Phases};
 use aureole_kernels::{Column, Field, Program, jobs, powers};
 
 use crate::{
     Assignment, Error, Polynomial, Prover, ProvingKey, Randomness, Scalar, Scheme, Transcript,
     constraints::{BETA, CIRCUIT_CHALLENGES, GAMMA, TAU, THETA, Y},
+    key::KeyColumns,
     lookup,
     openings::Polynomials,
     quotient,
@@ -42,6 +45,7 @@ type Columns<F> = Vec<(Column<F>, F)>;
 
 struct Rounds<'a, S: Scheme> {
     key: &'a ProvingKey<S>,
+    of_key: &'a KeyColumns<'a, S>,
     prover: Prover<'a, S>,
     witnesses: Vec<Columns<Scalar<S>>>,
     /// The parameters of the key's programs, as far as they are drawn.
@@ -96,17 +100,35 @@ impl<S: Scheme> ProvingKey<S> {
         transcript: &mut dyn Transcript<S::Curve>,
         randomness: &mut dyn Randomness,
     ) -> Result<(), Error> {
-        let masks = self.begin();
-        let mut rounds = Rounds {
+        let columns = KeyColumns {
             key: self,
+            borrowed: &[],
+        };
+        columns.prove(instances, synthesis, transcript, randomness)
+    }
+}
+
+impl<S: Scheme> KeyColumns<'_, S> {
+    /// The rounds, in their order.
+    pub(crate) fn prove(
+        &self,
+        instances: &[Vec<Vec<Scalar<S>>>],
+        synthesis: Synthesis<'_, Scalar<S>>,
+        transcript: &mut dyn Transcript<S::Curve>,
+        randomness: &mut dyn Randomness,
+    ) -> Result<(), Error> {
+        let (key, masks) = (self.key, self.key.begin());
+        let mut rounds = Rounds {
+            key,
+            of_key: self,
             prover: Prover {
-                committer: self.committer(),
+                committer: key.committer(),
                 transcript,
                 randomness,
                 masks,
             },
             witnesses: Vec::new(),
-            challenges: vec![Field::ZERO; CIRCUIT_CHALLENGES + self.phases.challenges().len()],
+            challenges: vec![Field::ZERO; CIRCUIT_CHALLENGES + key.phases.challenges().len()],
         };
         rounds.take_instances(instances)?;
         let mut committed = 0;
@@ -115,7 +137,7 @@ impl<S: Scheme> ProvingKey<S> {
                 .commit_to_advice(committed, advice)
                 .inspect(|_| committed += 1)
         })?;
-        if committed != 1 + u8::from(self.phases.has_second()) {
+        if committed != 1 + u8::from(key.phases.has_second()) {
             return Err(Error::NoSecondPhase);
         }
         rounds.commit_to_permuted_lookups()?;
@@ -133,12 +155,17 @@ impl<S: Scheme> ProvingKey<S> {
         witness: &Columns<Scalar<S>>,
         challenges: &[Scalar<S>],
     ) -> Vec<Column<Scalar<S>>> {
-        let column = |slot: usize| {
-            self.values
-                .get(slot)
-                .unwrap_or_else(|| &witness[slot - self.slots.witness()].0)
+        let slots = &self.key.slots;
+        let read = program.columns().iter().copied();
+        let of_key: BTreeMap<_, _> = read
+            .filter(|slot| *slot < slots.witness())
+            .map(|slot| (slot, self.values(slot)))
+            .collect();
+        let column = |slot: usize| match slot.checked_sub(slots.witness()) {
+            Some(own) => &witness[own].0,
+            None => &*of_key[&slot],
         };
-        program.run(&self.values[self.slots.x], challenges, column)
+        program.run(&self.key.values[slots.x], challenges, column)
     }
 }
 
@@ -309,6 +336,7 @@ impl<S: Scheme> Rounds<'_, S> {
 
         self.draw(Y);
         let Self {
+            of_key,
             mut prover,
             witnesses,
             challenges,
@@ -320,7 +348,7 @@ impl<S: Scheme> Rounds<'_, S> {
         };
         let witnesses: Vec<Vec<_>> =
             jobs::map(witnesses, |columns| jobs::map(columns, interpolate));
-        let mut pieces = quotient::pieces(key, &witnesses, &challenges)?;
+        let mut pieces = quotient::pieces(of_key, &witnesses, &challenges)?;
         let mut piece_length = key.domain.rows();
         if S::MIDNIGHT_ROUNDS {
             pieces = quotient::blinded(&pieces, &prover.random(pieces.len() - 1)?);
@@ -344,7 +372,7 @@ impl<S: Scheme> Rounds<'_, S> {
         let quotient = Polynomial::combination(weights.zip(pieces.iter().map(Polynomial::parts)));
         jobs::each(pieces, drop);
         Polynomials {
-            key,
+            of_key,
             witnesses: &witnesses,
             quotient: &quotient,
             mask: &mask,
@@ -368,11 +396,11 @@ impl<S: Scheme> Rounds<'_, S> {
         programs: &[Program<Scalar<S>>],
         finish: impl Fn(usize, Vec<Column<Scalar<S>>>) -> Result<Vec<Column<Scalar<S>>>, Error> + Sync,
     ) -> Result<(), Error> {
-        let (key, challenges) = (self.key, &self.challenges);
+        let (of_key, challenges) = (self.of_key, &self.challenges);
         jobs::map(&mut self.witnesses, |witness| {
             let made: Result<Vec<_>, _> =
                 jobs::map(programs.iter().enumerate(), |(index, program)| {
-                    finish(index, key.run(program, witness, challenges))
+                    finish(index, of_key.run(program, witness, challenges))
                 });
             witness.extend(
                 made?

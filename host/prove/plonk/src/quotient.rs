@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use aureole_ir::Shape;
 use aureole_kernels::{Column, Field, ScalarField, Wiped, jobs, powers};
 
-use crate::{Error, Polynomial, ProvingKey, Scalar, Scheme, constraints::Y};
+use crate::{Error, Polynomial, Scalar, Scheme, constraints::Y, key::KeyColumns};
 
 /// Rows of a coset that keep one thread busy.
 const ROWS_OF_THREAD: usize = 1024;
@@ -24,12 +24,13 @@ pub(crate) fn shifts<F: ScalarField>(shape: &Shape) -> Vec<F> {
 
 /// The coefficients of the pieces, the lowest first.
 pub(crate) fn pieces<S: Scheme>(
-    key: &ProvingKey<S>,
+    of_key: &KeyColumns<'_, S>,
     witnesses: &[Vec<Polynomial<Scalar<S>>>],
     challenges: &[Scalar<S>],
 ) -> Result<Vec<Column<Scalar<S>>>, Error> {
+    let key = of_key.key;
     let shifts = shifts(&key.shape);
-    let on_coset = |index| remainder(key, witnesses, challenges, index, shifts[index]);
+    let on_coset = |index| remainder(of_key, witnesses, challenges, index, shifts[index]);
     let at_once = (ROWS_OF_THREAD * jobs::threads()).div_ceil(key.domain.rows());
     let mut remainders = Vec::new();
     for first in (0..shifts.len()).step_by(at_once) {
@@ -102,12 +103,13 @@ pub(crate) fn blinded<F: Field>(pieces: &[Column<F>], random: &[F]) -> Vec<Colum
 
 /// The polynomial of n coefficients that equals the combined constraints on one coset.
 fn remainder<S: Scheme>(
-    key: &ProvingKey<S>,
+    of_key: &KeyColumns<'_, S>,
     witnesses: &[Vec<Polynomial<Scalar<S>>>],
     challenges: &[Scalar<S>],
     index: usize,
     shift: Scalar<S>,
 ) -> Column<Scalar<S>> {
+    let key = of_key.key;
     let (coset, parts) = (key.domain.coset(shift), &key.programs.constraints);
     let (kept, first_own) = (key.kept_on_coset(index), key.slots.witness());
     let mut last_part = vec![0; key.slots.trash.end];
@@ -122,9 +124,9 @@ fn remainder<S: Scheme>(
     let next_witness = challenges[Y].power(key.programs.constraint_count);
 
     for (number, witness) in (1..).zip(witnesses) {
-        let coefficients = |slot: usize| match slot.checked_sub(first_own) {
-            Some(own) => &witness[own].coefficients,
-            None => &key.coefficients[slot],
+        let evaluate = |slot: usize| match slot.checked_sub(first_own) {
+            Some(own) => coset.evaluate(&witness[own].coefficients),
+            None => coset.evaluate(&of_key.coefficients(slot)),
         };
         if number > 1 {
             sum.scale(next_witness, Field::ONE);
@@ -138,8 +140,7 @@ fn remainder<S: Scheme>(
                 .columns()
                 .iter()
                 .filter(|slot| known(slot).is_none() && !values.contains_key(*slot));
-            let made: Vec<_> =
-                jobs::map(missing, |slot| (*slot, coset.evaluate(coefficients(*slot))));
+            let made: Vec<_> = jobs::map(missing, |slot| (*slot, evaluate(*slot)));
             values.extend(made);
 
             let column = |slot: usize| known(&slot).unwrap_or_else(|| &values[&slot]);

@@ -1,0 +1,103 @@
+//! A key whose polynomials stay in another library's key.
+//!
+//! A copy in our form would be as large as that key. So a proof converts each polynomial when it reads it, which takes
+//! an eighth of the time of a transform.
+
+use std::{borrow::Cow, fmt, sync::Arc};
+
+use aureole_ir::CheckedCircuit;
+use aureole_kernels::Column;
+
+use super::ProvingKey;
+use crate::{
+    Budget, Error, Generators, Randomness, Scalar, Scheme, Selectors, Synthesis, Transcript,
+};
+
+/// The fixed columns and then the permutation's, each as its values and its coefficients.
+pub type KeyPolynomials<'a, F> = &'a [[&'a [F]; 2]];
+
+/// A proving key without tables, for polynomials that were made elsewhere.
+pub struct BorrowedKey<'a, S: Scheme> {
+    /// Its columns for the borrowed polynomials are empty.
+    key: ProvingKey<S>,
+    polynomials: KeyPolynomials<'a, Scalar<S>>,
+}
+
+/// The polynomials of either kind of key, as a proof reads them.
+pub(crate) struct KeyColumns<'a, S: Scheme> {
+    pub(crate) key: &'a ProvingKey<S>,
+    /// Those of the first slots, if the key is borrowed.
+    pub(crate) borrowed: KeyPolynomials<'a, Scalar<S>>,
+}
+
+impl<'a, S: Scheme> BorrowedKey<'a, S> {
+    /// The circuit's selectors are fixed columns already, and its layout is not read.
+    ///
+    /// Returns `None` if the polynomials' number or length is not the circuit's.
+    #[must_use]
+    pub fn new(
+        circuit: &CheckedCircuit,
+        generators: Arc<Generators<S::Curve>>,
+        polynomials: KeyPolynomials<'a, Scalar<S>>,
+    ) -> Option<Self> {
+        let (selectors, no_tables) = (Selectors::new(circuit), Budget::unshared(0));
+        let mut key = ProvingKey::without_columns(circuit, &selectors, generators, no_tables);
+        let mut lists = polynomials.as_flattened().iter();
+        if polynomials.len() != key.slots.sigma.end
+            || lists.any(|list| list.len() != key.domain.rows())
+        {
+            return None;
+        }
+        key.values = vec![Column::zeros(key.arithmetic(), 0); polynomials.len()];
+        key.coefficients = key.values.clone();
+        key.complete(Vec::new());
+        Some(Self { key, polynomials })
+    }
+
+    /// As [`ProvingKey::prove_columns`].
+    ///
+    /// # Errors
+    /// The same.
+    pub fn prove_columns(
+        &self,
+        instances: &[Vec<Vec<Scalar<S>>>],
+        synthesis: Synthesis<'_, Scalar<S>>,
+        transcript: &mut dyn Transcript<S::Curve>,
+        randomness: &mut dyn Randomness,
+    ) -> Result<(), Error> {
+        let columns = KeyColumns {
+            key: &self.key,
+            borrowed: self.polynomials,
+        };
+        columns.prove(instances, synthesis, transcript, randomness)
+    }
+}
+
+impl<'a, S: Scheme> KeyColumns<'a, S> {
+    /// A slot's values on the domain.
+    pub(crate) fn values(&self, slot: usize) -> Cow<'a, Column<Scalar<S>>> {
+        match self.borrowed.get(slot) {
+            Some([values, _]) => self.converted(values),
+            None => Cow::Borrowed(&self.key.values[slot]),
+        }
+    }
+
+    /// A slot's coefficients.
+    pub(crate) fn coefficients(&self, slot: usize) -> Cow<'a, Column<Scalar<S>>> {
+        match self.borrowed.get(slot) {
+            Some([_, coefficients]) => self.converted(coefficients),
+            None => Cow::Borrowed(&self.key.coefficients[slot]),
+        }
+    }
+
+    fn converted(&self, elements: &[Scalar<S>]) -> Cow<'a, Column<Scalar<S>>> {
+        let arithmetic = self.key.arithmetic();
+        Cow::Owned(Column::from_elements(arithmetic, elements.len(), elements))
+    }
+}
+
+impl<S: Scheme> fmt::Debug for BorrowedKey<'_, S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("BorrowedKey").field(&self.key).finish()
+    }
+}
