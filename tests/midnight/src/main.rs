@@ -75,7 +75,8 @@ fn decode<T: Deserializable>(tag: &[u8], bytes: &[u8]) -> Result<T> {
     Ok(value)
 }
 
-/// The statement is the public transcript, with zeros for the branches that were not taken.
+/// The statement is the binding input, a contract's communications commitment, and the public transcript with zeros
+/// for the branches that were not taken.
 fn judge(files: &Files, ir: &IrSource, preimage: &ProofPreimage) -> Result<()> {
     let mut answer = Vec::new();
     io::stdin().read_to_end(&mut answer)?;
@@ -86,6 +87,9 @@ fn judge(files: &Files, ir: &IrSource, preimage: &ProofPreimage) -> Result<()> {
     });
     let mut transcript = preimage.public_transcript_inputs.iter().copied();
     let mut statement = vec![preimage.binding_input];
+    if ir.do_communications_commitment {
+        statement.extend(preimage.communications_commitment.map(|(it, _)| it));
+    }
     for (count, skip) in counts.zip(ir.check(preimage)?) {
         match skip {
             Some(_) => statement.extend(vec![Fr::from(0); count]),
