@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Vectors that an instruction works on before the next one is read.
-const BATCH: usize = 4;
+const BATCH: usize = 8;
 
 /// Jobs for each thread, so that none waits long for the last. Each job has its own registers.
 const JOBS_OF_THREAD: usize = 4;
@@ -69,6 +69,14 @@ struct Machine<'a, F> {
     registers: Vec<Wiped<Vector>>,
     /// The first vector of the batch.
     at: usize,
+}
+
+/// An operand's vectors in one batch.
+#[derive(Clone, Copy)]
+struct Source<'a> {
+    vectors: &'a [Vector],
+    /// One, or zero for a constant.
+    step: usize,
 }
 
 // === impl Program ===
@@ -137,8 +145,9 @@ impl<F: Field> Program<F> {
                     .iter()
                     .for_each(|instruction| machine.execute(instruction));
                 for (range, output) in ranges.iter_mut().zip(&self.outputs) {
+                    let source = machine.read(*output);
                     for index in 0..batch {
-                        range[start + index] = *machine.read(*output, index);
+                        range[start + index] = *source.at(index);
                     }
                 }
             }
@@ -158,39 +167,68 @@ impl<F> fmt::Debug for Program<F> {
     }
 }
 
+// === impl Source ===
+
+impl<'a> Source<'a> {
+    #[inline(always)]
+    fn at(self, index: usize) -> &'a Vector {
+        &self.vectors[index * self.step]
+    }
+}
+
 // === impl Machine ===
 
 impl<F: Field> Machine<'_, F> {
     #[inline(always)]
-    fn read(&self, operand: Operand, index: usize) -> &Vector {
-        match operand {
-            Operand::Register(register) => &self.registers[register as usize][index],
-            Operand::Column(column) => &self.columns[column as usize][self.at + index],
-            Operand::Constant(constant) => &self.constants[constant as usize],
+    fn read(&self, operand: Operand) -> Source<'_> {
+        let (vectors, step) = match operand {
+            Operand::Register(register) => (&self.registers[register as usize][..], 1),
+            Operand::Column(column) => (&self.columns[column as usize][self.at..], 1),
+            Operand::Constant(constant) => (&self.constants[constant as usize..], 0),
+        };
+        Source { vectors, step }
+    }
+
+    #[inline(always)]
+    fn binary(
+        &self,
+        results: &mut [Vector],
+        [a, b]: [Operand; 2],
+        operation: impl Fn(Lanes<F>, &mut Vector, &Vector, &Vector),
+    ) {
+        let (lanes, a, b) = (self.lanes, self.read(a), self.read(b));
+        for (index, out) in results.iter_mut().enumerate() {
+            operation(lanes, out, a.at(index), b.at(index));
         }
     }
 
     fn execute(&mut self, instruction: &Instruction) {
         let mut results = std::mem::take(&mut self.registers[instruction.register].0);
         let lanes = self.lanes;
-        for (index, out) in results.iter_mut().enumerate() {
-            let read = |operand| self.read(operand, index);
-            match instruction.operation {
-                Operation::Rotate { column, rotation } => {
-                    // Lengths are powers of two, so a mask wraps a row around.
-                    let column = self.columns[column];
-                    let row = (LANES * (self.at + index)).wrapping_add_signed(rotation as isize);
-                    let vector = |next: usize| &column[(row / LANES + next) & (column.len() - 1)];
-                    lanes.shift(out, vector(0), vector(1), row % LANES);
+        match instruction.operation {
+            Operation::Rotate { column, rotation } => {
+                // Lengths are powers of two, so a mask wraps a row around.
+                let column = self.columns[column];
+                let row = (LANES * self.at).wrapping_add_signed(rotation as isize);
+                let vector = |index: usize| &column[(row / LANES + index) & (column.len() - 1)];
+                for (index, out) in results.iter_mut().enumerate() {
+                    lanes.shift(out, vector(index), vector(index + 1), row % LANES);
                 }
-                Operation::Add([a, b]) => lanes.add(out, read(a), read(b)),
-                Operation::Sub([a, b]) => lanes.sub(out, read(a), read(b)),
-                Operation::AddFactor([a, b]) => lanes.add_factor(out, read(a), read(b)),
-                Operation::SubFactor([a, b]) => lanes.sub_factor(out, read(a), read(b)),
-                Operation::Mul([a, b]) => lanes.mul(out, read(a), read(b)),
-                Operation::Square(a) => lanes.square(out, read(a)),
-                Operation::MulPair([a, b, c, d]) => {
-                    lanes.mul_pair(out, read(a), read(b), read(c), read(d))
+            }
+            Operation::Add(both) => self.binary(&mut results, both, Lanes::add),
+            Operation::Sub(both) => self.binary(&mut results, both, Lanes::sub),
+            Operation::AddFactor(both) => self.binary(&mut results, both, Lanes::add_factor),
+            Operation::SubFactor(both) => self.binary(&mut results, both, Lanes::sub_factor),
+            Operation::Mul(both) => self.binary(&mut results, both, Lanes::mul),
+            Operation::Square(a) => {
+                self.binary(&mut results, [a, a], |lanes, out, a, _| {
+                    lanes.square(out, a)
+                });
+            }
+            Operation::MulPair([a, b, c, d]) => {
+                let [a, b, c, d] = [self.read(a), self.read(b), self.read(c), self.read(d)];
+                for (index, out) in results.iter_mut().enumerate() {
+                    lanes.mul_pair(out, a.at(index), b.at(index), c.at(index), d.at(index));
                 }
             }
         }
