@@ -32,9 +32,16 @@ pub struct Committer<'a, S: Scheme> {
     for_values: &'a Bases<S::Curve>,
 }
 
+/// Copies of the generators in [a small table](Scheme::SMALL_TABLES). Twice as many save under a tenth of the additions.
+const SMALL_COPIES: usize = 10;
+
 /// The bytes of the two tables within a budget. The coefficients' table comes first: its scalars are never small.
-fn table_bytes<C: Curve>(points: usize, budget: u64) -> [u64; 2] {
-    let within = |budget| TablePlan::of::<C>(points, budget).map_or(0, |plan| plan.bytes());
+fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 2] {
+    let most = match are_small {
+        true => (SMALL_COPIES * Bases::<C>::POINT_BYTES) as u64 * points as u64,
+        false => u64::MAX,
+    };
+    let within = |budget| TablePlan::of::<C>(points, most.min(budget)).map_or(0, |it| it.bytes());
     [within(budget), within(budget - within(budget))]
 }
 
@@ -69,7 +76,7 @@ impl<C: Curve> Generators<C> {
 
     /// The tables that another key has, or new ones. No lock is held while they are made, because the thread may take
     /// other work from its pool meanwhile.
-    pub(crate) fn tables(&self, budget: &Budget) -> Arc<Tables<C>> {
+    pub(crate) fn tables(&self, budget: &Budget, are_small: bool) -> Arc<Tables<C>> {
         let shared = || self.tables.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(tables) = shared().upgrade() {
             return tables;
@@ -77,11 +84,11 @@ impl<C: Curve> Generators<C> {
         // Half of the budget stays for the keys' own tables.
         let points = self.for_coefficients.count();
         let reserved = budget.reserve(|left| {
-            table_bytes::<C>(points, left.min(budget.limit() / 2))
+            table_bytes::<C>(points, left.min(budget.limit() / 2), are_small)
                 .iter()
                 .sum()
         });
-        let [first, second] = table_bytes::<C>(points, reserved.bytes());
+        let [first, second] = table_bytes::<C>(points, reserved.bytes(), are_small);
         let tables = Arc::new(Tables {
             for_coefficients: self.for_coefficients.with_table(first),
             for_values: self.for_values.with_table(second),

@@ -189,11 +189,14 @@ impl<S: Scheme> ProvingKey<S> {
             return;
         }
         let (generators, shifts) = (
-            self.generators.tables(&self.table_budget),
+            self.generators.tables(&self.table_budget, S::SMALL_TABLES),
             quotient::shifts(&self.shape),
         );
         let column = (self.domain.rows() * Column::<Scalar<S>>::ELEMENT_BYTES) as u64;
-        let all = (shifts.len() * self.coefficients.len()) as u64;
+        let all = match S::SMALL_TABLES {
+            true => 0,
+            false => (shifts.len() * self.coefficients.len()) as u64,
+        };
         let reserved = self
             .table_budget
             .reserve(|left| (left / column).min(all) * column);

@@ -36,6 +36,10 @@ pub trait Scheme: Sized + 'static {
     /// - The quotient's pieces have n - 1 coefficients, and a random one.
     const MIDNIGHT_ROUNDS: bool = false;
 
+    /// Whether a key has no values on cosets among its tables, and at most ten copies of the generators. A proof
+    /// then takes about a seventh more time, in half the memory.
+    const SMALL_TABLES: bool = false;
+
     /// Proves the evaluations that the transcript has.
     ///
     /// # Errors
