@@ -35,14 +35,26 @@ compare() {
     grep ^same "$work/stock/$1.log" | cmp - <(grep ^same "${2:-$work/patched/$1.log}")
 }
 
-# table PROGRAM [LOG]: rows of Markdown with our figures, the other's, and the ratios.
+# medians LOG: for each call, its name and the medians of its seconds, processor seconds and peak.
+medians() {
+    local call field values
+    grep ^measured "$1" | cut -f2 | awk '!seen[$0]++' | while read -r call; do
+        printf %s "$call"
+        for field in 3 4 5; do
+            values=$(awk -F'\t' -v call="$call" -v field=$field '$2 == call { print $field }' "$1" | sort -n)
+            printf '\t%s' "$(sed -n "$((($(wc -l <<<"$values") + 1) / 2))p" <<<"$values")"
+        done
+        echo
+    done
+}
+
+# table NAME OURS THEIRS: rows of Markdown with the figures of both logs, and their ratios.
 table() {
-    awk -F'\t' -v program="$1" '
-        $1 != "measured" { next }
-        NR == FNR { clock[$2] = $3; processor[$2] = $4; peak[$2] = $5; next }
-        clock[$2] > 0 { printf "| %s: %s | %.3g / %.3g | **%.2f** | %.2f | %d / %d |\n",
-            program, $2, $3, clock[$2], $3 / clock[$2], $4 / processor[$2], $5, peak[$2] }
-    ' "${2:-$work/stock/$1.log}" "$work/patched/$1.log"
+    awk -F'\t' -v name="$1" '
+        NR == FNR { clock[$1] = $2; processor[$1] = $3; peak[$1] = $4; next }
+        clock[$1] > 0 { printf "| %s: %s | %.3g / %.3g | **%.2f** | %.2f | %d / %d |\n",
+            name, $1, $2, clock[$1], $2 / clock[$1], $3 / processor[$1], $4, peak[$1] }
+    ' <(medians "$3") <(medians "$2")
 }
 
 whole_workspaces() {
@@ -100,26 +112,41 @@ step_small() {
     compare small
 }
 
+# by_turns PROGRAM ROUNDS: leaves all rounds of a side in its PROGRAM.rounds.
+by_turns() {
+    rm -f "$work"/{patched,stock}/"$1.rounds"
+    for _ in $(seq "$2"); do
+        for side in patched stock; do
+            run $side "$1"
+            cat "$1.log" >>"$1.rounds"
+        done
+        compare "$1"
+    done
+    table "$1" "$work"/{patched,stock}/"$1.rounds"
+}
+
 step_bench() {
     whole_workspaces
     install_solc
     for side in patched stock; do build $side --release; done
     echo '| call | seconds, patched / stock | ratio | of processor time | peak so far, MiB |'
-    for program in "${programs[@]}"; do
-        for side in patched stock; do run $side "$program"; done
-        compare "$program"
-        table "$program"
-    done
+    # Three rounds of the others would add twenty minutes.
+    by_turns "${programs[0]}" 3
+    for program in "${programs[@]:1}"; do by_turns "$program" 1; done
 }
 
 step_zakura() {
     cd "$work/stock/zakura"
     for backend in halo2 sensei; do
         cargo build --release --features $backend
-        "$CARGO_TARGET_DIR/release/zakura" >$backend.log 2>&1
-        echo "Beside Zakura's backend $backend:"
-        table orchard-0.16 $backend.log
+        cp "$CARGO_TARGET_DIR/release/zakura" $backend
     done
+    rm -f ./*.rounds
+    for _ in 1 2 3; do
+        "$work/patched/bin/orchard-0.16" patched >>ours.rounds 2>&1
+        for backend in halo2 sensei; do ./$backend >>$backend.rounds 2>&1; done
+    done
+    for backend in halo2 sensei; do table "beside $backend" ours.rounds $backend.rounds; done
 }
 
 step_suites() {
