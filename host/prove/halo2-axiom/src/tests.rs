@@ -74,6 +74,10 @@ impl Circuit<Fr> for Square {
         meta.create_gate("square\n", |_| {
             [on.expr() * (root.cur().square() - square.next())]
         });
+        // Only the key has a polynomial with these rotations, so it is opened in a set of its own.
+        meta.create_gate("", |_| {
+            [on.expr() * (table.rot::<Fr>(2) - table.next() - table.next())]
+        });
         meta.lookup_any("", |_| vec![(root.cur(), table.cur())]);
         if let Some((product, challenge)) = second {
             meta.create_gate("", |_| {

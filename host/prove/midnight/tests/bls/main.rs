@@ -3,6 +3,7 @@
 
 mod ceremony;
 mod sample;
+mod tables;
 
 use std::{collections::BTreeSet, path::Path};
 
