@@ -161,7 +161,8 @@ step_suites() {
         suite $orchard-lib circuit::tests pczt::tests builder::tests
     done
     suite voting-circuits-0-14-lib --include-ignored prove:: prove_error::
-    suite halo2-base-0-5-lib
+    # Its other tests only run MockProver, and take over ten minutes.
+    suite halo2-base-0-5-lib tests::general:: tests::idx_to_indicator:: safe_types:: lookups::memory::
     suite halo2-ecc-0-5-lib assert_eq bench_secp256k1_ecdsa
 }
 
