@@ -25,7 +25,7 @@ pub(crate) fn stock_error(error: aureole_plonk::Error) -> Error {
     match error {
         aureole_plonk::Error::Transcript(error) => error.into(),
         aureole_plonk::Error::NoSecondPhase => Error::Synthesis,
-        // An input that is not in its table, or a challenge of negligible chance.
+        // A challenge of negligible chance.
         _ => Error::ConstraintSystemFailure,
     }
 }

@@ -215,6 +215,15 @@ fn given_advice_of_the_right_size_is_proved() {
 }
 
 #[test]
+fn an_input_that_is_not_in_its_table_gives_an_invalid_proof_as_under_stock() {
+    let keys = Keys::new(Phasing::One, false);
+    let instances: Instances<'_> = &[&[&[64.into()]]];
+    let stock = keys.prove_by::<ProverGWC<_>>(&[square(8)], instances);
+    let ours = keys.prove(&[square(8)], instances).unwrap();
+    assert!(stock.is_ok() && !keys.verifies(&ours, instances));
+}
+
+#[test]
 fn mistakes_are_errors() {
     let mut keys = Keys::new(Phasing::One, false);
     let error = |circuits: &[Square], instances: Instances<'_>| {
@@ -227,7 +236,6 @@ fn mistakes_are_errors() {
         "InstanceTooLarge"
     );
     assert_eq!(error(&[square(3).without_witnesses()], NINE), "Synthesis");
-    assert_eq!(error(&[square(8)], NINE), "ConstraintSystemFailure");
     assert_eq!(
         error(&[Square(Some(3), Phasing::NextPhase)], NINE),
         "BoundsFailure"

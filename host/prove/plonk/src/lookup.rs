@@ -6,11 +6,13 @@ use rayon::prelude::*;
 /// The input sorted, and the table ordered so that it has each input value on the row where that value begins.
 /// The table's other values fill the other rows, from the last row up, as halo2 does it.
 ///
-/// Returns `None` if an input is not in the table. Rows after the usable ones are zero.
+/// Returns `None` if an input is not in the table, with `is_strict`; without, the columns of an invalid proof.
+/// Rows after the usable ones are zero.
 pub(crate) fn permuted<F: Field>(
     input: &Column<F>,
     table: &Column<F>,
     usable: usize,
+    is_strict: bool,
 ) -> Option<[Column<F>; 2]> {
     let sorted = |column: &Column<F>| {
         let mut values = column.integers();
@@ -30,7 +32,11 @@ pub(crate) fn permuted<F: Field>(
     for entry in entries {
         if wanted.next_if_eq(entry).is_none() {
             // If an input is missing, more entries are left over than there are rows for them.
-            beside[free_rows.next()?] = *entry;
+            match free_rows.next() {
+                Some(row) => beside[row] = *entry,
+                None if is_strict => return None,
+                None => break,
+            }
         }
     }
     let column = |values: &[_]| {

@@ -103,6 +103,7 @@ impl<S: Scheme> ProvingKey<S> {
         let columns = KeyColumns {
             key: self,
             borrowed: &[],
+            checks_lookups: true,
         };
         columns.prove(instances, synthesis, transcript, randomness)
     }
@@ -243,8 +244,9 @@ impl<S: Scheme> Rounds<'_, S> {
     fn commit_to_permuted_lookups(&mut self) -> Result<(), Error> {
         self.draw(THETA);
         let (key, usable) = (self.key, self.key.shape.rows_usable as usize);
+        let is_strict = self.of_key.checks_lookups;
         self.extend_witnesses(&key.programs.lookups, |index, compressed| {
-            let permuted = lookup::permuted(&compressed[0], &compressed[1], usable);
+            let permuted = lookup::permuted(&compressed[0], &compressed[1], usable, is_strict);
             permuted.map(Vec::from).ok_or(Error::Lookup(index))
         })?;
         let slots: Vec<usize> = key.slots.permuted.clone().collect();

@@ -28,6 +28,8 @@ pub(crate) struct KeyColumns<'a, S: Scheme> {
     pub(crate) key: &'a ProvingKey<S>,
     /// Those of the first slots, if the key is borrowed.
     pub(crate) borrowed: KeyPolynomials<'a, Scalar<S>>,
+    /// Whether an input that is not in its table ends the proof.
+    pub(crate) checks_lookups: bool,
 }
 
 impl<'a, S: Scheme> BorrowedKey<'a, S> {
@@ -54,10 +56,10 @@ impl<'a, S: Scheme> BorrowedKey<'a, S> {
         Some(Self { key, polynomials })
     }
 
-    /// As [`ProvingKey::prove_columns`].
+    /// As [`ProvingKey::prove_columns`]. But as in halo2-axiom, an input that is not in its table gives an invalid proof.
     ///
     /// # Errors
-    /// The same.
+    /// The same, without [`Error::Lookup`].
     pub fn prove_columns(
         &self,
         instances: &[Vec<Vec<Scalar<S>>>],
@@ -68,6 +70,7 @@ impl<'a, S: Scheme> BorrowedKey<'a, S> {
         let columns = KeyColumns {
             key: &self.key,
             borrowed: self.polynomials,
+            checks_lookups: false,
         };
         columns.prove(instances, synthesis, transcript, randomness)
     }
