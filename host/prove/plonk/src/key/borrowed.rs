@@ -1,7 +1,6 @@
 //! A key whose polynomials stay in another library's key.
 //!
-//! A copy in our form would be as large as that key. So a proof converts each polynomial when it reads it, which takes
-//! an eighth of the time of a transform.
+//! A copy in our form would be as large as that key. So a proof converts each polynomial when it reads it.
 
 use std::{borrow::Cow, fmt, sync::Arc};
 
