@@ -53,7 +53,7 @@ const downloaded = async (name) => {
 const copied = async (name) => {
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await button(`Copy ${name}`).click();
-  await button(`Copy ${name}`).getByText("Copied").waitFor();
+  await button(`Copied ${name}`).getByText("Copied").waitFor();
   return page.evaluate(() => navigator.clipboard.readText());
 };
 

@@ -68,9 +68,12 @@ export const copy = (name, source, kind = "small") => {
       getSelection().selectAllChildren(source);
       isCopied = document.execCommand("copy");
     }
-    control.textContent = isCopied ? "Copied" : "Copy the selection by hand";
+    // The name that a screen reader says, and that voice control hears, has the text that is shown.
+    const show = (text, label) => { control.textContent = text; control.setAttribute("aria-label", label); };
+    if (isCopied) show("Copied", `Copied ${name}`);
+    else show("Copy the selection by hand", "Copy the selection by hand");
     say(control.textContent);
-    setTimeout(() => { control.textContent = "Copy"; }, COPIED);
+    setTimeout(() => show("Copy", `Copy ${name}`), COPIED);
   }, kind, { "aria-label": `Copy ${name}` });
   return control;
 };
