@@ -149,10 +149,10 @@ impl<C: Curve> Bases<C> {
                 let sums = buckets.runs(&dealt, part).sum(self.lanes, &self.points);
                 self.weigh(&buckets, part, &sums)
             });
-            jobs::each(dealt, drop);
+            wipe(dealt, digits);
             sums.into_iter().fold(Jacobian::default(), |a, b| a + b)
         });
-        jobs::each(lists, drop);
+        wipe(lists, digits);
         sums.into_iter().rfold(Jacobian::default(), |higher, sum| {
             (0..group * window_bits).fold(higher, |higher, _| higher.doubled()) + sum
         })
@@ -215,6 +215,13 @@ impl<C: Curve> Bases<C> {
             by_bit.push(&halves, first..first + lows);
         }
         by_bit.sum(self.lanes, &halves)
+    }
+}
+
+/// Drops the lists of a multiexponentiation of so many digits. Few are wiped faster than threads wake up.
+fn wipe<T: Send>(lists: Vec<T>, digits: usize) {
+    if digits > JOB_DIGITS[1] {
+        jobs::each(lists, drop);
     }
 }
 

@@ -29,10 +29,45 @@ pub(super) struct Runs {
 }
 
 /// Eight pieces of runs that have the same length, by where they start.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy)]
 struct Group {
     length: usize,
     starts: [u32; LANES],
+}
+
+/// Sorts pieces, each a start and a length, into groups: the longest first. Also returns the place of each piece among
+/// all lanes. Empty pieces get the place after the last group.
+fn grouped(pieces: &[(u32, u32)]) -> (Vec<Group>, Vec<u32>) {
+    // For each length, first the number of its pieces, and then the place of the next.
+    let mut next = [0_usize; PIECE_MAX + 1];
+    pieces
+        .iter()
+        .for_each(|(_, length)| next[*length as usize] += 1);
+    // One group takes all empty pieces, so that the loop over the pieces needs no branch.
+    next[0] = 1;
+    let mut groups = Vec::new();
+    for length in (0..=PIECE_MAX).rev() {
+        let count = std::mem::replace(&mut next[length], groups.len() * LANES);
+        let starts = [0; LANES];
+        groups.resize(
+            groups.len() + count.div_ceil(LANES),
+            Group { length, starts },
+        );
+    }
+    let places = Vec::from_iter(pieces.iter().map(|(start, length)| {
+        let place = next[*length as usize];
+        groups[place / LANES].starts[place % LANES] = *start;
+        next[*length as usize] += usize::from(*length > 0);
+        place as u32
+    }));
+    // In the last group of a length, the first piece also fills the lanes that remain.
+    for end in next.into_iter().filter(|end| end % LANES > 0) {
+        let starts = &mut groups[end / LANES].starts;
+        let first = starts[0];
+        starts[end % LANES..].fill(first);
+    }
+    groups.pop();
+    (groups, places)
 }
 
 impl Runs {
@@ -65,43 +100,25 @@ impl Runs {
     /// The sum of each run.
     ///
     /// Each lane adds up one piece of a run, point after point. Runs are cut so that there are enough pieces to fill
-    /// a batch. If any run was cut, the sums of the pieces are summed in the same way.
+    /// a batch. The pieces of the runs that were cut are then summed in the same way.
     pub(super) fn sum<F: Coordinate>(&self, lanes: Lanes<F>, points: &[Point<F>]) -> Vec<Point<F>> {
         // Each step of a piece costs an inversion, and each piece is packed and fetched again.
         let longest = (self.entries.len() / 64).isqrt().clamp(2, PIECE_MAX);
-        let pieces = |run: Range<usize>| {
-            // `step_by` would divide for each run.
-            let starts = std::iter::successors(Some(run.start), move |at| Some(at + longest));
-            starts
-                .take_while(move |at| *at < run.end)
-                .map(move |at| (at, longest.min(run.end - at)))
-        };
-
-        // Pieces are sorted by length, the longest first, and each length begins a new group.
-        let mut next = [0_usize; PIECE_MAX + 1];
-        self.ranges()
-            .flat_map(pieces)
-            .for_each(|(_, length)| next[length] += 1);
-        let mut groups = Vec::new();
-        for length in (1..=longest).rev() {
-            let count = std::mem::replace(&mut next[length], groups.len() * LANES);
-            groups.resize(
-                groups.len() + count.div_ceil(LANES),
-                Group {
-                    length,
-                    ..Group::default()
-                },
-            );
+        let piece = |start: usize, end: usize| (start as u32, longest.min(end - start) as u32);
+        let mut pieces = Vec::from_iter(self.ranges().map(|run| piece(run.start, run.end)));
+        // Each run that is cut, with the numbers of its further pieces.
+        let mut cut = Vec::new();
+        for (index, run) in self.ranges().enumerate() {
+            if run.len() > longest {
+                let (first, starts) = (pieces.len(), run.clone().step_by(longest).skip(1));
+                pieces.extend(starts.map(|start| piece(start, run.end)));
+                cut.push((index, first..pieces.len()));
+            }
         }
-        let mut places = Vec::with_capacity(groups.len() * LANES);
-        for (start, length) in self.ranges().flat_map(pieces) {
-            // The last piece of a length also fills the lanes that remain.
-            groups[next[length] / LANES].starts[next[length] % LANES..].fill(start as u32);
-            places.push(next[length]);
-            next[length] += 1;
-        }
+        let (groups, places) = grouped(&pieces);
 
-        let mut sums = vec![[Point::default(); LANES]; groups.len()];
+        // The last sums stay the identity, for empty runs.
+        let mut sums = vec![[Point::default(); LANES]; groups.len() + 1];
         let batch = groups.len().div_ceil((groups.len() / BATCH).max(1)).max(1);
         jobs::each(
             sums.chunks_mut(batch).zip(groups.chunks(batch)),
@@ -112,20 +129,18 @@ impl Runs {
             },
         );
 
-        let (sums, mut places) = (sums.as_flattened(), places.into_iter());
-        if self.ranges().all(|run| run.len() <= longest) {
-            let place = |run: Range<usize>| if run.is_empty() { None } else { places.next() };
-            return self
-                .ranges()
-                .map(place)
-                .map(|place| place.map_or_else(Point::default, |place| sums[place]))
-                .collect();
+        let (sums, place) = (sums.as_flattened(), |piece: usize| places[piece] as usize);
+        let mut of_runs = Vec::from_iter((0..self.ends.len()).map(|run| sums[place(run)]));
+        if !cut.is_empty() {
+            let mut of_pieces = Self::with_capacity(cut.len() + pieces.len() - self.ends.len());
+            for (run, further) in &cut {
+                of_pieces.push(sums, [*run].into_iter().chain(further.clone()).map(place));
+            }
+            for ((run, _), sum) in cut.iter().zip(of_pieces.sum(lanes, sums)) {
+                of_runs[*run] = sum;
+            }
         }
-        let mut of_pieces = Self::with_capacity(places.len());
-        for run in self.ranges() {
-            of_pieces.push(sums, places.by_ref().take(pieces(run).count()));
-        }
-        of_pieces.sum(lanes, sums)
+        of_runs
     }
 
     /// Sums the pieces with shared inversions. That fails if two summands have the same x.

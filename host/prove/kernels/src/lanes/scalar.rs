@@ -28,16 +28,36 @@ impl<F: Coordinate> Scalar<F> {
         }
     }
 
+    /// The libraries return a product in memory, word by word. A copy of it would wait for those words, so all eight
+    /// are made before the first is copied.
+    #[inline(never)]
+    fn products(a: &VectorOf<F>, b: &VectorOf<F>) -> [F; LANES] {
+        let (a, b) = (Self::elements(a), Self::elements(b));
+        [
+            a[0] * b[0],
+            a[1] * b[1],
+            a[2] * b[2],
+            a[3] * b[3],
+            a[4] * b[4],
+            a[5] * b[5],
+            a[6] * b[6],
+            a[7] * b[7],
+        ]
+    }
+
     pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(out, |lane, _| Self::get(a, lane) * Self::get(b, lane));
+        let products = Self::products(a, b);
+        *F::Words::lanes_mut(out) = each_lane(|lane| products[lane].words());
     }
 
     pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(a, |lane, a| a * Self::get(b, lane));
+        let products = Self::products(a, b);
+        *F::Words::lanes_mut(a) = each_lane(|lane| products[lane].words());
     }
 
     pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
-        Self::update(out, |lane, _| Self::get(a, lane).times_itself());
+        let squares = each_lane(|lane| Self::get(a, lane).times_itself());
+        *F::Words::lanes_mut(out) = each_lane(|lane| squares[lane].words());
     }
 
     pub(super) fn mul_pair(
@@ -47,8 +67,8 @@ impl<F: Coordinate> Scalar<F> {
         c: &VectorOf<F>,
         d: &VectorOf<F>,
     ) {
-        Self::mul(out, a, b);
-        Self::update(out, |lane, ab| ab + Self::get(c, lane) * Self::get(d, lane));
+        let (ab, cd) = (Self::products(a, b), Self::products(c, d));
+        Self::update(out, |lane, _| ab[lane] + cd[lane]);
     }
 
     pub(super) fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
