@@ -15,6 +15,7 @@ impl Scheme for Shplonk {
     const BLINDS_COMMITMENTS: bool = false;
     const OPENS_INSTANCE: bool = false;
     const OPENING_MASKS: usize = 0;
+    const SMALL_TABLES: bool = true;
 
     /// y folds the polynomials of set i to q_i. With r_i through their claimed values and Z_i zero on the set's points,
     /// the prover commits to h, draws u, and commits to `L(X) / (X - u)`:
