@@ -104,8 +104,11 @@ impl Component {
                 verify_on_chain(&self.folder, &new, "proof").context("the old calldata")?;
             }
         }
+        if name == FIXTURE {
+            return Ok(());
+        }
         fs::copy(built(name)?, self.folder.join("rebuilt.wasm"))?;
-        if name != FIXTURE && self.read("rebuilt.wasm")? != self.read("plugin.wasm")? {
+        if self.read("rebuilt.wasm")? != self.read("plugin.wasm")? {
             self.proves_as_before("rebuilt.wasm", "rebuilt")
                 .context("this build's component")?;
         }

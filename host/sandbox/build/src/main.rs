@@ -38,6 +38,7 @@ fn main() -> anyhow::Result<()> {
             "first-party" => first_party(&workspace)?,
             "fixtures" => fixtures(&workspace, &[])?,
             "short" => for_short_tests(&workspace)?,
+            "committed" => copy_committed(&workspace)?,
             "bundle" => bundle(&workspace)?,
             "zkir" => eprintln!(
                 "    {}",
@@ -45,7 +46,7 @@ fn main() -> anyhow::Result<()> {
             ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, short, bundle, zkir or lower"
+                "unknown argument `{what}`: give first-party, fixtures, short, committed, bundle, zkir or lower"
             ),
         }
     }
@@ -80,9 +81,23 @@ fn fixtures(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
     )
 }
 
+/// The fixtures that only the tests of `tests/long.txt` need.
+const FOR_LONG_TESTS: [&str; 5] = [
+    "aureole-base",
+    "aureole-circuits",
+    "aureole-memory",
+    "aureole-power",
+    "aureole-shuffle",
+];
+
 /// Provides what all but the long tests need: the smaller fixtures, and the first-party plugins as they are committed.
 fn for_short_tests(workspace: &Path) -> anyhow::Result<()> {
-    fixtures(workspace, &["aureole-base", "aureole-circuits"])?;
+    fixtures(workspace, &FOR_LONG_TESTS)?;
+    copy_committed(workspace)
+}
+
+/// Provides the first-party plugins without compiling those in Rust.
+fn copy_committed(workspace: &Path) -> anyhow::Result<()> {
     for (committed, copy) in bundled(workspace)? {
         fs::copy(&committed, copy)
             .with_context(|| format!("could not copy {}", committed.display()))?;

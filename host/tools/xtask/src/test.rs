@@ -59,7 +59,9 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     // Tools are fetched while the processors compile.
     std::thread::scope(|scope| {
         if runs_all {
-            scope.spawn(|| tools::install(&Need::ALL));
+            let mut needs = Need::ALL.to_vec();
+            needs.retain(|need| !(without_long && *need == Need::Container));
+            scope.spawn(move || tools::install(&needs));
         }
         build(workspace, without_long, || cargo("build"))
     })?;

@@ -14,26 +14,32 @@ use serde_json::Value;
 
 use crate::shell;
 
-/// The test programs that leave the processors idle for half of their time or more.
-const WAITING: [&str; 9] = [
+/// The test programs that start whole nodes or servers, and often leave a processor idle.
+const WAITING: [&str; 12] = [
     "archive",
     "cluster",
     "cluster_smoke",
     "e2e",
     "hostile",
+    "kit",
     "monitoring",
     "operators",
+    "released",
+    "runbooks",
     "tiles",
     "traces",
 ];
 
 /// The test programs that compute for long and have no time limits, so any share of a processor suits them.
-const COMPUTING: [&str; 7] = [
+const COMPUTING: [&str; 10] = [
     "backend",
     "conformance",
+    "kernels",
     "params",
+    "patch",
     "prover",
     "random",
+    "receipts",
     "sim",
     "simnet",
 ];
