@@ -49,8 +49,8 @@ pub use native::{Instance, Native};
 pub use net::Net;
 pub use node::{Node, Options};
 pub use place::{
-    binary, fixture, fixture_path, params, params_afresh, params_dir, plugin, plugin_path,
-    released_binary,
+    binary, build_plugin, fixture, fixture_path, params, params_afresh, params_dir, plugin,
+    plugin_path, released_binary,
 };
 pub use processes::{Process, descendants, processor_time};
 pub use random::Random;

@@ -93,6 +93,17 @@ impl Default for Options {
     }
 }
 
+impl Options {
+    /// With a slot for each core, as users start a node. The testkit otherwise sets one slot.
+    #[must_use]
+    pub fn as_by_default() -> Self {
+        Self {
+            config: "[worker]\nslots = 0".to_owned(),
+            ..Self::default()
+        }
+    }
+}
+
 // === impl Node ===
 
 impl Node {

@@ -118,6 +118,22 @@ pub fn fixture_path(name: &str) -> anyhow::Result<PathBuf> {
     )
 }
 
+/// Builds the plugin in a folder of `tests/` as its author would, and returns the component.
+///
+/// # Errors
+/// When the build fails.
+pub fn build_plugin(folder: &str) -> anyhow::Result<Vec<u8>> {
+    let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let component = tempfile::NamedTempFile::new()?;
+    let mut build = Command::new(binary()?);
+    build.args(["plugin", "build"]).arg(tests.join(folder));
+    build.arg("--sdk").arg(tests.join(".."));
+    if !build.arg("-o").arg(component.path()).status()?.success() {
+        bail!("tests/{folder} does not build: see the message above");
+    }
+    read(component.path())
+}
+
 fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     fs::read(path).with_context(|| format!("could not read {}", path.display()))
 }

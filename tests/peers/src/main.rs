@@ -154,7 +154,7 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
     }
 
     let mut row = json!({
-        "title": case.title, "backend": backend.name(), "k": shape.k, "advice": shape.advice_columns,
+        "name": case.name, "title": case.title, "backend": backend.name(), "k": shape.k, "advice": shape.advice_columns,
         "lookups": shape.lookups, "degree": shape.degree, "work": cost.work, "estimated_s": estimates,
         "estimated_mib": cost.memory.whole_bytes() as f64 / f64::from(1 << 20),
     });

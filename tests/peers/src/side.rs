@@ -1,6 +1,7 @@
 //! One prover in a process of its own, so that its memory is its own. It answers each line with a [`Step`].
 
 use std::{
+    collections::{BTreeMap, btree_map::Entry},
     fs,
     io::{BufRead as _, BufReader, Write as _},
     path::Path,
@@ -140,16 +141,22 @@ pub fn serve(folder: &Path, case: &Case, prover: Prover) -> anyhow::Result<()> {
     // Linux forgets the peak. Elsewhere no memory is reported.
     let _ = fs::write("/proc/self/clear_refs", "5");
 
-    let mut proofs = 0;
+    let (mut proofs, mut pools) = (0, BTreeMap::new());
     for line in std::io::stdin().lines() {
         let request = serde_json::from_str(&line?)?;
         let threads = match request {
             Request::Key(threads) | Request::Prove(threads) | Request::Count(threads) => threads,
             Request::Forecast(_) => 1,
         };
-        let pool = rayon::ThreadPoolBuilder::new()
-            .num_threads(threads)
-            .build()?;
+        // A program that proves often keeps its threads, and they keep their memory.
+        let pool = match pools.entry(threads) {
+            Entry::Occupied(pool) => pool.into_mut(),
+            Entry::Vacant(place) => place.insert(
+                rayon::ThreadPoolBuilder::new()
+                    .num_threads(threads)
+                    .build()?,
+            ),
+        };
         if let (Some(zakura), 1) = (&zakura, proofs) {
             zakura.make_tables();
         }

@@ -7,8 +7,12 @@
 
 #[path = "bench/cold_start.rs"]
 mod cold_start;
+#[path = "bench/delegation.rs"]
+mod delegation;
 #[path = "bench/figures.rs"]
 mod figures;
+#[path = "bench/keys.rs"]
+mod keys;
 #[path = "bench/memory.rs"]
 mod memory;
 #[path = "bench/midnight.rs"]
@@ -43,6 +47,8 @@ async fn main() -> anyhow::Result<()> {
     let quick = rest.first().is_some_and(|argument| argument == "quick");
     let line = match name.as_str() {
         "cold-start" => cold_start::run(count).await?,
+        "delegation" => delegation::run(count).await?,
+        "keys" => keys::run(count).await?,
         "memory" => memory::run(count, quick).await?,
         "midnight" => midnight::run(count, &rest).await?,
         "overhead" => overhead::run(count).await?,

@@ -3,7 +3,7 @@
 //! The benches are binaries of the packages in `tests/`, built in release mode. Each prints its
 //! results for people, then one JSON object as its last line. Without a name, all benches run one
 //! after the other, and their figures are written to a page.
-//! `prove` is a workspace of its own, because it builds the peers, and has a page of its own.
+//! `prove` is a workspace of its own, because it builds the peers. Its page also has the prover's targets.
 
 mod page;
 mod provers;
@@ -18,7 +18,7 @@ use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use serde_json::Value;
 
-use self::stamp::Stamp;
+use self::{page::promises::PROMISES, stamp::Stamp};
 use crate::{shell, test};
 
 /// Which benches to run.
@@ -34,7 +34,7 @@ pub(crate) struct Options {
 
 #[derive(Clone, Debug, Subcommand)]
 enum Verb {
-    /// Write the platform's page from the newest results on this machine
+    /// Write the platform's page and the prover's targets from the newest results on this machine
     Page,
     /// Time and memory of one proof, compared with Zakura and stock halo2; writes `docs/benchmarks.md`
     Prove {
@@ -67,6 +67,18 @@ enum Bench {
         /// Proofs of a round
         #[arg(long, default_value_t = 30)]
         proofs: u32,
+    },
+    /// A node's processor time for the delegation of `voting-circuits`, compared with the crate's own on Zakura
+    Delegation {
+        /// Turns of three proofs on each side
+        #[arg(long, default_value_t = 5)]
+        rounds: u32,
+    },
+    /// Time until a new node has the keys of a large circuit over Pasta, compared with stock halo2
+    Keys {
+        /// The circuit has 2^k rows
+        #[arg(long, default_value_t = 20)]
+        k: u32,
     },
     /// Time from a plugin's upload to its first proof, compared with making keys and proof by hand
     ColdStart {
@@ -165,7 +177,7 @@ struct Program {
 /// Builds in release and measures.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let benches = match &options.verb {
-        Some(Verb::Page) => return page::Page::kept(workspace)?.write(workspace),
+        Some(Verb::Page) => return page::write(workspace),
         Some(Verb::Prove { cases }) => return prove(workspace, cases),
         Some(Verb::Library) => {
             let mut judge = Command::new(workspace.join("tests/library/judge.sh"));
@@ -180,17 +192,15 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     for bench in &benches {
         let line = stamp.on(measure(workspace, bench, options.quick)?)?;
         if !options.quick {
-            page::Page::keep(workspace, &line)?;
+            page::keep(workspace, &line)?;
         }
         lines.push(line);
     }
-    if options.verb.is_none() {
-        let page = page::Page::of(&lines);
-        println!("\n{}", page.table());
-        if !options.quick {
-            page.write(workspace)?;
-            prove(workspace, &[])?;
-        }
+    if options.quick {
+        println!("\n{}", page::Page::of(PROMISES, &lines).table());
+    } else if options.verb.is_none() {
+        prove(workspace, &[])?;
+        page::write(workspace)?;
     }
     let took = begun.elapsed();
     println!("measured in {:.0} s", took.as_secs_f64());
@@ -202,12 +212,12 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The benches of the page, in its order. `neighbour` is not among them: it times 33 attacks, which
+/// The benches of the pages. `neighbour` is not among them: it times 33 attacks, which
 /// takes minutes, and its figures are in `tests/BENCHES.md`. Nor is `fleet`, whose figures are in
 /// `docs/operating/size.md`, or `midnight`, whose figures are in `docs/midnight.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
-    vec![
+    let mut benches = vec![
         Bench::Overhead { proofs: of(30, 5) },
         Bench::Witness {
             witnesses: of(50, 10),
@@ -222,7 +232,11 @@ fn all(quick: bool) -> Vec<Bench> {
         Bench::Scale { proofs: of(20, 4) },
         Bench::Failover { kills: of(10, 2) },
         Bench::Api { seconds: of(15, 3) },
-    ]
+    ];
+    if !quick {
+        benches.extend([Bench::Delegation { rounds: 5 }, Bench::Keys { k: 20 }]);
+    }
+    benches
 }
 
 fn build_peers(workspace: &Path) -> anyhow::Result<()> {
@@ -243,23 +257,28 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
     let stamp = Stamp::now(workspace);
     let line = stamp.on(last_line(workspace, &workspace.join(PEERS), cases)?)?;
     if cases.is_empty() {
-        page::Page::keep(workspace, &line)?;
         provers::write(workspace, &line)?;
+        page::keep(workspace, &provers::with_summary(line))?;
     }
     Ok(())
 }
 
 fn build(workspace: &Path) -> anyhow::Result<()> {
-    test::build_plugins(workspace, &["first-party", "fixtures"])?;
     build_peers(workspace)?;
     shell::step("building the node and the benches in release");
     // One set of packages for all: another set could have other features, and be built anew.
     let mut cargo = shell::cargo(workspace);
     cargo.args(["build", "--release", "--bins", test::PROGRAMS]);
-    for package in ["cli", "tests", "conformance"] {
+    for package in ["build", "cli", "tests", "conformance"] {
         cargo.args(["-p", &format!("aureole-{package}")]);
     }
-    shell::run(&mut cargo)
+    shell::run(&mut cargo)?;
+    let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
+    shell::run(
+        plugins
+            .args(["fixtures", "committed"])
+            .current_dir(workspace),
+    )
 }
 
 /// Runs one bench, and returns its figures.
@@ -324,6 +343,8 @@ impl Bench {
         match self {
             Self::Overhead { proofs } => of_bench("overhead", proofs),
             Self::Throughput { proofs } => of_bench("throughput", proofs),
+            Self::Delegation { rounds } => of_bench("delegation", rounds),
+            Self::Keys { k } => of_bench("keys", k),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),
             Self::Midnight { rounds, circuits } => {

@@ -8,6 +8,9 @@
     reason = "the product uses more of its code"
 )]
 
+// The plugin's circuit finds Zakura's own Poseidon chip under the name of ours.
+extern crate self as aureole_poseidon;
+
 pub mod author;
 pub mod sha256;
 
@@ -34,6 +37,7 @@ use std::{cell::Cell, sync::Arc};
 
 use aureole_backend::{Error, values};
 use aureole_ir::{CheckedCircuit, Witness};
+use halo2_gadgets::poseidon::{Pow5Chip, Pow5Config};
 use halo2_proofs::{
     plonk::{ProvingKey, create_proof, keygen_pk, keygen_vk},
     poly::commitment::Params,

@@ -1,6 +1,26 @@
-//! Summary statistics of measurements.
+//! Processor time, and summary statistics of measurements.
+
+use std::fs;
 
 use anyhow::Context as _;
+use aureole_tests::descendants;
+
+/// The processor time of a process and all its children, including those that have ended.
+pub(crate) fn seconds(process: u32) -> anyhow::Result<f64> {
+    let mut ticks = 0.0;
+    for id in descendants(process)?
+        .iter()
+        .map(|it| it.id)
+        .chain([process])
+    {
+        let stat = fs::read_to_string(format!("/proc/{id}/stat"))?;
+        let (_, fields) = stat.rsplit_once(')').context("no process name")?;
+        for field in fields.split_whitespace().skip(11).take(4) {
+            ticks += field.parse::<f64>()?;
+        }
+    }
+    Ok(ticks / 100.0)
+}
 
 /// The middle one, or the mean of the two in the middle.
 pub(crate) fn median(values: &[f64]) -> anyhow::Result<f64> {

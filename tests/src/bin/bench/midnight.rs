@@ -8,10 +8,10 @@ use std::{fs, thread};
 
 use anyhow::{Context as _, anyhow, ensure};
 use aureole_tests::midnight::{self, Midnight, post, request};
-use aureole_tests::{Node, Options, descendants};
+use aureole_tests::{Node, Options};
 use serde_json::{Value, json};
 
-use crate::figures::{median, rounded};
+use crate::figures::{median, rounded, seconds};
 
 const CIRCUITS: [(&str, u32); 4] = [
     ("zswap-output", 14),
@@ -140,23 +140,6 @@ impl Sides {
         );
         Ok(f64::from(workers * each) / start.elapsed().as_secs_f64())
     }
-}
-
-/// The processor time of a process and all its children, including those that have ended.
-fn seconds(process: u32) -> anyhow::Result<f64> {
-    let mut ticks = 0.0;
-    for id in descendants(process)?
-        .iter()
-        .map(|it| it.id)
-        .chain([process])
-    {
-        let stat = fs::read_to_string(format!("/proc/{id}/stat"))?;
-        let (_, fields) = stat.rsplit_once(')').context("no process name")?;
-        for field in fields.split_whitespace().skip(11).take(4) {
-            ticks += field.parse::<f64>()?;
-        }
-    }
-    Ok(ticks / 100.0)
 }
 
 fn peak_mib(process: u32) -> anyhow::Result<f64> {

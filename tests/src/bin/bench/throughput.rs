@@ -32,12 +32,8 @@ struct Deep {
 
 pub(crate) async fn run(proofs: u32) -> anyhow::Result<Value> {
     let cores = u32::try_from(std::thread::available_parallelism()?.get())?;
-    let options = Options {
-        // The default. The testkit would set one slot.
-        config: "[worker]\nslots = 0".to_owned(),
-        ..Options::default()
-    };
-    let node = Node::start_with(options)?.having(&["merkle"]).await?;
+    let node = Node::start_with(Options::as_by_default())?;
+    let node = node.having(&["merkle"]).await?;
     let (client, circuit) = (
         node.client()?,
         node.circuit("merkle", json!({"depth": DEPTH})).await?,

@@ -1,8 +1,8 @@
-//! Writes the page of the platform's benchmarks: a section for each bench, and a row for each figure.
+//! Writes figures beside their targets: the platform's page, with a section for each bench, and the prover's table.
 
-mod promises;
+pub(super) mod promises;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
@@ -10,7 +10,8 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde_json::Value;
 
-use promises::{PROMISES, Promise, Target};
+use super::provers;
+use promises::{LEAD, PROMISES, Promise, Target};
 
 /// The page, relative to the workspace.
 const PAGE: &str = "docs/platform-benchmarks.md";
@@ -26,29 +27,53 @@ struct Row {
 
 /// What one run of all benches measured.
 pub(super) struct Page {
+    promises: &'static [Promise],
     rows: Vec<Row>,
     /// Date and commit of each measured bench.
     measured: BTreeMap<&'static str, String>,
+}
+
+/// Stores a bench's result. The pages use the newest result of each bench.
+pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
+    let name = line["bench"]
+        .as_str()
+        .context("the bench's result has no name")?;
+    let folder = workspace.join(LINES);
+    fs::create_dir_all(&folder)
+        .and_then(|()| fs::write(folder.join(format!("{name}.json")), line.to_string()))
+        .with_context(|| format!("could not write to {LINES}"))
+}
+
+/// Prints the stored results, and writes them to both pages.
+pub(super) fn write(workspace: &Path) -> anyhow::Result<()> {
+    let (platform, lead) = (
+        Page::kept(PROMISES, workspace)?,
+        Page::kept(LEAD, workspace)?,
+    );
+    println!("\n{}\n{}", platform.table(), lead.table());
+    platform.write(workspace)?;
+    provers::write_targets(workspace, &lead.dated_table())
 }
 
 // === impl Page ===
 
 impl Page {
     /// Finds each figure in the benches' results.
-    pub(super) fn of(lines: &[Value]) -> Self {
+    pub(super) fn of(promises: &'static [Promise], lines: &[Value]) -> Self {
         let figure = |promise: &Promise| {
             let line = lines.iter().find(|line| line["bench"] == promise.bench)?;
             line.pointer(promise.pointer)?.as_f64()
         };
-        let rows = PROMISES.iter().map(|promise| Row {
+        let rows = promises.iter().map(|promise| Row {
             promise,
             figure: figure(promise),
         });
-        let measured = benches().filter_map(|bench| {
+        let measured = benches(promises).filter_map(|bench| {
             let line = lines.iter().find(|line| line["bench"] == bench)?;
             Some((bench, measured(line)))
         });
         Self {
+            promises,
             rows: rows.collect(),
             measured: measured.collect(),
         }
@@ -57,11 +82,11 @@ impl Page {
     /// All figures as one table in Markdown.
     pub(super) fn table(&self) -> String {
         let mut table =
-            "| command | figure | measured | target | met |\n|---|---|---|---|---|\n".to_owned();
+            "| bench | figure | measured | target | met |\n|---|---|---|---|---|\n".to_owned();
         for row in &self.rows {
             let _ = writeln!(
                 table,
-                "| `cargo xtask bench {}` | {} | {} | {} | {} |",
+                "| `{}` | {} | {} | {} | {} |",
                 row.promise.bench,
                 row.promise.what,
                 row.shown(),
@@ -72,15 +97,15 @@ impl Page {
         table
     }
 
-    /// A section for each bench: its command, when it was measured, a link to its method, and its figures.
+    /// A section for each bench: when it was measured, a link to its method, and its figures.
     fn sections(&self) -> String {
         let mut text = String::new();
-        for bench in benches() {
+        for bench in benches(self.promises) {
             let measured = self.measured.get(bench);
             let measured = measured.map_or("Not measured.", String::as_str);
             let _ = writeln!(
                 text,
-                "## {bench}\n\n`cargo xtask bench {bench}` ([method](../tests/BENCHES.md#{bench})). {measured}"
+                "## {bench}\n\n[Method](../tests/BENCHES.md#{bench}). {measured}"
             );
             text.push_str("\n| figure | measured | how | target | met |\n|---|---|---|---|---|\n");
             for row in self.rows.iter().filter(|row| row.promise.bench == bench) {
@@ -99,32 +124,27 @@ impl Page {
         text
     }
 
-    /// Stores a bench's result. The page uses the newest result of each bench.
-    pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
-        let name = line["bench"]
-            .as_str()
-            .context("the bench's result has no name")?;
-        let folder = workspace.join(LINES);
-        fs::create_dir_all(&folder)
-            .and_then(|()| fs::write(folder.join(format!("{name}.json")), line.to_string()))
-            .with_context(|| format!("could not write to {LINES}"))
-    }
-
     /// The page made from the stored results.
-    pub(super) fn kept(workspace: &Path) -> anyhow::Result<Self> {
+    fn kept(promises: &'static [Promise], workspace: &Path) -> anyhow::Result<Self> {
         let mut lines = Vec::new();
-        for bench in benches() {
+        for bench in benches(promises) {
             let path = workspace.join(LINES).join(format!("{bench}.json"));
             let line = fs::read_to_string(&path).with_context(|| {
                 format!("{bench} has not been measured yet: run `cargo xtask bench {bench}`")
             })?;
             lines.push(serde_json::from_str(&line)?);
         }
-        Ok(Self::of(&lines))
+        Ok(Self::of(promises, &lines))
     }
 
-    /// Writes the page.
-    pub(super) fn write(&self, workspace: &Path) -> anyhow::Result<()> {
+    /// The table, below the dates and commits of its figures.
+    fn dated_table(&self) -> String {
+        let stamps: BTreeSet<&str> = self.measured.values().map(String::as_str).collect();
+        format!("{}\n\n{}", Vec::from_iter(stamps).join(" "), self.table())
+    }
+
+    /// Writes the platform's page.
+    fn write(&self, workspace: &Path) -> anyhow::Result<()> {
         let page = format!(
             "# Benchmarks of the platform\n\n\
              These are figures of whole nodes and clusters. [The prover has its own page](benchmarks.md).\n\
@@ -135,8 +155,7 @@ impl Page {
              | in sequence | first one side, then the other |\n\
              | absolute | one value, in the unit given |\n\
              | calculated | from other figures of the run |\n\n\
-             `cargo xtask bench` measures everything and writes this page.\n\
-             [The benches' page](../tests/BENCHES.md) explains each bench.\n\n{}",
+             `cargo xtask bench` measures everything and writes this page; `cargo xtask bench NAME` measures one section.\n\n{}",
             self.sections()
         );
         let page = format!("{}\n", page.trim_end());
@@ -173,8 +192,8 @@ impl Row {
 }
 
 /// The names of the benches, in the page's order.
-fn benches() -> impl Iterator<Item = &'static str> {
-    let together = PROMISES.chunk_by(|one, next| one.bench == next.bench);
+fn benches(promises: &[Promise]) -> impl Iterator<Item = &'static str> {
+    let together = promises.chunk_by(|one, next| one.bench == next.bench);
     together.filter_map(|promises| Some(promises.first()?.bench))
 }
 
@@ -208,15 +227,18 @@ mod tests {
 
     #[test]
     fn a_figure_is_held_to_its_promise_and_a_missing_one_is_said_to_be_missing() {
-        let page = Page::of(&[
-            json!({"bench": "scale", "ratio": 1.95}),
-            json!({"bench": "witness", "ratio": 1.5}),
-        ]);
+        let page = Page::of(
+            PROMISES,
+            &[
+                json!({"bench": "scale", "ratio": 1.95}),
+                json!({"bench": "witness", "ratio": 1.5}),
+            ],
+        );
         let table = page.table();
         let row = |bench: &str| {
             let line = table
                 .lines()
-                .find(|line| line.contains(&format!("bench {bench}`")));
+                .find(|line| line.contains(&format!("`{bench}`")));
             line.unwrap_or_default().to_owned()
         };
         assert!(
@@ -225,30 +247,33 @@ mod tests {
             row("scale")
         );
         assert!(row("witness").ends_with("| 1.500 | at most 1.3 | no |"));
-        assert!(row("throughput").ends_with("| – | at least 1 | not measured |"));
+        assert!(row("failover").ends_with("| – | at most 2 | not measured |"));
     }
 
     #[test]
     fn each_bench_has_the_section_that_its_figures_link_to() {
         let methods = include_str!("../../../../../tests/BENCHES.md");
-        for bench in benches() {
+        for bench in benches(PROMISES).chain(benches(LEAD)) {
             assert!(methods.contains(&format!("\n## {bench}\n")), "{bench}");
         }
     }
 
     #[test]
     fn each_bench_has_one_section_which_says_when_it_was_measured_and_how() {
-        let page = Page::of(&[
-            json!({"bench": "scale", "ratio": 1.95, "date": "2026-11-24", "commit": "0123abcd"}),
-            json!({"bench": "failover", "median_s": 1.6}),
-        ]);
+        let page = Page::of(
+            PROMISES,
+            &[
+                json!({"bench": "scale", "ratio": 1.95, "date": "2026-11-24", "commit": "0123abcd"}),
+                json!({"bench": "failover", "median_s": 1.6}),
+            ],
+        );
         let sections = page.sections();
-        assert!(sections.contains("## scale\n\n`cargo xtask bench scale` ([method]("));
-        assert!(sections.contains("#scale)). Measured on 2026-11-24 at 0123abcd.\n"));
+        assert!(sections.contains("## scale\n\n[Method]("));
+        assert!(sections.contains("#scale). Measured on 2026-11-24 at 0123abcd.\n"));
         assert!(sections.contains("| 1.950 | alternating | at least 1.9 | yes |"));
-        assert!(sections.contains("#failover)). Measured before dates"));
-        assert!(sections.contains("#witness)). Not measured."));
-        let mut names: Vec<_> = benches().collect();
+        assert!(sections.contains("#failover). Measured before dates"));
+        assert!(sections.contains("#witness). Not measured."));
+        let mut names: Vec<_> = benches(PROMISES).collect();
         let count = names.len();
         assert_eq!(sections.matches("\n| figure |").count(), count);
         names.sort_unstable();

@@ -5,13 +5,16 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The page and its chart, relative to the workspace.
 const PAGE: &str = "docs/benchmarks.md";
 const CHART: &str = "docs/benchmarks.svg";
 
-/// The page's last section has the figures of `tests/large`, which runs apart from this bench.
+/// The sections from this one on have figures of other benches too.
+const TARGETS: &str = "\n## Targets\n";
+
+/// It follows the targets, and is written by hand.
 const LARGE: &str = "\n## Large circuits\n";
 
 /// Each prover's key in a row, its name, and its colour.
@@ -208,7 +211,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          - A time is a median, and ± is the farthest run. A time without ± is one run. Memory is the process's peak, with tables.\n\
          - Our masks are made during the proof here. An idle worker makes them ahead.\n\n\
          `cargo xtask bench prove` measures all of this and writes this page; [the method](../tests/BENCHES.md#prove) describes the circuits.\n\
-         See also [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
+         See also [our targets](#targets), [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
          ## On one thread\n\n{one_thread}\n\
          ## On many cores (calculated)\n\n[Replayed](../tests/BENCHES.md#prove) from the times of a proof's jobs. \
          Work and critical path are those of the cut for 64 cores.\n\n{many_cores}\n\
@@ -290,18 +293,78 @@ pub(super) fn write(workspace: &Path, line: &Value) -> anyhow::Result<()> {
         .as_array()
         .context("the bench's result has no rows")?;
     let old = fs::read_to_string(workspace.join(PAGE)).unwrap_or_default();
-    let large = old.find(LARGE).map_or("", |at| &old[at..]);
-    for (path, text) in [(PAGE, page(line, rows) + large), (CHART, chart(rows))] {
+    let rest = old.find(TARGETS).map_or("", |at| &old[at..]);
+    for (path, text) in [(PAGE, page(line, rows) + rest), (CHART, chart(rows))] {
         fs::write(workspace.join(path), text).with_context(|| format!("could not write {path}"))?;
     }
     Ok(())
 }
 
+/// Replaces the text of the page's section with the targets.
+pub(super) fn write_targets(workspace: &Path, text: &str) -> anyhow::Result<()> {
+    let old = fs::read_to_string(workspace.join(PAGE))?;
+    let (start, end) = (old.find(TARGETS).zip(old.find(LARGE)))
+        .with_context(|| format!("{PAGE} lacks the heading {TARGETS:?} or {LARGE:?}"))?;
+    let new = format!("{}{TARGETS}\n{text}{}", &old[..start], &old[end..]);
+    fs::write(workspace.join(PAGE), new).with_context(|| format!("could not write {PAGE}"))
+}
+
+/// Adds the figures that have a target. Each is the worst or the mean of some rows.
+pub(super) fn with_summary(mut line: Value) -> Value {
+    let rows = line["rows"].as_array().map_or(&[][..], Vec::as_slice);
+    let of =
+        |figure: &dyn Fn(&Value) -> Option<f64>| Vec::from_iter(rows.iter().filter_map(figure));
+    let alone = |row: &Value, side: &str| middle(&row[side]["one_thread_s"]);
+    let speed_up = |cores: &str, names: [&str; 2]| {
+        let speed_ups = of(&|row| {
+            let time = middle(&row["forecast"][cores]["time_s"])?;
+            let is_named = names.contains(&row["name"].as_str()?);
+            is_named.then_some(alone(row, "Aureole")? / time)
+        });
+        speed_ups.into_iter().reduce(f64::min)
+    };
+    let highest = |figures: Vec<f64>| figures.into_iter().reduce(f64::max);
+    let over_zakura = |side| of(&|row| Some(alone(row, side)? / alone(row, "Zakura")?));
+    let vector = over_zakura("Aureole");
+    line["summary"] = json!({
+        "on_16": speed_up("16", ["merkle-32", "action"]),
+        "on_64": speed_up("64", ["sha256", "hashes-18"]),
+        "scalar": highest(over_zakura("Scalar")),
+        "one_thread": vector.iter().product::<f64>().powf(1.0 / vector.len() as f64),
+        "over_least": highest(of(&|row| Some(alone(row, "Aureole")? / row["Aureole"]["least_s"].as_f64()?))),
+        "kzg_memory": highest(of(&|row| {
+            let [ours, stock] = ["Aureole", "Stock"].map(|side| row[side]["mib"].as_f64());
+            (row["backend"] != "halo2-ipa").then_some(ours? / stock?)
+        })),
+    });
+    line
+}
+
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    #[test]
+    fn a_target_is_held_against_the_worst_of_its_circuits() {
+        let row = |name: &str, ours: f64, on_16: f64| {
+            json!({
+                "name": name, "backend": "halo2-ipa", "forecast": {"16": {"time_s": [on_16]}},
+                "Aureole": {"one_thread_s": [ours], "least_s": 0.5, "mib": 9.0},
+                "Scalar": {"one_thread_s": [2.0 * ours]},
+                "Zakura": {"one_thread_s": [8.0]},
+                "Stock": {"mib": 1.0},
+            })
+        };
+        let rows = [
+            row("merkle-32", 1.0, 0.125),
+            row("action", 4.0, 1.0),
+            row("wide", 2.0, 2.0),
+        ];
+        let expected = json!({
+            "on_16": 4.0, "on_64": null, "scalar": 1.0, "one_thread": 0.25, "over_least": 8.0, "kzg_memory": null,
+        });
+        assert_eq!(with_summary(json!({"rows": rows}))["summary"], expected);
+    }
 
     #[test]
     fn our_time_is_compared_with_the_fastest_peer_that_was_measured() {

@@ -24,7 +24,7 @@ pub(super) enum Way {
 
 /// A figure that a bench prints, with its target.
 #[derive(Debug)]
-pub(super) struct Promise {
+pub(crate) struct Promise {
     /// The name of the bench, as its line says.
     pub(super) bench: &'static str,
     /// The figure's place in that line, as a JSON pointer (RFC 6901).
@@ -50,8 +50,75 @@ const fn promise(
     }
 }
 
-/// In the order of the page. The figures of a bench must follow each other.
-pub(super) const PROMISES: &[Promise] = &[
+/// The targets for our lead over other provers.
+pub(crate) const LEAD: &[Promise] = &[
+    promise(
+        "prove",
+        "/summary/on_16",
+        "calculated speed-up on 16 cores; lowest of the Merkle path of 32 and the Action",
+        Way::Derived,
+        Target::AtLeast(8.0),
+    ),
+    promise(
+        "prove",
+        "/summary/on_64",
+        "calculated speed-up on 64 cores; lowest at k = 17 and 18",
+        Way::Derived,
+        Target::AtLeast(35.0),
+    ),
+    promise(
+        "prove",
+        "/summary/scalar",
+        "one thread without AVX2 / Zakura; highest of six",
+        Way::Turns,
+        Target::AtMost(0.9),
+    ),
+    promise(
+        "prove",
+        "/summary/one_thread",
+        "one thread / Zakura; geometric mean of six",
+        Way::Turns,
+        Target::AtMost(0.45),
+    ),
+    promise(
+        "prove",
+        "/summary/over_least",
+        "one thread / the least time of its multiplications; highest of nine",
+        Way::Derived,
+        Target::AtMost(1.7),
+    ),
+    promise(
+        "prove",
+        "/summary/kzg_memory",
+        "peak memory with tables / `halo2-axiom`; highest of three",
+        Way::After,
+        Target::AtMost(1.2),
+    ),
+    promise(
+        "throughput",
+        "/over_best",
+        "proofs per second of a default node / Zakura in its faster arrangement",
+        Way::Turns,
+        Target::AtLeast(1.45),
+    ),
+    promise(
+        "delegation",
+        "/ratio",
+        "a node's processor time / `voting-circuits` on Zakura, each with the witness",
+        Way::Turns,
+        Target::AtMost(0.75),
+    ),
+    promise(
+        "keys",
+        "/ratio",
+        "parameters and keys at k = 20 over Pasta on a new node / stock",
+        Way::After,
+        Target::AtMost(1.0),
+    ),
+];
+
+/// In the order of the platform's page. The figures of a bench must follow each other.
+pub(crate) const PROMISES: &[Promise] = &[
     promise(
         "overhead",
         "/ratio",
@@ -86,13 +153,6 @@ pub(super) const PROMISES: &[Promise] = &[
         "share of the witness in the time for witness, values and proof",
         Way::After,
         Target::AtMost(0.03),
-    ),
-    promise(
-        "throughput",
-        "/over_best",
-        "proofs per second of a default node / Zakura in its faster arrangement",
-        Way::Turns,
-        Target::AtLeast(1.0),
     ),
     promise(
         "throughput",
