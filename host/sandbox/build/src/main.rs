@@ -37,8 +37,10 @@ fn main() -> anyhow::Result<()> {
         match what.as_str() {
             "first-party" => first_party(&workspace)?,
             "fixtures" => fixtures(&workspace, &[])?,
-            "short" => for_short_tests(&workspace)?,
-            "committed" => copy_committed(&workspace)?,
+            "short" => {
+                with_committed(&workspace, &[&OF_AXIOM[..], &["aureole-circuits"]].concat())?
+            }
+            "benches" => with_committed(&workspace, &OF_AXIOM)?,
             "bundle" => bundle(&workspace)?,
             "zkir" => eprintln!(
                 "    {}",
@@ -46,7 +48,7 @@ fn main() -> anyhow::Result<()> {
             ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, short, committed, bundle, zkir or lower"
+                "unknown argument `{what}`: give first-party, fixtures, short, benches, bundle, zkir or lower"
             ),
         }
     }
@@ -81,23 +83,17 @@ fn fixtures(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
     )
 }
 
-/// The fixtures that only the tests of `tests/long.txt` need.
-const FOR_LONG_TESTS: [&str; 5] = [
+/// The fixtures for halo2-axiom, which take minutes to compile. Only the tests of `tests/long.txt` need them.
+const OF_AXIOM: [&str; 4] = [
     "aureole-base",
-    "aureole-circuits",
     "aureole-memory",
     "aureole-power",
     "aureole-shuffle",
 ];
 
-/// Provides what all but the long tests need: the smaller fixtures, and the first-party plugins as they are committed.
-fn for_short_tests(workspace: &Path) -> anyhow::Result<()> {
-    fixtures(workspace, &FOR_LONG_TESTS)?;
-    copy_committed(workspace)
-}
-
-/// Provides the first-party plugins without compiling those in Rust.
-fn copy_committed(workspace: &Path) -> anyhow::Result<()> {
+/// Provides some of the fixtures, and the first-party plugins as they are committed.
+fn with_committed(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
+    fixtures(workspace, without)?;
     for (committed, copy) in bundled(workspace)? {
         fs::copy(&committed, copy)
             .with_context(|| format!("could not copy {}", committed.display()))?;

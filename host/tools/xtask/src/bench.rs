@@ -274,11 +274,7 @@ fn build(workspace: &Path) -> anyhow::Result<()> {
     }
     shell::run(&mut cargo)?;
     let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
-    shell::run(
-        plugins
-            .args(["fixtures", "committed"])
-            .current_dir(workspace),
-    )
+    shell::run(plugins.arg("benches").current_dir(workspace))
 }
 
 /// Runs one bench, and returns its figures.

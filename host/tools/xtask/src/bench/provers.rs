@@ -39,6 +39,13 @@ fn middle(times: &Value) -> Option<f64> {
     median(times).map(|(median, _)| median)
 }
 
+/// Our fastest proof on one thread over the least time of its multiplications, which is of their fastest run too.
+fn over_least(row: &Value) -> Option<f64> {
+    let times = row["Aureole"]["one_thread_s"].as_array()?.iter();
+    let fastest = times.filter_map(Value::as_f64).reduce(f64::min)?;
+    Some(fastest / row["Aureole"]["least_s"].as_f64()?)
+}
+
 fn over(a: Option<f64>, b: Option<f64>) -> String {
     a.zip(b)
         .map_or_else(|| "–".to_owned(), |(a, b)| format!("{:.2}", a / b))
@@ -178,14 +185,14 @@ fn page(line: &Value, rows: &[Value]) -> String {
         },
     );
     let limit = table(
-        "multiplications, millions | their least time, s | one thread / that time",
+        "multiplications, millions | their least time, s | fastest run on one thread / that time",
         &|row| {
             let ours = &row["Aureole"];
             format!(
                 "{} | {} | {}",
                 rounded(ours["multiplications"].as_f64().unwrap_or_default() / 1e6),
                 number(&ours["least_s"]),
-                over(middle(&ours["one_thread_s"]), ours["least_s"].as_f64())
+                over(over_least(row), Some(1.0))
             )
         },
     );
@@ -331,7 +338,7 @@ pub(super) fn with_summary(mut line: Value) -> Value {
         "on_64": speed_up("64", ["sha256", "hashes-18"]),
         "scalar": highest(over_zakura("Scalar")),
         "one_thread": vector.iter().product::<f64>().powf(1.0 / vector.len() as f64),
-        "over_least": highest(of(&|row| Some(alone(row, "Aureole")? / row["Aureole"]["least_s"].as_f64()?))),
+        "over_least": highest(of(&over_least)),
         "kzg_memory": highest(of(&|row| {
             let [ours, stock] = ["Aureole", "Stock"].map(|side| row[side]["mib"].as_f64());
             (row["backend"] != "halo2-ipa").then_some(ours? / stock?)
