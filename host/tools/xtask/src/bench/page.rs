@@ -46,13 +46,12 @@ pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
 
 /// Prints the stored results, and writes them to both pages.
 pub(super) fn write(workspace: &Path) -> anyhow::Result<()> {
-    let (platform, lead) = (
-        Page::kept(PROMISES, workspace)?,
-        Page::kept(LEAD, workspace)?,
-    );
-    println!("\n{}\n{}", platform.table(), lead.table());
-    platform.write(workspace)?;
-    provers::write_targets(workspace, &lead.dated_table())
+    let lead = Page::kept(LEAD, workspace)?;
+    provers::write_targets(workspace, &lead.dated_table())?;
+    println!("\n{}", lead.table());
+    let platform = Page::kept(PROMISES, workspace)?;
+    println!("{}", platform.table());
+    platform.write(workspace)
 }
 
 // === impl Page ===
