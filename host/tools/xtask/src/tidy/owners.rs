@@ -40,7 +40,10 @@ const OWNERS: [(&str, &[&str]); 29] = [
     ("prost-reflect", &["host/cluster/gateway"]),
     ("jsonschema", &["host/cluster/desk"]),
     ("chacha20poly1305", &["host/cluster/store"]),
-    ("mimalloc", &["host/cli", "tests", "tests/peers"]),
+    (
+        "mimalloc",
+        &["host/cli", "tests", "tests/peers", "tests/voting"],
+    ),
     ("prometheus", &["host/cluster/telemetry"]),
     ("opentelemetry_sdk", &["host/cluster/telemetry"]),
     ("opentelemetry-otlp", &["host/cluster/telemetry"]),
