@@ -37,7 +37,7 @@ pub trait Scheme: Sized + 'static {
     const MIDNIGHT_ROUNDS: bool = false;
 
     /// Whether a key has no values on cosets among its tables, and at most ten copies of the generators. A proof
-    /// then takes more time and less memory. The provers of KZG that users compare with have no tables at all.
+    /// then takes more time and less memory.
     const SMALL_TABLES: bool = false;
 
     /// Proves the evaluations that the transcript has.

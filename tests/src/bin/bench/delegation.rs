@@ -62,7 +62,7 @@ pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
     Ok(json!({"bench": "delegation", "ratio": rounded(median(&ratios)?)}))
 }
 
-/// Has the peer verify a proof, or make one if there is none.
+/// Sends a proof, which the peer verifies. If the proof is empty, the peer makes one of its own.
 fn ask(peer: &mut Child, proof: &[u8]) -> anyhow::Result<()> {
     let pipes = peer.stdin.as_mut().zip(peer.stdout.as_mut());
     let (input, output) = pipes.context("the peer has no pipes")?;
