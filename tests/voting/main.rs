@@ -1,5 +1,5 @@
-//! The other side of the bench `delegation`. It answers an empty line when it has made a proof, and a proof in hex when
-//! the crate's verifier has accepted it.
+//! The other side of the bench `delegation`. For an empty line, this program makes a proof. For a proof in hex, it runs
+//! the crate's verifier. It prints an empty line after each success.
 
 #[path = "../library/voting/note.rs"]
 mod note;
