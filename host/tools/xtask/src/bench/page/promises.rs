@@ -111,7 +111,7 @@ pub(crate) const LEAD: &[Promise] = &[
     promise(
         "keys",
         "/ratio",
-        "parameters and keys at k = 20 over Pasta on a new node / stock without `glv`",
+        "parameters and keys at k = 20 over Pasta on a new node / stock",
         Way::After,
         Target::AtMost(1.0),
     ),
