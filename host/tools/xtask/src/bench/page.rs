@@ -44,14 +44,14 @@ pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
         .with_context(|| format!("could not write to {LINES}"))
 }
 
-/// Prints the stored results, and writes them to both pages.
+/// Prints the stored results, and writes them to both pages. The platform's needs none of the prover's long benches.
 pub(super) fn write(workspace: &Path) -> anyhow::Result<()> {
-    let lead = Page::kept(LEAD, workspace)?;
-    provers::write_targets(workspace, &lead.dated_table())?;
-    println!("\n{}", lead.table());
     let platform = Page::kept(PROMISES, workspace)?;
-    println!("{}", platform.table());
-    platform.write(workspace)
+    println!("\n{}", platform.table());
+    platform.write(workspace)?;
+    let lead = Page::kept(LEAD, workspace)?;
+    println!("{}", lead.table());
+    provers::write_targets(workspace, &lead.dated_table())
 }
 
 // === impl Page ===
