@@ -159,7 +159,10 @@ fn make_params() -> anyhow::Result<PathBuf> {
 
 /// Lets a new node use the machine code that other nodes under test have made of the same plugins, as the
 /// processes of one node do: compiling one takes longer than most tests.
-pub(crate) fn share_code(data_dir: &Path) -> anyhow::Result<()> {
+///
+/// # Errors
+/// If the folder has compiled code already.
+pub fn share_code(data_dir: &Path) -> anyhow::Result<()> {
     let shared = target_dir()?.join("code");
     fs::create_dir_all(data_dir)?;
     fs::DirBuilder::new()

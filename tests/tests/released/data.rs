@@ -19,6 +19,7 @@ use aureole_tests::released::{
 };
 use aureole_tests::{
     Native, Node, Options, PATIENCE, Receiver, cli, eventually, params_dir, preimage_input,
+    share_code,
 };
 use aureole_webhooks::{SigningKey, verify};
 use serde_json::{Map, Value, json};
@@ -64,6 +65,7 @@ async fn a_node_opens(release: &Path) -> anyhow::Result<()> {
     let data = node.data_dir();
     fs::remove_dir_all(&data)?;
     kept.put_back(data.parent().context("the data stand in no folder")?, None)?;
+    share_code(&data)?;
     node.restart()?;
     all_is_there(&kept, node.url()).await?;
     Ok(())
@@ -102,7 +104,8 @@ fn put_back(kept: &ReleasedData, folder: &Path, archive: &str) -> anyhow::Result
         let coordinator = coordinator?;
         let data = folder.join(coordinator.file_name()).join("data");
         fs::remove_dir_all(&data)?;
-        fs::rename(coordinator.path(), data)?;
+        fs::rename(coordinator.path(), &data)?;
+        share_code(&data)?;
     }
     fs::remove_dir_all(folder.join("cluster"))?;
     fs::rename(kept.path().join("cluster"), folder.join("cluster"))?;

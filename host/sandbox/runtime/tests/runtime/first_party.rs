@@ -1,7 +1,8 @@
 //! The platform's own plugins, as `cargo xtask plugins` built them, against the same code run
 //! natively: what the sandbox returns is, byte for byte, what the SDK records outside of it.
 
-use std::{fs, panic::catch_unwind, path::PathBuf, sync::LazyLock};
+use std::sync::{LazyLock, Mutex, PoisonError};
+use std::{collections::BTreeMap, fs, panic::catch_unwind, path::PathBuf};
 
 use aureole_both::Both;
 use aureole_lean_imt::LeanImt;
@@ -26,12 +27,17 @@ pub fn component(name: &str) -> Vec<u8> {
     })
 }
 
+/// Compiles a component once for all tests.
 pub fn load(name: &str) -> Plugin {
     // Honest work is given honest time, however busy the machine.
     static SANDBOX: LazyLock<Sandbox> = LazyLock::new(|| Sandbox::new(Limits::default()).unwrap());
-    SANDBOX
-        .load(&fixture::trusted(&component(name)).unwrap())
-        .unwrap()
+    static LOADED: Mutex<BTreeMap<String, Plugin>> = Mutex::new(BTreeMap::new());
+    let mut loaded = LOADED.lock().unwrap_or_else(PoisonError::into_inner);
+    let plugin = loaded.entry(name.to_owned()).or_insert_with(|| {
+        let component = fixture::trusted(&component(name)).unwrap();
+        SANDBOX.load(&component).unwrap()
+    });
+    plugin.clone()
 }
 
 /// Parameters of the fixture `workload`: a small circuit.
