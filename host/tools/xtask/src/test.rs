@@ -18,8 +18,8 @@ use runner::Runner;
 /// How many tests run at a time, unless the caller's environment says it.
 const THREADS: &str = "RUST_TEST_THREADS";
 
-/// For a run with the long tests, whose simulations spend minutes in the ledger.
-const FAST_LEDGER: &str = "--config=profile.dev.package.aureole-ledger.opt-level=1";
+/// What only the long tests need.
+const FOR_LONG: [Need; 2] = [Need::Container, Need::Schemathesis];
 
 /// Makes cargo build the benches and the other programs of `tests/src/bin`, which no test starts.
 pub(crate) const PROGRAMS: &str = "--features=aureole-tests/programs";
@@ -51,22 +51,18 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let without_long = runs_all && !options.all;
     // Which tools the chosen tests need shows when they run, so the runner installs those.
     let runner = Runner::new(!runs_all, without_long)?;
-    let cargo = |verb: &str| {
-        let mut cargo = shell::cargo(workspace);
-        cargo.arg(verb).args(options.all.then_some(FAST_LEDGER));
-        cargo
-    };
     // Tools are fetched while the processors compile.
     std::thread::scope(|scope| {
         if runs_all {
             let mut needs = Need::ALL.to_vec();
-            needs.retain(|need| !(without_long && *need == Need::Container));
+            needs.retain(|need| !(without_long && FOR_LONG.contains(need)));
             scope.spawn(move || tools::install(&needs));
         }
-        build(workspace, without_long, || cargo("build"))
+        build(workspace, without_long)
     })?;
     let cargo_test = || {
-        let mut test = cargo("test");
+        let mut test = shell::cargo(workspace);
+        test.arg("test");
         if std::env::var_os(THREADS).is_none() {
             test.env(THREADS, threads());
         }
@@ -81,9 +77,9 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         test
     };
     let tested = if runs_all {
-        let programs = all::run(workspace, without_long, with_runner);
         // Under a runner, rustdoc would run all examples of a crate in one process.
-        programs.and(shell::run(cargo_test().arg("--doc")))
+        let mut examples = cargo_test();
+        all::run(workspace, without_long, with_runner, examples.arg("--doc"))
     } else {
         shell::step("running the tests");
         shell::run(with_runner().args(&options.arguments))
@@ -103,23 +99,21 @@ fn threads() -> String {
 
 /// Builds what tests start. The node and the plugins are built side by side, because each build has stretches
 /// in which it uses one processor.
-fn build(
-    workspace: &Path,
-    without_long: bool,
-    cargo_build: impl Fn() -> Command,
-) -> anyhow::Result<()> {
+fn build(workspace: &Path, without_long: bool) -> anyhow::Result<()> {
     shell::step("building the node and the plugins that the tests start");
+    let cargo_build = |which: &str| {
+        let mut cargo = shell::cargo(workspace);
+        shell::run(cargo.args(["build", "--workspace", which]))
+    };
     let mut plugins = Command::new(std::env::current_exe()?.with_file_name("aureole-build"));
     plugins.current_dir(workspace);
     // `cargo run` would build it with other features.
-    shell::run(cargo_build().args(["--workspace", "--bin=aureole-build"]))?;
+    cargo_build("--bin=aureole-build")?;
     let which: &[&str] = match without_long {
         true => &["short"],
         false => &["first-party", "fixtures"],
     };
-    shell::run_beside(plugins.args(which), || {
-        shell::run(cargo_build().args(["--workspace", "--bins"]))
-    })
+    shell::run_beside(plugins.args(which), || cargo_build("--bins"))
 }
 
 /// Builds plugins of this repository: the `first-party` ones into `target/plugins`, the `fixtures` that only

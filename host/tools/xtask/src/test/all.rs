@@ -1,7 +1,8 @@
 //! Runs every test of the workspace, in an order that keeps the processors busy.
 //!
 //! Tests of whole nodes mostly wait for elections, leases and disks. They run first. With the time that
-//! they leave, the other tests are compiled, and then those that only compute are run. Examples are not compiled: clippy checks them.
+//! they leave, the other tests are compiled. Then those that only compute are run, and the examples in comments.
+//! The programs in `examples/` are not compiled: clippy checks them.
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead as _, BufReader};
@@ -31,10 +32,11 @@ const WAITING: [&str; 12] = [
 ];
 
 /// The test programs that compute for long and have no time limits, so any share of a processor suits them.
-const COMPUTING: [&str; 10] = [
+const COMPUTING: [&str; 11] = [
     "backend",
     "conformance",
     "kernels",
+    "ledger",
     "params",
     "patch",
     "prover",
@@ -49,15 +51,17 @@ struct Stages {
     waiting: Command,
     /// Compiles the programs of the next two.
     compile: Command,
-    computing: Command,
     others: Command,
+    computing: Command,
+    examples: Command,
 }
 
-/// Runs all test programs with commands from `cargo_test`. A failure does not stop the tests after it.
+/// Runs all test programs with commands from `cargo_test`, and `examples`. A failure does not stop the tests after it.
 pub(super) fn run(
     workspace: &Path,
     without_long: bool,
     cargo_test: impl Fn() -> Command,
+    examples: &Command,
 ) -> anyhow::Result<()> {
     let mut metadata = shell::cargo(workspace);
     metadata.args(["metadata", "--no-deps", "--format-version", "1"]);
@@ -84,8 +88,9 @@ pub(super) fn run(
     let stages = Stages {
         waiting,
         compile: with_low_priority(&compile),
-        computing: with_low_priority(&computing),
         others: rest,
+        computing: with_low_priority(&computing),
+        examples: with_low_priority(examples),
     };
     stages.run()
 }
@@ -126,7 +131,7 @@ impl Stages {
                 // The compiler's errors are left to the commands that run what it compiles.
                 self.compile.stderr(Stdio::null()).status()?;
                 drop(compiled);
-                self.computing.output()
+                io::Result::Ok([self.computing.output()?, self.examples.output()?])
             });
             io::copy(&mut output, &mut io::stdout())?;
             let waiting = waiting.wait()?;
@@ -137,9 +142,13 @@ impl Stages {
             shell::step("waiting for the tests that compute");
             let computing = computing.join().map_err(|_| anyhow!("a thread panicked"))?;
             let computing = computing.context("could not start `nice`")?;
-            io::copy(&mut &*computing.stdout, &mut io::stdout())?;
-            io::copy(&mut &*computing.stderr, &mut io::stderr())?;
-            for status in [waiting, others, computing.status] {
+            let mut statuses = vec![waiting, others];
+            for output in computing {
+                io::copy(&mut &*output.stdout, &mut io::stdout())?;
+                io::copy(&mut &*output.stderr, &mut io::stderr())?;
+                statuses.push(output.status);
+            }
+            for status in statuses {
                 ensure!(status.success(), "`cargo test` ended with {status}");
             }
             Ok(())
@@ -195,17 +204,18 @@ mod tests {
 
     #[test]
     fn a_failure_in_any_stage_of_tests_fails_the_run() {
-        let run = |[waiting, computing, others]: [&str; 3]| {
+        let run = |[waiting, others, computing, examples]: [&str; 4]| {
             let stages = Stages {
                 waiting: script(waiting),
                 compile: with_low_priority(&script("true")),
-                computing: with_low_priority(&script(computing)),
                 others: script(others),
+                computing: with_low_priority(&script(computing)),
+                examples: with_low_priority(&script(examples)),
             };
             stages.run()
         };
-        assert!(run(["true"; 3]).is_ok());
-        for stage in 0..3 {
+        assert!(run(["true"; 4]).is_ok());
+        for stage in 0..4 {
             let scripts =
                 std::array::from_fn(|index| if index == stage { "exit 101" } else { "true" });
             assert!(run(scripts).is_err());
