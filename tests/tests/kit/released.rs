@@ -15,16 +15,17 @@ fn a_plugin_is_built_and_proved_with_the_sdk_that_the_program_carries() -> anyho
 
     // In the target folder that the tests share cargo may have the checkout's SDK ready, and would
     // take it. One of another version it has to compile from what was written.
+    let other = concat!("version = \"", env!("CARGO_PKG_VERSION"), "+carried\"");
     author.edit(
         "circles/.aureole-sdk/Cargo.toml",
         concat!("version = \"", env!("CARGO_PKG_VERSION"), "+circles\""),
-        "version = \"0.0.0\"",
+        other,
     )?;
     let said = author.run(&["plugin", "test", "circles"])?.text()?;
     assert!(said.contains("6 of 6 examples as expected"), "{said}");
     let lock = std::fs::read_to_string(author.path().join("circles/Cargo.lock"))?;
     assert!(
-        lock.contains("name = \"aureole-sdk\"\nversion = \"0.0.0\""),
+        lock.contains(&format!("name = \"aureole-sdk\"\n{other}")),
         "the plugin was built with another SDK"
     );
     Ok(())
