@@ -32,11 +32,10 @@ const WAITING: [&str; 12] = [
 ];
 
 /// The test programs that compute for long and have no time limits, so any share of a processor suits them.
-const COMPUTING: [&str; 11] = [
+const COMPUTING: [&str; 10] = [
     "backend",
     "conformance",
     "kernels",
-    "ledger",
     "params",
     "patch",
     "prover",
