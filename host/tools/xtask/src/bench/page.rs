@@ -44,7 +44,8 @@ pub(super) fn keep(workspace: &Path, line: &Value) -> anyhow::Result<()> {
         .with_context(|| format!("could not write to {LINES}"))
 }
 
-/// Prints the stored results, and writes them to both pages. The platform's needs none of the prover's long benches.
+/// Prints the stored results, and writes them to both pages. The platform's page is written first, because the
+/// prover's needs benches that take much longer.
 pub(super) fn write(workspace: &Path) -> anyhow::Result<()> {
     let platform = Page::kept(PROMISES, workspace)?;
     println!("\n{}", platform.table());
