@@ -1,5 +1,8 @@
 //! Compiles a circuit's gates, lookups and permutation to programs over columns.
 
+mod polynomials;
+mod sum;
+
 use std::collections::BTreeMap;
 
 use aureole_ir::{
@@ -7,6 +10,7 @@ use aureole_ir::{
 };
 use aureole_kernels::{Node, Program, ProgramBuilder, ScalarField};
 
+use self::{polynomials::Polynomials, sum::Sum};
 use crate::{Selectors, parts::Parts, slots::Slots};
 
 /// The places of the protocol's challenges among a program's parameters. The circuit's own challenges follow.
@@ -37,31 +41,68 @@ struct Compiler<'a, F> {
     system: &'a ConstraintSystem,
     selectors: &'a Selectors,
     slots: &'a Slots,
+    polynomials: &'a Polynomials<'a>,
+    is_shared: &'a [bool],
     builder: ProgramBuilder<F>,
     built: Vec<Option<Node>>,
+    /// The sum of the degrees that may still be tried in a shorter form. It bounds the time and the nodes for that.
+    degrees_left: usize,
 }
 
 /// A constraint as `switch * body`. Constraints with the same switch are added first, and multiplied by it once.
+type Constraint = (Switch, Body);
+
+/// A column, or one of the [selectors](crate::selectors::SelectorColumn) that share it.
 #[derive(Clone, Copy)]
-enum Constraint {
-    /// One of the circuit's. Its body is built when its switch's turn comes, which keeps few values alive.
-    Gate(NodeIndex),
-    Body(Node),
+struct Switch {
+    column: Node,
+    root: u64,
+    sharers: u64,
 }
 
-/// A constraint with its part and its switch.
-type Placed = (usize, (Node, Constraint));
+/// Those of the circuit are built when their switch's turn comes, which keeps few values alive.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Body {
+    Expression(NodeIndex),
+    /// An expression without the switch among its factors.
+    WithoutSwitch(NodeIndex),
+    Built(Node),
+}
+
+/// A constraint with its part.
+type Placed = (usize, Constraint);
+
+impl From<Node> for Switch {
+    fn from(column: Node) -> Self {
+        Self {
+            column,
+            root: 1,
+            sharers: 1,
+        }
+    }
+}
+
+/// Which of the circuit's challenges a constant stands for.
+fn challenge_of(circuit: &CheckedCircuit, value: &FieldElement) -> Option<usize> {
+    let challenge = Phases::placeholder_of(value).map(usize::from);
+    challenge.filter(|index| *index < circuit.circuit().phases().challenges().len())
+}
 
 impl<F: ScalarField> Programs<F> {
     pub(crate) fn new(circuit: &CheckedCircuit, selectors: &Selectors, slots: &Slots) -> Self {
         let system = &circuit.circuit().constraint_system;
+        let (polynomials, is_shared) =
+            (Polynomials::new(circuit), sum::shared(&system.expressions));
         let compiler = || Compiler {
             circuit,
             system,
             selectors,
             slots,
+            polynomials: &polynomials,
+            is_shared: &is_shared,
             builder: ProgramBuilder::default(),
             built: vec![None; system.expressions.len()],
+            degrees_left: system.expressions.len() / 2,
         };
         let compile = |outputs: &dyn Fn(&mut Compiler<'_, F>) -> [Node; 2]| {
             let mut compiler = compiler();
@@ -97,12 +138,8 @@ impl<F: ScalarField> Compiler<'_, F> {
         let mut constraints = Vec::new();
         let gates = self.circuit.circuit().plain_gates();
         for constraint in gates.iter().flat_map(|gate| &gate.constraints) {
-            let switch = match self.switch(constraint.expression) {
-                Some(switch) => self.expression(switch),
-                None => self.builder.constant(F::ONE),
-            };
             let part = parts.of_expression(constraint.expression);
-            constraints.push((part, (switch, Constraint::Gate(constraint.expression))));
+            constraints.push((part, self.split(constraint.expression)));
         }
         self.permutation_constraints(&parts, &mut constraints);
         for (index, lookup) in system.lookups.iter().enumerate() {
@@ -116,48 +153,41 @@ impl<F: ScalarField> Compiler<'_, F> {
 
         // The verifier folds the constraints by Horner's rule, so the last one has the weight one.
         let (count, y) = (constraints.len(), self.builder.parameter(Y));
-        let mut by_part: BTreeMap<usize, BTreeMap<Node, Vec<_>>> = BTreeMap::new();
-        let mut weight = self.builder.constant(F::ONE);
-        for (part, (switch, constraint)) in constraints.into_iter().rev() {
-            let by_switch = by_part.entry(part).or_default();
-            by_switch
-                .entry(switch)
-                .or_default()
-                .push((weight, constraint));
-            weight = self.builder.mul(weight, y);
+        let mut by_part: BTreeMap<usize, Sum> = BTreeMap::new();
+        let mut powers = vec![self.builder.constant(F::ONE)];
+        for (power, (part, (switch, body))) in constraints.into_iter().rev().enumerate() {
+            by_part.entry(part).or_default().push(switch, power, body);
+            powers.push(self.builder.mul(powers[power], y));
         }
-        let programs = by_part.into_values().map(|by_switch| self.part(by_switch));
+        let programs = by_part.into_values().map(|sum| {
+            let sum = self.sum(sum, &powers);
+            self.builder.compile(&[sum])
+        });
         (programs.collect(), count)
     }
 
-    /// Compiles the sum of some constraints, each times its weight.
-    fn part(&mut self, by_switch: BTreeMap<Node, Vec<(Node, Constraint)>>) -> Program<F> {
-        let term = |this: &mut Self, (weight, constraint): &(Node, Constraint)| match *constraint {
-            Constraint::Gate(root) => (*weight, this.without_switch(root)),
-            Constraint::Body(body) => (*weight, body),
+    /// One of the circuit's constraints.
+    fn split(&mut self, root: NodeIndex) -> Constraint {
+        let Some(switch) = self.switch(root) else {
+            return (self.builder.constant(F::ONE).into(), Body::Expression(root));
         };
-        let groups: Vec<_> = by_switch.into_iter().collect();
-        let sum = self.sum_of_products(&groups, |this, (switch, constraints)| {
-            (*switch, this.sum_of_products(constraints, term))
-        });
-        self.builder.compile(&[sum])
+        let body = match self.system.expressions[root as usize] {
+            Expression::Product(a, b) if a == switch => Body::Expression(b),
+            Expression::Product(a, b) if b == switch => Body::Expression(a),
+            _ => Body::WithoutSwitch(root),
+        };
+        match self.system.expressions[switch as usize] {
+            Expression::Selector(selector) => (self.place(selector), body),
+            _ => (self.expression(switch).into(), body),
+        }
     }
 
-    /// Adds the products in pairs, because a pair shares a reduction.
-    fn sum_of_products<T>(
-        &mut self,
-        terms: &[T],
-        factors: impl Fn(&mut Self, &T) -> (Node, Node),
-    ) -> Node {
-        let zero = self.builder.constant(F::ZERO);
-        terms.chunks(2).fold(zero, |sum, pair| {
-            let pair = pair.iter().fold(zero, |pair, term| {
-                let (a, b) = factors(self, term);
-                let product = self.builder.mul(a, b);
-                self.builder.add(pair, product)
-            });
-            self.builder.add(sum, pair)
-        })
+    fn body(&mut self, body: Body) -> Node {
+        match body {
+            Body::Expression(node) => self.expression(node),
+            Body::WithoutSwitch(node) => self.without_switch(node),
+            Body::Built(node) => node,
+        }
     }
 
     /// A selector or fixed column that is a factor of the expression.
@@ -188,7 +218,7 @@ impl<F: ScalarField> Compiler<'_, F> {
 
     /// The circuit's check bounds the depth of this recursion.
     fn expression(&mut self, index: NodeIndex) -> Node {
-        if let Some(node) = self.built[index as usize] {
+        if let Some(node) = self.built[index as usize].or_else(|| self.shortened(index)) {
             return node;
         }
         let (system, slots) = (self.system, self.slots);
@@ -233,19 +263,39 @@ impl<F: ScalarField> Compiler<'_, F> {
         node
     }
 
+    /// A polynomial in one value, if it has a form with fewer multiplications.
+    #[inline(never)]
+    fn shortened(&mut self, index: NodeIndex) -> Option<Node> {
+        let form = self.polynomials.long(index)?;
+        self.degrees_left = self.degrees_left.checked_sub(form.degree.into())?;
+        let x = self.expression(form.variable?);
+        let coefficients = self.polynomials.coefficients(index);
+        let (node, products) = polynomials::evaluate(&mut self.builder, &coefficients, x);
+        self.built[index as usize] = (products < form.products).then_some(node);
+        self.built[index as usize]
+    }
+
     fn constant(&mut self, value: FieldElement) -> Node {
-        let challenge = Phases::placeholder_of(&value).map(usize::from);
-        match challenge.filter(|index| *index < self.circuit.circuit().phases().challenges().len())
-        {
+        match challenge_of(self.circuit, &value) {
             Some(challenge) => self.builder.parameter(CIRCUIT_CHALLENGES + challenge),
             None => self.builder.constant(F::from_integer(value.to_limbs())),
         }
     }
 
+    fn place(&mut self, selector: u32) -> Switch {
+        let place = self.selectors.get(selector);
+        let column = self.system.fixed_columns as usize + place.column;
+        Switch {
+            column: self.builder.cell(column, 0),
+            root: place.root,
+            sharers: place.sharers,
+        }
+    }
+
     /// The factors below the selector's root times those above it: selectors of one column share both products.
     fn selector(&mut self, selector: u32) -> Node {
-        let (place, builder) = (self.selectors.get(selector), &mut self.builder);
-        let q = builder.cell(self.system.fixed_columns as usize + place.column, 0);
+        let place = self.place(selector);
+        let (q, builder) = (place.column, &mut self.builder);
         let one = builder.constant(F::ONE);
         let mut times_root = |product: Node, root: u64| {
             let root = builder.constant(F::from(root));
@@ -318,7 +368,7 @@ impl<F: ScalarField> Compiler<'_, F> {
     }
 
     /// `compressed - (1 - selector) * trash`, on all rows.
-    fn trash_constraint(&mut self, slot: usize, trash: &Trash) -> (Node, Constraint) {
+    fn trash_constraint(&mut self, slot: usize, trash: &Trash) -> Constraint {
         let (compressed, selector) = (
             self.compressed_trash(trash),
             self.expression(trash.selector),
@@ -327,7 +377,10 @@ impl<F: ScalarField> Compiler<'_, F> {
         let (one, column) = (builder.constant(F::ONE), builder.cell(slot, 0));
         let is_off = builder.sub(one, selector);
         let thrown_away = builder.mul(is_off, column);
-        (one, Constraint::Body(builder.sub(compressed, thrown_away)))
+        (
+            one.into(),
+            Body::Built(builder.sub(compressed, thrown_away)),
+        )
     }
 
     /// `(input + beta) * (table + gamma)`, of the compressed columns and of the permuted ones.
@@ -342,28 +395,24 @@ impl<F: ScalarField> Compiler<'_, F> {
     }
 
     /// A constraint on the rows where an indicator is one.
-    fn on(&mut self, indicator: usize, body: Node) -> (Node, Constraint) {
-        (self.builder.cell(indicator, 0), Constraint::Body(body))
+    fn on(&mut self, indicator: usize, body: Node) -> Constraint {
+        (self.builder.cell(indicator, 0).into(), Body::Built(body))
     }
 
-    fn starts_at_one(&mut self, product: usize) -> (Node, Constraint) {
+    fn starts_at_one(&mut self, product: usize) -> Constraint {
         let (one, z) = (self.builder.constant(F::ONE), self.builder.cell(product, 0));
         let body = self.builder.sub(one, z);
         self.on(self.slots.first_row, body)
     }
 
-    fn ends_at_zero_or_one(&mut self, product: usize) -> (Node, Constraint) {
+    fn ends_at_zero_or_one(&mut self, product: usize) -> Constraint {
         let z = self.builder.cell(product, 0);
         let squared = self.builder.mul(z, z);
         let body = self.builder.sub(squared, z);
         self.on(self.slots.last_row, body)
     }
 
-    fn steps_by(
-        &mut self,
-        product: usize,
-        [numerator, denominator]: [Node; 2],
-    ) -> (Node, Constraint) {
+    fn steps_by(&mut self, product: usize, [numerator, denominator]: [Node; 2]) -> Constraint {
         let builder = &mut self.builder;
         let (z, next) = (builder.cell(product, 0), builder.cell(product, 1));
         // A product of its own keeps the negation, so that both products share a reduction.
@@ -405,7 +454,7 @@ impl<F: ScalarField> Compiler<'_, F> {
         }
     }
 
-    fn lookup_constraints(&mut self, lookup: usize) -> [(Node, Constraint); 5] {
+    fn lookup_constraints(&mut self, lookup: usize) -> [Constraint; 5] {
         let ([input, table, product], factors) =
             (self.slots.lookup(lookup), self.lookup_factors(lookup));
         let builder = &mut self.builder;
