@@ -40,6 +40,12 @@ pub trait Coordinate:
     #[must_use]
     fn times_itself(self) -> Self;
 
+    /// The product of two elements in Montgomery form.
+    #[must_use]
+    fn words_product(a: &Self::Words, b: &Self::Words) -> Self::Words {
+        (Self::from_words(*a) * Self::from_words(*b)).words()
+    }
+
     /// The inverse, unless the element is zero.
     fn reciprocal(self) -> Option<Self>;
 
@@ -85,6 +91,11 @@ impl<F: Field> Coordinate for F {
     #[inline]
     fn times_itself(self) -> Self {
         self.squared()
+    }
+
+    #[inline]
+    fn words_product(a: &Integer, b: &Integer) -> Integer {
+        F::montgomery_product(a, b)
     }
 
     fn reciprocal(self) -> Option<Self> {

@@ -46,6 +46,12 @@ pub trait Field:
     #[must_use]
     fn squared(self) -> Self;
 
+    /// The product of two elements in Montgomery form.
+    #[must_use]
+    fn montgomery_product(a: &Integer, b: &Integer) -> Integer {
+        (Self::from_montgomery(*a) * Self::from_montgomery(*b)).montgomery()
+    }
+
     /// The inverse, unless the element is zero.
     fn inverse(self) -> Option<Self>;
 
@@ -180,6 +186,15 @@ macro_rules! field {
             #[inline]
             fn squared(self) -> Self {
                 $($ff)::+::Field::square(&self)
+            }
+
+            // The libraries multiply behind references, so values would be copied first.
+            #[inline]
+            fn montgomery_product(a: &Integer, b: &Integer) -> Integer {
+                const { assert!(align_of::<Self>() == align_of::<Integer>()) };
+                // SAFETY: as in `from_montgomery`.
+                let element = |words: &Integer| unsafe { &*std::ptr::from_ref(words).cast::<Self>() };
+                (element(a) * element(b)).montgomery()
             }
 
             fn inverse(self) -> Option<Self> {

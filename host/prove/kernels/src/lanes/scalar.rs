@@ -15,9 +15,16 @@ impl<F: Coordinate> Scalar<F> {
         F::from_words(F::Words::lanes(a)[lane])
     }
 
-    #[inline]
+    /// Writes word by word. The libraries return a product in memory, and a copy in wider steps would wait until its
+    /// words have reached the cache.
+    #[inline(always)]
+    #[allow(unsafe_code, reason = "only a volatile write keeps its width")]
     fn set(out: &mut VectorOf<F>, lane: usize, value: F) {
-        F::Words::lanes_mut(out)[lane] = value.words();
+        let places = F::Words::lanes_mut(out)[lane].as_mut();
+        for (place, word) in places.iter_mut().zip(value.words().as_ref()) {
+            // SAFETY: the pointer is a reference.
+            unsafe { std::ptr::write_volatile(place, *word) };
+        }
     }
 
     /// Sets each lane to a function of its index and its old value.
@@ -28,36 +35,25 @@ impl<F: Coordinate> Scalar<F> {
         }
     }
 
-    /// The libraries return a product in memory, word by word. A copy of it would wait for those words, so all eight
-    /// are made before the first is copied.
-    #[inline(never)]
-    fn products(a: &VectorOf<F>, b: &VectorOf<F>) -> [F; LANES] {
-        let (a, b) = (Self::elements(a), Self::elements(b));
-        [
-            a[0] * b[0],
-            a[1] * b[1],
-            a[2] * b[2],
-            a[3] * b[3],
-            a[4] * b[4],
-            a[5] * b[5],
-            a[6] * b[6],
-            a[7] * b[7],
-        ]
+    #[inline(always)]
+    fn product(a: &VectorOf<F>, b: &VectorOf<F>, lane: usize) -> F {
+        let (a, b) = (F::Words::lanes(a), F::Words::lanes(b));
+        F::from_words(F::words_product(&a[lane], &b[lane]))
     }
 
     pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        let products = Self::products(a, b);
-        *F::Words::lanes_mut(out) = each_lane(|lane| products[lane].words());
+        Self::update(out, |lane, _| Self::product(a, b, lane));
     }
 
+    #[inline(never)]
     pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        let products = Self::products(a, b);
-        *F::Words::lanes_mut(a) = each_lane(|lane| products[lane].words());
+        for lane in 0..LANES {
+            Self::set(a, lane, Self::product(a, b, lane));
+        }
     }
 
     pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
-        let squares = each_lane(|lane| Self::get(a, lane).times_itself());
-        *F::Words::lanes_mut(out) = each_lane(|lane| squares[lane].words());
+        Self::update(out, |lane, _| Self::get(a, lane).times_itself());
     }
 
     pub(super) fn mul_pair(
@@ -67,8 +63,9 @@ impl<F: Coordinate> Scalar<F> {
         c: &VectorOf<F>,
         d: &VectorOf<F>,
     ) {
-        let (ab, cd) = (Self::products(a, b), Self::products(c, d));
-        Self::update(out, |lane, _| ab[lane] + cd[lane]);
+        Self::update(out, |lane, _| {
+            Self::product(a, b, lane) + Self::product(c, d, lane)
+        });
     }
 
     pub(super) fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
