@@ -111,6 +111,12 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
         let on_all_cores = (*prover == Prover::Stock).then_some(first.seconds);
         sides.push((side, figures, [Vec::new(), Vec::from_iter(on_all_cores)]));
     }
+    // A proof that is cut for many cores takes more memory, so those have a process of their own.
+    let mut replayed = Side::start(case, Prover::Aureole)?;
+    replayed.ask(Request::Key(cores))?;
+    for _ in 0..2 {
+        replayed.ask(Request::Prove(cores))?;
+    }
     let cost = backend.cost(shape, case.witnesses as u32);
     let (mut estimates, mut forecasts) = (
         Vec::new(),
@@ -144,7 +150,7 @@ fn measure(folder: &Path, case: &Case, judge: &Backends, cores: usize) -> anyhow
             }
         }
         for (cores, times) in &mut forecasts {
-            let step = sides[0].0.ask(Request::Forecast(*cores))?;
+            let step = replayed.ask(Request::Forecast(*cores))?;
             ensure!(
                 round > 0 || is_judged(&step.proof)?,
                 "stock halo2 refuses the proof that was cut for {cores} cores"
