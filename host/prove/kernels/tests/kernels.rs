@@ -4,7 +4,7 @@
 
 use aureole_kernels::{
     Affine, Arithmetic, Bases, Column, Curve, Domain, Field, Jacobian, ProgramBuilder, ScalarField,
-    Vesta, lagrange_basis, powers,
+    TablePlan, Vesta, lagrange_basis, powers,
 };
 
 type Operation<F> = fn((&F, &F)) -> F;
@@ -228,6 +228,16 @@ fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>>
             multiexps_and_folds_agree_with_the_library::<C>(arithmetic, &multiple);
             points_are_interpolated_as_their_logarithms_are::<C>(arithmetic, &multiple);
         });
+    }
+}
+
+#[test]
+fn a_table_keeps_its_budget_and_large_circuits_get_none() {
+    for k in 9..=22 {
+        let budget = (10 * Bases::<Vesta>::POINT_BYTES as u64) << k;
+        let [small, any] = [budget, u64::MAX].map(|bytes| TablePlan::within(1 << k, bytes));
+        assert!(small.is_none_or(|plan| plan.bytes() <= budget), "k = {k}");
+        assert_eq!([small.is_some(), any.is_some()], [k < 18; 2], "k = {k}");
     }
 }
 

@@ -43,7 +43,7 @@ impl TablePlan {
         Self::of::<super::Vesta>(count, bytes)
     }
 
-    /// The fastest table of so many points within a budget of bytes, if one saves at least 15% of the additions. A
+    /// The fastest table of so many points within a budget of bytes, if one saves at least 18% of the additions. A
     /// smaller gain is lost again, because a table's points come from farther away than the cache.
     #[must_use]
     pub fn of<C: Curve>(count: usize, bytes: u64) -> Option<Self> {
@@ -65,7 +65,7 @@ impl TablePlan {
         let copies_max = bytes / (count.max(1) * point_bytes) as u64;
         let without = best(1)?.additions();
         best(usize::try_from(copies_max).unwrap_or(usize::MAX))
-            .filter(|plan| 20 * plan.additions() <= 17 * without)
+            .filter(|plan| 50 * plan.additions() <= 41 * without)
     }
 
     /// Bytes of the table.
