@@ -43,10 +43,10 @@ const fn case(
 pub const CASES: [Case; 9] = [
     case("merkle-8", "Merkle path of 8", [1, 9], || merkle(8)),
     case("merkle-32", "Merkle path of 32", [1, 9], || merkle(32)),
-    case("merkle-32x16", "16 Merkle paths of 32", [16, 3], || {
+    case("merkle-32x16", "16 Merkle paths of 32", [16, 5], || {
         merkle(32)
     }),
-    case("action", "Orchard's Action", [1, 5], || action::recorded(1)),
+    case("action", "Orchard's Action", [1, 9], || action::recorded(1)),
     case("wide", "wide, with lookups", [1, 3], || {
         Ok(Plan::wide(14).record())
     }),
