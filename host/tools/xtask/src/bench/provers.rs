@@ -39,11 +39,25 @@ fn middle(times: &Value) -> Option<f64> {
     median(times).map(|(median, _)| median)
 }
 
+/// A busy machine only adds time, so the fastest runs of two sides are the most alike.
+fn fastest(times: &Value) -> Option<f64> {
+    let times = times.as_array()?.iter();
+    times.filter_map(Value::as_f64).reduce(f64::min)
+}
+
+fn alone(row: &Value, side: &str) -> Option<f64> {
+    fastest(&row[side]["one_thread_s"])
+}
+
 /// Our fastest proof on one thread over the least time of its multiplications, which is of their fastest run too.
 fn over_least(row: &Value) -> Option<f64> {
-    let times = row["Aureole"]["one_thread_s"].as_array()?.iter();
-    let fastest = times.filter_map(Value::as_f64).reduce(f64::min)?;
-    Some(fastest / row["Aureole"]["least_s"].as_f64()?)
+    Some(alone(row, "Aureole")? / row["Aureole"]["least_s"].as_f64()?)
+}
+
+/// The calculated time on one core over that on so many.
+fn speed_up(row: &Value, cores: &str) -> Option<f64> {
+    let time = |cores| fastest(&row["forecast"][cores]["time_s"]);
+    Some(time("one")? / time(cores)?)
 }
 
 fn over(a: Option<f64>, b: Option<f64>) -> String {
@@ -140,8 +154,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
     let one_thread = table(
         "Aureole, s | Zakura, s | stock, s | Aureole / fastest peer | without AVX2 / Zakura",
         &|row| {
-            let [scalar, zakura] =
-                ["Scalar", "Zakura"].map(|side| middle(&row[side]["one_thread_s"]));
+            let [scalar, zakura] = ["Scalar", "Zakura"].map(|side| alone(row, side));
             format!(
                 "{} | {}",
                 seconds(row, "one_thread_s"),
@@ -173,8 +186,8 @@ fn page(line: &Value, rows: &[Value]) -> String {
             let [work, path] = ["work_s", "path_s"]
                 .map(|it| calculated("64", it).map(rounded).unwrap_or_default());
             let ratios = [
-                (one, time("16")),
-                (one, time("64")),
+                (speed_up(row, "16"), Some(1.0)),
+                (speed_up(row, "64"), Some(1.0)),
                 (time("one"), one),
                 (time("all"), all),
             ];
@@ -215,7 +228,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          - **Zakura** is `zakura-halo2-proofs` 2.2.0 with assembly and its tables. It has no KZG.\n\
          - **Stock** is `halo2_proofs` 0.4.2 or, for KZG, `halo2-axiom` 0.5.3, both with assembly.\n\
          - All prove the same recorded witness, in turns, each in its own process. Stock halo2 verifies their proofs.\n\
-         - A time is a median, and ± is the farthest run. A time without ± is one run. Memory is the process's peak, with tables.\n\
+         - A time is a median, and ± is the farthest run. A time without ± is one run. Speed-ups, targets and the ratio without AVX2 compare the fastest runs. Memory is the process's peak, with tables.\n\
          - Our masks are made during the proof here. An idle worker makes them ahead.\n\n\
          `cargo xtask bench prove` measures all of this and writes this page; [the method](../tests/BENCHES.md#prove) describes the circuits.\n\
          See also [our targets](#targets), [how the prover works](prover.md), and [the figures of whole nodes and clusters](platform-benchmarks.md).\n\n\
@@ -321,21 +334,20 @@ pub(super) fn with_summary(mut line: Value) -> Value {
     let rows = line["rows"].as_array().map_or(&[][..], Vec::as_slice);
     let of =
         |figure: &dyn Fn(&Value) -> Option<f64>| Vec::from_iter(rows.iter().filter_map(figure));
-    let alone = |row: &Value, side: &str| middle(&row[side]["one_thread_s"]);
-    let speed_up = |cores: &str, names: [&str; 2]| {
-        let speed_ups = of(&|row| {
-            let time = middle(&row["forecast"][cores]["time_s"])?;
-            let is_named = names.contains(&row["name"].as_str()?);
-            is_named.then_some(alone(row, "Aureole")? / time)
-        });
-        speed_ups.into_iter().reduce(f64::min)
+    let lowest_speed_up = |cores: &str, names: [&str; 2]| {
+        let named = |row: &&Value| names.iter().any(|name| row["name"] == *name);
+        let speed_ups = rows
+            .iter()
+            .filter(named)
+            .filter_map(|row| speed_up(row, cores));
+        speed_ups.reduce(f64::min)
     };
     let highest = |figures: Vec<f64>| figures.into_iter().reduce(f64::max);
     let over_zakura = |side| of(&|row| Some(alone(row, side)? / alone(row, "Zakura")?));
     let vector = over_zakura("Aureole");
     line["summary"] = json!({
-        "on_16": speed_up("16", ["merkle-32", "action"]),
-        "on_64": speed_up("64", ["sha256", "hashes-18"]),
+        "on_16": lowest_speed_up("16", ["merkle-32", "action"]),
+        "on_64": lowest_speed_up("64", ["sha256", "hashes-18"]),
         "scalar": highest(over_zakura("Scalar")),
         "one_thread": vector.iter().product::<f64>().powf(1.0 / vector.len() as f64),
         "over_least": highest(of(&over_least)),
@@ -355,8 +367,9 @@ mod tests {
     fn a_target_is_held_against_the_worst_of_its_circuits() {
         let row = |name: &str, ours: f64, on_16: f64| {
             json!({
-                "name": name, "backend": "halo2-ipa", "forecast": {"16": {"time_s": [on_16]}},
-                "Aureole": {"one_thread_s": [ours], "least_s": 0.5, "mib": 9.0},
+                "name": name, "backend": "halo2-ipa",
+                "forecast": {"one": {"time_s": [ours, 9.0, 9.0]}, "16": {"time_s": [on_16]}},
+                "Aureole": {"one_thread_s": [9.0, ours, 9.0], "least_s": 0.5, "mib": 9.0},
                 "Scalar": {"one_thread_s": [2.0 * ours]},
                 "Zakura": {"one_thread_s": [8.0]},
                 "Stock": {"mib": 1.0},
