@@ -7,10 +7,16 @@ use std::fmt;
 use crate::{
     Arithmetic, Field, Integer, Wiped, jobs,
     lanes::{LANES, Lanes, Vector, each_lane},
+    wiped,
 };
 
 /// Vectors that one thread takes at a time: enough to outweigh an inversion or a hand-over.
 pub(crate) const JOB: usize = 256;
+
+/// The same for a step that only moves so many vectors. It takes larger jobs, as long as each thread gets one.
+fn light_job(vectors: usize) -> usize {
+    jobs::share(vectors, JOB).min(4 * JOB)
+}
 
 /// Field elements, a multiple of eight. They are wiped when the column is dropped.
 ///
@@ -28,7 +34,8 @@ impl<F: Field> Column<F> {
     /// So many zeros.
     #[must_use]
     pub fn zeros(arithmetic: Arithmetic, rows: usize) -> Self {
-        let vectors = jobs::tabulate(rows / LANES, 4 * JOB, |_| Vector::default());
+        let size = light_job(rows / LANES);
+        let vectors = jobs::tabulate(rows / LANES, size, |_| Vector::default());
         Self {
             lanes: Lanes::new(arithmetic),
             vectors: Wiped(vectors),
@@ -123,11 +130,18 @@ impl<F: Field> Column<F> {
     /// Adds another column, row by row.
     pub fn add_column(&mut self, other: &Self) {
         let lanes = self.lanes;
-        self.change(4 * JOB, &|start, sums| {
+        self.change(light_job(other.vectors.len()), &|start, sums| {
             for (sum, other) in sums.iter_mut().zip(&other.vectors[start..]) {
                 lanes.add_assign(sum, other);
             }
         });
+    }
+
+    /// Drops it, and wipes it on all threads. `Drop` takes one, because it may run while a lock is held.
+    pub fn wipe(mut self) {
+        let size = light_job(self.vectors.len());
+        jobs::each(self.vectors.chunks_mut(size), wiped::overwrite);
+        self.vectors.clear();
     }
 
     /// The number of elements.

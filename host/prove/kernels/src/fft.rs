@@ -17,6 +17,9 @@ use crate::{
 /// The first pass takes eight whole vectors. Smaller polynomials are evaluated point by point.
 const ROWS_MIN: usize = LANES * LANES;
 
+/// The most blocks that one step of the second pass joins. A job takes a few vectors of each, and they stay in the cache.
+const BLOCKS_MAX: usize = 64;
+
 /// The 2^k-th roots of unity, with the twiddles of both directions.
 pub struct Domain<F> {
     k: u32,
@@ -89,7 +92,10 @@ impl<F: ScalarField> Domain<F> {
     /// The coefficients of the polynomial with these values on the domain.
     #[must_use]
     pub fn interpolate(&self, values: &Column<F>) -> Column<F> {
-        self.inverse.transform(&self.to_coefficients, values)
+        let mut coefficients = Column::zeros(self.arithmetic(), values.rows());
+        self.inverse
+            .transform(&self.to_coefficients, values, &mut coefficients);
+        coefficients
     }
 
     /// Prepares the evaluation on a coset, at a fifth of the cost of one.
@@ -108,7 +114,16 @@ impl<F: ScalarField> Coset<'_, F> {
     /// The values on the coset of the polynomial with these coefficients.
     #[must_use]
     pub fn evaluate(&self, coefficients: &Column<F>) -> Column<F> {
-        self.domain.forward.transform(&self.weights, coefficients)
+        let mut values = Column::zeros(coefficients.arithmetic(), coefficients.rows());
+        self.evaluate_into(coefficients, &mut values);
+        values
+    }
+
+    /// As [`Coset::evaluate`], and overwrites a column with the values.
+    pub fn evaluate_into(&self, coefficients: &Column<F>, values: &mut Column<F>) {
+        self.domain
+            .forward
+            .transform(&self.weights, coefficients, values);
     }
 
     /// The points themselves.
@@ -181,24 +196,19 @@ impl<F: Field> Twiddles<F> {
         }
     }
 
-    fn transform(&self, weights: &Weights<F>, input: &Column<F>) -> Column<F> {
-        let (arithmetic, rows) = (self.lanes.arithmetic, input.rows());
+    fn transform(&self, weights: &Weights<F>, input: &Column<F>, output: &mut Column<F>) {
+        let rows = input.rows();
         if rows < ROWS_MIN {
             let value = |point: F| weights.scale * input.evaluate(weights.shift * point);
             let values: Vec<F> = powers(self.root).take(rows).map(value).collect();
-            return Column::from_elements(arithmetic, rows, &values);
+            return output.write(0, &values);
         }
-        let mut output = Column::zeros(arithmetic, rows);
         let groups = rows / ROWS_MIN;
 
         // Transform i goes to the vector with the reversed index. So the eight of a group go to the same place in
         // each eighth of the output, and a job owns one range of each eighth.
         let job_groups = groups.min(JOB / LANES);
-        let mut jobs: Vec<Vec<&mut [Vector]>> =
-            (0..groups / job_groups).map(|_| Vec::new()).collect();
-        for (index, range) in output.vectors.chunks_mut(job_groups).enumerate() {
-            jobs[index % (groups / job_groups)].push(range);
-        }
+        let jobs = jobs::across(output.vectors.chunks_mut(groups), job_groups);
         jobs::each(jobs.into_iter().enumerate(), |(job, ranges)| {
             let mut results = [Vector::default(); LANES];
             let Ok([a, b, c, d, e, f, g, h]) = <[_; LANES]>::try_from(ranges) else {
@@ -219,7 +229,6 @@ impl<F: Field> Twiddles<F> {
             }
         });
         self.second_pass(&mut output.vectors, 0);
-        output
     }
 
     /// The weighted transforms of eight points whose first point is in vector `group`.
@@ -258,22 +267,43 @@ impl<F: Field> Twiddles<F> {
     /// The transforms in the lanes, from bit-reversed to natural order. Depth first, so that it stays in the cache.
     fn second_pass(&self, vectors: &mut [Vector], block: usize) {
         let length = vectors.len();
-        let (low, high) = vectors.split_at_mut(length / 2);
-        let mut twiddle = Vector::default();
-        self.lanes
-            .unpack(&mut twiddle, [&self.reversed[block]; LANES]);
-        let twiddle = (block > 0).then_some(&twiddle);
         if length > JOB {
-            let halves = [(&mut *low, 2 * block), (&mut *high, 2 * block + 1)];
-            jobs::each(halves, |(half, block)| self.second_pass(half, block));
-            let parts = low.chunks_mut(2 * JOB).zip(high.chunks_mut(2 * JOB));
-            return jobs::each(parts, |halves| self.butterflies(halves, twiddle));
+            let count = BLOCKS_MAX.min(length / JOB);
+            jobs::each(
+                vectors.chunks_mut(length / count).zip(count * block..),
+                |(part, block)| self.second_pass(part, block),
+            );
+            let ranges = jobs::across(vectors.chunks_mut(length / count), 2 * JOB / count);
+            return jobs::each(ranges, |mut parts| self.join(&mut parts, block));
         }
+        let (low, high) = vectors.split_at_mut(length / 2);
         if length > 2 {
             self.second_pass(low, 2 * block);
             self.second_pass(high, 2 * block + 1);
         }
-        self.butterflies((low, high), twiddle);
+        self.butterflies((low, high), self.twiddle(block).as_ref());
+    }
+
+    /// The last levels of a block's transform. `parts` has the same range of each of its transformed parts.
+    fn join(&self, parts: &mut [&mut [Vector]], block: usize) {
+        let (low, high) = parts.split_at_mut(parts.len() / 2);
+        if low.len() > 1 {
+            self.join(low, 2 * block);
+            self.join(high, 2 * block + 1);
+        }
+        let twiddle = self.twiddle(block);
+        for (low, high) in low.iter_mut().zip(high) {
+            self.butterflies((low, high), twiddle.as_ref());
+        }
+    }
+
+    /// `None` stands for one.
+    #[inline(always)]
+    fn twiddle(&self, block: usize) -> Option<Vector> {
+        let mut twiddle = Vector::default();
+        self.lanes
+            .unpack(&mut twiddle, [&self.reversed[block]; LANES]);
+        (block > 0).then_some(twiddle)
     }
 
     /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.

@@ -30,6 +30,21 @@ pub(crate) fn ranges(count: usize, size: usize) -> impl Iterator<Item = Range<us
     (0..count.div_ceil(size)).map(move |job| job * size..count.min((job + 1) * size))
 }
 
+/// Cuts slices of one length into ranges of `size`. Returns, for each range, that part of every slice.
+pub(crate) fn across<'a, T>(
+    slices: impl Iterator<Item = &'a mut [T]>,
+    size: usize,
+) -> Vec<Vec<&'a mut [T]>> {
+    let mut ranges = Vec::new();
+    for slice in slices {
+        ranges.resize_with(slice.len().div_ceil(size), Vec::new);
+        for (range, part) in ranges.iter_mut().zip(slice.chunks_mut(size)) {
+            range.push(part);
+        }
+    }
+    ranges
+}
+
 fn run(count: usize, job: &(dyn Fn(usize) + Sync)) {
     if count < 2 {
         return (0..count).for_each(job);

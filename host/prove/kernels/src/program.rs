@@ -2,7 +2,7 @@
 
 mod builder;
 
-use std::fmt;
+use std::{fmt, slice};
 
 use self::builder::Expression;
 pub use self::builder::{Node, ProgramBuilder};
@@ -95,20 +95,41 @@ impl<F: Field> Program<F> {
         parameters: &[F],
         column: impl Fn(usize) -> &'a Column<F>,
     ) -> Vec<Column<F>> {
+        let zeros = |_| Column::zeros(like.arithmetic(), like.rows());
+        let mut outputs: Vec<_> = self.outputs.iter().map(zeros).collect();
+        self.run_into(
+            &mut outputs,
+            |_, row, value| *row = *value,
+            parameters,
+            &column,
+        );
+        outputs
+    }
+
+    /// As [`Program::run`], and adds the first output to a column.
+    pub fn add_to<'a>(
+        &self,
+        sum: &mut Column<F>,
+        parameters: &[F],
+        column: impl Fn(usize) -> &'a Column<F>,
+    ) {
+        self.run_into(slice::from_mut(sum), Lanes::add_assign, parameters, &column);
+    }
+
+    fn run_into<'a>(
+        &self,
+        outputs: &mut [Column<F>],
+        store: fn(Lanes<F>, &mut Vector, &Vector),
+        parameters: &[F],
+        column: &dyn Fn(usize) -> &'a Column<F>,
+    ) {
+        let Some((lanes, length)) = outputs.first().map(|it| (it.lanes, it.vectors.len())) else {
+            return;
+        };
         let mut columns = vec![&[][..]; self.columns.last().map_or(0, |last| last + 1)];
         for index in &self.columns {
             columns[*index] = &column(*index).vectors;
         }
-        self.run_on(like.lanes, like.vectors.len(), parameters, &columns)
-    }
-
-    fn run_on(
-        &self,
-        lanes: Lanes<F>,
-        length: usize,
-        parameters: &[F],
-        columns: &[&[Vector]],
-    ) -> Vec<Column<F>> {
         let mut values: Vec<F> = Vec::with_capacity(self.uniform.len());
         for expression in &self.uniform {
             values.push(expression.uniform_value(&values, parameters));
@@ -122,19 +143,11 @@ impl<F: Field> Program<F> {
         let batch = BATCH.min(length);
         let least = JOB_OPERATIONS_MIN.div_ceil(self.instructions.len().max(1));
         let size = jobs::share(length / JOBS_OF_THREAD, least.next_multiple_of(batch));
-        let zeros = |_| Column::zeros(lanes.arithmetic, length * LANES);
-        let mut outputs: Vec<Column<F>> = self.outputs.iter().map(zeros).collect();
-        let mut jobs: Vec<Vec<&mut [Vector]>> =
-            (0..length.div_ceil(size)).map(|_| Vec::new()).collect();
-        for output in &mut outputs {
-            for (job, range) in jobs.iter_mut().zip(output.vectors.chunks_mut(size)) {
-                job.push(range);
-            }
-        }
+        let jobs = jobs::across(outputs.iter_mut().map(|it| &mut it.vectors[..]), size);
         jobs::each(jobs::ranges(length, size).zip(jobs), |(own, mut ranges)| {
             let mut machine = Machine {
                 lanes,
-                columns,
+                columns: &columns,
                 constants: &constants,
                 registers: vec![Wiped(vec![Vector::default(); batch]); self.registers],
                 at: 0,
@@ -147,12 +160,11 @@ impl<F: Field> Program<F> {
                 for (range, output) in ranges.iter_mut().zip(&self.outputs) {
                     let source = machine.read(*output);
                     for index in 0..batch {
-                        range[start + index] = *source.at(index);
+                        store(lanes, &mut range[start + index], source.at(index));
                     }
                 }
             }
         });
-        outputs
     }
 }
 

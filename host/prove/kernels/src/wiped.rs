@@ -9,6 +9,12 @@ use std::{
 #[derive(Clone, Default)]
 pub struct Wiped<T: Copy + Default>(pub Vec<T>);
 
+/// Overwrites the values, although nothing reads them again.
+pub(crate) fn overwrite<T: Copy + Default>(values: &mut [T]) {
+    values.fill(T::default());
+    zeroize::optimization_barrier(&*values);
+}
+
 impl<T: Copy + Default> Deref for Wiped<T> {
     type Target = Vec<T>;
 
@@ -25,8 +31,7 @@ impl<T: Copy + Default> DerefMut for Wiped<T> {
 
 impl<T: Copy + Default> Drop for Wiped<T> {
     fn drop(&mut self) {
-        self.0.fill(T::default());
-        zeroize::optimization_barrier(self.0.as_slice());
+        overwrite(&mut self.0);
     }
 }
 

@@ -48,6 +48,22 @@ fn transforms_evaluate_and_interpolate<F: ScalarField>(arithmetic: Arithmetic) {
     }
 }
 
+#[test]
+fn a_large_transform_overwrites_a_column_with_the_right_values() {
+    // From k = 18 on, the second pass joins its blocks in two steps.
+    type F = <Vesta as Curve>::Scalar;
+    let (arithmetic, rows) = (Arithmetic::fastest(), 1 << 18);
+    let domain = Domain::<F>::new(arithmetic, 18);
+    let coefficients = Column::from_elements(arithmetic, rows, &values(1, rows));
+    let (coset, mut column) = (domain.coset(F::DELTA), coefficients.clone());
+    coset.evaluate_into(&coefficients, &mut column);
+    for row in (0..rows).step_by(rows / 20) {
+        let point = F::DELTA * domain.omega().power(row);
+        assert_eq!(column.get(row), coefficients.evaluate(point), "row {row}");
+    }
+    assert!(*coset.interpolate(&column).elements() == *coefficients.elements());
+}
+
 fn columns_divide_accumulate_and_combine<F: Field>(arithmetic: Arithmetic) {
     let rows = 16_384;
     let [a, b] = [1, 2].map(|seed| values::<F>(seed, rows));
@@ -106,13 +122,15 @@ fn programs_compute_their_expressions<F: Field>(arithmetic: Arithmetic) {
             };
             nodes.push((node, left.iter().zip(right).map(operation).collect()));
         }
-        let (outputs, expected): (Vec<_>, Vec<_>) = nodes.into_iter().rev().step_by(7).unzip();
+        let (outputs, expected): (Vec<_>, Vec<Vec<F>>) = nodes.into_iter().rev().step_by(7).unzip();
         let columns = inputs
             .each_ref()
             .map(|values| Column::from_elements(arithmetic, rows, values));
-        let found = builder
-            .compile(&outputs)
-            .run(&columns[0], &[inputs[0][0]], |index| &columns[index]);
+        let (program, parameters) = (builder.compile(&outputs), [inputs[0][0]]);
+        let mut sum = columns[1].clone();
+        program.add_to(&mut sum, &parameters, |index| &columns[index]);
+        assert!((0..rows).all(|row| sum.get(row) == inputs[1][row] + expected[0][row]));
+        let found = program.run(&columns[0], &parameters, |index| &columns[index]);
         for (found, expected) in found.iter().zip(expected) {
             assert_eq!(*found.elements(), expected, "seed {seed}");
         }

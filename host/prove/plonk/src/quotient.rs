@@ -30,15 +30,17 @@ pub(crate) fn pieces<S: Scheme>(
 ) -> Result<Vec<Column<Scalar<S>>>, Error> {
     let key = of_key.key;
     let shifts = shifts(&key.shape);
-    let on_coset = |index| remainder(of_key, witnesses, challenges, index, shifts[index]);
     let at_once = (ROWS_OF_THREAD * jobs::threads()).div_ceil(key.domain.rows());
-    let mut remainders = Vec::new();
+    let (mut remainders, mut spare) = (Vec::new(), vec![Vec::new(); at_once.min(shifts.len())]);
     for first in (0..shifts.len()).step_by(at_once) {
         remainders.append(&mut jobs::map(
-            (first..shifts.len()).take(at_once),
-            on_coset,
+            (first..shifts.len()).zip(&mut spare),
+            |(index, spare)| {
+                remainder(of_key, witnesses, challenges, (index, shifts[index]), spare)
+            },
         ));
     }
+    jobs::each(spare.into_iter().flatten(), Column::wipe);
 
     // On a coset X^n is a constant t. So its remainder is (t - 1) times the sum of t^i * piece i, and each piece is
     // the combination of the remainders that interpolation over the constants gives.
@@ -102,12 +104,15 @@ pub(crate) fn blinded<F: Field>(pieces: &[Column<F>], random: &[F]) -> Vec<Colum
 }
 
 /// The polynomial of n coefficients that equals the combined constraints on one coset.
+///
+/// A column that no later part reads goes to `spare`, and the next transform overwrites it. So it is neither wiped nor
+/// cleared in between.
 fn remainder<S: Scheme>(
     of_key: &KeyColumns<'_, S>,
     witnesses: &[Vec<Polynomial<Scalar<S>>>],
     challenges: &[Scalar<S>],
-    index: usize,
-    shift: Scalar<S>,
+    (index, shift): (usize, Scalar<S>),
+    spare: &mut Vec<Column<Scalar<S>>>,
 ) -> Column<Scalar<S>> {
     let key = of_key.key;
     let (coset, parts) = (key.domain.coset(shift), &key.programs.constraints);
@@ -120,13 +125,18 @@ fn remainder<S: Scheme>(
             .for_each(|slot| last_part[*slot] = part);
     }
     let (points, mut values) = (coset.points(), BTreeMap::new());
-    let mut sum = Column::zeros(key.arithmetic(), key.domain.rows());
+    let zeros = || Column::zeros(key.arithmetic(), key.domain.rows());
+    let mut sum = zeros();
     let next_witness = challenges[Y].power(key.programs.constraint_count);
 
     for (number, witness) in (1..).zip(witnesses) {
-        let evaluate = |slot: usize| match slot.checked_sub(first_own) {
-            Some(own) => coset.evaluate(&witness[own].coefficients),
-            None => coset.evaluate(&of_key.coefficients(slot)),
+        let evaluate = |(slot, spare): (usize, Option<_>)| {
+            let mut column = spare.unwrap_or_else(zeros);
+            match slot.checked_sub(first_own) {
+                Some(own) => coset.evaluate_into(&witness[own].coefficients, &mut column),
+                None => coset.evaluate_into(&of_key.coefficients(slot), &mut column),
+            }
+            (slot, column)
         };
         if number > 1 {
             sum.scale(next_witness, Field::ONE);
@@ -140,19 +150,20 @@ fn remainder<S: Scheme>(
                 .columns()
                 .iter()
                 .filter(|slot| known(slot).is_none() && !values.contains_key(*slot));
-            let made: Vec<_> = jobs::map(missing, |slot| (*slot, evaluate(*slot)));
+            let made: Vec<_> = jobs::map(missing.map(|slot| (*slot, spare.pop())), evaluate);
             values.extend(made);
 
             let column = |slot: usize| known(&slot).unwrap_or_else(|| &values[&slot]);
-            let of_part = program.run(&points, challenges, column);
-            sum.add_column(&of_part[0]);
-            // The key's columns stay for the next witness. The others are wiped side by side.
+            program.add_to(&mut sum, challenges, column);
+            // The key's columns stay for the next witness.
             let done: BTreeMap<_, _>;
             (values, done) = values.into_iter().partition(|(slot, _)| {
                 last_part[*slot] > part || (*slot < first_own && number < witnesses.len())
             });
-            jobs::each(done.into_values().chain(of_part), drop);
+            spare.extend(done.into_values());
         }
     }
-    coset.interpolate(&sum)
+    let remainder = coset.interpolate(&sum);
+    jobs::each([sum, points], Column::wipe);
+    remainder
 }

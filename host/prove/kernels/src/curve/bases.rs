@@ -133,14 +133,10 @@ impl<C: Curve> Bases<C> {
         let (lanes, plan) = (self.lanes, TablePlan::of::<C>(self.count, bytes)?);
         let size = jobs::share(self.count, LANES).clamp(JOB_POINTS[0], JOB_POINTS[1]);
         let mut points = jobs::tabulate(plan.copies * self.count, self.count, |_| Point::default());
-        let mut jobs: Vec<Vec<&mut [Point<C::Base>]>> =
-            (0..self.count.div_ceil(size)).map(|_| Vec::new()).collect();
-        for copy in points.chunks_mut(self.count) {
-            jobs.iter_mut()
-                .zip(copy.chunks_mut(size))
-                .for_each(|(job, range)| job.push(range));
-        }
-        let jobs = jobs.into_iter().zip(self.points[..self.count].chunks(size));
+        let ranges = jobs::across(points.chunks_mut(self.count), size);
+        let jobs = ranges
+            .into_iter()
+            .zip(self.points[..self.count].chunks(size));
         jobs::map::<_, _, Option<()>>(jobs, |(copies, first)| {
             let mut multiples: Vec<Points<C::Base>> = first
                 .chunks(LANES)

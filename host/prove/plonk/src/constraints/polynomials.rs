@@ -10,7 +10,7 @@ use super::challenge_of;
 const DEGREE_MAX: u16 = 16;
 const SIZE_MAX: u16 = 1024;
 
-/// Two products can never be made one.
+/// A part with fewer products stays as it is written.
 const PRODUCTS_MIN: u16 = 3;
 
 /// Each expression of a circuit as a polynomial in one value. If it is no other, it is the value itself.
