@@ -109,7 +109,9 @@ pub struct Prover<'a, S: Scheme> {
 #[cfg(feature = "os-random")]
 impl Randomness for OsRandomness {
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), Error> {
-        getrandom::fill(bytes).map_err(Error::Randomness)
+        // A mask takes 64 bytes for each row, and one thread gets only some hundred megabytes a second.
+        let filled: Result<(), _> = jobs::map(bytes.chunks_mut(64 * JOB_ELEMENTS), getrandom::fill);
+        filled.map_err(Error::Randomness)
     }
 }
 
@@ -189,5 +191,20 @@ impl<S: Scheme> Prover<'_, S> {
 impl<S: Scheme> fmt::Debug for Prover<'_, S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Prover").finish_non_exhaustive()
+    }
+}
+
+#[cfg(all(test, feature = "os-random"))]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn the_operating_system_fills_the_part_of_every_job_with_bytes_of_its_own() {
+        let mut bytes = vec![0; 3 * 64 * JOB_ELEMENTS + 16];
+        assert!(OsRandomness.fill(&mut bytes).is_ok());
+        let different = BTreeSet::from_iter(bytes.chunks(16).filter(|it| *it != [0; 16]));
+        assert_eq!(different.len(), bytes.len() / 16);
     }
 }
