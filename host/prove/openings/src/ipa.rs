@@ -14,6 +14,9 @@ const ROUNDS_PER_FOLD: usize = 3;
 /// The fewest points that a fold leaves, from generators with a table and without. With fewer, inversions dominate.
 const FOLDED_MIN: [usize; 2] = [64, 256];
 
+/// Coefficients that a job evaluates or folds.
+const JOB_ELEMENTS: usize = 2048;
+
 /// Pedersen commitments over Vesta. After the rows' generators come W, for blinds, and U.
 #[derive(Debug)]
 pub struct Ipa;
@@ -76,6 +79,13 @@ fn horner<'a>(
     Polynomial::combination(powers(x).zip(polynomials.rev()))
 }
 
+/// The value at `x` of the polynomial with these coefficients.
+fn evaluate(coefficients: &[Fp], x: Fp) -> Fp {
+    let at = |x: Fp, part: &[Fp]| part.iter().rfold(Fp::ZERO, |value, next| value * x + next);
+    let parts: Vec<_> = jobs::map(coefficients.chunks(JOB_ELEMENTS), |part| at(x, part));
+    at(x.power(JOB_ELEMENTS), &parts)
+}
+
 /// Proves the polynomial's value at `x`: "Inner product argument" in the halo2 book.
 ///
 /// With a random s that is zero at x, the coefficients p of `polynomial + xi s - value` satisfy `<p, b> = 0` for the
@@ -106,7 +116,7 @@ fn inner_product(
     ]);
     let (mut p, mut blind) = (masked.coefficients.elements(), masked.blind);
     p[0] -= masked.coefficients.evaluate(x);
-    drop((mask, masked));
+    jobs::each([mask.coefficients, masked.coefficients], Column::wipe);
 
     // halo2's vector b is `scale` times the powers of x. Its generator i is the sum over t of
     // `weights[t] * generators[t * length + i]`.
@@ -125,10 +135,7 @@ fn inner_product(
             .map(|weight| Fp::from_montgomery(weight.integer()));
         let factors: Vec<_> = factors.collect();
         let side = |(coefficients, offset, scale, blind): (&[Fp], usize, Fp, Fp)| {
-            let value = coefficients
-                .iter()
-                .rev()
-                .fold(Fp::ZERO, |value, coefficient| value * x + coefficient);
+            let value = evaluate(coefficients, x);
             let (terms, further) = (weights.len() * half, [blind, value * scale]);
             generators.multiexp_of(terms + 2, &|term| match term.checked_sub(terms) {
                 Some(index) => (2 * terms + index, further[index].integer()),
@@ -149,9 +156,14 @@ fn inner_product(
 
         let u = prover.transcript.challenge();
         let u_inverse = u.inverse().ok_or(Error::ZeroDenominator)?;
-        low.iter_mut()
-            .zip(high)
-            .for_each(|(low, high)| *low += *high * u_inverse);
+        jobs::each(
+            low.chunks_mut(JOB_ELEMENTS).zip(high.chunks(JOB_ELEMENTS)),
+            |(low, high)| {
+                for (low, high) in low.iter_mut().zip(high) {
+                    *low += *high * u_inverse;
+                }
+            },
+        );
         blind += blinds[0] * u_inverse + blinds[1] * u;
         scale *= Fp::ONE + u * x_to_half;
         weights = weights

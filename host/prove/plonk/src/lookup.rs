@@ -3,6 +3,9 @@
 use aureole_kernels::{Column, Field, Wiped, jobs};
 use rayon::prelude::*;
 
+/// Rows that a job copies.
+const JOB_ROWS: usize = 1 << 13;
+
 /// The input sorted, and the table ordered so that it has each input value on the row where that value begins.
 /// The table's other values fill the other rows, from the last row up, as halo2 does it.
 ///
@@ -22,7 +25,7 @@ pub(crate) fn permuted<F: Field>(
     let both: Vec<_> = jobs::map([input, table], sorted);
     let (inputs, entries) = (&both[0][..usable], &both[1][..usable]);
 
-    let mut beside = Wiped(inputs.to_vec());
+    let mut beside = Wiped(jobs::tabulate(usable, JOB_ROWS, |row| inputs[row]));
     let is_repeat = |row: &usize| *row > 0 && inputs[*row] == inputs[row - 1];
     let mut wanted = (0..usable)
         .filter(|row| !is_repeat(row))
