@@ -40,7 +40,8 @@ impl Curve for Vesta {
     type Base = pasta_curves::Fq;
     type Scalar = pasta_curves::Fp;
 
-    const CUBE_ROOT: Self::Base = <Self::Base as ff::WithSmallOrderMulGroup<3>>::ZETA;
+    const CUBE_ROOT: Self::Base =
+        <Self::Base as pasta_curves::group::ff::WithSmallOrderMulGroup<3>>::ZETA;
     const EIGENVALUE: [u128; 2] = [
         0x49e6_9d16_40f0_4915_7fca_e1c7_0000_0000,
         0x49e6_9d16_40a8_9953_8cb1_2793_0000_0001,

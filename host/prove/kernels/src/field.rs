@@ -6,6 +6,8 @@ use std::{
     ops::{Add, AddAssign, Mul, MulAssign, Neg, Sub},
 };
 
+use pasta_curves::group::ff;
+
 /// A number below 2^256, least significant word first.
 pub type Integer = [u64; 4];
 
@@ -145,6 +147,16 @@ pub(crate) const fn power_of_two<const N: usize>(mut exponent: usize, prime: [u6
     power
 }
 
+/// The inverse of an odd word, modulo 2^64.
+pub(crate) const fn word_inverse(word: u64) -> u64 {
+    // Each step of Newton's iteration doubles the bits that are right.
+    let mut inverse = word;
+    while inverse.wrapping_mul(word) != 1 {
+        inverse = inverse.wrapping_mul(2_u64.wrapping_sub(word.wrapping_mul(inverse)));
+    }
+    inverse
+}
+
 /// Reads `0x` and 16 N hex digits, the form in which `ff` names a modulus.
 const fn integer_from_hex<const N: usize>(text: &str) -> [u64; N] {
     let (digits, mut integer, mut place) = (text.as_bytes(), [0; N], 0);
@@ -160,7 +172,7 @@ const fn integer_from_hex<const N: usize>(text: &str) -> [u64; N] {
 }
 
 macro_rules! field {
-    ($field:ty, $($ff:ident)::+, $inverse:expr) => {
+    ($field:ty, $($ff:ident)::+) => {
         #[allow(unsafe_code, reason = "the libraries do not show an element's words")]
         impl Field for $field {
             const PRIME: Integer = integer_from_hex(<Self as $($ff)::+::PrimeField>::MODULUS);
@@ -198,7 +210,7 @@ macro_rules! field {
             }
 
             fn inverse(self) -> Option<Self> {
-                $inverse(&self).into()
+                crate::inverse::inverse(self)
             }
         }
     };
@@ -217,16 +229,8 @@ macro_rules! scalar_field {
     };
 }
 
-field!(
-    pasta_curves::Fp,
-    ff,
-    pasta_curves::arithmetic::VartimeField::invert_vartime
-);
-field!(
-    pasta_curves::Fq,
-    ff,
-    pasta_curves::arithmetic::VartimeField::invert_vartime
-);
+field!(pasta_curves::Fp, ff);
+field!(pasta_curves::Fq, ff);
 scalar_field!(pasta_curves::Fp, ff);
 
 #[cfg(feature = "bn254")]
@@ -235,8 +239,8 @@ mod bn254 {
 
     use super::{Field, Integer, ScalarField, integer_from_hex};
 
-    field!(bn256::Fr, ff, ff::Field::invert);
-    field!(bn256::Fq, ff, ff::Field::invert);
+    field!(bn256::Fr, ff);
+    field!(bn256::Fq, ff);
     scalar_field!(bn256::Fr, ff);
 }
 
@@ -247,7 +251,7 @@ mod bls12_381 {
 
     use super::{Field, Integer, ScalarField, integer_from_hex};
 
-    field!(Fq, ff, ff::Field::invert);
+    field!(Fq, ff);
     scalar_field!(Fq, ff);
 
     #[allow(unsafe_code, reason = "the library does not show an element's words")]

@@ -15,6 +15,7 @@ mod fft;
 mod field;
 #[cfg(feature = "count")]
 mod forecast;
+mod inverse;
 pub mod jobs;
 mod lanes;
 mod program;

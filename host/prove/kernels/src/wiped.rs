@@ -4,6 +4,7 @@ use std::{
     fmt,
     mem::MaybeUninit,
     ops::{Deref, DerefMut},
+    ptr,
 };
 
 /// A vector whose bytes are overwritten when it is dropped. Allocate it at its full size: growing leaves a copy
@@ -18,9 +19,10 @@ pub struct Wiped<T: Copy + Default>(pub Vec<T>);
     reason = "the safe way writes one byte at a time, and takes four times as long"
 )]
 pub(crate) fn overwrite<T>(places: &mut [MaybeUninit<T>]) {
+    // The compiler cannot know which function a volatile read gives, so it cannot leave the call out.
+    let write_bytes: unsafe fn(*mut u8, u8, usize) = ptr::write_bytes;
     // SAFETY: the pointer and the length are those of one slice, and a `MaybeUninit` may hold any bytes.
-    unsafe { places.as_mut_ptr().write_bytes(0, places.len()) };
-    zeroize::optimization_barrier(&*places);
+    unsafe { ptr::read_volatile(&write_bytes)(places.as_mut_ptr().cast(), 0, size_of_val(places)) };
 }
 
 impl<T: Copy + Default> Wiped<T> {

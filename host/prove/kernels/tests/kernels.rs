@@ -261,14 +261,16 @@ fn a_table_keeps_its_budget_and_large_circuits_get_none() {
 
 #[test]
 fn the_kernels_are_right_for_vesta() {
-    use group::{Curve as _, Group as _};
-    use pasta_curves::arithmetic::CurveAffine as _;
+    use pasta_curves::{
+        arithmetic::{Coordinates, CurveAffine as _},
+        group::{Curve as _, Group as _},
+    };
 
     all_kernels::<Vesta>(|scalar| {
         let point = (pasta_curves::Eq::generator() * scalar)
             .to_affine()
             .coordinates();
-        point.into_option().map(|point| Affine {
+        Option::from(point).map(|point: Coordinates<pasta_curves::EqAffine>| Affine {
             x: *point.x(),
             y: *point.y(),
         })
