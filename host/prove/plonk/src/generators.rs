@@ -2,7 +2,7 @@
 
 use std::{
     fmt,
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Mutex, OnceLock, PoisonError, Weak},
 };
 
 use aureole_kernels::{Affine, Arithmetic, Bases, Column, Curve, Field, TablePlan};
@@ -21,8 +21,8 @@ pub struct Generators<C: Curve> {
 /// Tables of both bases, as far as a budget allowed.
 #[derive(Debug)]
 pub(crate) struct Tables<C: Curve> {
-    for_coefficients: Option<Bases<C>>,
-    for_values: Option<Bases<C>>,
+    /// For coefficients and for values. Empty while the first key that asked is making them.
+    bases: OnceLock<[Option<Bases<C>>; 2]>,
     _reserved: Reservation,
 }
 
@@ -74,11 +74,11 @@ impl<C: Curve> Generators<C> {
         &self.for_coefficients
     }
 
-    /// The tables that another key has, or new ones. No lock is held while they are made, because the thread may take
-    /// other work from its pool meanwhile.
+    /// The tables that another key has or is making, or new ones. No lock is held while they are made, because the
+    /// thread may take other work from its pool meanwhile.
     pub(crate) fn tables(&self, budget: &Budget, are_small: bool) -> Arc<Tables<C>> {
-        let shared = || self.tables.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(tables) = shared().upgrade() {
+        let mut shared = self.tables.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(tables) = shared.upgrade() {
             return tables;
         }
         // Half of the budget stays for the keys' own tables.
@@ -90,11 +90,15 @@ impl<C: Curve> Generators<C> {
         });
         let [first, second] = table_bytes::<C>(points, reserved.bytes(), are_small);
         let tables = Arc::new(Tables {
-            for_coefficients: self.for_coefficients.with_table(first),
-            for_values: self.for_values.with_table(second),
+            bases: OnceLock::new(),
             _reserved: reserved,
         });
-        *shared() = Arc::downgrade(&tables);
+        *shared = Arc::downgrade(&tables);
+        drop(shared);
+        let _ = tables.bases.set([
+            self.for_coefficients.with_table(first),
+            self.for_values.with_table(second),
+        ]);
         tables
     }
 }
@@ -106,9 +110,8 @@ impl<'a, S: Scheme> Committer<'a, S> {
         generators: &'a Generators<S::Curve>,
         tables: Option<&'a Tables<S::Curve>>,
     ) -> Self {
-        let [coefficients, values] = tables.map_or([&None; 2], |tables| {
-            [&tables.for_coefficients, &tables.for_values]
-        });
+        let bases = tables.and_then(|tables| tables.bases.get());
+        let [coefficients, values] = bases.map_or([&None; 2], |bases| bases.each_ref());
         Self {
             for_coefficients: coefficients
                 .as_ref()

@@ -45,6 +45,8 @@ pub struct ProvingKey<S: Scheme> {
     generators: Arc<Generators<S::Curve>>,
     table_budget: Budget,
     tables: OnceLock<KeyTables<S::Curve>>,
+    /// Set by the one call that makes the tables.
+    makes_tables: AtomicBool,
     has_proved: AtomicBool,
     masks: Mutex<Vec<Mask<S::Curve>>>,
 }
@@ -111,6 +113,7 @@ impl<S: Scheme> ProvingKey<S> {
             generators,
             table_budget,
             tables: OnceLock::new(),
+            makes_tables: AtomicBool::new(false),
             has_proved: AtomicBool::new(false),
             masks: Mutex::default(),
         }
@@ -182,10 +185,11 @@ impl<S: Scheme> ProvingKey<S> {
         Ok(())
     }
 
-    /// Makes the tables, unless it has them.
+    /// Makes the tables, unless another call has begun to. Proofs that start in the meantime run without them.
     fn make_tables(&self) {
-        // Not `get_or_init`: while it waits for its pool, this thread may take up another proof of this key.
-        if self.tables.get().is_some() {
+        // No caller may wait for the tables: the thread that makes them can take up another proof of this key from its
+        // pool, and would then wait for itself.
+        if self.makes_tables.swap(true, Ordering::Relaxed) {
             return;
         }
         let (generators, shifts) = (
