@@ -5,6 +5,7 @@ mod batch;
 mod fold;
 mod lagrange;
 mod multiexp;
+mod multiples;
 mod products;
 mod runs;
 
@@ -13,6 +14,7 @@ use std::{fmt::Debug, ops::Add};
 pub use self::{
     bases::{Bases, TablePlan},
     lagrange::lagrange_basis,
+    multiples::multiples,
 };
 use crate::{
     Coordinate, Field, ScalarField,

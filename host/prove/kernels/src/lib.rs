@@ -23,7 +23,7 @@ mod wiped;
 
 pub use column::Column;
 pub use coordinate::Coordinate;
-pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta, lagrange_basis};
+pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta, lagrange_basis, multiples};
 pub use fft::{Coset, Domain};
 pub use field::{Field, Integer, ScalarField, integer_from_bytes, powers};
 pub use lanes::Arithmetic;

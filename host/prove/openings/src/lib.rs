@@ -5,6 +5,8 @@
 mod compiled;
 #[cfg(feature = "ipa")]
 mod ipa;
+#[cfg(feature = "shplonk")]
+mod keygen;
 #[cfg(any(feature = "shplonk", feature = "midnight"))]
 mod kzg;
 pub mod library;

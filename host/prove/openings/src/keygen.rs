@@ -1,0 +1,124 @@
+//! The arithmetic of halo2-axiom's keys and parameters, on that crate's own columns.
+//!
+//! A cell of the permutation is `column * 2^k + row`, and `successors` has the next cell of each cell's cycle.
+
+use std::mem;
+
+use aureole_kernels::{
+    Affine, Arithmetic, Bases, Bn254, Column, Curve, Domain, Field, Jacobian, ScalarField, jobs,
+    lagrange_basis, multiples, powers,
+};
+use aureole_plonk::KeyCommitments;
+
+use crate::Shplonk;
+
+type Fr = <Bn254 as Curve>::Scalar;
+type Fq = <Bn254 as Curve>::Base;
+
+/// The kernels' shortest column.
+const ROWS_MIN: usize = 8;
+
+/// The cell in row r of column c has the label `delta^c * omega^r`.
+struct Labels {
+    k: u32,
+    deltas: Vec<Fr>,
+    omegas: Vec<Fr>,
+}
+
+impl Labels {
+    fn new(k: u32, cells: usize) -> Self {
+        Self {
+            k,
+            deltas: powers(Fr::DELTA).take(cells >> k).collect(),
+            omegas: elements(&geometric(k, Fr::ONE, Fr::root_of_unity(k))),
+        }
+    }
+
+    fn of(&self, cell: usize) -> Fr {
+        self.deltas[cell >> self.k] * self.omegas[cell & ((1 << self.k) - 1)]
+    }
+}
+
+fn geometric(k: u32, first: Fr, ratio: Fr) -> Column<Fr> {
+    Column::geometric(Arithmetic::fastest(), ROWS_MIN.max(1 << k), first, ratio)
+}
+
+fn column(values: &[Fr]) -> Column<Fr> {
+    Column::from_elements(Arithmetic::fastest(), values.len(), values)
+}
+
+/// The values of a public column.
+fn elements(column: &Column<Fr>) -> Vec<Fr> {
+    mem::take(&mut column.elements().0)
+}
+
+impl Shplonk {
+    /// The commitments of a verifying key. `generators` has the 2^k points for coefficients, then those for values.
+    #[must_use]
+    pub fn key_commitments(
+        k: u32,
+        generators: &[Affine<Fq>],
+        fixed: &[Vec<Fr>],
+        successors: &[usize],
+    ) -> KeyCommitments<Bn254> {
+        let bases = Bases::<Bn254>::new(Arithmetic::fastest(), &generators[1 << k..]);
+        let labels = Labels::new(k, successors.len());
+        let fixed = jobs::map(fixed, |values| bases.commit(&column(values), None).affine());
+        let columns = successors.chunks(1 << k).enumerate();
+        let permutation = jobs::map(columns, |(index, successors)| {
+            // A cell without a copy keeps its own label, so sigma less delta^c * X is zero there.
+            let cell = |row: usize| (index << k) + row;
+            let moved = Vec::from_iter((0..1 << k).filter(|row| successors[*row] != cell(*row)));
+            let difference = bases.multiexp_of(moved.len(), &|term| {
+                let row = moved[term];
+                let value = labels.of(successors[row]) - labels.of(cell(row));
+                (row, value.integer())
+            });
+            (difference + Jacobian::from(generators[1]).times(labels.deltas[index])).affine()
+        });
+        KeyCommitments { fixed, permutation }
+    }
+
+    /// The permutation's columns: each cell has the label of its successor.
+    #[must_use]
+    pub fn permutation_columns(k: u32, successors: &[usize]) -> Vec<Vec<Fr>> {
+        let labels = Labels::new(k, successors.len());
+        jobs::map(successors.chunks(1 << k), |successors| {
+            successors.iter().map(|cell| labels.of(*cell)).collect()
+        })
+    }
+
+    /// The coefficients of public columns with 2^k values each, at least eight.
+    #[must_use]
+    pub fn coefficients(k: u32, columns: &[Vec<Fr>]) -> Vec<Vec<Fr>> {
+        let domain = Domain::new(Arithmetic::fastest(), k);
+        jobs::map(columns, |values| {
+            elements(&domain.interpolate(&column(values)))
+        })
+    }
+
+    /// The 2^k generators for coefficients, `s^i G`, and those for values, `L_i(s) G`, of a secret s.
+    ///
+    /// Returns `None` for a few secrets that no random choice hits, such as zero and the roots of unity.
+    #[must_use]
+    pub fn generators(k: u32, base: Affine<Fq>, secret: Fr) -> Option<[Vec<Affine<Fq>>; 2]> {
+        let (rows, omega) = (1_usize << k, Fr::root_of_unity(k));
+        // L_i(s) = (s^n - 1) / n * omega^i / (s - omega^i)
+        let factor = (secret.power(rows) - Fr::ONE) * Fr::from(rows as u64).inverse()?;
+        let mut divisors = geometric(k, -Fr::ONE, omega);
+        divisors.add_column(&geometric(k, secret, Fr::ONE));
+        let lagrange = geometric(k, factor, omega).divided(&divisors)?;
+        let points = |scalars: Column<Fr>| {
+            let mut points = multiples::<Bn254>(base, &scalars)?;
+            points.truncate(rows);
+            Some(points)
+        };
+        Some([points(geometric(k, Fr::ONE, secret))?, points(lagrange)?])
+    }
+
+    /// The generators for values that belong to those for coefficients. `None` as for [`lagrange_basis`].
+    #[must_use]
+    pub fn generators_for_values(for_coefficients: &[Affine<Fq>]) -> Option<Vec<Affine<Fq>>> {
+        lagrange_basis::<Bn254>(Arithmetic::fastest(), for_coefficients)
+    }
+}
