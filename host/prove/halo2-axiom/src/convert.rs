@@ -1,6 +1,10 @@
 //! The caller's values, transcript and randomness, as the prover takes them.
 
-use std::{any::Any, io, marker::PhantomData};
+use std::{
+    any::{Any, type_name},
+    io,
+    marker::PhantomData,
+};
 
 use aureole_kernels::{Affine, Bn254};
 use halo2_axiom::{
@@ -19,6 +23,18 @@ pub(crate) struct Randomness<R>(pub(crate) R);
 #[allow(clippy::expect_used, reason = "the callers have compared the types")]
 pub(crate) fn cast<To: Any>(value: &impl Any) -> &To {
     <dyn Any>::downcast_ref(value).expect("the curve is BN254")
+}
+
+/// As [`cast`], of an owned value.
+#[allow(clippy::expect_used, reason = "the callers have compared the types")]
+pub(crate) fn cast_owned<To: Any>(value: impl Any) -> To {
+    let value: Box<dyn Any> = Box::new(value);
+    *value.downcast().expect("the curve is BN254")
+}
+
+/// Compares full names, because `TypeId` takes no type that may borrow. The casts check their types again.
+pub(crate) fn is_same_type<A, B>() -> bool {
+    type_name::<A>() == type_name::<B>()
 }
 
 pub(crate) fn stock_error(error: aureole_plonk::Error) -> Error {

@@ -14,14 +14,13 @@ use halo2_axiom::{
     },
     plonk::{Error, ProvingKey},
     poly::{
-        commitment::{self, CommitmentScheme, Params},
+        commitment::{CommitmentScheme, Params, ParamsProver},
         kzg::{commitment::KZGCommitmentScheme, multiopen::ProverSHPLONK},
     },
 };
 
-use crate::{
-    Prover,
-    convert::{cast, invalid},
+use super::{
+    convert::{cast, invalid, is_same_type},
     record::record,
 };
 
@@ -30,22 +29,11 @@ const K_BYTES: usize = 4;
 const POINT_BYTES: usize = 64;
 const TAIL_BYTES: usize = 256;
 
-/// The prover that `create_proof::<Scheme, P, ..>` uses with this key.
-#[must_use]
-pub fn prover<'params, Scheme: CommitmentScheme, P: commitment::Prover<'params, Scheme>>(
-    pk: &ProvingKey<Scheme::Curve>,
-) -> Prover {
-    circuit::<Scheme, P>(pk).map_or_else(Prover::Stock, |_| Prover::Aureole)
-}
-
 /// The key's circuit without its layout, or the reason to leave it to stock.
 pub(crate) fn circuit<Scheme: CommitmentScheme, P>(
     pk: &ProvingKey<Scheme::Curve>,
 ) -> Result<CheckedCircuit, String> {
-    // `P` borrows its parameters, so `TypeId::of` does not take it.
-    if typeid::of::<(Scheme, P)>()
-        != typeid::of::<(KZGCommitmentScheme<Bn256>, ProverSHPLONK<'_, Bn256>)>()
-    {
+    if !is_same_type::<(Scheme, P), (KZGCommitmentScheme<Bn256>, ProverSHPLONK<'_, Bn256>)>() {
         return Err("the scheme is not SHPLONK over BN254".into());
     }
     checked(cast(pk))
@@ -82,14 +70,22 @@ fn checked(pk: &ProvingKey<G1Affine>) -> Result<CheckedCircuit, String> {
     Ok(circuit)
 }
 
-/// Stock shows the generators for values in no other way.
-pub(crate) fn written<'params, C: CurveAffine>(
+/// The generators for coefficients, and then those for values, of KZG's parameters over BN254.
+pub(crate) fn points<'params, C: CurveAffine>(
     params: &impl Params<'params, C>,
-) -> Result<Vec<u8>, Error> {
+) -> Result<Vec<Affine<Fq>>, Error> {
+    // Stock shows the generators for values in no other way.
     let mut bytes =
         Vec::with_capacity(K_BYTES + 2 * params.n() as usize * POINT_BYTES + TAIL_BYTES);
     params.write(&mut bytes)?;
-    Ok(bytes)
+    Ok(read_points(&bytes[K_BYTES..bytes.len() - TAIL_BYTES]))
+}
+
+fn read_points(bytes: &[u8]) -> Vec<Affine<Fq>> {
+    (bytes.chunks(POINT_BYTES))
+        .map(G1Affine::from_raw_bytes_unchecked)
+        .map(|G1Affine { x, y }| Affine { x, y })
+        .collect()
 }
 
 /// The fixed columns and then the permutation's, each as its values and its coefficients.
@@ -105,31 +101,22 @@ pub(crate) fn polynomials(pk: &ProvingKey<G1Affine>) -> Vec<[&[Fr]; 2]> {
         .collect()
 }
 
-/// `params` is from [`written`].
-pub(crate) fn borrow<'a>(
+pub(crate) fn borrow<'a, 'params, C: CurveAffine>(
     circuit: &CheckedCircuit,
-    params: Vec<u8>,
+    params: &impl ParamsProver<'params, C>,
     polynomials: KeyPolynomials<'a, Fr>,
 ) -> Result<BorrowedKey<'a, Shplonk>, Error> {
-    let rows = circuit.shape().rows as usize;
-    let generators = points(params, rows)
-        .map(|points| Generators::new(Arithmetic::fastest(), &points[..rows], &points[rows..]))?;
-    Shplonk::borrowed_key(circuit, Arc::new(generators), polynomials).ok_or_else(|| {
-        invalid("the proving key's columns are not those of its circuit; make the key again")
-    })
-}
-
-/// The generators for coefficients, and then those for values.
-pub(crate) fn points(params: Vec<u8>, rows: usize) -> Result<Vec<Affine<Fq>>, Error> {
-    if params.len() != K_BYTES + 2 * rows * POINT_BYTES + TAIL_BYTES {
+    let (rows, points) = (circuit.shape().rows as usize, points(params)?);
+    // `ParamsKZG::from_parts` takes longer lists too, of which stock uses the first points.
+    let lists = points.split_at(params.get_g().len());
+    if params.n() != rows as u64 || lists.0.len().min(lists.1.len()) < rows {
         return Err(invalid(
             "the parameters have another k than the proving key; pass those that `keygen_pk` got",
         ));
     }
-    let points: Vec<_> = (params[K_BYTES..].chunks(POINT_BYTES).take(2 * rows))
-        .map(G1Affine::from_raw_bytes_unchecked)
-        .map(|G1Affine { x, y }| Affine { x, y })
-        .collect();
-    drop(params);
-    Ok(points)
+    let generators = Generators::new(Arithmetic::fastest(), &lists.0[..rows], &lists.1[..rows]);
+    drop(points);
+    Shplonk::borrowed_key(circuit, Arc::new(generators), polynomials).ok_or_else(|| {
+        invalid("the proving key's columns are not those of its circuit; make the key again")
+    })
 }

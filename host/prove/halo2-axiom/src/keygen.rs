@@ -1,138 +1,154 @@
-//! Stock's key generation with our multiexponentiation: stock takes any parameters, and asks them to commit.
+//! Stock's keys and parameters, byte for byte, with our transforms and commitments. `None` leaves the work to stock.
 
-use std::{borrow::Cow, io, sync::Arc};
+use std::{any::Any, mem, ops::Range};
 
-use aureole_kernels::{Affine, Arithmetic, Bases, Bn254, Field as _};
+use aureole_kernels::Affine;
+use aureole_openings::Shplonk;
 use halo2_axiom::{
     arithmetic::CurveAffine,
     halo2curves::{
-        bn256::{Bn256, Fr, G1, G1Affine},
-        ff::FromUniformBytes,
+        bn256::{Bn256, Fq, Fr, G1Affine},
+        ff::PrimeField as _,
     },
-    plonk::{self as stock, Circuit, Error, ProvingKey, VerifyingKey},
-    poly::{
-        LagrangeCoeff, Polynomial,
-        commitment::{Blind, Params},
-        kzg::commitment::ParamsKZG,
-    },
+    plonk::{Circuit, Error, ProvingKey, VerifyingKey, permutation},
+    poly::{EvaluationDomain, commitment::Params, kzg::commitment::ParamsKZG},
 };
 
-use crate::{convert::cast, key};
+use super::{
+    assembly::{Assembly, Layout},
+    convert::{cast_owned, is_same_type},
+    key,
+};
 
-/// Makes stock's verifying key, without combining selectors.
-///
-/// # Errors
-/// Those of stock's `keygen_vk`.
-pub fn keygen_vk<'params, C, P, ConcreteCircuit>(
-    params: &P,
-    circuit: &ConcreteCircuit,
-) -> Result<VerifyingKey<C>, Error>
-where
-    C: CurveAffine<ScalarExt: FromUniformBytes<64>>,
-    P: Params<'params, C> + Sync,
-    ConcreteCircuit: Circuit<C::Scalar>,
-{
-    keygen_vk_custom(params, circuit, false)
-}
+/// The prover's limit.
+const K_MAX: u32 = 25;
 
-/// Makes stock's verifying key.
-///
-/// # Errors
-/// Those of stock's `keygen_vk_custom`.
-pub fn keygen_vk_custom<'params, C, P, ConcreteCircuit>(
+/// As stock's `keygen_vk_custom`.
+pub(crate) fn verifying_key<'params, C: CurveAffine, P: Params<'params, C>>(
     params: &P,
-    circuit: &ConcreteCircuit,
+    circuit: &impl Circuit<C::Scalar>,
     compress_selectors: bool,
-) -> Result<VerifyingKey<C>, Error>
-where
-    C: CurveAffine<ScalarExt: FromUniformBytes<64>>,
-    P: Params<'params, C> + Sync,
-    ConcreteCircuit: Circuit<C::Scalar>,
-{
-    stock::keygen_vk_custom(&Committing::new(params)?, circuit, compress_selectors)
+) -> Option<Result<VerifyingKey<C>, Error>> {
+    let (k, generators) = (params.k(), key_generators(params)?);
+    Some(Assembly::synthesize(k, circuit).map(|layout| {
+        let layout = &mut cast_owned(layout);
+        cast_owned(commit(k, &generators, layout, compress_selectors))
+    }))
 }
 
-/// Makes stock's proving key together with its verifying key.
-///
-/// # Errors
-/// Those of stock's `keygen_pk2`.
-pub fn keygen_pk2<'params, C, P, ConcreteCircuit>(
+/// As stock's `keygen_pk_impl`. It takes the verifying key only if it succeeds.
+pub(crate) fn proving_key<'params, C: CurveAffine, P: Params<'params, C>>(
     params: &P,
-    circuit: &ConcreteCircuit,
+    vk: &mut Option<VerifyingKey<C>>,
+    circuit: &impl Circuit<C::Scalar>,
     compress_selectors: bool,
-) -> Result<ProvingKey<C>, Error>
-where
-    C: CurveAffine<ScalarExt: FromUniformBytes<64>>,
-    P: Params<'params, C> + Sync,
-    ConcreteCircuit: Circuit<C::Scalar>,
-{
-    stock::keygen_pk2(&Committing::new(params)?, circuit, compress_selectors)
+) -> Option<Result<ProvingKey<C>, Error>> {
+    let k = params.k();
+    let generators = match vk {
+        Some(vk) => (is_ours(params) && vk.get_domain().k() == k).then(Vec::new)?,
+        None => key_generators(params)?,
+    };
+    Some(Assembly::synthesize(k, circuit).map(|layout| {
+        let mut layout = cast_owned(layout);
+        let vk = match vk.take() {
+            Some(vk) => {
+                convert_selectors(&mut layout, compress_selectors);
+                cast_owned(vk)
+            }
+            None => commit(k, &generators, &mut layout, compress_selectors),
+        };
+        cast_owned(interpolate(vk, layout))
+    }))
 }
 
-/// The caller's parameters, and their generators for values if they are KZG's over BN254.
-#[derive(Clone)]
-struct Committing<'a, P: Clone>(Cow<'a, P>, Option<Arc<Bases<Bn254>>>);
-
-impl<'a, P: Clone> Committing<'a, P> {
-    fn new<'params, C: CurveAffine>(params: &'a P) -> Result<Self, Error>
-    where
-        P: Params<'params, C>,
-    {
-        let mut bases = None;
-        if typeid::of::<P>() == typeid::of::<ParamsKZG<Bn256>>() {
-            let rows = params.n() as usize;
-            let points = key::points(key::written(params)?, rows).ok();
-            bases =
-                points.map(|points| Arc::new(Bases::new(Arithmetic::fastest(), &points[rows..])));
-        }
-        Ok(Self(Cow::Borrowed(params), bases))
-    }
+/// The points of stock's `ParamsKZG::setup` for a secret: those for coefficients, and those for values.
+pub(crate) fn generators<G: Any>(k: u32, base: &G, secret: &impl Any) -> Option<[Vec<G>; 2]> {
+    let G1Affine { x, y } = *<dyn Any>::downcast_ref(base).filter(|_| k <= Fr::S)?;
+    let lists = Shplonk::generators(k, Affine { x, y }, *<dyn Any>::downcast_ref(secret)?)?;
+    let points = |list: Vec<_>| Vec::from_iter(list.into_iter().map(point));
+    Some(cast_owned(lists.map(points)))
 }
 
-fn commit(bases: &Bases<Bn254>, values: &Polynomial<Fr, LagrangeCoeff>) -> G1 {
-    let sum = bases.multiexp(values.iter().map(|value| value.integer()).enumerate());
-    // On both sides, (0, 0) is the point at infinity.
-    let Affine { x, y } = sum.affine().unwrap_or_default();
-    G1Affine { x, y }.into()
+/// The points that stock's `Params::downsize` computes from those for coefficients.
+#[allow(dead_code, reason = "only the hooks reach into that method")]
+pub(crate) fn generators_for_values<G: Any>(for_coefficients: &[G]) -> Option<Vec<G>> {
+    let given = for_coefficients.iter().map(|given| {
+        let G1Affine { x, y } = *<dyn Any>::downcast_ref(given)?;
+        // The kernels do not take the point at infinity.
+        (y != Fq::zero()).then_some(Affine { x, y })
+    });
+    let points = Shplonk::generators_for_values(&given.collect::<Option<Vec<_>>>()?)?;
+    Some(cast_owned(Vec::from_iter(points.into_iter().map(point))))
 }
 
-impl<'params, C: CurveAffine, P: Params<'params, C>> Params<'params, C> for Committing<'_, P> {
-    type MSM = P::MSM;
+fn is_ours<'params, C: CurveAffine, P: Params<'params, C>>(params: &P) -> bool {
+    is_same_type::<P, ParamsKZG<Bn256>>() && params.k() <= K_MAX
+}
 
-    /// KZG ignores the blind.
-    fn commit_lagrange(
-        &self,
-        values: &Polynomial<C::ScalarExt, LagrangeCoeff>,
-        blind: Blind<C::ScalarExt>,
-    ) -> C::CurveExt {
-        match &self.1 {
-            Some(bases) => *cast(&commit(bases, cast(values))),
-            None => self.0.commit_lagrange(values, blind),
-        }
-    }
+fn key_generators<'params, C: CurveAffine>(
+    params: &impl Params<'params, C>,
+) -> Option<Vec<Affine<Fq>>> {
+    let points = is_ours(params).then(|| key::points(params))?.ok()?;
+    (points.len() == 2 << params.k()).then_some(points)
+}
 
-    fn k(&self) -> u32 {
-        self.0.k()
-    }
+fn point(Affine { x, y }: Affine<Fq>) -> G1Affine {
+    G1Affine { x, y }
+}
 
-    fn n(&self) -> u64 {
-        self.0.n()
-    }
+/// Turns the selectors into fixed columns, by stock's code. A key keeps them only if they were combined.
+fn convert_selectors(layout: &mut Layout<Fr>, compress: bool) {
+    let system = mem::take(&mut layout.system);
+    let (system, columns) = match compress {
+        true => system.compress_selectors(layout.selectors.clone()),
+        false => system.directly_convert_selectors_to_fixed(mem::take(&mut layout.selectors)),
+    };
+    layout.system = system;
+    layout.fixed.extend(columns);
+}
 
-    fn downsize(&mut self, k: u32) {
-        self.0.to_mut().downsize(k);
-        self.1 = None;
-    }
+/// Converts the layout's selectors too.
+fn commit(
+    k: u32,
+    generators: &[Affine<Fq>],
+    layout: &mut Layout<Fr>,
+    compress_selectors: bool,
+) -> VerifyingKey<G1Affine> {
+    // As in stock, the degree is that of the gates with their selectors.
+    let domain = EvaluationDomain::new(layout.system.degree() as u32, k);
+    convert_selectors(layout, compress_selectors);
+    let commitments = Shplonk::key_commitments(k, generators, &layout.fixed, &layout.successors);
+    // Stock has (0, 0) for the point at infinity.
+    let points = |list: Vec<Option<_>>| list.into_iter().map(Option::unwrap_or_default).map(point);
+    VerifyingKey::from_parts(
+        domain,
+        points(commitments.fixed).collect(),
+        permutation::VerifyingKey::from_commitments(points(commitments.permutation).collect()),
+        mem::take(&mut layout.system),
+        mem::take(&mut layout.selectors),
+        compress_selectors,
+    )
+}
 
-    fn empty_msm(&'params self) -> P::MSM {
-        self.0.empty_msm()
-    }
-
-    fn write<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
-        self.0.write(writer)
-    }
-
-    fn read<R: io::Read>(reader: &mut R) -> io::Result<Self> {
-        Ok(Self(Cow::Owned(P::read(reader)?), None))
-    }
+fn interpolate(vk: VerifyingKey<G1Affine>, layout: Layout<Fr>) -> ProvingKey<G1Affine> {
+    let (domain, k) = (vk.get_domain(), vk.get_domain().k());
+    let permutation = Shplonk::permutation_columns(k, &layout.successors);
+    drop(layout.successors);
+    let usable = (1 << k) - vk.cs().blinding_factors() - 1;
+    let indicator = |ones: Range<usize>| {
+        let mut values = vec![Fr::zero(); 1 << k];
+        values[ones].fill(Fr::one());
+        domain.coeff_from_vec(Shplonk::coefficients(k, &[values]).remove(0))
+    };
+    let [first, last, active] = [0..1, usable..usable + 1, 0..usable].map(indicator);
+    let both_forms = |columns: Vec<Vec<Fr>>| {
+        let coefficients = Shplonk::coefficients(k, &columns).into_iter();
+        (
+            Vec::from_iter(columns.into_iter().map(|it| domain.lagrange_from_vec(it))),
+            Vec::from_iter(coefficients.map(|it| domain.coeff_from_vec(it))),
+        )
+    };
+    let (fixed, permutation) = (both_forms(layout.fixed), both_forms(permutation));
+    let permutation = permutation::ProvingKey::from_parts(permutation.0, permutation.1);
+    ProvingKey::from_parts(vk, first, last, active, fixed.0, fixed.1, permutation)
 }

@@ -1,61 +1,60 @@
-//! The two calls that prove, with stock's signatures.
+//! The two calls that prove. `None` leaves the proof to stock, and then nothing was drawn or written.
 
-use std::{any::Any, hash::Hash, marker::PhantomData, mem};
+use std::{any::Any, marker::PhantomData, mem};
 
 use aureole_ir::{CheckedCircuit, Phases};
 use aureole_kernels::{Arithmetic, Field as _, Wiped};
-use aureole_openings::Shplonk;
+use aureole_openings::{Shplonk, library::Prover};
 use aureole_plonk::CommitPhase;
 use halo2_axiom::{
-    halo2curves::{
-        bn256::{Fr, G1Affine},
-        ff::WithSmallOrderMulGroup,
-    },
-    plonk::{self as stock, AdviceColumns, Circuit, ConstraintSystem, Error, ProvingKey},
-    poly::commitment::{self, CommitmentScheme},
+    halo2curves::bn256::{Fr, G1Affine},
+    plonk::{Circuit, Error, ProvingKey},
+    poly::commitment::CommitmentScheme,
     transcript::{EncodedChallenge, TranscriptWrite},
 };
 use rand_core::RngCore;
 
-use crate::{
-    Prover,
+use super::{
+    assembly::configure,
     convert::{Randomness, Transcript, cast, invalid, stock_error},
     key,
     witness::{EndPhase, Witness},
 };
 
-/// Writes one proof of all circuits, on the rayon pool that the call is made in. All blinding comes from `rng`.
-///
-/// Several circuits are hashed in the order that stock's verifier expects: all instances, then all advice.
-///
-/// # Errors
-/// Those of stock's `create_proof`, and those at which it panics.
-pub fn create_proof<
-    'params,
-    'a,
-    Scheme: CommitmentScheme,
-    P: commitment::Prover<'params, Scheme>,
-    E: EncodedChallenge<Scheme::Curve>,
-    R: RngCore + 'a,
-    T: TranscriptWrite<Scheme::Curve, E>,
-    ConcreteCircuit: Circuit<Scheme::Scalar>,
->(
-    params: &'params Scheme::ParamsProver,
+/// As stock's `create_proof`.
+pub(crate) fn proof<Scheme, P, E, C>(
+    params: &Scheme::ParamsProver,
     pk: &ProvingKey<Scheme::Curve>,
-    circuits: &[ConcreteCircuit],
-    instances: &[&[&'a [Scheme::Scalar]]],
-    rng: R,
-    transcript: &'a mut T,
+    circuits: &[C],
+    instances: &[&[&[Scheme::Scalar]]],
+    rng: &mut impl RngCore,
+    transcript: &mut impl TranscriptWrite<Scheme::Curve, E>,
+) -> Option<Result<(), Error>>
+where
+    Scheme: CommitmentScheme,
+    E: EncodedChallenge<Scheme::Curve>,
+    C: Circuit<Scheme::Scalar>,
+{
+    let checked = logged(key::circuit::<Scheme, P>(pk))?;
+    Some(prove_circuits::<Scheme, E, C>(
+        &checked, params, pk, circuits, instances, rng, transcript,
+    ))
+}
+
+fn prove_circuits<Scheme, E, C>(
+    checked: &CheckedCircuit,
+    params: &Scheme::ParamsProver,
+    pk: &ProvingKey<Scheme::Curve>,
+    circuits: &[C],
+    instances: &[&[&[Scheme::Scalar]]],
+    rng: &mut impl RngCore,
+    transcript: &mut impl TranscriptWrite<Scheme::Curve, E>,
 ) -> Result<(), Error>
 where
-    Scheme::Scalar: Hash + WithSmallOrderMulGroup<3>,
-    Scheme::ParamsProver: Sync,
+    Scheme: CommitmentScheme,
+    E: EncodedChallenge<Scheme::Curve>,
+    C: Circuit<Scheme::Scalar>,
 {
-    let Some(checked) = logged(key::circuit::<Scheme, P>(pk)) else {
-        return stock::create_proof::<Scheme, P, E, R, T, _>(
-            params, pk, circuits, instances, rng, transcript,
-        );
-    };
     if circuits.is_empty() || circuits.len() != instances.len() {
         return Err(Error::InvalidInstances);
     }
@@ -65,18 +64,16 @@ where
             "circuits with challenges or two phases cannot share a proof; prove each alone",
         ));
     }
-    let public = public(&checked, instances)?;
-    let mut system = ConstraintSystem::default();
-    #[cfg(feature = "circuit-params")]
-    let config = ConcreteCircuit::configure_with_params(&mut system, circuits[0].params());
-    #[cfg(not(feature = "circuit-params"))]
-    let config = ConcreteCircuit::configure(&mut system);
+    let public = public(checked, instances)?;
+    // Only the key's constraint system is proved: another call of `configure` may order the gates in another way.
+    let (_, config) = configure(&circuits[0]);
+    let constants = cast::<ProvingKey<G1Affine>>(pk).get_vk().cs().constants();
 
     let run = |index: usize, end_phase: EndPhase<'_>| {
-        Witness::new(&checked, instances[index], end_phase).synthesize(
+        Witness::new(checked, instances[index], end_phase).synthesize(
             &circuits[index],
             &config,
-            system.constants(),
+            constants,
         )
     };
     // Without challenges the circuits run first. Their cells are then freed before the parameters are copied.
@@ -95,7 +92,7 @@ where
         false => run(0, &mut |columns| commit(vec![columns])),
     };
     prove::<Scheme, E>(
-        &checked,
+        checked,
         params,
         pk,
         &public,
@@ -105,38 +102,18 @@ where
     )
 }
 
-/// As [`create_proof`], of one circuit of one phase whose advice is given: 2^k values for each column. The prover
-/// overwrites the rows that blind the proof.
-///
-/// # Errors
-/// Those of stock's `create_proof_from_advice`, and those at which it panics.
-pub fn create_proof_from_advice<
-    'params,
-    'a,
-    Scheme: CommitmentScheme,
-    P: commitment::Prover<'params, Scheme>,
-    E: EncodedChallenge<Scheme::Curve>,
-    R: RngCore + 'a,
-    T: TranscriptWrite<Scheme::Curve, E>,
->(
-    params: &'params Scheme::ParamsProver,
+/// As stock's `create_proof_from_advice`. It takes the advice only if it proves.
+pub(crate) fn proof_from_advice<Scheme: CommitmentScheme, P, E: EncodedChallenge<Scheme::Curve>>(
+    params: &Scheme::ParamsProver,
     pk: &ProvingKey<Scheme::Curve>,
-    instances: &'a [&'a [Scheme::Scalar]],
-    advice: AdviceColumns<Scheme::Scalar>,
-    rng: R,
-    transcript: &'a mut T,
-) -> Result<(), Error>
-where
-    Scheme::Scalar: Hash + WithSmallOrderMulGroup<3>,
-    Scheme::ParamsProver: Sync,
-{
-    let Some(checked) = logged(key::circuit::<Scheme, P>(pk)) else {
-        return stock::create_proof_from_advice::<Scheme, P, E, R, T>(
-            params, pk, instances, advice, rng, transcript,
-        );
-    };
+    instances: &[&[Scheme::Scalar]],
+    advice: &mut Vec<Vec<Scheme::Scalar>>,
+    rng: &mut impl RngCore,
+    transcript: &mut impl TranscriptWrite<Scheme::Curve, E>,
+) -> Option<Result<(), Error>> {
+    let checked = logged(key::circuit::<Scheme, P>(pk))?;
     // From here on the columns are overwritten, also after an error.
-    let mut advice = Vec::from_iter(advice.into_iter().map(Wiped));
+    let mut advice = Vec::from_iter(advice.drain(..).map(Wiped));
     let (count, rows) = (
         checked.shape().advice_columns as usize,
         checked.shape().rows as usize,
@@ -157,15 +134,17 @@ where
         let columns = columns.collect::<Result<_, _>>().map_err(stock_error)?;
         commit(vec![columns]).map(drop).map_err(stock_error)
     };
-    prove::<Scheme, E>(
-        &checked,
-        params,
-        pk,
-        &public(&checked, &[instances])?,
-        &mut synthesis,
-        rng,
-        transcript,
-    )
+    Some(public(&checked, &[instances]).and_then(|public| {
+        prove::<Scheme, E>(
+            &checked,
+            params,
+            pk,
+            &public,
+            &mut synthesis,
+            rng,
+            transcript,
+        )
+    }))
 }
 
 fn logged(circuit: Result<CheckedCircuit, String>) -> Option<CheckedCircuit> {
@@ -213,7 +192,7 @@ fn prove<Scheme: CommitmentScheme, E: EncodedChallenge<Scheme::Curve>>(
 ) -> Result<(), Error> {
     let pk = cast::<ProvingKey<G1Affine>>(pk);
     let polynomials = key::polynomials(pk);
-    let key = key::borrow(circuit, key::written(params)?, &polynomials)?;
+    let key = key::borrow(circuit, params, &polynomials)?;
     transcript.common_scalar(*cast(&pk.get_vk().transcript_repr()))?;
 
     // The prover's errors cannot carry the circuit's, so that one waits here.

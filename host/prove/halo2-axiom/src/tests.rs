@@ -1,6 +1,8 @@
 //! Stock's verifier judges the library's proofs, which are made with keys that were read from bytes.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
+mod keys;
+
 use halo2_axiom::{
     SerdeFormat,
     circuit::{Layouter, SimpleFloorPlanner, Value},
@@ -266,15 +268,4 @@ fn gwc_goes_to_stock() {
         &mut proof,
     )
     .unwrap();
-}
-
-#[test]
-fn keys_are_stocks_byte_for_byte() {
-    let (Keys(params, ours), format) = (Keys::new(Phasing::One, false), SerdeFormat::RawBytes);
-    let stock = halo2_axiom::plonk::keygen_pk2(&params, &square(3), false).unwrap();
-    assert_eq!(ours.to_bytes(format), stock.to_bytes(format));
-    assert_eq!(
-        keygen_vk(&params, &square(3)).unwrap().to_bytes(format),
-        stock.get_vk().to_bytes(format)
-    );
 }

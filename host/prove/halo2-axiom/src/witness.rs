@@ -1,7 +1,7 @@
 //! Collects a circuit's advice, and hands it to the prover at the end of each phase.
 
 use aureole_ir::{CheckedCircuit, Phases, Shape};
-use aureole_kernels::{self as kernels, Arithmetic, Field as _, Wiped};
+use aureole_kernels::{self as kernels, Arithmetic, Field as _, Wiped, jobs};
 use aureole_openings::Shplonk;
 use halo2_axiom::{
     arithmetic::Field,
@@ -12,9 +12,8 @@ use halo2_axiom::{
         FloorPlanner as _, Instance, Selector,
     },
 };
-use rayon::prelude::*;
 
-use crate::convert::{cast, stock_error};
+use super::convert::{cast, stock_error};
 
 /// Takes a phase's columns, and returns the challenges that follow it.
 pub(crate) type EndPhase<'a> =
@@ -45,10 +44,9 @@ impl<'a, F: Field> Witness<'a, F> {
             phases,
             instance,
             end_phase,
-            advice: (0..shape.advice_columns)
-                .into_par_iter()
-                .map(|_| Wiped(vec![None; shape.rows as usize]))
-                .collect(),
+            advice: jobs::map(0..shape.advice_columns, |_| {
+                Wiped(vec![None; shape.rows as usize])
+            }),
             challenges: vec![Value::unknown(); phases.challenges().len()],
             phase: 0,
             failure: None,
@@ -93,22 +91,21 @@ impl<'a, F: Field> Witness<'a, F> {
     fn commit(&mut self) -> Result<(), aureole_plonk::Error> {
         let (phases, phase) = (self.phases, self.phase);
         let integer = |value: F| cast::<Fr>(&value).integer();
-        let columns = self.advice.par_iter().enumerate();
-        let columns = columns
-            .filter(|(index, _)| phases.of_column(*index) == phase)
-            .map(|(_, cells)| {
-                let numerator =
-                    |row: usize| cells[row].map_or([0; 4], |cell| integer(cell.numerator()));
-                let mut denominators = (0..cells.len())
-                    .filter_map(|row| Some((row, integer(cells[row]?.denominator()?))));
-                Shplonk::column(
-                    Arithmetic::fastest(),
-                    cells.len(),
-                    &numerator,
-                    &mut denominators,
-                )
-            });
-        let drawn = (self.end_phase)(columns.collect::<Result<_, _>>()?)?;
+        let columns = self.advice.iter().enumerate();
+        let columns = columns.filter(|(index, _)| phases.of_column(*index) == phase);
+        let columns: Result<_, _> = jobs::map(columns, |(_, cells)| {
+            let numerator =
+                |row: usize| cells[row].map_or([0; 4], |cell| integer(cell.numerator()));
+            let mut denominators =
+                (0..cells.len()).filter_map(|row| Some((row, integer(cells[row]?.denominator()?))));
+            Shplonk::column(
+                Arithmetic::fastest(),
+                cells.len(),
+                &numerator,
+                &mut denominators,
+            )
+        });
+        let drawn = (self.end_phase)(columns?)?;
         let challenges = self.challenges.iter_mut().zip(phases.challenges());
         for ((challenge, _), value) in challenges.filter(|(_, after)| *after == phase).zip(drawn) {
             *challenge = Value::known(*cast(&value));
@@ -166,9 +163,10 @@ impl<F: Field> Assignment<F> for Witness<'_, F> {
     }
 
     fn next_phase(&mut self) {
-        if !self.has_ended()
-            && let Err(error) = self.commit()
-        {
+        if self.has_ended() {
+            return;
+        }
+        if let Err(error) = self.commit() {
             self.fail(stock_error(error));
         }
     }
