@@ -14,10 +14,10 @@
 // So the modules that `hooks.rs` names use `super::` paths, edition 2021, and only what halo2-axiom 0.4.0 has.
 // `record.rs` is a link to the recorder of `aureole-axiom`.
 mod assembly;
-mod calls;
 mod convert;
 mod key;
 mod keygen;
+mod library;
 mod prove;
 mod record;
 #[cfg(test)]
@@ -26,14 +26,14 @@ mod witness;
 
 use aureole_ir as ir;
 pub use aureole_openings::library::Prover;
-pub use calls::{prover, setup};
 pub use halo2_axiom::*;
+pub use library::{prover, setup};
 
 /// Stock's module, with our prover and our key generation.
 pub mod plonk {
     pub use halo2_axiom::plonk::*;
 
-    pub use crate::calls::{
+    pub use crate::library::{
         create_proof, create_proof_from_advice, keygen_pk, keygen_pk2, keygen_vk, keygen_vk_custom,
     };
 }
