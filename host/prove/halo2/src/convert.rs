@@ -2,23 +2,27 @@
 //!
 //! The signatures are generic because stock's are. `keygen_pk` has tested that the curve is Vesta.
 
-use std::{io, marker::PhantomData};
+use std::{any::TypeId, io, marker::PhantomData};
 
 use aureole_kernels::{Affine, Curve, Field, Integer, Vesta, integer_from_bytes};
 use ff::PrimeField;
 use halo2_proofs::{
-    arithmetic::CurveAffine,
+    arithmetic::{Coordinates, CurveAffine},
     plonk::Error,
     transcript::{EncodedChallenge, TranscriptWrite},
 };
-use rand::Rng;
 
 pub(crate) type Scalar = <Vesta as Curve>::Scalar;
-type Point = Affine<<Vesta as Curve>::Base>;
+pub(crate) type Point = Affine<<Vesta as Curve>::Base>;
 
 pub(crate) struct Transcript<'a, C, E, T>(pub(crate) &'a mut T, pub(crate) PhantomData<(C, E)>);
 
-pub(crate) struct Randomness<R>(pub(crate) R);
+/// The caller's generator, as its `next_u64`. The trait that has this method differs between halo2's versions.
+pub(crate) struct Randomness<'a>(pub(crate) &'a mut dyn FnMut() -> u64);
+
+pub(crate) fn is_vesta<C: CurveAffine>() -> bool {
+    TypeId::of::<C>() == TypeId::of::<pasta_curves::EqAffine>()
+}
 
 pub(crate) fn integer(element: &impl PrimeField) -> Integer {
     let mut bytes = [0; 32];
@@ -32,7 +36,7 @@ pub(crate) fn element<F: Field>(element: &impl PrimeField) -> F {
 
 /// `None` for the point at infinity.
 pub(crate) fn point(point: &impl CurveAffine) -> Option<Point> {
-    let point = point.coordinates().into_option()?;
+    let point: Coordinates<_> = Option::from(point.coordinates())?;
     Some(Affine {
         x: element(point.x()),
         y: element(point.y()),
@@ -40,10 +44,13 @@ pub(crate) fn point(point: &impl CurveAffine) -> Option<Point> {
 }
 
 fn stock_element<F: PrimeField>(element: impl Field) -> io::Result<F> {
+    from_bytes(element.integer().map(u64::to_le_bytes).as_flattened())
+}
+
+/// Reads 32 little-endian bytes.
+pub(crate) fn from_bytes<F: PrimeField>(given: &[u8]) -> io::Result<F> {
     let mut bytes = F::Repr::default();
-    bytes
-        .as_mut()
-        .copy_from_slice(element.integer().map(u64::to_le_bytes).as_flattened());
+    bytes.as_mut().copy_from_slice(given);
     Option::from(F::from_repr(bytes))
         .ok_or_else(|| io::Error::other("the prover computed an unreduced value"))
 }
@@ -89,11 +96,11 @@ where
     }
 }
 
-impl<R: Rng> aureole_plonk::Randomness for Randomness<R> {
+impl aureole_plonk::Randomness for Randomness<'_> {
     /// Draws words, as `Fp::random` does: a generator's `fill_bytes` may give another stream.
     fn fill(&mut self, bytes: &mut [u8]) -> Result<(), aureole_plonk::Error> {
         for word in bytes.chunks_mut(8) {
-            word.copy_from_slice(&self.0.next_u64().to_le_bytes()[..word.len()]);
+            word.copy_from_slice(&self.0().to_le_bytes()[..word.len()]);
         }
         Ok(())
     }

@@ -6,11 +6,16 @@
 //!
 //! These sources are compiled against versions 0.3 and 0.4, as a library and as a patch. So values cross to the
 //! prover as integers, whichever `pasta_curves` they come from.
+//!
+//! `examples/square.rs` is a whole program. If a dependency calls `create_proof` for you, use the command
+//! `aureole-patch` instead of this crate.
+
+// The command compiles `hooks.rs` in place of this file, and leaves out `library`.
 
 mod convert;
-mod key;
-mod params;
-mod prove;
+mod library;
+mod own;
+mod points;
 mod record;
 #[cfg(test)]
 mod tests;
@@ -22,7 +27,7 @@ pub use halo2_proofs::*;
 pub mod plonk {
     pub use halo2_proofs::plonk::*;
 
-    pub use crate::{
+    pub use crate::library::{
         key::{ProvingKey, keygen_pk},
         prove::create_proof,
     };
@@ -36,6 +41,6 @@ pub mod poly {
     pub mod commitment {
         pub use halo2_proofs::poly::commitment::*;
 
-        pub use crate::params::Params;
+        pub use crate::library::params::Params;
     }
 }

@@ -30,7 +30,7 @@ use self::{
     handles::Handles,
     layout::Layout,
 };
-use crate::convert::{Scalar, integer, stock_error};
+use super::convert::{Scalar, integer, stock_error};
 
 /// The largest k that a circuit's check takes.
 const K_MAX: u32 = 25;
@@ -48,17 +48,22 @@ struct Witness<'a, F: PrimeField> {
     advice: Vec<Wiped<Option<Assigned<F>>>>,
 }
 
+/// Reads the gates, lookups and columns that `configure` made. The error is the reason to leave the circuit to stock.
+pub(crate) fn system<F: PrimeField>(
+    stock: &ConstraintSystem<F>,
+) -> Result<ir::ConstraintSystem, String> {
+    // This also compares the number of random rows with stock's.
+    debug::parse(stock).map_err(|error| format!("unknown form of constraint system: {error}"))
+}
+
 impl Recorded {
     /// The error is the reason to leave the circuit to stock.
     pub(crate) fn new<F: PrimeField, C: Circuit<F>>(
+        system: ir::ConstraintSystem,
         circuit: &C,
+        config: C::Config,
         k: u32,
     ) -> Result<(Self, CheckedCircuit), String> {
-        let mut stock = ConstraintSystem::default();
-        let config = C::configure(&mut stock);
-        // This also compares the number of random rows with stock's.
-        let system = debug::parse(&stock)
-            .map_err(|error| format!("unknown form of constraint system: {error}"))?;
         let handles = Handles::new(&system);
         let mut layout = Layout::new(&handles);
         C::FloorPlanner::synthesize(

@@ -11,7 +11,11 @@ use pasta_curves::{EpAffine, EqAffine, Fp};
 use rand::{SeedableRng as _, rngs::StdRng};
 
 use self::circuit::Square;
-use crate::{Prover, key::written, params, plonk};
+use crate::{
+    Prover,
+    library::{key::written, params},
+    plonk, points,
+};
 
 struct Keys<C: CurveAffine> {
     params: Params<C>,
@@ -151,7 +155,7 @@ fn parameters_are_stocks_over_both_curves() {
             written(&Params::<C>::new(k))
         );
     }
-    [1, 2, 5].into_iter().for_each(compare::<EqAffine>);
+    [1, 2, 5, 11].into_iter().for_each(compare::<EqAffine>);
     compare::<EpAffine>(2);
-    assert_eq!(params::file(3), Some(written(&Params::<EqAffine>::new(3))));
+    assert!([3, 11].iter().all(|k| points::of::<EqAffine>(*k).is_some()));
 }

@@ -15,6 +15,8 @@ mod limits;
 mod midnight;
 #[cfg(feature = "shplonk")]
 mod shplonk;
+#[cfg(feature = "ipa")]
+mod verifying;
 
 #[cfg(feature = "ipa")]
 pub use ipa::Ipa;

@@ -1,22 +1,20 @@
 //! The proving key. Stock's keeps its columns private, so ours is made from a recording of the circuit.
 
-use std::{any::TypeId, fmt, sync::Arc};
+use std::{fmt, sync::Arc};
 
-use aureole_kernels::{Arithmetic, Vesta};
-use aureole_openings::Ipa;
-use aureole_plonk::{Budget, Generators, KeyCommitments};
 use halo2_proofs::{
     arithmetic::CurveAffine,
-    plonk::{self as stock, Circuit, Error, VerifyingKey},
+    plonk::{self as stock, Circuit, ConstraintSystem, Error, VerifyingKey},
     poly::commitment::Params,
 };
-use pasta_curves::EqAffine;
 use rayon::prelude::*;
 
-use crate::{Prover, convert, record::Recorded};
-
-/// The default budget for one key's tables, as that of a node's prover.
-const TABLE_BYTES: u64 = 256 << 20;
+use super::gates;
+use crate::{
+    Prover, convert,
+    own::{self, OwnKey},
+    record::{self, Recorded},
+};
 
 /// The key that [`create_proof`](crate::plonk::create_proof) takes. Clones share their columns and tables.
 #[derive(Clone)]
@@ -24,16 +22,14 @@ pub struct ProvingKey<C: CurveAffine>(pub(crate) Key<C>);
 
 #[derive(Clone)]
 pub(crate) enum Key<C: CurveAffine> {
-    Own(Arc<OwnKey>, Arc<VerifyingKey<C>>),
+    Own {
+        own: Arc<OwnKey>,
+        vk: Arc<VerifyingKey<C>>,
+        /// The parameters that the key's generators are from, as stock writes them.
+        written: Arc<Vec<u8>>,
+    },
     /// With the reason.
     Stock(Arc<stock::ProvingKey<C>>, String),
-}
-
-pub(crate) struct OwnKey {
-    pub(crate) key: aureole_plonk::ProvingKey<Ipa>,
-    pub(crate) recorded: Recorded,
-    /// The parameters that the key's generators are from, as stock writes them.
-    pub(crate) params: Vec<u8>,
 }
 
 /// Makes the proving key of a circuit. [`ProvingKey::prover`] tells which prover it is for.
@@ -49,40 +45,36 @@ where
     C: CurveAffine,
     ConcreteCircuit: Circuit<C::Scalar>,
 {
-    Ok(ProvingKey(match own_key(params, circuit) {
-        Ok(key) => Key::Own(Arc::new(key), Arc::new(vk)),
+    Ok(ProvingKey(match own_key(params, &vk, circuit) {
+        Ok((own, written)) => Key::Own {
+            own: Arc::new(own),
+            vk: Arc::new(vk),
+            written: Arc::new(written),
+        },
         Err(reason) => Key::Stock(Arc::new(stock::keygen_pk(params, vk, circuit)?), reason),
     }))
 }
 
-fn own_key<C: CurveAffine>(
+fn own_key<C: CurveAffine, W: Circuit<C::Scalar>>(
     params: &Params<C>,
-    circuit: &impl Circuit<C::Scalar>,
-) -> Result<OwnKey, String> {
-    if TypeId::of::<C>() != TypeId::of::<EqAffine>() {
+    vk: &VerifyingKey<C>,
+    circuit: &W,
+) -> Result<(OwnKey, Vec<u8>), String> {
+    if !convert::is_vesta::<C>() {
         return Err("the curve is not Vesta".into());
     }
-    let (recorded, circuit) = Recorded::new(circuit, params.k())?;
+    let (mut system, shown) = (ConstraintSystem::default(), params.get_g());
+    let (config, k) = (W::configure(&mut system), params.k());
+    let (recorded, circuit) = Recorded::new(record::system(&system)?, circuit, config, k)?;
+    if !gates::are_those_of(vk, &system, &circuit) {
+        return Err("`configure` made other gates or lookups than the verifying key has".into());
+    }
     let bytes = written(params);
-    let generators = generators(&params.get_g(), &bytes)
-        .ok_or("the parameters contain the point at infinity")?;
-    // The caller's verifying key has the commitments, and a proof needs only its hash.
-    let unneeded = KeyCommitments {
-        fixed: Vec::new(),
-        permutation: Vec::new(),
-    };
-    let (key, _) = Ipa::key(
-        &circuit,
-        Arc::new(generators),
-        Budget::unshared(TABLE_BYTES),
-        None,
-        Some(unneeded),
-    );
-    Ok(OwnKey {
-        key,
-        recorded,
-        params: bytes,
-    })
+    let rest = decompressed::<C>(&bytes[4 + 32 * shown.len()..])
+        .ok_or("the parameters contain bytes that are no point")?;
+    let (for_values, further) = rest.split_at(shown.len());
+    let generators = own::generators([&shown, for_values], further)?;
+    Ok((OwnKey::new(recorded, &circuit, generators), bytes))
 }
 
 /// k in four bytes, then compressed points: the generators for coefficients, those for values, W and U.
@@ -93,21 +85,14 @@ pub(crate) fn written<C: CurveAffine>(params: &Params<C>) -> Vec<u8> {
     bytes
 }
 
-/// Stock shows the generators for coefficients. The other points come from the written parameters.
-fn generators<C: CurveAffine>(shown: &[C], written: &[u8]) -> Option<Generators<Vesta>> {
-    let rest = written[4..].par_chunks(32).skip(shown.len()).map(|bytes| {
+/// Stock shows only the generators for coefficients. The other points come from the written parameters.
+fn decompressed<C: CurveAffine>(written: &[u8]) -> Option<Vec<C>> {
+    let points = written.par_chunks(32).map(|bytes| {
         let mut compressed = C::Repr::default();
         compressed.as_mut().copy_from_slice(bytes);
-        convert::point(&C::from_bytes(&compressed).into_option()?)
+        Option::<C>::from(C::from_bytes(&compressed))
     });
-    let for_values: Vec<_> = rest.collect::<Option<_>>()?;
-    let mut for_coefficients: Vec<_> = shown.iter().map(convert::point).collect::<Option<_>>()?;
-    for_coefficients.extend_from_slice(&for_values[shown.len()..]);
-    Some(Generators::new(
-        Arithmetic::fastest(),
-        &for_coefficients,
-        &for_values,
-    ))
+    points.collect()
 }
 
 impl<C: CurveAffine> ProvingKey<C> {
@@ -115,7 +100,7 @@ impl<C: CurveAffine> ProvingKey<C> {
     #[must_use]
     pub fn get_vk(&self) -> &VerifyingKey<C> {
         match &self.0 {
-            Key::Own(_, vk) => vk,
+            Key::Own { vk, .. } => vk,
             Key::Stock(key, _) => key.get_vk(),
         }
     }
@@ -124,14 +109,14 @@ impl<C: CurveAffine> ProvingKey<C> {
     #[must_use]
     pub fn prover(&self) -> Prover {
         match &self.0 {
-            Key::Own(..) => Prover::Aureole,
+            Key::Own { .. } => Prover::Aureole,
             Key::Stock(_, reason) => Prover::Stock(reason.clone()),
         }
     }
 
     /// Limits the tables that the key makes at its second proof; a later call has no effect. The default is 256 MiB.
     pub fn limit_tables(&self, bytes: u64) {
-        if let Key::Own(own, _) = &self.0 {
+        if let Key::Own { own, .. } = &self.0 {
             own.key.table_budget().set_limit(bytes);
         }
     }
@@ -140,7 +125,7 @@ impl<C: CurveAffine> ProvingKey<C> {
     #[must_use]
     pub fn table_bytes(&self) -> u64 {
         match &self.0 {
-            Key::Own(own, _) => own.key.table_budget().used(),
+            Key::Own { own, .. } => own.key.table_budget().used(),
             Key::Stock(..) => 0,
         }
     }
