@@ -78,6 +78,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/prove/halo2-axiom",
         &["ir", "kernels", "plonk", "openings"],
     ),
+    ("host/prove/patcher", &[]),
     ("host/prove/openings", &["ir", "kernels", "plonk"]),
     (
         "host/prove/ipa",

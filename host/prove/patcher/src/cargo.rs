@@ -1,0 +1,152 @@
+//! What cargo says about the workspace: its packages, and which of them depends on which.
+
+use std::{
+    collections::VecDeque,
+    env,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::Value;
+
+/// The oldest Rust that compiles the prover.
+const RUST_MINOR_MIN: u32 = 88;
+
+/// The output of `cargo metadata`, with all features.
+pub(crate) struct Graph(Value);
+
+/// A text field of cargo's JSON. It is empty if the field is missing or null.
+pub(crate) fn text<'a>(value: &'a Value, field: &str) -> &'a str {
+    value[field].as_str().unwrap_or_default()
+}
+
+pub(crate) fn list<'a>(value: &'a Value, field: &str) -> &'a [Value] {
+    value[field].as_array().map_or(&[], Vec::as_slice)
+}
+
+pub(crate) fn folder_of(package: &Value) -> &Path {
+    let manifest = Path::new(text(package, "manifest_path"));
+    manifest.parent().unwrap_or(manifest)
+}
+
+fn output(program: &str, arguments: &[&str], folder: &Path) -> Result<String> {
+    let path = env::var_os(program.to_uppercase()).unwrap_or_else(|| program.into());
+    let mut command = Command::new(path);
+    let output = command.args(arguments).current_dir(folder).output();
+    let output = output.with_context(|| format!("cannot start {program}; install Rust"))?;
+    ensure!(
+        output.status.success(),
+        "`{program} {}` failed:\n{}",
+        arguments.join(" "),
+        String::from_utf8_lossy(&output.stderr).trim_end()
+    );
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+/// The folder of the workspace that the current folder is in.
+pub(crate) fn root() -> Result<PathBuf> {
+    let arguments = ["locate-project", "--workspace", "--message-format=plain"];
+    let manifest = output("cargo", &arguments, Path::new("."));
+    let manifest = manifest.context("run this command in your Rust workspace")?;
+    Ok(Path::new(manifest.trim_end()).with_file_name(""))
+}
+
+pub(crate) fn check_compiler(root: &Path) -> Result<()> {
+    let version = output("rustc", &["--version"], root)?;
+    let minor = version.split('.').nth(1).and_then(|it| it.parse().ok());
+    ensure!(
+        minor >= Some(RUST_MINOR_MIN),
+        "this workspace uses {}, but the prover needs Rust 1.{RUST_MINOR_MIN} or later; \
+         raise the version in rust-toolchain.toml, or run `rustup update`",
+        version.trim_end()
+    );
+    Ok(())
+}
+
+impl Graph {
+    /// Fails rather than change the lock file, if there is one.
+    pub(crate) fn locked(root: &Path) -> Result<Self> {
+        match root.join("Cargo.lock").exists() {
+            true => Self::read(root, &["--locked"]),
+            false => Self::resolved(root),
+        }
+    }
+
+    /// Lets cargo add to the lock file what the manifests need.
+    pub(crate) fn resolved(root: &Path) -> Result<Self> {
+        Self::read(root, &[])
+    }
+
+    /// As [`Graph::resolved`], but with the registry in place of the workspace's vendored sources. Cargo reads the
+    /// configuration that names them only if it starts inside the workspace.
+    pub(crate) fn resolved_without_vendor(root: &Path) -> Result<Self> {
+        let manifest = root.join("Cargo.toml");
+        let outside = root.ancestors().last().unwrap_or(root);
+        Self::read(outside, &["--manifest-path", &manifest.to_string_lossy()])
+    }
+
+    fn read(folder: &Path, more: &[&str]) -> Result<Self> {
+        let arguments = [&["metadata", "--format-version=1", "--all-features"], more].concat();
+        let json = output("cargo", &arguments, folder)?;
+        Ok(Self(serde_json::from_str(&json)?))
+    }
+
+    pub(crate) fn packages(&self) -> &[Value] {
+        list(&self.0, "packages")
+    }
+
+    pub(crate) fn is_vendored(&self) -> bool {
+        let mut folders = self.packages().iter().map(folder_of);
+        folders.any(|folder| folder.join(".cargo-checksum.json").exists())
+    }
+
+    /// The packages that one package's dependencies resolve to.
+    fn resolved_for(&self, package: &Value) -> Vec<&Value> {
+        let mut nodes = list(&self.0["resolve"], "nodes").iter();
+        let node = nodes.find(|node| node["id"] == package["id"]);
+        let ids = node.map_or(&[][..], |node| list(node, "dependencies"));
+        let packages = self.packages().iter();
+        packages.filter(|it| ids.contains(&it["id"])).collect()
+    }
+
+    /// Each package that depends on this one, with the line of its manifest that asks for it.
+    pub(crate) fn users_of(&self, package: &Value) -> Vec<(&Value, &Value)> {
+        let mut users = Vec::new();
+        for user in self.packages() {
+            let lines = list(user, "dependencies").iter();
+            for line in lines.filter(|line| line["name"] == package["name"]) {
+                if self.resolved_for(user).contains(&package) {
+                    users.push((user, line));
+                }
+            }
+        }
+        users
+    }
+
+    /// The nearest crate of this name below a package: the line that asks for it, and the package that it resolves
+    /// to. Our own crates are not searched, so the answer is the same before and after the patch.
+    pub(crate) fn below<'a>(
+        &'a self,
+        top: &'a Value,
+        name: &str,
+    ) -> Option<(&'a Value, &'a Value)> {
+        let (mut open, mut seen) = (VecDeque::from([top]), Vec::new());
+        while let Some(package) = open.pop_front() {
+            for next in self.resolved_for(package) {
+                if next["name"] == name {
+                    let mut lines = list(package, "dependencies").iter();
+                    return Some((
+                        lines.find(|it| it["name"] == name && it["kind"].is_null())?,
+                        next,
+                    ));
+                }
+                if !text(next, "name").starts_with("aureole-") && !seen.contains(&&next["id"]) {
+                    seen.push(&next["id"]);
+                    open.push_back(next);
+                }
+            }
+        }
+        None
+    }
+}

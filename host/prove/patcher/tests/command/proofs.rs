@@ -1,0 +1,52 @@
+//! An unchanged program prints the same keys and proofs with the patch as without it.
+
+use crate::{sources, workspace::Workspace};
+
+/// `locked` are further versions for the lock file. The patched program is built offline, from vendored sources.
+fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
+    let rand = if proofs < "0.4" { "0.8" } else { "0.10" };
+    let wallet = Workspace::new(&format!(
+        "halo2_proofs = '={proofs}'\nhalo2_gadgets = '={gadgets}'\nsha2 = '0.10'\nthiserror = '1'\n\
+         rand = {{ version = '{rand}', default-features = false, features = ['std_rng'] }}\n\
+         [profile.dev]\ndebug = false\nincremental = false\n\
+         [profile.dev.package]\naureole-ir.opt-level = 0\naureole-kernels.opt-level = 0\n\
+         aureole-plonk.opt-level = 0\naureole-openings.opt-level = 0"
+    ));
+    locked
+        .iter()
+        .for_each(|(name, version)| wallet.lock(name, version));
+    wallet.write("src/main.rs", include_str!("program/main.rs"));
+    wallet.write("src/circuit.rs", include_str!("program/circuit.rs"));
+    sources::vendor(&wallet);
+    let stock = wallet.cargo(&["run", "--frozen"]);
+    wallet.patch(&["--verifier"]).unwrap();
+    sources::vendor(&wallet);
+    let patched = wallet.cargo(&["run", "--frozen"]);
+    assert_eq!(stock.matches("key of upstream").count(), 4);
+    assert_eq!(patched.matches("key of aureole").count(), 3);
+    assert!(
+        patched.replace("key of aureole", "key of upstream") == stock,
+        "{patched}\n{stock}"
+    );
+}
+
+#[test]
+fn the_oldest_crates_that_we_ask_for_give_upstreams_keys_and_proofs() {
+    let oldest = [
+        ("pasta_curves", "0.5.0"),
+        ("rayon", "1.7.0"),
+        ("sha2", "0.10.1"),
+        ("thiserror", "1.0.40"),
+    ];
+    compare("0.3.0", "0.5.0", &oldest);
+}
+
+#[test]
+fn each_later_release_gives_its_own_keys_and_proofs() {
+    for patch in 1..=5 {
+        compare(&format!("0.3.{patch}"), "0.5.0", &[]);
+    }
+    for patch in 0..=2 {
+        compare(&format!("0.4.{patch}"), "0.6.0", &[]);
+    }
+}

@@ -1,0 +1,115 @@
+//! A user's workspace in a temporary folder.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+pub(crate) struct Workspace(TempDir);
+
+/// Standard output, or standard error if the command fails.
+pub(crate) fn output(command: &mut Command) -> Result<String, String> {
+    let output = command.output().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    match output.status.success() {
+        true => Ok(text(output.stdout)),
+        false => Err(text(output.stderr)),
+    }
+}
+
+impl Workspace {
+    pub(crate) fn empty() -> Self {
+        Self(TempDir::new().unwrap())
+    }
+
+    /// A program with these lines below `[dependencies]`, and its lock file.
+    pub(crate) fn new(dependencies: &str) -> Self {
+        let workspace = Self::empty();
+        let head = "[workspace]\n\n[package]\nname = 'wallet'\nedition = '2021'\n\n[dependencies]";
+        workspace.write("Cargo.toml", &format!("{head}\n{dependencies}\n"));
+        workspace.write("src/main.rs", "fn main() {}");
+        workspace.cargo(&["generate-lockfile"]);
+        workspace
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub(crate) fn write(&self, name: &str, text: &str) {
+        let path = self.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    /// All workspaces build in one folder, which outlives them.
+    pub(crate) fn command(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("patched");
+        command
+            .current_dir(self.path())
+            .env("CARGO_TARGET_DIR", target);
+        command
+    }
+
+    pub(crate) fn cargo(&self, arguments: &[&str]) -> String {
+        let result = output(self.command(env!("CARGO")).args(arguments));
+        assert!(result.is_ok(), "{}", result.unwrap_err());
+        result.unwrap()
+    }
+
+    pub(crate) fn lock(&self, name: &str, version: &str) {
+        self.cargo(&["update", name, "--precise", version]);
+    }
+
+    pub(crate) fn patch(&self, arguments: &[&str]) -> Result<String, String> {
+        output(
+            self.command(env!("CARGO_BIN_EXE_aureole-patch"))
+                .args(arguments),
+        )
+    }
+
+    fn metadata(&self) -> Vec<Value> {
+        let json = self.cargo(&["metadata", "--format-version=1", "--locked"]);
+        let metadata: Value = serde_json::from_str(&json).unwrap();
+        metadata["packages"].as_array().unwrap().clone()
+    }
+
+    /// The name and version of each package.
+    pub(crate) fn packages(&self) -> Vec<String> {
+        let named = |it: &Value| format!("{} {}", it["name"], it["version"]).replace('"', "");
+        self.metadata().iter().map(named).collect()
+    }
+
+    pub(crate) fn source_of(&self, name: &str) -> PathBuf {
+        let package = self.metadata().into_iter().find(|it| it["name"] == name);
+        Path::new(package.unwrap()["manifest_path"].as_str().unwrap()).with_file_name("")
+    }
+
+    /// Every file's text by its path. None may be a symbolic link.
+    pub(crate) fn files(&self) -> BTreeMap<String, String> {
+        files(self.path())
+    }
+}
+
+pub(crate) fn files(top: &Path) -> BTreeMap<String, String> {
+    let (mut files, mut open) = (BTreeMap::new(), vec![top.to_owned()]);
+    while let Some(path) = open.pop() {
+        assert!(!path.is_symlink(), "{path:?}");
+        if path.is_dir() {
+            open.extend(fs::read_dir(path).unwrap().map(|it| it.unwrap().path()));
+        } else {
+            let name = path.strip_prefix(top).unwrap().to_string_lossy().into();
+            files.insert(
+                name,
+                String::from_utf8_lossy(&fs::read(path).unwrap()).into(),
+            );
+        }
+    }
+    files
+}
