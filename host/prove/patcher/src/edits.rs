@@ -61,7 +61,7 @@ impl Edits {
         unreleased.map(|(name, _)| &name[..]).collect()
     }
 
-    /// The files that change, and the change as a diff without context.
+    /// The files that change, and the change as a diff in which each insertion has one line of context.
     pub(crate) fn apply(
         &self,
         sources: &Files,
@@ -117,14 +117,14 @@ fn changes(source: &str, edits: &[&Table]) -> Result<BTreeMap<usize, Change>> {
     Ok(changes)
 }
 
-/// Also appends the change to `diff`. Each hunk names the function or type that it is in.
+/// Also appends the change to `diff`. There is one hunk for each function or type.
 fn changed(
     source: &str,
     changes: &BTreeMap<usize, Change>,
     file: &str,
     diff: &mut String,
 ) -> String {
-    let (mut text, mut place) = (String::new(), "");
+    let (mut text, mut place, mut named) = (String::new(), "", None);
     for (index, line) in source.split_inclusive('\n').enumerate() {
         if !line.contains("//") && (line.contains("fn ") || line.contains("struct ")) {
             place = line.trim();
@@ -135,7 +135,14 @@ fn changed(
         };
         let new = change.line.as_deref();
         text.extend([&change.before, new.unwrap_or(line), &change.after]);
-        let _ = writeln!(diff, "@@ {file}:{} {place}", index + 1);
+        if named.replace(place) != Some(place) {
+            let place = if place == line.trim() { "" } else { place };
+            let _ = writeln!(
+                diff,
+                "{}",
+                format!("@@ {file}:{} {place}", index + 1).trim_end()
+            );
+        }
         let sign = if new.is_some() { '-' } else { ' ' };
         let parts = [
             ('+', &change.before[..]),

@@ -9,8 +9,9 @@ use self::workspace::Workspace;
 
 /// The versions that Zcash's wallets had in their lock files in 2026.
 fn wallet() -> Workspace {
-    let wallet =
-        Workspace::new("halo2_gadgets = '0.5'\nzeroize = '1'\nsha2 = '0.10'\nthiserror = '1'");
+    let wallet = Workspace::new(
+        "halo2_gadgets = '0.5'\nzeroize = '1'\nrayon = '1'\nsha2 = '0.10'\nthiserror = '1'",
+    );
     wallet.lock("halo2_proofs", "0.3.2");
     wallet.lock("pasta_curves", "0.5.1");
     wallet.lock("zeroize", "1.7.0");

@@ -4,14 +4,20 @@ use crate::{sources, workspace::Workspace};
 
 /// `locked` are further versions for the lock file. The patched program is built offline, from vendored sources.
 fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
-    let rand = if proofs < "0.4" { "0.8" } else { "0.10" };
+    let (rand, newest) = if proofs < "0.4" {
+        ("0.8", "0.5")
+    } else {
+        ("0.10", "0.6")
+    };
     let wallet = Workspace::new(&format!(
-        "halo2_proofs = '={proofs}'\nhalo2_gadgets = '={gadgets}'\nsha2 = '0.10'\nthiserror = '1'\n\
+        "halo2_proofs = '={proofs}'\nhalo2_gadgets = '<={newest}'\nrayon = '1'\nsha2 = '0.10'\nthiserror = '1'\n\
          rand = {{ version = '{rand}', default-features = false, features = ['std_rng'] }}\n\
          [profile.dev]\ndebug = false\nincremental = false\n\
          [profile.dev.package]\naureole-ir.opt-level = 0\naureole-kernels.opt-level = 0\n\
          aureole-plonk.opt-level = 0\naureole-openings.opt-level = 0"
     ));
+    // Only a lock file can ask for a release that is yanked.
+    wallet.lock("halo2_gadgets", gadgets);
     locked
         .iter()
         .for_each(|(name, version)| wallet.lock(name, version));
@@ -38,13 +44,13 @@ fn the_oldest_crates_that_we_ask_for_give_upstreams_keys_and_proofs() {
         ("sha2", "0.10.1"),
         ("thiserror", "1.0.40"),
     ];
-    compare("0.3.0", "0.5.0", &oldest);
+    compare("0.3.0", "0.3.0", &oldest);
 }
 
 #[test]
 fn each_later_release_gives_its_own_keys_and_proofs() {
-    for patch in 1..=5 {
-        compare(&format!("0.3.{patch}"), "0.5.0", &[]);
+    for (patch, gadgets) in (1..).zip(["0.3.1", "0.4.0", "0.5.0", "0.5.0", "0.5.0"]) {
+        compare(&format!("0.3.{patch}"), gadgets, &[]);
     }
     for patch in 0..=2 {
         compare(&format!("0.4.{patch}"), "0.6.0", &[]);
