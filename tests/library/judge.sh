@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Judges the libraries and patches by the unchanged code of others. README.md describes each step.
 #
-#   tests/library/judge.sh FOLDER small|bench|zakura|suites|packages
+#   tests/library/judge.sh FOLDER small|bench|wallet|suites|packages
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 mkdir -p "${1:?name a folder to build in, and then a step}"
@@ -103,7 +103,7 @@ keeps_features() {
 
 step_small() {
     stock_workspace small
-    patched_workspace
+    git_line_workspace
     keeps_features small
     for side in patched stock; do
         build $side
@@ -135,18 +135,12 @@ step_bench() {
     for program in "${programs[@]:1}"; do by_turns "$program" 1; done
 }
 
-step_zakura() {
-    cd "$work/stock/zakura"
-    for backend in halo2 sensei; do
-        cargo build --release --features $backend
-        cp "$CARGO_TARGET_DIR/release/zakura" $backend
-    done
-    rm -f ./*.rounds
-    for _ in 1 2 3; do
-        "$work/patched/bin/orchard-0.16" patched >>ours.rounds 2>&1
-        for backend in halo2 sensei; do ./$backend >>$backend.rounds 2>&1; done
-    done
-    for backend in halo2 sensei; do table "beside $backend" ours.rounds $backend.rounds; done
+step_wallet() {
+    # shellcheck source=tests/library/wallet.sh
+    . "$root/tests/library/wallet.sh"
+    build_wallets
+    time_wallets
+    wallet_table
 }
 
 step_suites() {

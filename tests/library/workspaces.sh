@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Makes two workspaces with the same sources below $work: `stock`, and `patched` with the patch from a git URL.
+# Makes two workspaces with the same sources below $work: `stock`, and `patched` by the command or by the git line.
 : "${root:?}" "${work:?}"
 export CARGO_TARGET_DIR=$work/target
 
@@ -78,9 +78,18 @@ features() {
         grep -o '"features":{[^}]*' | grep -oE '"default":[^]]*|"[^"]*":'
 }
 
+# Runs the command of the working tree in the current folder.
+aureole_patch() {
+    CARGO_TARGET_DIR=$work/command cargo run -q --manifest-path "$root/Cargo.toml" -p aureole-patch -- "$@" >aureole-patch.log
+}
+
+patched_workspace() {
+    rm -rf "$work/patched" && cp -Rp "$work/stock" "$work/patched" && cd "$work/patched" && aureole_patch
+}
+
 # The patches come from a copy of the working tree that differs in one line each: to need no GitHub, stock's
 # repository is a local one, with the crate that was published from the commit that the patch names.
-patched_workspace() {
+git_line_workspace() {
     local patch name version rev source upstream
     rm -rf "$work/aureole" && mkdir -p "$work"/{aureole,patched,upstream} && cd "$work/patched" || return
     cp -Rp ../stock/. .
@@ -88,7 +97,7 @@ patched_workspace() {
     echo '[patch.crates-io]' >>Cargo.toml
     for patch in "$work"/aureole/host/prove/patch/*/Cargo.toml; do
         field() { grep -o "$1 = \"[^\"]*" "$patch" | cut -d'"' -f2; }
-        name=$(field ^name) version=$(field ^version) rev=$(field rev)
+        name=$(field ^name) version=$(field ^version | cut -d+ -f1) rev=$(field rev)
         source=$(published "$name-$version") || continue
         diff <(features "$source/Cargo.toml") <(features "$patch") || { echo "$patch must have stock's features" >&2; exit 1; }
         cp -Rp "$source" ../upstream

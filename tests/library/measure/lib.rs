@@ -61,7 +61,7 @@ pub fn call<T>(name: &str, proofs: usize, call: impl FnOnce() -> T) -> T {
     let result = call();
     let [clock, processor] = [clock.elapsed(), processor.elapsed()].map(|time| time.as_secs_f64());
     eprintln!(
-        "measured\t{name}\t{clock:.3}\t{processor:.3}\t{}",
+        "measured\t{name}\t{clock:.4}\t{processor:.4}\t{}",
         peak_kib().unwrap_or(0) >> 10
     );
     let expected = proofs * usize::from(has_argument("patched"));

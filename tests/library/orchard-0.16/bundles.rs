@@ -4,7 +4,7 @@ use orchard::{
     Anchor,
     builder::{Builder, BundleType},
     bundle::BundleVersion,
-    circuit::{OrchardCircuitVersion, ProvingKey, VerifyingKey},
+    circuit::{ProvingKey, VerifyingKey},
     keys::{FullViewingKey, Scope, SpendingKey},
     value::NoteValue,
 };
@@ -25,13 +25,12 @@ fn outputs(count: u32) -> Builder {
     builder
 }
 
-/// `prepare` makes a peer's tables. Ours are part of the second proof, so these are too.
-pub fn prove(key: fn(OrchardCircuitVersion) -> ProvingKey, prepare: fn(&ProvingKey)) {
+pub fn prove() {
     let rng = &mut StdRng::seed_from_u64(7);
     let [first, second, third, large] =
         [2, 2, 2, 16].map(|actions| outputs(actions).build::<i64>(&mut *rng).unwrap().unwrap().0);
     let (first, key) = measure::call("key and first proof", 1, || {
-        let key = measure::call("key", 0, || key(VERSION.circuit_version()));
+        let key = measure::call("key", 0, || ProvingKey::build(VERSION.circuit_version()));
         (
             measure::call("2 actions, first proof", 1, || {
                 first.create_proof(&key, &mut *rng)
@@ -42,7 +41,6 @@ pub fn prove(key: fn(OrchardCircuitVersion) -> ProvingKey, prepare: fn(&ProvingK
     let proved = [
         first,
         measure::call("2 actions, second proof", 1, || {
-            prepare(&key);
             second.create_proof(&key, &mut *rng)
         }),
         measure::call("2 actions", 1, || third.create_proof(&key, &mut *rng)),

@@ -3,5 +3,5 @@
 mod bundles;
 
 fn main() {
-    bundles::prove(orchard::circuit::ProvingKey::build, |_| ());
+    bundles::prove();
 }

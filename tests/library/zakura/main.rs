@@ -1,11 +1,12 @@
-//! The peer: Orchard's bundles on Zakura, with assembly and its tables.
+//! The peer: a wallet on Zakura's `sensei`, with assembly and its tables.
 
-#[path = "../orchard-0.16/bundles.rs"]
-mod bundles;
+#[path = "../wallet/wallet.rs"]
+mod wallet;
 
 fn main() {
-    bundles::prove(
+    wallet::run(
         |version| orchard::circuit::ProvingKey::build(version).unwrap(),
         |key| assert!(key.prepare_proving()),
+        |key| assert!(key.prepare_batch_validation()),
     );
 }

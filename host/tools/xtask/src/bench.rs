@@ -43,6 +43,8 @@ enum Verb {
     },
     /// Time and memory of published crates with the patch, compared with the same crates without it
     Library,
+    /// Time and memory of `orchard` with the patch, compared with its fastest peer; also on Arm
+    Wallet,
     #[command(flatten)]
     One(Bench),
 }
@@ -179,10 +181,8 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let benches = match &options.verb {
         Some(Verb::Page) => return page::write(workspace),
         Some(Verb::Prove { cases }) => return prove(workspace, cases),
-        Some(Verb::Library) => {
-            let mut judge = Command::new(workspace.join("tests/library/judge.sh"));
-            return shell::run(judge.arg(workspace.join("target/library")).arg("bench"));
-        }
+        Some(Verb::Library) => return judge(workspace, "bench"),
+        Some(Verb::Wallet) => return judge(workspace, "wallet"),
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),
     };
@@ -249,6 +249,12 @@ fn build_peers(workspace: &Path) -> anyhow::Result<()> {
         "tests/peers/Cargo.toml",
     ]);
     shell::run(cargo.args(["--target-dir", PEERS_TARGET]))
+}
+
+/// Runs a step of the script that builds the crates of others.
+fn judge(workspace: &Path, step: &str) -> anyhow::Result<()> {
+    let mut judge = Command::new(workspace.join("tests/library/judge.sh"));
+    shell::run(judge.arg(workspace.join("target/library")).arg(step))
 }
 
 /// Compares our prover with its peers.

@@ -1,0 +1,78 @@
+# shellcheck shell=bash
+# Times an unchanged `orchard` with the patch, by turns with `zakura-orchard` and its backend `sensei`.
+: "${root:?}" "${work:?}"
+rounds=${ROUNDS:-5}
+
+# The peer asks for a newer Rust than it needs. So one compiler builds all three programs.
+build_wallets() {
+    hash taskset || { echo "this bench needs Linux, and taskset from util-linux" >&2; exit 1; }
+    mkdir -p "$work/wallets" && cd "$work/wallets" || return
+    rm -rf wallet && cp -Rp "$root"/tests/library/{wallet,zakura,measure} .
+    keep() { (cd "$1" && cargo build --release --ignore-rust-version) && cp "$CARGO_TARGET_DIR/release/$1" "$2"; }
+    keep zakura sensei
+    keep wallet stock
+    (cd wallet && aureole_patch --verifier)
+    keep wallet patched
+}
+
+# turn SIDE THREADS ARITHMETIC [ARGUMENT]: appends the measurements of a new process to `times`.
+turn() {
+    # The peer starts a thread for each core that it may use, and they spin while they wait.
+    AUREOLE_ARITHMETIC=$3 taskset -c "0-$(($2 - 1))" "./$1" "$1" "${@:4}" >"$1.proofs" 2>log || { tail log >&2; exit 1; }
+    sed -n "s/^measured/$1 $2 $3 ${4:-prove}/p" log >>times
+}
+
+# `fastest` is no arithmetic's name, so it leaves the choice to the prover.
+arithmetics=(fastest scalar)
+! grep -qw avx512f /proc/cpuinfo || arithmetics=(fastest avx2 scalar)
+
+time_wallets() {
+    cd "$work/wallets" && rm -f times || return
+    for threads in 1 2; do
+        turn stock $threads - once
+        turn patched $threads fastest once
+        cmp stock.proofs patched.proofs
+        for _ in $(seq "$rounds"); do
+            turn sensei $threads -
+            for arithmetic in "${arithmetics[@]}"; do turn patched $threads "$arithmetic"; done
+        done
+        for _ in 1 2; do
+            turn sensei $threads - verify
+            turn patched $threads fastest verify
+        done
+    done
+}
+
+# Each figure is the least of its runs: processor time on one thread, and clock time on two.
+wallet_table() {
+    awk -F'\t' -v arithmetics="${arithmetics[*]}" '
+        function least(call, value) { if (!(($1, call) in best) || value < best[$1, call]) best[$1, call] = value }
+        function row(name, arithmetic, peer, mode, call,    threads, ours, theirs) {
+            printf "| %s | %s |", name, arithmetic
+            for (threads = 1; threads <= 2; threads++) {
+                ours = best["patched " threads " " arithmetic " " mode, call]
+                theirs = best[peer " " threads " - " mode, call]
+                printf " %.3g / %.3g | **%.2f** |", ours, theirs, ours / theirs
+            }
+            print ""
+        }
+        {
+            split($1, run, " "); time = run[2] == 1 ? $4 : $3
+            least($2, time)
+            if ($2 == "key") key = time
+            if ($2 == "first proof") least("cold", key + time)
+            if ($2 == "8 actions") least("peak", $5)
+        }
+        END {
+            print "| patched / peer | our arithmetic | one thread | ratio | two threads | ratio |"
+            for (index_ = 1; index_ <= split(arithmetics, names, " "); index_++) {
+                row("key and first proof of 2 actions, s", names[index_], "sensei", "prove", "cold")
+                row("a later proof of 2 actions, s", names[index_], "sensei", "prove", "2 actions")
+                row("a later proof of 8 actions, s", names[index_], "sensei", "prove", "8 actions")
+            }
+            row("verification of one proof, s", "fastest", "sensei", "verify", "verification")
+            row("validation of a batch of 16 bundles, s", "fastest", "sensei", "verify", "batch")
+            row("peak memory, MiB", "fastest", "sensei", "prove", "peak")
+            row("key and first proof, beside unpatched `orchard`, s", "fastest", "stock", "once", "cold")
+        }' "$work/wallets/times"
+}
