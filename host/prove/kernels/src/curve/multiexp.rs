@@ -8,12 +8,13 @@
 //!
 //! A zero costs nothing, a small value or its negative only its digits, and a repeated value one addition.
 
+pub(super) mod halves;
 mod sort;
 mod terms;
 
 use std::ops::Range;
 
-use self::{sort::Buckets, terms::Terms};
+use self::{halves::HALF_BITS, sort::Buckets, terms::Terms};
 use super::{Bases, Curve, Jacobian, batch::Point, runs::Runs};
 use crate::{Column, Field, Integer, Wiped, jobs, lanes::LANES};
 
@@ -28,6 +29,9 @@ const JOB_TERMS: [usize; 2] = [1 << 8, 1 << 16];
 
 /// Repeated values get a second multiexponentiation if it spares so many terms: it has 255 doublings of its own.
 const SPARED_TERMS_MIN: usize = 256;
+
+/// The most points whose scalars are split into halves. That takes two copies of the points, and gains less for more.
+const HALVED_POINTS_MAX: usize = 3000;
 
 /// How many signed digits a magnitude of so many bits has.
 pub(super) fn windows(bits: usize, window_bits: usize) -> usize {
@@ -123,6 +127,11 @@ impl<C: Curve> Bases<C> {
         let Some(bits) = at_least.iter().rposition(|terms| *terms > 0) else {
             return Jacobian::default();
         };
+        let has_long_terms = at_least[3 * HALF_BITS / 2] > self.count / 16;
+        if self.table.is_none() && self.count <= HALVED_POINTS_MAX && has_long_terms {
+            let (bases, lists) = self.halved(lists);
+            return bases.sum_terms(lists);
+        }
         let (window_bits, per_copy) = match self.table {
             Some(plan) => (plan.window_bits, plan.windows_per_copy),
             None => (best_window_bits(&at_least), usize::MAX),

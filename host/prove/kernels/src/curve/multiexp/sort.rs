@@ -33,24 +33,30 @@ impl Buckets {
     }
 
     pub(super) fn deal(&self, terms: &Terms) -> Dealt {
-        let (window_bits, sets) = (self.window_bits, self.sets.len());
-        let (first, stride) = (self.sets.start * window_bits, self.all_sets * window_bits);
-        let copies = terms.by_bits[first..].chunks(stride).zip(1..);
-        let most = copies.map(|(terms, copies)| terms.iter().sum::<u32>() as usize * copies * sets);
-        let (mut digits, mut count) = (vec![(0, 0); most.sum()], 0);
+        let window_bits = self.window_bits;
+        // Each window of these sets: its first bit, the bucket before its first, and the entry of its copy's first point.
+        let all = (0..256).step_by(window_bits).enumerate();
+        let windows = Vec::from_iter(all.filter_map(|(window, from)| {
+            let (copy, set) = (window / self.all_sets, window % self.all_sets);
+            let first =
+                (self.sets.contains(&set)).then(|| set - self.sets.start)? << (window_bits - 1);
+            Some((
+                from,
+                (first as u32).wrapping_sub(1),
+                (2 * copy * self.count) as u32,
+            ))
+        }));
+        let reaching =
+            |(from, ..): &(usize, _, _)| terms.by_bits[*from..].iter().sum::<u32>() as usize;
+        let (mut digits, mut count) = (vec![(0, 0); windows.iter().map(reaching).sum()], 0);
         for term in terms.list.iter() {
-            let (mut from, mut set, mut entry) = (first, 0, term.entry);
-            while from <= term.bits as usize {
-                let digit = term.digit(from, window_bits);
+            let (own, bits) = (term.digits(), term.bits as usize);
+            for (from, before, copy) in windows.iter().take_while(|(from, ..)| *from <= bits) {
+                let digit = own.at(*from, window_bits);
                 if digit != 0 {
-                    let bucket = (set << (window_bits - 1)) as u32 + digit.unsigned_abs() - 1;
-                    digits[count] = (bucket, entry ^ u32::from(digit < 0));
+                    let entry = (term.entry + copy) ^ u32::from(digit < 0);
+                    digits[count] = (before.wrapping_add(digit.unsigned_abs()), entry);
                     count += 1;
-                }
-                (from, set) = (from + window_bits, set + 1);
-                if set == sets {
-                    from += stride - sets * window_bits;
-                    (set, entry) = (0, entry + 2 * self.count as u32);
                 }
             }
         }

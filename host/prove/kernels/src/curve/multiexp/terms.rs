@@ -3,7 +3,7 @@
 use super::Runs;
 use crate::{
     Integer, Wiped,
-    field::{bit_length, bits_from, subtract},
+    field::{bit_length, subtract},
 };
 
 /// A value is worth a multiexponentiation of its own if it stands so often and has so many bits.
@@ -13,7 +13,7 @@ const REPEATED_BITS_MIN: u32 = 48;
 /// A scalar other than zero, as a sign and a magnitude below half the prime.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Term {
-    magnitude: Integer,
+    pub(super) magnitude: Integer,
     /// Twice the point's index, plus one for a negative scalar.
     pub(super) entry: u32,
     pub(super) bits: u32,
@@ -26,15 +26,27 @@ pub(super) struct Terms {
     pub(super) by_bits: [u32; 256],
 }
 
+/// Twice a magnitude, in little-endian bytes that are followed by zeros. One load reads any window.
+pub(super) struct Digits([u8; 36]);
+
 impl Term {
-    /// The digit in Booth's recoding of the window that begins at a bit. Its size is at most half the window's range.
     #[inline]
-    pub(super) fn digit(&self, from: usize, window_bits: usize) -> i32 {
-        let bits = match from.checked_sub(1) {
-            Some(below) => bits_from(&self.magnitude, below),
-            None => self.magnitude[0] << 1,
-        };
-        let bits = (bits & ((2 << window_bits) - 1)) as i32;
+    pub(super) fn digits(&self) -> Digits {
+        let (mut bytes, mut carry) = ([0; 36], 0);
+        for (bytes, word) in bytes.as_chunks_mut().0.iter_mut().zip(self.magnitude) {
+            (*bytes, carry) = ((word << 1 | carry).to_le_bytes(), word >> 63);
+        }
+        Digits(bytes)
+    }
+}
+
+impl Digits {
+    /// The digit in Booth's recoding of the window that begins at a bit below 256. Its size is at most half the window's
+    /// range.
+    #[inline]
+    pub(super) fn at(&self, from: usize, window_bits: usize) -> i32 {
+        let bytes = self.0[from / 8 % 32..].first_chunk().unwrap_or(&[0; 4]);
+        let bits = (u32::from_le_bytes(*bytes) >> (from % 8) & ((2 << window_bits) - 1)) as i32;
         ((bits + 1) >> 1) - (bits & 1 << window_bits)
     }
 }
@@ -63,6 +75,18 @@ impl Terms {
                 magnitude,
                 entry: 2 * point as u32 + u32::from(negative),
                 bits: bit_length(&magnitude) as u32,
+            });
+        }
+    }
+
+    /// Adds a signed multiple of the point that an entry stands for, unless it is zero.
+    pub(super) fn push_half(&mut self, entry: u32, half: i128) {
+        let size = half.unsigned_abs();
+        if size != 0 {
+            self.push(Term {
+                magnitude: [size as u64, (size >> 64) as u64, 0, 0],
+                entry: entry ^ u32::from(half < 0),
+                bits: size.ilog2() + 1,
             });
         }
     }
