@@ -68,12 +68,13 @@ pub fn estimate(shape: &Shape) -> Estimate {
 
 fn own(shape: &Shape, witnesses: u32) -> Estimate {
     let footprint = Footprint::of(shape, witnesses);
+    let proof_bytes = footprint.proof_bytes + Footprint::plan_bytes(shape, witnesses);
     Estimate {
         params_bytes: footprint.generator_bytes,
         key_bytes: footprint.key_bytes,
         // The verifying key's text is written out once.
         prove_bytes: sum(&[
-            footprint.proof_bytes.max(expression_bytes(shape)),
+            proof_bytes.max(expression_bytes(shape)),
             PROCESS_BYTES,
         ]),
     }

@@ -137,6 +137,33 @@ impl<F: Field> Column<F> {
         });
     }
 
+    /// Multiplies by another column, row by row.
+    pub fn multiply(&mut self, other: &Self) {
+        let lanes = self.lanes;
+        self.change(JOB, &|start, products| {
+            for (product, other) in products.iter_mut().zip(&other.vectors[start..]) {
+                lanes.mul_assign(product, other);
+            }
+        });
+    }
+
+    /// Each row less the next one. The last row stays. Where a value repeats, its steps are zero.
+    #[must_use]
+    pub fn steps(&self) -> Self {
+        let (lanes, zeros) = (self.lanes, Vector::default());
+        Self::tabulate(lanes, self.rows(), |index| {
+            let (own, mut step) = (&self.vectors[index], zeros);
+            lanes.shift(
+                &mut step,
+                own,
+                self.vectors.get(index + 1).unwrap_or(&zeros),
+                1,
+            );
+            lanes.sub_from(&mut step, own);
+            step
+        })
+    }
+
     /// Drops it, and wipes it on all threads. `Drop` takes one, because it may run while a lock is held.
     pub fn wipe(mut self) {
         let size = light_job(self.vectors.len());

@@ -145,6 +145,23 @@ impl<F: ScalarField> Coset<'_, F> {
         coefficients.scale(F::ONE, self.weights.shift.inverse().unwrap_or(F::ZERO));
         coefficients
     }
+
+    /// [`Coset::interpolate`] of each column. Several share the powers of the shift.
+    #[must_use]
+    pub fn interpolate_all(&self, columns: Vec<Column<F>>) -> Vec<Column<F>> {
+        let (domain, ratio) = (self.domain, self.weights.shift.inverse().unwrap_or(F::ZERO));
+        let powers = (columns.len() > 1)
+            .then(|| Column::geometric(domain.arithmetic(), domain.rows(), F::ONE, ratio));
+        jobs::map(columns, |values| {
+            let mut coefficients = domain.interpolate(&values);
+            values.wipe();
+            match &powers {
+                Some(powers) => coefficients.multiply(powers),
+                None => coefficients.scale(F::ONE, ratio),
+            }
+            coefficients
+        })
+    }
 }
 
 // === impl Weights ===

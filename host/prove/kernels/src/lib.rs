@@ -27,7 +27,7 @@ pub use curve::{Affine, Bases, Curve, Jacobian, TablePlan, Vesta, lagrange_basis
 pub use fft::{Coset, Domain};
 pub use field::{Field, Integer, ScalarField, integer_from_bytes, powers};
 pub use lanes::Arithmetic;
-pub use program::{Node, Program, ProgramBuilder};
+pub use program::{Extrapolated, Node, Program, ProgramBuilder, Summed};
 pub use wiped::Wiped;
 
 #[cfg(feature = "count")]

@@ -1,11 +1,17 @@
 //! Expressions over columns, compiled once and evaluated on every row.
 
 mod builder;
+mod copies;
+mod cosets;
 
 use std::{fmt, slice};
 
 use self::builder::Expression;
-pub use self::builder::{Node, ProgramBuilder};
+pub use self::{
+    builder::{Node, ProgramBuilder},
+    copies::Summed,
+    cosets::Extrapolated,
+};
 use crate::{
     Column, Field, Wiped, jobs,
     lanes::{LANES, Lanes, Vector},
@@ -113,7 +119,17 @@ impl<F: Field> Program<F> {
         parameters: &[F],
         column: impl Fn(usize) -> &'a Column<F>,
     ) {
-        self.run_into(slice::from_mut(sum), Lanes::add_assign, parameters, &column);
+        self.add_to_each(slice::from_mut(sum), parameters, column);
+    }
+
+    /// As [`Program::run`], and adds each output to its column.
+    pub fn add_to_each<'a>(
+        &self,
+        sums: &mut [Column<F>],
+        parameters: &[F],
+        column: impl Fn(usize) -> &'a Column<F>,
+    ) {
+        self.run_into(sums, Lanes::add_assign, parameters, &column);
     }
 
     fn run_into<'a>(

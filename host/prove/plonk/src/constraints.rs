@@ -1,5 +1,6 @@
 //! Compiles a circuit's gates, lookups and permutation to programs over columns.
 
+mod degrees;
 mod polynomials;
 mod sum;
 
@@ -11,7 +12,12 @@ use aureole_ir::{
 use aureole_kernels::{Node, Program, ProgramBuilder, ScalarField};
 
 use self::{polynomials::Polynomials, sum::Sum};
-use crate::{Selectors, parts::Parts, slots::Slots};
+use crate::{
+    Selectors,
+    parts::Parts,
+    quotient::{Plan, Room, Term, Terms},
+    slots::Slots,
+};
 
 /// The places of the protocol's challenges among a program's parameters. The circuit's own challenges follow.
 pub(crate) const THETA: usize = 0;
@@ -30,10 +36,18 @@ pub(crate) struct Programs<F> {
     pub(crate) products: Vec<Program<F>>,
     /// For each trash argument, its constraints compressed to one column.
     pub(crate) trash: Vec<Program<F>>,
-    /// All constraints, combined by powers of y: the sum of these [parts](Parts).
-    pub(crate) constraints: Vec<Program<F>>,
+    pub(crate) constraints: Constraints<F>,
     /// How many they are.
     pub(crate) constraint_count: usize,
+}
+
+/// All constraints, combined by powers of y.
+#[derive(Debug)]
+pub(crate) enum Constraints<F> {
+    /// Each proof makes a plan for its number of witnesses.
+    Planned(Terms<F>, Room),
+    /// All proofs follow the plan that takes the least memory.
+    Plain(Plan<F>),
 }
 
 struct Compiler<'a, F> {
@@ -89,7 +103,13 @@ fn challenge_of(circuit: &CheckedCircuit, value: &FieldElement) -> Option<usize>
 }
 
 impl<F: ScalarField> Programs<F> {
-    pub(crate) fn new(circuit: &CheckedCircuit, selectors: &Selectors, slots: &Slots) -> Self {
+    /// Without `room`, proofs follow the plain plan.
+    pub(crate) fn new(
+        circuit: &CheckedCircuit,
+        selectors: &Selectors,
+        slots: &Slots,
+        room: Option<Room>,
+    ) -> Self {
         let system = &circuit.circuit().constraint_system;
         let (polynomials, is_shared) =
             (Polynomials::new(circuit), sum::shared(&system.expressions));
@@ -119,7 +139,11 @@ impl<F: ScalarField> Programs<F> {
             let output = compiler.compressed_trash(trash);
             compiler.builder.compile(&[output])
         };
-        let (constraints, constraint_count) = compiler().all_constraints();
+        let (terms, constraint_count) = compiler().all_constraints(room.is_some());
+        let constraints = match room {
+            Some(room) => Constraints::Planned(terms, room),
+            None => Constraints::Plain(terms.plain(circuit.shape().degree as usize - 1)),
+        };
         Self {
             products: of_sets.chain(of_lookups).collect(),
             lookups: lookups
@@ -133,7 +157,7 @@ impl<F: ScalarField> Programs<F> {
 }
 
 impl<F: ScalarField> Compiler<'_, F> {
-    fn all_constraints(mut self) -> (Vec<Program<F>>, usize) {
+    fn all_constraints(mut self, by_degree: bool) -> (Terms<F>, usize) {
         let (system, parts) = (self.system, Parts::new(self.circuit));
         let mut constraints = Vec::new();
         let gates = self.circuit.circuit().plain_gates();
@@ -153,17 +177,27 @@ impl<F: ScalarField> Compiler<'_, F> {
 
         // The verifier folds the constraints by Horner's rule, so the last one has the weight one.
         let (count, y) = (constraints.len(), self.builder.parameter(Y));
-        let mut by_part: BTreeMap<usize, Sum> = BTreeMap::new();
+        let cosets = match by_degree {
+            true => self.cosets(&constraints),
+            false => vec![self.circuit.shape().degree as usize - 1; count],
+        };
+        let mut by_part: BTreeMap<usize, BTreeMap<usize, Sum>> = BTreeMap::new();
         let mut powers = vec![self.builder.constant(F::ONE)];
-        for (power, (part, (switch, body))) in constraints.into_iter().rev().enumerate() {
-            by_part.entry(part).or_default().push(switch, power, body);
+        let constraints = constraints.into_iter().zip(cosets).rev();
+        for (power, ((part, (switch, body)), cosets)) in constraints.enumerate() {
+            let sum = by_part.entry(part).or_default().entry(cosets).or_default();
+            sum.push(switch, power, body);
             powers.push(self.builder.mul(powers[power], y));
         }
-        let programs = by_part.into_values().map(|sum| {
-            let sum = self.sum(sum, &powers);
-            self.builder.compile(&[sum])
-        });
-        (programs.collect(), count)
+        let mut list = Vec::new();
+        for (part, by_cosets) in by_part.into_values().enumerate() {
+            for (cosets, sum) in by_cosets {
+                let node = self.sum(sum, &powers);
+                list.push(Term { node, part, cosets });
+            }
+        }
+        let builder = self.builder;
+        (Terms { builder, list }, count)
     }
 
     /// One of the circuit's constraints.
@@ -218,7 +252,8 @@ impl<F: ScalarField> Compiler<'_, F> {
 
     /// The circuit's check bounds the depth of this recursion.
     fn expression(&mut self, index: NodeIndex) -> Node {
-        if let Some(node) = self.built[index as usize].or_else(|| self.shortened(index)) {
+        let known = self.built[index as usize].or_else(|| self.shortened(index));
+        if let Some(node) = known.or_else(|| self.series(index)) {
             return node;
         }
         let (system, slots) = (self.system, self.slots);
@@ -273,6 +308,19 @@ impl<F: ScalarField> Compiler<'_, F> {
         let (node, products) = polynomials::evaluate(&mut self.builder, &coefficients, x);
         self.built[index as usize] = (products < form.products).then_some(node);
         self.built[index as usize]
+    }
+
+    /// A sum of powers, by Horner's rule.
+    #[inline(never)]
+    fn series(&mut self, index: NodeIndex) -> Option<Node> {
+        let series = self.polynomials.series(index)?;
+        let (x, mut sum) = (self.expression(series.x), self.builder.constant(F::ZERO));
+        for next in series.coefficients.into_iter().chain([series.rest]) {
+            let (higher, next) = (self.builder.mul(sum, x), self.expression(next));
+            sum = self.builder.add(higher, next);
+        }
+        self.built[index as usize] = Some(sum);
+        Some(sum)
     }
 
     fn constant(&mut self, value: FieldElement) -> Node {

@@ -2,7 +2,7 @@
 
 use aureole_ir::Shape;
 
-use crate::parts::Parts;
+use crate::{parts::Parts, quotient::Room};
 
 /// Bytes of a field element in a column.
 const ELEMENT: u64 = 36;
@@ -12,6 +12,9 @@ const POINT: u64 = 64;
 
 /// Bytes of an expression's node while it is compiled, and of its instruction afterwards.
 const NODE: u64 = 160;
+
+/// Bytes of an instruction in a plan's program.
+const INSTRUCTION: u64 = 48;
 
 /// Columns that are worth the temporaries of commitments and transforms on two threads, and two masks.
 const TEMPORARIES: u64 = 10;
@@ -63,6 +66,26 @@ impl Footprint {
     #[must_use]
     pub fn commitment_work(k: u32) -> u64 {
         ((6 * (254 / u64::from(k.max(1)) + 2)) << k) / UNIT
+    }
+
+    /// What a proof takes beside [`Footprint::proof_bytes`], unless its scheme has [small
+    /// tables](crate::Scheme::SMALL_TABLES): further witnesses on a coset, the remainders of constraints and expressions of a
+    /// low degree, and the programs for those.
+    #[must_use]
+    pub fn plan_bytes(shape: &Shape, witnesses: u32) -> u64 {
+        let Some(room) = Room::of(shape) else {
+            return 0;
+        };
+        // Fewer witnesses must not get a higher estimate, so this is the largest group that they could form.
+        let group = u64::from(witnesses).clamp(1, room.witnesses as u64);
+        let (degree, nodes) = (
+            u64::from(shape.degree),
+            group * u64::from(shape.expressions),
+        );
+        // An expression is extrapolated only if it has several nodes for each column that this takes.
+        let remainders = (degree * degree / 2 + nodes / 4).min(room.columns as u64);
+        let columns = (group - 1) * Columns::of(shape).of_witness + remainders;
+        columns * u64::from(shape.rows) * ELEMENT + nodes * (NODE + (degree - 1) * INSTRUCTION)
     }
 
     /// Of a proof of so many witnesses. The circuit's check keeps all these products far below 2^64.

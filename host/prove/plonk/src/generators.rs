@@ -1,6 +1,7 @@
 //! The points of the public parameters, their tables, and commitments with them.
 
 use std::{
+    cell::Cell,
     fmt,
     sync::{Arc, Mutex, OnceLock, PoisonError, Weak},
 };
@@ -21,8 +22,8 @@ pub struct Generators<C: Curve> {
 /// Tables of both bases, as far as a budget allowed.
 #[derive(Debug)]
 pub(crate) struct Tables<C: Curve> {
-    /// For coefficients and for values. Empty while the first key that asked is making them.
-    bases: OnceLock<[Option<Bases<C>>; 2]>,
+    /// For coefficients, for values, and for their steps. Empty while the first key that asked is making them.
+    bases: OnceLock<[Option<Bases<C>>; 3]>,
     _reserved: Reservation,
 }
 
@@ -30,19 +31,25 @@ pub(crate) struct Tables<C: Curve> {
 pub struct Committer<'a, S: Scheme> {
     for_coefficients: &'a Bases<S::Curve>,
     for_values: &'a Bases<S::Curve>,
+    /// The running sums of the generators for values.
+    for_steps: Option<&'a Bases<S::Curve>>,
 }
 
 /// Copies of the generators in [a small table](Scheme::SMALL_TABLES). Twice as many save under a tenth of the additions.
 const SMALL_COPIES: usize = 10;
 
-/// The bytes of the two tables within a budget. The coefficients' table comes first: its scalars are never small.
-fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 2] {
+/// The bytes of the tables within a budget. The coefficients' table comes first: its scalars are never small. The steps'
+/// table is as large as the values', and saves the least, so it is made only if all three take half of the budget.
+fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 3] {
     let most = match are_small {
         true => (SMALL_COPIES * Bases::<C>::POINT_BYTES) as u64 * points as u64,
         false => u64::MAX,
     };
     let within = |budget| TablePlan::of::<C>(points, most.min(budget)).map_or(0, |it| it.bytes());
-    [within(budget), within(budget - within(budget))]
+    let first = within(budget);
+    let second = within(budget - first);
+    let has_steps = !are_small && first + 2 * second <= budget / 2;
+    [first, second, if has_steps { second } else { 0 }]
 }
 
 // === impl Generators ===
@@ -83,22 +90,27 @@ impl<C: Curve> Generators<C> {
         }
         // Half of the budget stays for the keys' own tables.
         let points = self.for_coefficients.count();
+        let bytes = Cell::new([0; 3]);
         let reserved = budget.reserve(|left| {
-            table_bytes::<C>(points, left.min(budget.limit() / 2), are_small)
-                .iter()
-                .sum()
+            bytes.set(table_bytes::<C>(
+                points,
+                left.min(budget.limit() / 2),
+                are_small,
+            ));
+            bytes.get().iter().sum()
         });
-        let [first, second] = table_bytes::<C>(points, reserved.bytes(), are_small);
+        let [first, second, third] = bytes.get();
         let tables = Arc::new(Tables {
             bases: OnceLock::new(),
             _reserved: reserved,
         });
         *shared = Arc::downgrade(&tables);
         drop(shared);
-        let _ = tables.bases.set([
-            self.for_coefficients.with_table(first),
-            self.for_values.with_table(second),
-        ]);
+        let for_values = self.for_values.with_table(second);
+        let for_steps = for_values.as_ref().filter(|_| third > 0);
+        let for_steps = for_steps.and_then(|table| table.running_sums(1 << points.ilog2()));
+        let for_coefficients = self.for_coefficients.with_table(first);
+        let _ = tables.bases.set([for_coefficients, for_values, for_steps]);
         tables
     }
 }
@@ -111,12 +123,13 @@ impl<'a, S: Scheme> Committer<'a, S> {
         tables: Option<&'a Tables<S::Curve>>,
     ) -> Self {
         let bases = tables.and_then(|tables| tables.bases.get());
-        let [coefficients, values] = bases.map_or([&None; 2], |bases| bases.each_ref());
+        let [coefficients, values, steps] = bases.map_or([&None; 3], |bases| bases.each_ref());
         Self {
             for_coefficients: coefficients
                 .as_ref()
                 .unwrap_or(&generators.for_coefficients),
             for_values: values.as_ref().unwrap_or(&generators.for_values),
+            for_steps: steps.as_ref(),
         }
     }
 
@@ -141,6 +154,14 @@ impl<'a, S: Scheme> Committer<'a, S> {
     /// Commits to the polynomial with these values on the domain.
     pub(crate) fn values(self, values: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
         Self::commit(self.for_values, values, blind)
+    }
+
+    /// As [`Committer::values`], for a column in which many rows equal the next one.
+    pub(crate) fn runs(self, values: &Column<Scalar<S>>, blind: Scalar<S>) -> Point<S> {
+        match self.for_steps {
+            Some(bases) => Self::commit(bases, &values.steps(), blind),
+            None => self.values(values, blind),
+        }
     }
 
     /// Commits to the polynomial with one coefficient.

@@ -101,11 +101,12 @@ impl<S: Scheme> ProvingKey<S> {
     ) -> Self {
         let shape = circuit.shape().clone();
         let slots = Slots::new(&shape, selectors.columns(), circuit.circuit().trash().len());
+        let room = quotient::Room::of(&shape).filter(|_| !S::SMALL_TABLES);
         Self {
             phases: circuit.circuit().phases(),
             queries: Queries::new::<S>(circuit, &slots),
             domain: Domain::new(generators.arithmetic(), shape.k),
-            programs: Programs::new(circuit, selectors, &slots),
+            programs: Programs::new(circuit, selectors, &slots, room),
             shape,
             slots,
             values: Vec::new(),

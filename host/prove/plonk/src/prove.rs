@@ -435,11 +435,16 @@ impl<S: Scheme> Rounds<'_, S> {
         let mut columns = Vec::new();
         for slots in kinds {
             for witness in &self.witnesses {
-                columns.extend(slots.iter().map(|slot| &witness[slot - first]));
+                columns.extend(slots.iter().map(|slot| (*slot, &witness[slot - first])));
             }
         }
-        let commitments: Vec<_> =
-            jobs::map(columns, |(values, blind)| committer.values(values, *blind));
+        let slots = &self.key.slots;
+        let commitments: Vec<_> = jobs::map(columns, |(slot, (values, blind))| {
+            match slots.has_runs(slot) {
+                true => committer.runs(values, *blind),
+                false => committer.values(values, *blind),
+            }
+        });
         commitments
             .into_iter()
             .try_for_each(|commitment| self.prover.write(commitment))

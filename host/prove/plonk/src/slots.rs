@@ -70,6 +70,14 @@ impl Slots {
         first + column.index as usize
     }
 
+    /// Whether many rows of a column equal the next one: a sorted input, or a product, which changes only where a cell
+    /// is copied or looked up.
+    pub(crate) fn has_runs(&self, slot: usize) -> bool {
+        let mut inputs = self.permuted.clone().step_by(2);
+        (self.permutation_products.start..self.lookup_products.end).contains(&slot)
+            || inputs.any(|input| input == slot)
+    }
+
     /// A lookup's permuted input, permuted table and product.
     pub(crate) fn lookup(&self, lookup: usize) -> [usize; 3] {
         let input = self.permuted.start + 2 * lookup;

@@ -6,6 +6,7 @@ use super::{
     Affine, Curve,
     batch::{Adder, Point, Points},
     multiexp::{WINDOW_BITS_MAX, windows},
+    runs::Runs,
 };
 use crate::{
     Arithmetic, jobs,
@@ -158,6 +159,31 @@ impl<C: Curve> Bases<C> {
             points,
             table: Some(plan),
         })
+    }
+
+    /// The same table, with each of the first `rows` points replaced by the sum of the points up to it. `rows` is a power
+    /// of two. A column's [steps](crate::Column::steps) then have the commitment that the column has with these points.
+    ///
+    /// Returns `None` if a sum is the identity.
+    #[must_use]
+    pub fn running_sums(&self, rows: usize) -> Option<Self> {
+        let mut points = self.points.clone();
+        // Brent and Kung's scan: first the sums of ever longer blocks, and then of the rows before each block.
+        let up = (0..rows.ilog2()).map(|level| (1 << level, 2 << level));
+        let down = up.clone().rev().map(|(back, step)| (back, step + back));
+        for (back, first) in up.chain(down) {
+            let ends = (first - 1..rows).step_by(2 * back);
+            let copies = (0..points.len()).step_by(self.count);
+            let places = copies.flat_map(|copy| ends.clone().map(move |row| copy + row));
+            let (places, mut pairs) = (Vec::from_iter(places), Runs::with_capacity(0));
+            for place in &places {
+                pairs.push(&points, [place - back, *place].into_iter());
+            }
+            for (place, sum) in places.into_iter().zip(pairs.sum(self.lanes, &points)) {
+                points[place] = sum;
+            }
+        }
+        (!points.iter().any(Point::is_identity)).then_some(Self { points, ..*self })
     }
 }
 

@@ -1,19 +1,20 @@
 //! Builds expressions without repeats, and compiles them to instructions.
 
-use std::{collections::HashMap, fmt};
+use std::{borrow::Cow, collections::HashMap, fmt};
 
 use super::{Instruction, Operand, Operation, Program};
 use crate::{Field, Integer};
 
 /// An expression of a [`ProgramBuilder`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Node(usize);
+pub struct Node(pub(super) usize);
 
 /// Collects expressions. Equal ones become one node, and trivial ones such as `1 * a` get no node.
+#[derive(Clone)]
 pub struct ProgramBuilder<F> {
-    expressions: Vec<Expression<F>>,
-    /// For each node, whether it is the same on every row.
-    uniform: Vec<bool>,
+    pub(super) expressions: Vec<Expression<F>>,
+    /// Each node's degree in the columns. A node of degree zero is *uniform*: it is the same on every row.
+    pub(super) degrees: Vec<u32>,
     known: HashMap<Expression<Integer>, Node>,
 }
 
@@ -27,17 +28,18 @@ pub(super) enum Expression<C> {
     Mul(Node, Node),
 }
 
-const ZERO: Node = Node(0);
+pub(super) const ZERO: Node = Node(0);
 const ONE: Node = Node(1);
 
 // === impl Expression ===
 
 impl<C: Copy> Expression<C> {
-    fn operands(self) -> Vec<Node> {
-        match self {
-            Self::Add(a, b) | Self::Sub(a, b) | Self::Mul(a, b) => vec![a, b],
-            Self::Constant(_) | Self::Parameter(_) | Self::Cell { .. } => Vec::new(),
-        }
+    pub(super) fn operands(self) -> impl Iterator<Item = Node> {
+        let (both, count) = match self {
+            Self::Add(a, b) | Self::Sub(a, b) | Self::Mul(a, b) => ([a, b], 2),
+            Self::Constant(_) | Self::Parameter(_) | Self::Cell { .. } => ([ZERO; 2], 0),
+        };
+        both.into_iter().take(count)
     }
 
     fn map<D>(self, constant: impl Fn(C) -> D, node: impl Fn(Node) -> Node) -> Expression<D> {
@@ -72,7 +74,7 @@ impl<F: Field> Default for ProgramBuilder<F> {
     fn default() -> Self {
         let mut builder = Self {
             expressions: Vec::new(),
-            uniform: Vec::new(),
+            degrees: Vec::new(),
             known: HashMap::new(),
         };
         builder.constant(F::ZERO);
@@ -141,29 +143,49 @@ impl<F: Field> ProgramBuilder<F> {
     fn node(&mut self, expression: Expression<F>) -> Node {
         let key = expression.map(F::montgomery, |node| node);
         *self.known.entry(key).or_insert_with(|| {
-            let is_cell = matches!(expression, Expression::Cell { .. });
-            self.uniform.push(
-                !is_cell
-                    && expression
-                        .operands()
-                        .iter()
-                        .all(|node| self.uniform[node.0]),
-            );
+            let degree = |node: Node| self.degrees[node.0];
+            self.degrees.push(match expression {
+                Expression::Constant(_) | Expression::Parameter(_) => 0,
+                Expression::Cell { .. } => 1,
+                Expression::Add(a, b) | Expression::Sub(a, b) => degree(a).max(degree(b)),
+                Expression::Mul(a, b) => degree(a).saturating_add(degree(b)),
+            });
             self.expressions.push(expression);
             Node(self.expressions.len() - 1)
         })
     }
 
+    /// A node's degree in the columns, as it is written.
+    #[must_use]
+    pub fn degree(&self, node: Node) -> usize {
+        self.degrees[node.0] as usize
+    }
+
+    pub(super) fn uses(&self, outputs: &[Node]) -> Vec<usize> {
+        uses(&self.expressions, outputs)
+    }
+
     /// The program that computes these nodes, in the order in which the nodes were made.
     #[must_use]
     pub fn compile(&self, outputs: &[Node]) -> Program<F> {
-        let mut compiler = Compiler::new(self, outputs);
-        let mut uniform_index = vec![ZERO; self.expressions.len()];
-        for (index, expression) in self.expressions.iter().enumerate() {
+        self.compile_with(outputs, &[])
+    }
+
+    /// As [`ProgramBuilder::compile`], but the program reads each given node from a column. Their degree must not be zero.
+    #[must_use]
+    pub fn compile_with(&self, outputs: &[Node], given: &[(Node, usize)]) -> Program<F> {
+        let mut expressions = Cow::Borrowed(&self.expressions[..]);
+        for (node, column) in given.iter().copied() {
+            let rotation = 0;
+            expressions.to_mut()[node.0] = Expression::Cell { column, rotation };
+        }
+        let mut compiler = Compiler::new(&expressions, &self.degrees, outputs);
+        let mut uniform_index = vec![ZERO; expressions.len()];
+        for (index, expression) in expressions.iter().enumerate() {
             if compiler.uses[index] == 0 || compiler.forms[index] == Form::InPair {
                 continue;
             }
-            if self.uniform[index] {
+            if self.degrees[index] == 0 {
                 let uniform = &mut compiler.program.uniform;
                 uniform_index[index] = Node(uniform.len());
                 compiler.places[index] = Place::Uniform(uniform.len());
@@ -177,6 +199,18 @@ impl<F: Field> ProgramBuilder<F> {
         compiler.program.columns.dedup();
         compiler.program
     }
+}
+
+/// For each node, how many outputs and needed nodes read it.
+fn uses<F: Copy>(expressions: &[Expression<F>], outputs: &[Node]) -> Vec<usize> {
+    let mut uses = vec![0; expressions.len()];
+    outputs.iter().for_each(|node| uses[node.0] += 1);
+    for (index, expression) in expressions.iter().enumerate().rev() {
+        if uses[index] > 0 {
+            expression.operands().for_each(|node| uses[node.0] += 1);
+        }
+    }
+    uses
 }
 
 impl<F> fmt::Debug for ProgramBuilder<F> {
@@ -216,23 +250,11 @@ enum Place {
 }
 
 impl<'a, F: Field> Compiler<'a, F> {
-    fn new(builder: &'a ProgramBuilder<F>, outputs: &[Node]) -> Self {
-        let expressions = builder.expressions.as_slice();
-        let mut uses = vec![0; expressions.len()];
-        outputs.iter().for_each(|node| uses[node.0] += 1);
-        for (index, expression) in expressions.iter().enumerate().rev() {
-            if uses[index] > 0 {
-                expression
-                    .operands()
-                    .iter()
-                    .for_each(|node| uses[node.0] += 1);
-            }
-        }
-
+    fn new(expressions: &'a [Expression<F>], degrees: &[u32], outputs: &[Node]) -> Self {
+        let uses = uses(expressions, outputs);
         let mut forms = vec![Form::Plain; expressions.len()];
-        let used_once = |node: Node| {
-            (uses[node.0] == 1 && !builder.uniform[node.0]).then(|| expressions[node.0])
-        };
+        let used_once =
+            |node: Node| (uses[node.0] == 1 && degrees[node.0] > 0).then(|| expressions[node.0]);
         let is_product = |node| matches!(used_once(node), Some(Expression::Mul(..)));
         let is_sum = |node| match used_once(node) {
             Some(Expression::Add(a, b)) => !(is_product(a) && is_product(b)),
@@ -289,10 +311,11 @@ impl<'a, F: Field> Compiler<'a, F> {
         let operation = match expression {
             Expression::Cell { column, rotation } => Operation::Rotate { column, rotation },
             Expression::Add(a, b) if self.forms[a.0] == Form::InPair => {
-                let factors = [a, b].map(|product| self.expressions[product.0].operands());
-                Operation::MulPair(
-                    [(0, 0), (0, 1), (1, 0), (1, 1)].map(|(i, j)| self.operand(factors[i][j])),
-                )
+                let mut factors = [a, b].map(|product| self.expressions[product.0].operands());
+                Operation::MulPair([0, 0, 1, 1].map(|product| {
+                    let factor = factors[product].next().unwrap_or(ZERO);
+                    self.operand(factor)
+                }))
             }
             Expression::Add(a, b) if is_factor => Operation::AddFactor(self.pair(a, b)),
             Expression::Sub(a, b) if is_factor => Operation::SubFactor(self.pair(a, b)),

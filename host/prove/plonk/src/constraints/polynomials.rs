@@ -28,6 +28,16 @@ pub(super) struct Form {
     /// Its products in which neither factor is a constant.
     pub(super) products: u16,
     size: u16,
+    /// Whether it is one, or a product of the value with itself.
+    is_power: bool,
+}
+
+/// `rest + c_1 x + c_2 x^2 + ...` with any coefficients, such as the fixed columns of an interpolation.
+pub(super) struct Series {
+    pub(super) x: NodeIndex,
+    /// The highest first.
+    pub(super) coefficients: Vec<NodeIndex>,
+    pub(super) rest: NodeIndex,
 }
 
 impl<'a> Polynomials<'a> {
@@ -38,7 +48,10 @@ impl<'a> Polynomials<'a> {
             let of = |node: NodeIndex| forms[node as usize];
             let form = match *expression {
                 Expression::Constant(value) if challenge_of(circuit, &value).is_none() => {
-                    Some(Form::default())
+                    Some(Form {
+                        is_power: value.to_limbs() == [1, 0, 0, 0],
+                        ..Form::default()
+                    })
                 }
                 Expression::Negated(a) | Expression::Scaled(a, _) => {
                     of(a).joined(Form::default(), false)
@@ -50,6 +63,7 @@ impl<'a> Polynomials<'a> {
             forms.push(form.unwrap_or(Form {
                 variable: Some(index),
                 degree: 1,
+                is_power: true,
                 ..Form::default()
             }));
         }
@@ -75,6 +89,35 @@ impl<'a> Polynomials<'a> {
         let form = self.forms[node as usize];
         (form.products >= PRODUCTS_MIN && !self.is_constant(a) && !self.is_constant(b))
             .then_some(form)
+    }
+
+    /// The expression as a long series, if it adds one power after another. Horner's rule halves its multiplications.
+    pub(super) fn series(&self, node: NodeIndex) -> Option<Series> {
+        // The last term of a sum as a wanted power and its coefficient, and the terms before it.
+        let last_term = |sum: NodeIndex, wanted: &dyn Fn(Form) -> bool| {
+            let Expression::Sum(rest, term) = self.expressions[sum as usize] else {
+                return None;
+            };
+            let Expression::Product(a, b) = self.expressions[term as usize] else {
+                return None;
+            };
+            let both = [(a, b), (b, a)].map(|(a, b)| (self.forms[a as usize], b, rest));
+            both.into_iter()
+                .find(|(form, ..)| form.is_power && wanted(*form))
+        };
+        let (highest, coefficient, rest) = last_term(node, &|form| form.products >= PRODUCTS_MIN)?;
+        let mut series = Series {
+            x: highest.variable?,
+            coefficients: vec![coefficient],
+            rest,
+        };
+        for degree in (1..highest.degree).rev() {
+            let is_next = |form: Form| (form.variable, form.degree) == (highest.variable, degree);
+            let (_, coefficient, rest) = last_term(series.rest, &is_next)?;
+            series.coefficients.push(coefficient);
+            series.rest = rest;
+        }
+        Some(series)
     }
 
     /// The lowest first. The last is not zero, unless it is the only one.
@@ -107,6 +150,7 @@ impl Form {
             },
             products: self.products + other.products + u16::from(is_product && both.is_some()),
             size: self.size + other.size + 1,
+            is_power: is_product && self.is_power && other.is_power,
         };
         (both.is_none_or(|(a, b)| a == b) && form.degree <= DEGREE_MAX && form.size <= SIZE_MAX)
             .then_some(form)

@@ -47,20 +47,32 @@ impl<F: ScalarField> Compiler<'_, F> {
     /// ```text
     /// a / z + b / (z + 1) = (a + (a + b) z) / (z^2 + z)
     /// ```
+    ///
+    /// A pair's denominator is that of the pair before it plus `4 z - 2`, so only the first one takes a square.
     fn selected(&mut self, q: Node, sharers: u64, value: impl Fn(&mut Self, u64) -> Node) -> Node {
         let [mut numerator, mut denominator] =
             [F::ZERO, F::ONE].map(|value| self.builder.constant(value));
+        let mut before = None;
         for root in (1..=sharers).step_by(2) {
             let a = value(self, root);
             let b = (root < sharers).then(|| value(self, root + 1));
             let builder = &mut self.builder;
-            let root = builder.constant(F::from(root));
+            let [root, step] = [root, 4 * root - 2].map(|it| builder.constant(F::from(it)));
             let z = builder.sub(root, q);
             let (above, below) = b.map_or((a, z), |b| {
                 let both = builder.add(a, b);
-                let (scaled, square) = (builder.mul(both, z), builder.mul(z, z));
-                (builder.add(a, scaled), builder.add(square, z))
+                let scaled = builder.mul(both, z);
+                let (first, second) = match before {
+                    None => (builder.mul(z, z), z),
+                    Some(before) => {
+                        let twice = builder.add(q, q);
+                        let four_times = builder.add(twice, twice);
+                        (before, builder.sub(step, four_times))
+                    }
+                };
+                (builder.add(a, scaled), builder.add(first, second))
             });
+            before = Some(below);
             let (old, new) = (
                 builder.mul(numerator, below),
                 builder.mul(above, denominator),
@@ -124,6 +136,7 @@ impl<F: ScalarField> Compiler<'_, F> {
         let scaled = |a, b| Some((a, self.polynomials.constant(b)?));
         match self.system.expressions[node as usize] {
             _ if self.is_shared[node as usize] || self.polynomials.long(node).is_some() => vec![],
+            Expression::Sum(..) if self.polynomials.series(node).is_some() => vec![],
             Expression::Sum(a, b) => vec![(a, F::ONE), (b, F::ONE)],
             Expression::Negated(a) => vec![(a, -F::ONE)],
             Expression::Scaled(a, by) => vec![(a, F::from_integer(by.to_limbs()))],
