@@ -14,6 +14,7 @@ use aureole_ir::{self as ir, CheckedCircuit};
 use aureole_kernels::Vesta;
 use aureole_openings::Ipa;
 use aureole_plonk::{Budget, Generators};
+use rayon::prelude::*;
 
 use self::{own::OwnKey, record::Recorded};
 use crate::{
@@ -168,7 +169,7 @@ pub(crate) fn multiexp<C: CurveAffine>(scalars: &[C::Scalar], bases: &[C]) -> Op
     if !convert::is_vesta::<C>() {
         return None;
     }
-    let terms = scalars.iter().map(convert::integer).zip(bases);
+    let terms = scalars.par_iter().map(convert::integer).zip(bases);
     let (scalars, points): (Vec<_>, Vec<_>) = terms
         .filter(|(scalar, _)| *scalar != [0; 4])
         .filter_map(|(scalar, base)| Some((scalar, convert::point(base)?)))

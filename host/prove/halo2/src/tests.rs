@@ -2,10 +2,17 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
 mod circuit;
+mod powers;
+
+use std::marker::PhantomData;
 
 use ff::FromUniformBytes;
 use halo2_proofs::{
-    arithmetic::CurveAffine, plonk as stock, poly::commitment::Params, transcript::Blake2bWrite,
+    arithmetic::CurveAffine,
+    circuit::{Value, floor_planner::V1},
+    plonk as stock,
+    poly::commitment::Params,
+    transcript::Blake2bWrite,
 };
 use pasta_curves::{EpAffine, EqAffine, Fp};
 use rand::{SeedableRng as _, rngs::StdRng};
@@ -138,6 +145,27 @@ fn another_curve_goes_to_stock_and_the_key_says_so() {
         "stock (the curve is not Vesta)"
     );
     keys.compare(&[Square::of(3)], &[&[&[9.into()]]]).unwrap();
+}
+
+#[test]
+fn gates_in_another_order_than_the_verifying_keys_go_to_stock_and_the_key_says_so() {
+    let (params, circuit) = (
+        Params::<EqAffine>::new(4),
+        powers::Powers::<V1> {
+            root: Value::unknown(),
+            spare_regions: 0,
+            planner: PhantomData,
+        },
+    );
+    let vk = plonk::keygen_vk(&params, &circuit).unwrap();
+    // The circuit has three orders. A key for stock calls `configure` twice, and ours once.
+    let provers = [(); 2].map(|()| {
+        plonk::keygen_pk(&params, vk.clone(), &circuit)
+            .unwrap()
+            .prover()
+    });
+    assert!(provers[0].to_string().contains("other gates or lookups"));
+    assert_eq!(provers[1], Prover::Aureole);
 }
 
 #[test]

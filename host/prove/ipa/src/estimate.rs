@@ -73,10 +73,7 @@ fn own(shape: &Shape, witnesses: u32) -> Estimate {
         params_bytes: footprint.generator_bytes,
         key_bytes: footprint.key_bytes,
         // The verifying key's text is written out once.
-        prove_bytes: sum(&[
-            proof_bytes.max(expression_bytes(shape)),
-            PROCESS_BYTES,
-        ]),
+        prove_bytes: sum(&[proof_bytes.max(expression_bytes(shape)), PROCESS_BYTES]),
     }
 }
 

@@ -2,7 +2,8 @@
 
 use crate::{sources, workspace::Workspace};
 
-/// `locked` are further versions for the lock file. The patched program is built offline, from vendored sources.
+/// `locked` are further versions for the lock file. With those, the patched program is built offline, from vendored
+/// sources.
 fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
     let (rand, newest) = if proofs < "0.4" {
         ("0.8", "0.5")
@@ -21,12 +22,16 @@ fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
     locked
         .iter()
         .for_each(|(name, version)| wallet.lock(name, version));
-    wallet.write("src/main.rs", include_str!("program/main.rs"));
-    wallet.write("src/circuit.rs", include_str!("program/circuit.rs"));
-    sources::vendor(&wallet);
-    let stock = wallet.cargo(&["run", "--frozen"]);
+    wallet.write("src/main.rs", include_str!("program.rs"));
+    wallet.write(
+        "src/circuit.rs",
+        include_str!("../../../halo2/src/tests/powers.rs"),
+    );
+    let stock = wallet.cargo(&["run", "--locked"]);
     wallet.patch(&["--verifier"]).unwrap();
-    sources::vendor(&wallet);
+    if !locked.is_empty() {
+        sources::vendor(&wallet);
+    }
     let patched = wallet.cargo(&["run", "--frozen"]);
     assert_eq!(stock.matches("key of upstream").count(), 4);
     assert_eq!(patched.matches("key of aureole").count(), 3);

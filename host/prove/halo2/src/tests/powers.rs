@@ -12,11 +12,11 @@ use halo2_proofs::{
 thread_local!(static CALLS: Cell<usize> = const { Cell::new(0) });
 
 /// Each of three columns has a small number and then a power of it, in a region of its own. The last is public.
-pub struct Powers<P> {
-    pub root: Value<u64>,
+pub(crate) struct Powers<P> {
+    pub(crate) root: Value<u64>,
     /// Regions at the end that have no constraint.
-    pub spare_regions: usize,
-    pub planner: PhantomData<P>,
+    pub(crate) spare_regions: usize,
+    pub(crate) planner: PhantomData<P>,
 }
 
 impl<F: PrimeField, P: FloorPlanner> Circuit<F> for Powers<P> {
