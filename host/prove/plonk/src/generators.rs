@@ -38,8 +38,11 @@ pub struct Committer<'a, S: Scheme> {
 /// Copies of the generators in [a small table](Scheme::SMALL_TABLES). Twice as many save under a tenth of the additions.
 const SMALL_COPIES: usize = 10;
 
+/// The most rows with a table for steps. For more, its memory saves more time as a key's values on cosets.
+const STEPS_K_MAX: u32 = 14;
+
 /// The bytes of the tables within a budget. The coefficients' table comes first: its scalars are never small. The steps'
-/// table is as large as the values', and saves the least, so it is made only if all three take half of the budget.
+/// table is as large as the values', and comes last.
 fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 3] {
     let most = match are_small {
         true => (SMALL_COPIES * Bases::<C>::POINT_BYTES) as u64 * points as u64,
@@ -48,7 +51,7 @@ fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 3
     let within = |budget| TablePlan::of::<C>(points, most.min(budget)).map_or(0, |it| it.bytes());
     let first = within(budget);
     let second = within(budget - first);
-    let has_steps = !are_small && first + 2 * second <= budget / 2;
+    let has_steps = !are_small && points.ilog2() <= STEPS_K_MAX && first + 2 * second <= budget;
     [first, second, if has_steps { second } else { 0 }]
 }
 
