@@ -11,8 +11,11 @@ type Fp = <Vesta as Curve>::Scalar;
 /// Rounds between two folds. A fold takes about as long as two rounds, and makes the later ones eight times cheaper.
 const ROUNDS_PER_FOLD: usize = 3;
 
-/// The fewest points that a fold leaves, from generators with a table and without. With fewer, inversions dominate.
-const FOLDED_MIN: [usize; 2] = [64, 256];
+/// The fewest points that a fold leaves, from generators with a table. With fewer, inversions dominate.
+const FOLDED_MIN: usize = 64;
+
+/// The same without a table: for each thread, and for all. Such a fold has a longer chain, which every thread follows.
+const PLAIN_FOLDED_MIN: [usize; 2] = [32, 256];
 
 /// Coefficients that a job evaluates or folds.
 const JOB_ELEMENTS: usize = 2048;
@@ -172,8 +175,12 @@ fn inner_product(
             .collect();
         length = half;
 
+        let folded_min = match generators.has_table() {
+            true => FOLDED_MIN,
+            false => (PLAIN_FOLDED_MIN[0] * jobs::threads()).min(PLAIN_FOLDED_MIN[1]),
+        };
         if weights.len() >= 1 << ROUNDS_PER_FOLD
-            && length >= FOLDED_MIN[usize::from(!generators.has_table())]
+            && length >= folded_min
             && let Some(fewer) = generators.folded(&weights, length)
         {
             (folded, weights) = (Some(fewer), vec![Fp::ONE]);

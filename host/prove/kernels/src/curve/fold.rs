@@ -8,6 +8,7 @@ use std::collections::BinaryHeap;
 use super::{
     Bases, Curve,
     batch::{Adder, Point, Points},
+    multiexp::halves::halves,
 };
 use crate::{
     Field, Integer,
@@ -38,25 +39,45 @@ impl<C: Curve> Bases<C> {
     /// Returns `None` if all weights are zero, or the points have a relation that the chain meets.
     #[must_use]
     pub fn folded(&self, weights: &[C::Scalar], length: usize) -> Option<Self> {
-        // With a table, a weight is cut into one short multiplier for each copy.
-        let stride = self.table.map_or(256, |plan| plan.stride_bits());
-        let (mut starts, mut multipliers) = (Vec::new(), Vec::new());
-        for copy in 0..self.points.len() / self.count {
-            for (part, weight) in weights.iter().enumerate() {
-                starts.push(copy * self.count + part * length);
-                multipliers.push(bit_range(&weight.integer(), copy * stride, stride));
+        // Many short multipliers have a shorter chain than few long ones.
+        let (mut parts, mut multipliers) = (Vec::new(), Vec::new());
+        for (part, weight) in weights.iter().enumerate() {
+            let (start, weight) = (part * length, weight.integer());
+            if let Some(plan) = self.table {
+                for copy in 0..self.points.len() / self.count {
+                    parts.push((copy * self.count + start, false, false));
+                    let stride = plan.stride_bits();
+                    multipliers.push(bit_range(&weight, copy * stride, stride));
+                }
+            } else {
+                for (half, by_lambda) in halves::<C>(&weight).into_iter().zip([false, true]) {
+                    parts.push((start, by_lambda, half < 0));
+                    let size = half.unsigned_abs();
+                    multipliers.push([size as u64, (size >> 64) as u64, 0, 0]);
+                }
             }
         }
+        let (lanes, cube_root) = (self.lanes, self.lanes.splat(C::CUBE_ROOT));
         let chain = addition_chain(&multipliers);
 
         let mut points = vec![Point::default(); length];
         let size = jobs::share(length, JOB_POINTS[0]).min(JOB_POINTS[1]);
         jobs::map::<_, _, Option<()>>(points.chunks_mut(size).enumerate(), |(job, out)| {
-            let part = |start: &usize| {
+            let part = |(start, by_lambda, is_negated): &(usize, bool, bool)| {
                 let points = self.points[start + job * size..][..out.len()].chunks(LANES);
-                points.map(|eight| Points::of(self.lanes, eight)).collect()
+                let unpacked = points.map(|eight| {
+                    let mut points = Points::of(lanes, eight);
+                    if *by_lambda {
+                        lanes.mul_assign(&mut points.x, &cube_root);
+                    }
+                    if *is_negated {
+                        lanes.negate_lanes(&mut points.y, &[1; LANES]);
+                    }
+                    points
+                });
+                unpacked.collect()
             };
-            let sums = self.follow(&chain, starts.iter().map(part).collect())?;
+            let sums = self.follow(&chain, parts.iter().map(part).collect())?;
             for (out, eight) in out.chunks_mut(LANES).zip(sums) {
                 out.copy_from_slice(&eight.pack(self.lanes)[..out.len()]);
             }
