@@ -118,6 +118,7 @@ impl<F: Field> Column<F> {
                                 &weights[1],
                             );
                         }
+                        None if terms[0].0 == F::ONE => product = *first,
                         None => lanes.mul(&mut product, first, &weights[0]),
                     }
                     lanes.add_assign(sum, &product);

@@ -42,6 +42,8 @@ struct Twiddles<F> {
     eighths: [Vector; 4],
     /// Powers of the m-th root, in bit-reversed order.
     reversed: Vec<Packed>,
+    /// The first of those in every lane. Small transforms need no others.
+    unpacked: Vec<Vector>,
 }
 
 /// The factors of the first pass, for a transform that multiplies input i by `scale * shift^i`.
@@ -203,13 +205,17 @@ impl<F: Field> Twiddles<F> {
             .iter()
             .flat_map(|vector| lanes.pack(vector))
             .collect();
+        let reversed = Vec::from_iter((0..count).map(|index| powers[reversed(index, count)]));
+        let mut unpacked = vec![Vector::default(); count.min(JOB / 2)];
+        for (vector, power) in unpacked.iter_mut().zip(&reversed) {
+            lanes.unpack(vector, [power; LANES]);
+        }
         Self {
             lanes,
             root,
             eighths: from_fn(|power| lanes.splat(root.power(rows / LANES * power))),
-            reversed: (0..count)
-                .map(|index| powers[reversed(index, count)])
-                .collect(),
+            reversed,
+            unpacked,
         }
     }
 
@@ -293,12 +299,17 @@ impl<F: Field> Twiddles<F> {
             let ranges = jobs::across(vectors.chunks_mut(length / count), 2 * JOB / count);
             return jobs::each(ranges, |mut parts| self.join(&mut parts, block));
         }
-        let (low, high) = vectors.split_at_mut(length / 2);
-        if length > 2 {
-            self.second_pass(low, 2 * block);
-            self.second_pass(high, 2 * block + 1);
+        let mut scratch = Vector::default();
+        self.in_cache(vectors, block, &mut scratch);
+    }
+
+    fn in_cache(&self, vectors: &mut [Vector], block: usize, scratch: &mut Vector) {
+        let (low, high) = vectors.split_at_mut(vectors.len() / 2);
+        if low.len() > 1 {
+            self.in_cache(low, 2 * block, scratch);
+            self.in_cache(high, 2 * block + 1, scratch);
         }
-        self.butterflies((low, high), self.twiddle(block).as_ref());
+        self.butterflies((low, high), self.twiddle(block, scratch));
     }
 
     /// The last levels of a block's transform. `parts` has the same range of each of its transformed parts.
@@ -308,19 +319,21 @@ impl<F: Field> Twiddles<F> {
             self.join(low, 2 * block);
             self.join(high, 2 * block + 1);
         }
-        let twiddle = self.twiddle(block);
+        let mut scratch = Vector::default();
+        let twiddle = self.twiddle(block, &mut scratch);
         for (low, high) in low.iter_mut().zip(high) {
-            self.butterflies((low, high), twiddle.as_ref());
+            self.butterflies((low, high), twiddle);
         }
     }
 
     /// `None` stands for one.
     #[inline(always)]
-    fn twiddle(&self, block: usize) -> Option<Vector> {
-        let mut twiddle = Vector::default();
-        self.lanes
-            .unpack(&mut twiddle, [&self.reversed[block]; LANES]);
-        (block > 0).then_some(twiddle)
+    fn twiddle<'a>(&'a self, block: usize, scratch: &'a mut Vector) -> Option<&'a Vector> {
+        if let Some(twiddle) = self.unpacked.get(block) {
+            return (block > 0).then_some(twiddle);
+        }
+        self.lanes.unpack(scratch, [&self.reversed[block]; LANES]);
+        Some(scratch)
     }
 
     /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.

@@ -3,6 +3,7 @@
 mod builder;
 mod copies;
 mod cosets;
+mod pairs;
 
 use std::{fmt, slice};
 

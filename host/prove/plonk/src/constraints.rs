@@ -463,13 +463,8 @@ impl<F: ScalarField> Compiler<'_, F> {
     fn steps_by(&mut self, product: usize, [numerator, denominator]: [Node; 2]) -> Constraint {
         let builder = &mut self.builder;
         let (z, next) = (builder.cell(product, 0), builder.cell(product, 1));
-        // A product of its own keeps the negation, so that both products share a reduction.
-        let negated = builder.neg(z);
-        let (after, before) = (
-            builder.mul(next, denominator),
-            builder.mul(negated, numerator),
-        );
-        let body = builder.add(after, before);
+        let (after, before) = (builder.mul(next, denominator), builder.mul(z, numerator));
+        let body = builder.sub(after, before);
         self.on(self.slots.usable_rows, body)
     }
 

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, collections::HashMap, fmt};
 
-use super::{Instruction, Operand, Operation, Program};
+use super::{Instruction, Operand, Operation, Program, pairs::Paired};
 use crate::{Field, Integer};
 
 /// An expression of a [`ProgramBuilder`].
@@ -42,7 +42,11 @@ impl<C: Copy> Expression<C> {
         both.into_iter().take(count)
     }
 
-    fn map<D>(self, constant: impl Fn(C) -> D, node: impl Fn(Node) -> Node) -> Expression<D> {
+    pub(super) fn map<D>(
+        self,
+        constant: impl Fn(C) -> D,
+        node: impl Fn(Node) -> Node,
+    ) -> Expression<D> {
         match self {
             Self::Constant(value) => Expression::Constant(constant(value)),
             Self::Parameter(index) => Expression::Parameter(index),
@@ -179,13 +183,18 @@ impl<F: Field> ProgramBuilder<F> {
             let rotation = 0;
             expressions.to_mut()[node.0] = Expression::Cell { column, rotation };
         }
-        let mut compiler = Compiler::new(&expressions, &self.degrees, outputs);
+        let Paired {
+            expressions,
+            is_uniform,
+            outputs,
+        } = Paired::new(&expressions, &self.degrees, outputs);
+        let mut compiler = Compiler::new(&expressions, &is_uniform, &outputs);
         let mut uniform_index = vec![ZERO; expressions.len()];
         for (index, expression) in expressions.iter().enumerate() {
             if compiler.uses[index] == 0 || compiler.forms[index] == Form::InPair {
                 continue;
             }
-            if self.degrees[index] == 0 {
+            if is_uniform[index] {
                 let uniform = &mut compiler.program.uniform;
                 uniform_index[index] = Node(uniform.len());
                 compiler.places[index] = Place::Uniform(uniform.len());
@@ -202,7 +211,7 @@ impl<F: Field> ProgramBuilder<F> {
 }
 
 /// For each node, how many outputs and needed nodes read it.
-fn uses<F: Copy>(expressions: &[Expression<F>], outputs: &[Node]) -> Vec<usize> {
+pub(super) fn uses<F: Copy>(expressions: &[Expression<F>], outputs: &[Node]) -> Vec<usize> {
     let mut uses = vec![0; expressions.len()];
     outputs.iter().for_each(|node| uses[node.0] += 1);
     for (index, expression) in expressions.iter().enumerate().rev() {
@@ -250,11 +259,11 @@ enum Place {
 }
 
 impl<'a, F: Field> Compiler<'a, F> {
-    fn new(expressions: &'a [Expression<F>], degrees: &[u32], outputs: &[Node]) -> Self {
+    fn new(expressions: &'a [Expression<F>], is_uniform: &[bool], outputs: &[Node]) -> Self {
         let uses = uses(expressions, outputs);
         let mut forms = vec![Form::Plain; expressions.len()];
         let used_once =
-            |node: Node| (uses[node.0] == 1 && degrees[node.0] > 0).then(|| expressions[node.0]);
+            |node: Node| (uses[node.0] == 1 && !is_uniform[node.0]).then(|| expressions[node.0]);
         let is_product = |node| matches!(used_once(node), Some(Expression::Mul(..)));
         let is_sum = |node| match used_once(node) {
             Some(Expression::Add(a, b)) => !(is_product(a) && is_product(b)),

@@ -73,7 +73,7 @@ impl<F: Field> ProgramBuilder<F> {
         let (mut new, copies) = (Self::default(), weights.len() + 1);
         let mut weights = Vec::from_iter(weights.map(|weight| new.parameter(weight)));
         weights.push(new.constant(F::ONE));
-        let all_weights = new.in_pairs(&weights);
+        let all_weights = new.total(&weights);
 
         let count = self.expressions.len();
         let (mut plain, mut sums) = (vec![ZERO; count * copies], vec![ZERO; count]);
@@ -103,7 +103,7 @@ impl<F: Field> ProgramBuilder<F> {
                 Some(_) if facts[index].own_degree == 0 => {
                     new.mul(all_weights, plain[index * copies])
                 }
-                Some(Source::Itself) => new.in_pairs(&weighted[index * copies..][..copies]),
+                Some(Source::Itself) => new.total(&weighted[index * copies..][..copies]),
                 Some(Source::Operands) => new.rebuilt(expression, |node| sums[node.0]),
                 Some(Source::Factor(a, b)) => new.mul(sums[a.0], plain[b.0 * copies]),
             };
@@ -222,11 +222,7 @@ impl<F: Field> ProgramBuilder<F> {
         }
     }
 
-    /// Adds the terms in pairs, because a pair of products shares a reduction.
-    fn in_pairs(&mut self, terms: &[Node]) -> Node {
-        terms.chunks(2).fold(ZERO, |sum, pair| {
-            let pair = pair.iter().fold(ZERO, |pair, term| self.add(pair, *term));
-            self.add(sum, pair)
-        })
+    fn total(&mut self, terms: &[Node]) -> Node {
+        terms.iter().fold(ZERO, |sum, term| self.add(sum, *term))
     }
 }

@@ -145,26 +145,21 @@ impl<F: ScalarField> Compiler<'_, F> {
         }
     }
 
-    /// Adds the products in pairs, because a pair shares a reduction.
     fn sum_of_products<T>(
         &mut self,
         terms: &[T],
         factors: impl Fn(&mut Self, &T) -> (Node, Node),
     ) -> Node {
         let zero = self.builder.constant(F::ZERO);
-        terms.chunks(2).fold(zero, |sum, pair| {
-            let pair = pair.iter().fold(zero, |pair, term| {
-                let (a, b) = factors(self, term);
-                let product = self.builder.mul(a, b);
-                self.builder.add(pair, product)
-            });
-            self.builder.add(sum, pair)
+        terms.iter().fold(zero, |sum, term| {
+            let (a, b) = factors(self, term);
+            let product = self.builder.mul(a, b);
+            self.builder.add(sum, product)
         })
     }
 }
 
-/// Each weight with the values that have it or, if marked, its negative. The weight one takes no multiplication, so it
-/// comes at the end, where it splits no pair.
+/// Each weight with the values that have it or, if marked, its negative.
 fn by_weight<F: Field>(
     terms: impl IntoIterator<Item = Term<F>>,
 ) -> Vec<(Weight, Vec<(Body, bool)>)> {
@@ -183,7 +178,7 @@ fn by_weight<F: Field>(
             None => groups.entry(times(F::ONE)).or_default().push((body, false)),
         }
     }
-    groups.into_iter().rev().collect()
+    groups.into_iter().collect()
 }
 
 /// For each expression, whether two others read it.
