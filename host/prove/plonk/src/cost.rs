@@ -69,8 +69,8 @@ impl Footprint {
     }
 
     /// What a proof takes beside [`Footprint::proof_bytes`], unless its scheme has [small
-    /// tables](crate::Scheme::SMALL_TABLES): further witnesses on a coset, the remainders of constraints and expressions of a
-    /// low degree, and the programs for those.
+    /// tables](crate::Scheme::SMALL_TABLES): further witnesses on a coset, the remainders of constraints and
+    /// expressions of a low degree, and the programs for those.
     #[must_use]
     pub fn plan_bytes(shape: &Shape, witnesses: u32) -> u64 {
         let Some(room) = Room::of(shape) else {

@@ -41,8 +41,8 @@ const SMALL_COPIES: usize = 10;
 /// The most rows with a table for steps. For more, its memory saves more time as a key's values on cosets.
 const STEPS_K_MAX: u32 = 14;
 
-/// The bytes of the tables within a budget. The coefficients' table comes first: its scalars are never small. The steps'
-/// table is as large as the values', and comes last.
+/// The bytes of the tables within a budget. The coefficients' table comes first: its scalars are never small. The
+/// steps' table is as large as the values', and comes last.
 fn table_bytes<C: Curve>(points: usize, budget: u64, are_small: bool) -> [u64; 3] {
     let most = match are_small {
         true => (SMALL_COPIES * Bases::<C>::POINT_BYTES) as u64 * points as u64,

@@ -5,7 +5,8 @@
 //! one is too little work for the threads.
 //!
 //! On a coset X^n is a constant t. So a polynomial `sum_i X^(n i) p_i(X)` equals `sum_i t^i p_i(X)` there. That is its
-//! *remainder*, which has n coefficients. Interpolation over the constants leads from the remainders back to the pieces.
+//! *remainder*, which has n coefficients. Interpolation over the constants leads from the remainders back to the
+//! pieces.
 
 mod plan;
 

@@ -161,8 +161,9 @@ impl<C: Curve> Bases<C> {
         })
     }
 
-    /// The same table, with each of the first `rows` points replaced by the sum of the points up to it. `rows` is a power
-    /// of two. A column's [steps](crate::Column::steps) then have the commitment that the column has with these points.
+    /// The same table, with each of the first `rows` points replaced by the sum of the points up to it. `rows` is a
+    /// power of two. A column's [steps](crate::Column::steps) then have the commitment that the column has with these
+    /// points.
     ///
     /// Returns `None` if a sum is the identity.
     #[must_use]

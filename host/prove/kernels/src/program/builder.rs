@@ -175,7 +175,8 @@ impl<F: Field> ProgramBuilder<F> {
         self.compile_with(outputs, &[])
     }
 
-    /// As [`ProgramBuilder::compile`], but the program reads each given node from a column. Their degree must not be zero.
+    /// As [`ProgramBuilder::compile`], but the program reads each given node from a column. Their degree must not be
+    /// zero.
     #[must_use]
     pub fn compile_with(&self, outputs: &[Node], given: &[(Node, usize)]) -> Program<F> {
         let mut expressions = Cow::Borrowed(&self.expressions[..]);

@@ -54,7 +54,8 @@ impl<F: Field> ProgramBuilder<F> {
         })
     }
 
-    /// Chooses which of the candidates to extrapolate; `None` allows all nodes. `transform` is the price of a transform.
+    /// Chooses which of the candidates to extrapolate; `None` allows all nodes. `transform` is the price of a
+    /// transform.
     ///
     /// The choice takes at most so many columns: one for each coset on which a node is computed, and one more.
     #[must_use]

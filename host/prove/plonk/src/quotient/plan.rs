@@ -1,4 +1,4 @@
-//! Decides what a proof computes on which coset, and compiles the programs for that. Every plan gives the same quotient.
+//! Decides what a proof computes on which coset, and compiles the programs. Every plan gives the same quotient.
 //!
 //! Three things save work, and each takes some memory:
 //!
@@ -138,7 +138,8 @@ impl<F: ScalarField> Terms<F> {
         terms.compiled(group, sums, extrapolated, first_extrapolated)
     }
 
-    /// Starts with a sum for each degree. Then merges sums into the next higher one while that pays, or memory is short.
+    /// Starts with a sum for each degree. Then merges sums into the next higher one while that pays, or memory is
+    /// short.
     fn sums(&self, job: &Job<'_>, transform: f32, groups: usize) -> Vec<usize> {
         let price = |sums: &[usize]| {
             let column = |slot| if (job.is_kept)(slot) { 0.0 } else { transform };

@@ -1,7 +1,7 @@
 //! Splits each scalar into two halves by the curve's endomorphism (Gallant, Lambert and Vanstone).
 //!
-//! `s P = u P + v (lambda P)`, and `lambda P` takes one multiplication. Twice the terms of half the length have half the
-//! windows, so they need half the doublings and can afford more buckets.
+//! `s P = u P + v (lambda P)`, and `lambda P` takes one multiplication. Twice the terms of half the length have half
+//! the windows, so they need half the doublings and can afford more buckets.
 
 use super::terms::Terms;
 use crate::{

@@ -34,7 +34,8 @@ impl Buckets {
 
     pub(super) fn deal(&self, terms: &Terms) -> Dealt {
         let window_bits = self.window_bits;
-        // Each window of these sets: its first bit, the bucket before its first, and the entry of its copy's first point.
+        // Each window of these sets: its first bit, the bucket before its first, and the entry of its copy's first
+        // point.
         let all = (0..256).step_by(window_bits).enumerate();
         let windows = Vec::from_iter(all.filter_map(|(window, from)| {
             let (copy, set) = (window / self.all_sets, window % self.all_sets);

@@ -41,8 +41,8 @@ impl Term {
 }
 
 impl Digits {
-    /// The digit in Booth's recoding of the window that begins at a bit below 256. Its size is at most half the window's
-    /// range.
+    /// The digit in Booth's recoding of the window that begins at a bit below 256. Its size is at most half the
+    /// window's range.
     #[inline]
     pub(super) fn at(&self, from: usize, window_bits: usize) -> i32 {
         let bytes = self.0[from / 8 % 32..].first_chunk().unwrap_or(&[0; 4]);
