@@ -134,6 +134,27 @@ fn programs_compute_their_expressions<F: Field>(arithmetic: Arithmetic) {
         for (found, expected) in found.iter().zip(expected) {
             assert_eq!(*found.elements(), expected, "seed {seed}");
         }
+
+        // Three copies share column 0, and each has a column 1 of its own.
+        let summed = builder.summed(&outputs, &(1..2), 1..3);
+        let own =
+            [3, 4, 5].map(|it| Column::from_elements(arithmetic, rows, &values(seed + it, rows)));
+        let copies = own
+            .each_ref()
+            .map(|own| program.run(own, &parameters, |index| [&columns[0], own][index]));
+        let weights = [inputs[1][0], inputs[1][1], F::ONE];
+        let sums = summed.builder.compile(&summed.outputs).run(
+            &columns[0],
+            &[parameters[0], weights[0], weights[1]],
+            |index| index.checked_sub(1).map_or(&columns[0], |copy| &own[copy]),
+        );
+        for (output, sum) in sums.iter().enumerate() {
+            let terms = [0, 1, 2].map(|copy| (weights[copy], &copies[copy][output]));
+            assert!(
+                *sum.elements() == *Column::combination(&terms).elements(),
+                "seed {seed}"
+            );
+        }
     }
 }
 
@@ -190,6 +211,14 @@ fn multiexps_and_folds_agree_with_the_library<C: Curve>(
                 let found =
                     bases.multiexp(scalars.iter().map(|scalar| scalar.integer()).enumerate());
                 assert_eq!(found.affine(), multiple(sum), "{bases:?}");
+            }
+            let sums = bases.running_sums(512).unwrap();
+            for scalars in &witnesses {
+                let column = Column::from_elements(arithmetic, 512, &scalars[..512]);
+                assert_eq!(
+                    sums.commit(&column.steps(), Some(half)).affine(),
+                    bases.commit(&column, Some(half)).affine()
+                );
             }
             if logarithms == unrelated {
                 let weights = [one, random[0], random[1], random[2]];

@@ -22,6 +22,8 @@ mod quotient;
 mod scheme;
 mod selectors;
 mod slots;
+#[cfg(test)]
+mod tests;
 
 pub use assignment::{Assignment, divide_cells};
 pub use budget::Budget;

@@ -43,6 +43,11 @@ fn a_few_random_circuits_have_the_proofs_of_stock_halo2() {
 }
 
 #[test]
+fn witnesses_that_are_evaluated_in_unequal_groups_have_the_proof_of_stock_halo2() {
+    proves_as_stock_halo2(Plan::random(1), 9, "nine witnesses");
+}
+
+#[test]
 fn many_more_random_circuits_have_the_proofs_of_stock_halo2() {
     random_circuits(7..200);
 }
