@@ -8,6 +8,7 @@ mod multiexp;
 mod multiples;
 mod products;
 mod runs;
+mod scaled;
 
 use std::{fmt::Debug, ops::Add};
 

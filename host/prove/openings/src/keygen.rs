@@ -18,6 +18,9 @@ type Fq = <Bn254 as Curve>::Base;
 /// The kernels' shortest column.
 const ROWS_MIN: usize = 8;
 
+/// Scaling the generators pays if it spares so many terms of the multiexponentiations for each row.
+const SPARED_MIN: usize = 8;
+
 /// The cell in row r of column c has the label `delta^c * omega^r`.
 struct Labels {
     k: u32,
@@ -52,6 +55,57 @@ fn elements(column: &Column<Fr>) -> Vec<Fr> {
     mem::take(&mut column.elements().0)
 }
 
+/// Commits to each column sigma of the permutation. `x` is the commitment to X.
+///
+/// A cell without a copy keeps its own label. So in column c, sigma less `delta^c X` is zero in all other rows r than
+/// those with a successor, in row r + d of column e:
+///
+/// ```text
+/// sigma - delta^c X = sum_r (delta^e omega^(r + d) - delta^c omega^r) L_r
+///                   = sum_r (delta^e omega^d - delta^c) (omega^r L_r)
+/// ```
+///
+/// A gadget that is used many times repeats its steps (e, d), and a repeated value costs only one addition. So a wide
+/// circuit takes the second form, whose points `omega^r L_r` serve all columns.
+fn commit_to_permutation(
+    k: u32,
+    bases: &Bases<Bn254>,
+    x: Affine<Fq>,
+    successors: &[usize],
+) -> Vec<Option<Affine<Fq>>> {
+    let (labels, rows) = (Labels::new(k, successors.len()), 1_usize << k);
+    // For each column, the step `e * 2^k + d` and the row of each cell with a copy, sorted by step.
+    let steps: Vec<Vec<_>> = jobs::map(successors.chunks(rows).enumerate(), |(index, next)| {
+        let step = |row: usize| next[row] >> k << k | next[row].wrapping_sub(row) & (rows - 1);
+        let steps = (0..rows).map(|row| (step(row), row));
+        let mut steps = Vec::from_iter(steps.filter(|(step, _)| *step != index << k));
+        steps.sort_unstable();
+        steps
+    });
+    let runs = steps.iter().flat_map(|it| it.chunk_by(|a, b| a.0 == b.0));
+    let spared: usize = runs.map(|run| run.len().saturating_sub(2)).sum();
+    // The kernels may refuse the factors 1 and -1, so these points have delta too, and each sum is divided by it.
+    let scale = || {
+        let factors = elements(&geometric(k, Fr::DELTA, Fr::root_of_unity(k)));
+        Some((bases.scaled(&factors)?, Fr::DELTA.inverse()?))
+    };
+    let scaled = (spared > SPARED_MIN * rows).then(scale).flatten();
+
+    jobs::map(steps.iter().zip(&labels.deltas), |(steps, delta)| {
+        let sum = |bases: &Bases<Bn254>, factor: &(dyn Fn(Fr, usize) -> Fr + Sync)| {
+            bases.multiexp_of(steps.len(), &|term| {
+                let (step, row) = steps[term];
+                (row, factor(labels.of(step) - *delta, row).integer())
+            })
+        };
+        let difference = match &scaled {
+            Some((scaled, inverse)) => sum(scaled, &|value, _| value).times(*inverse),
+            None => sum(bases, &|value, row| value * labels.omegas[row]),
+        };
+        (difference + Jacobian::from(x).times(*delta)).affine()
+    })
+}
+
 impl Shplonk {
     /// The commitments of a verifying key. `generators` has the 2^k points for coefficients, then those for values.
     #[must_use]
@@ -62,21 +116,10 @@ impl Shplonk {
         successors: &[usize],
     ) -> KeyCommitments<Bn254> {
         let bases = Bases::<Bn254>::new(Arithmetic::fastest(), &generators[1 << k..]);
-        let labels = Labels::new(k, successors.len());
-        let fixed = jobs::map(fixed, |values| bases.commit(&column(values), None).affine());
-        let columns = successors.chunks(1 << k).enumerate();
-        let permutation = jobs::map(columns, |(index, successors)| {
-            // A cell without a copy keeps its own label, so sigma less delta^c * X is zero there.
-            let cell = |row: usize| (index << k) + row;
-            let moved = Vec::from_iter((0..1 << k).filter(|row| successors[*row] != cell(*row)));
-            let difference = bases.multiexp_of(moved.len(), &|term| {
-                let row = moved[term];
-                let value = labels.of(successors[row]) - labels.of(cell(row));
-                (row, value.integer())
-            });
-            (difference + Jacobian::from(generators[1]).times(labels.deltas[index])).affine()
-        });
-        KeyCommitments { fixed, permutation }
+        KeyCommitments {
+            fixed: jobs::map(fixed, |values| bases.commit(&column(values), None).affine()),
+            permutation: commit_to_permutation(k, &bases, generators[1], successors),
+        }
     }
 
     /// The permutation's columns: each cell has the label of its successor.

@@ -1,6 +1,6 @@
 //! Keys and parameters are stock's, byte for byte, and so are the refusals of a circuit.
 
-use std::panic::catch_unwind;
+use std::{iter::repeat, panic::catch_unwind};
 
 use halo2_axiom::{
     SerdeFormat,
@@ -145,6 +145,47 @@ impl Circuit<Fr> for Random {
     }
 }
 
+/// Each of many columns copies its cells to the next column, always by the same few steps.
+struct Regular(usize);
+
+impl Circuit<Fr> for Regular {
+    type Config = [Column<Advice>; 16];
+    type FloorPlanner = SimpleFloorPlanner;
+    type Params = ();
+
+    fn without_witnesses(&self) -> Self {
+        Self(self.0)
+    }
+
+    fn configure(meta: &mut ConstraintSystem<Fr>) -> Self::Config {
+        let columns = [(); 16].map(|()| meta.advice_column());
+        columns.iter().for_each(|it| meta.enable_equality(*it));
+        columns
+    }
+
+    fn synthesize(
+        &self,
+        columns: Self::Config,
+        mut layouter: impl Layouter<Fr>,
+    ) -> Result<(), Error> {
+        layouter.assign_region(
+            || "",
+            |mut region| {
+                for (pair, row) in columns.windows(2).flat_map(|it| repeat(it).zip(0..self.0)) {
+                    let [left, right] =
+                        [(pair[0], row), (pair[1], (row + 3) % self.0)].map(|(column, row)| {
+                            region
+                                .assign_advice(column, row, Value::<Fr>::unknown())
+                                .cell()
+                        });
+                    region.constrain_equal(left, right);
+                }
+                Ok(())
+            },
+        )
+    }
+}
+
 fn written(params: &ParamsKZG<Bn256>) -> Vec<u8> {
     let mut bytes = Vec::new();
     params.write(&mut bytes).unwrap();
@@ -164,6 +205,18 @@ fn keys_are_stocks_byte_for_byte() {
             let [ours, stock] = [&ours, &stock].map(|key| key.get_vk().transcript_repr());
             assert_eq!(ours, stock);
         }
+    }
+}
+
+#[test]
+fn a_wide_circuit_with_regular_copies_gets_stocks_key() {
+    for k in [6, 11] {
+        let (params, circuit) = (setup(k, OsRng), Regular((1 << k) - 6));
+        let [ours, stock] = [keygen_vk, stock::keygen_vk].map(|make| make(&params, &circuit));
+        assert_eq!(
+            ours.unwrap().to_bytes(FORMAT),
+            stock.unwrap().to_bytes(FORMAT)
+        );
     }
 }
 
@@ -197,6 +250,10 @@ fn parameters_are_stocks_for_the_same_randomness() {
         let (ours, stock) = (setup(k, &mut first), ParamsKZG::setup(k, &mut second));
         assert!(written(&ours) == written(&stock), "k = {k}");
         assert_eq!(first.0, second.0);
+        // Only the secret zero is left to stock.
+        let secret = Fr::random(Xorshift(seed));
+        let ours = keygen::generators(k, &G1Affine::generator(), &secret);
+        assert_eq!(ours.is_some(), seed != 0);
     }
 }
 

@@ -3,7 +3,7 @@
 //! Each window of a scalar costs one addition. No branch and no address depends on a digit: a window reads all its
 //! entries. Only the inversions, each shared by about a thousand points, take variable time.
 
-use std::{array::from_fn, hint::black_box};
+use std::hint::black_box;
 
 use super::{
     Affine, Curve, Jacobian,
@@ -25,7 +25,7 @@ const ENTRIES: usize = 1 << WINDOW_BITS;
 const JOB_POINTS: usize = 1024;
 
 /// For each digit, the packed coordinates of its point.
-type Window<W> = Vec<[W; 2]>;
+type Window<W> = [[W; 2]; ENTRIES];
 
 /// The point times each row of the column.
 ///
@@ -80,23 +80,26 @@ fn table<C: Curve>(
             next = next + step;
             Some([packed(x), packed(y)])
         });
-        entries.collect::<Option<Vec<_>>>()
+        entries.collect::<Option<Vec<_>>>()?.try_into().ok()
     })
 }
 
-/// The entry of a digit, in constant time.
+/// The entry of a digit, in constant time. Iterators would be several times slower in a build without LTO.
 #[inline]
-fn select<W: Words>(entries: &[[W; 2]], digit: u64) -> [W; 2] {
-    let mask = |entry: usize| ((entry as u64 ^ digit).wrapping_sub(1) >> 63).wrapping_neg();
+#[allow(clippy::needless_range_loop, reason = "see above")]
+fn select<W: Words>(entries: &Window<W>, digit: u64) -> [W; 2] {
+    let mut masks = [0; ENTRIES];
+    for entry in 0..ENTRIES {
+        masks[entry] = ((entry as u64 ^ digit).wrapping_sub(1) >> 63).wrapping_neg();
+    }
     // The compiler must not learn that only one mask is set, or it may branch.
-    let masks: [u64; ENTRIES] = black_box(from_fn(mask));
-    let mut chosen = [W::default(); 2];
-    for (entry, mask) in entries.iter().zip(masks) {
-        for (chosen, coordinate) in chosen.iter_mut().zip(entry) {
-            for (chosen, word) in chosen.as_mut().iter_mut().zip(coordinate.as_ref()) {
-                *chosen |= word & mask;
-            }
+    black_box(&mut masks);
+    let [mut x, mut y] = [W::default(); 2];
+    for entry in 0..ENTRIES {
+        for word in 0..size_of::<W>() / size_of::<u64>() {
+            x.as_mut()[word] |= entries[entry][0].as_ref()[word] & masks[entry];
+            y.as_mut()[word] |= entries[entry][1].as_ref()[word] & masks[entry];
         }
     }
-    chosen
+    [x, y]
 }
