@@ -1,6 +1,7 @@
 //! The command as a user runs it, in workspaces with published halo2 crates.
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
+mod axiom;
 mod proofs;
 mod sources;
 mod workspace;
