@@ -3,6 +3,8 @@
 //! This is the algorithm "safegcd" of Bernstein and Yang. It begins with f = p and g = x, and makes *division steps*
 //! until g is zero. Then f is 1 or -1. The same steps are applied to d and e, modulo p. So d x / f stays the first e.
 
+use std::hint::black_box;
+
 use crate::{
     Field, Integer,
     field::{bits_from, power_of_two, word_inverse},
@@ -21,7 +23,7 @@ pub(crate) fn inverse<F: Field>(element: F) -> Option<F> {
         return None;
     }
     let prime = const { split(F::PRIME) };
-    let (mut f, mut g, mut delta) = (prime, split(element.montgomery()), 1);
+    let (mut f, mut g, mut delta) = black_box((prime, split(element.montgomery()), 1));
     // With 2^512 as the first e, the result is in Montgomery form.
     let (mut d, mut e) = ([0; 5], const { split(power_of_two(512, F::PRIME)) });
     while g.iter().fold(0, |any, limb| any | limb) != 0 {
@@ -96,7 +98,8 @@ fn combination([u, v]: [i64; 2], a: &Limbs, b: &Limbs, multiple: i64, prime: &Li
         carry >>= BITS;
     }
     limbs[4] = carry as i64;
-    limbs
+    // If the compiler knows that a limb is positive, it spends three multiplications on each signed product.
+    black_box(limbs)
 }
 
 /// `a + sign b`.
