@@ -54,5 +54,8 @@ mod tests {
         if cfg!(all(target_arch = "x86_64", target_os = "linux")) {
             assert_eq!(pasta_curves::BACKEND, "x86-64");
         }
+        if cfg!(target_arch = "aarch64") {
+            assert_eq!(pasta_curves::BACKEND, "aarch64");
+        }
     }
 }

@@ -1,8 +1,8 @@
 //! The arithmetic of a prover: columns of field elements, FFTs, compiled gates and multiexponentiations.
 //!
 //! Every kernel works on eight field elements at a time. [`Arithmetic`] chooses at run time how: with AVX-512,
-//! with AVX2, or with the scalar arithmetic of the curve's library. All give the same results. All `unsafe` code of
-//! the prover is in this crate, in `field.rs`, `jobs.rs`, `lanes.rs` and `lanes/`.
+//! AVX2 or NEON, with plain limbs in WebAssembly, or with scalar words. All give the same results. All `unsafe` code
+//! of the prover is in this crate, in `field.rs`, `jobs.rs`, `wiped.rs`, `lanes.rs` and `lanes/`.
 //!
 //! The kernels run on the rayon pool that they are called in. Their time depends on the values.
 

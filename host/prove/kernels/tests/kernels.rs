@@ -265,8 +265,8 @@ fn points_are_interpolated_as_their_logarithms_are<C: Curve>(
 
 fn all_kernels<C: Curve>(multiple: impl Fn(C::Scalar) -> Option<Affine<C::Base>> + Sync) {
     // Work is cut by the number of threads.
-    let fastest = Arithmetic::fastest();
-    for (arithmetic, threads) in [(Arithmetic::SCALAR, 3), (fastest, 1), (fastest, 16)] {
+    let widest = Arithmetic::all().pop().unwrap();
+    for (arithmetic, threads) in [(Arithmetic::SCALAR, 3), (widest, 1), (widest, 16)] {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads);
         pool.build().unwrap().install(|| {
             transforms_evaluate_and_interpolate::<C::Scalar>(arithmetic);

@@ -1,11 +1,4 @@
-//! The operations of [`Lanes`](super::Lanes) in AVX2.
-//!
-//! An element x is held as an integer congruent to x * 2^(n b), in n signed limbs of b bits: 9 of 29, or 14 of 28.
-//! Row i of a vector has limb i of all eight elements. A *reduced* element lies between -p and p, and each limb is at
-//! most 2^b + 4 in size. A *factor* is the plain sum or difference of two reduced elements.
-//!
-//! A column of a product adds at most n products of limbs, each about 2 * 2^(2 b) with one factor, and n products of
-//! the reduction, each below 2^(2 b). [`Modulus::new`] asserts that this is below 2^63, so no lane overflows.
+//! The operations of [`Lanes`](super::Lanes) on [limbs](super::limbs), in AVX2.
 
 #![allow(unsafe_code, reason = "vectors are converted to and from plain words")]
 
@@ -15,34 +8,11 @@ use std::{
     mem::transmute,
 };
 
-use super::{LANES, VectorOf, Words, each_lane};
-use crate::{
-    Coordinate,
-    field::{bits_from, power_of_two},
+use super::{
+    LANES, VectorOf, each_lane,
+    limbs::{LIMBS_MAX, Limbs, Number, conversions, products, unrolled},
 };
-
-/// The most limbs of an element.
-pub(super) const LIMBS_MAX: usize = 14;
-
-/// Repeats a block for each number, so that every index is a constant.
-macro_rules! unrolled {
-    ($index:ident in [$($number:literal)*] $body:block) => {$({
-        let $index: usize = $number;
-        $body
-    })*};
-    ($index:ident below $count:expr, $body:block) => {
-        unrolled!($index in [0 1 2 3 4 5 6 7 8 9 10 11 12 13] below $count, $body)
-    };
-    ($index:ident in [$($number:literal)*] below $count:expr, $body:block) => {{$(
-        if const { $number < $count } {
-            let $index: usize = $number;
-            $body
-        }
-    )*}};
-}
-
-#[cfg(avx512)]
-pub(super) use unrolled;
+use crate::Coordinate;
 
 /// An expression for each limb.
 macro_rules! limbs {
@@ -58,7 +28,7 @@ pub(super) struct Avx2<F>(PhantomData<F>);
 /// A prime, in the 64-bit lanes of a multiplication.
 pub(super) struct Modulus {
     pub(super) limbs: [__m256i; LIMBS_MAX],
-    /// The prime's inverse modulo 2^32.
+    /// The prime's inverse modulo 2^b.
     pub(super) inverse: __m256i,
     /// What each column of a product starts with.
     ///
@@ -68,26 +38,24 @@ pub(super) struct Modulus {
 }
 
 impl Modulus {
-    const fn new(prime: [i32; LIMBS_MAX], count: usize, bits: usize) -> Self {
+    const fn new<F: Coordinate>() -> Self {
         const fn wide(value: i64) -> __m256i {
             // SAFETY: both are 32 bytes of plain bits.
             unsafe { transmute([value; 4]) }
         }
-        assert!((3 * count as u128 + 1) << (2 * bits) < 1 << 63);
+        let (prime, count, bits) = (Limbs::<F>::PRIME, Limbs::<F>::COUNT, Limbs::<F>::BITS);
         let bias = i64::MIN.wrapping_sub(1 << (63 - bits));
         let (mut limbs, mut start) = ([wide(0); LIMBS_MAX], [wide(bias); 2 * LIMBS_MAX]);
-        let (mut inverse, mut i) = (1_i32, 0);
+        let mut i = 0;
         start[0] = wide(i64::MIN);
         while i < count {
             limbs[i] = wide(prime[i] as i64);
             start[count - 1 + i] = wide(bias.wrapping_add((prime[i] as i64) << (bits - 1)));
-            // Each step of Newton's iteration doubles the bits that are right.
-            inverse = inverse.wrapping_mul(2_i32.wrapping_sub(prime[0].wrapping_mul(inverse)));
             i += 1;
         }
         Self {
             limbs,
-            inverse: wide(inverse as i64),
+            inverse: wide(Limbs::<F>::INVERSE as i64),
             start,
         }
     }
@@ -152,47 +120,21 @@ fn transposed(rows: [__m256i; 8]) -> [__m256i; 8] {
 }
 
 impl<F: Coordinate> Avx2<F> {
-    const WORDS: usize = size_of::<F::Words>() / 8;
-    pub(super) const LIMBS: usize = size_of::<VectorOf<F>>() / 32;
-    pub(super) const LAST: usize = Self::LIMBS - 1;
-    pub(super) const BITS: usize = F::Words::LIMB_BITS;
-    pub(super) const MASK: i32 = (1 << Self::BITS) - 1;
+    const WORDS: usize = Limbs::<F>::WORDS;
+    const LIMBS: usize = Limbs::<F>::COUNT;
+    const LAST: usize = Self::LIMBS - 1;
+    const BITS: usize = Limbs::<F>::BITS;
+    const PRIME: Number = Limbs::<F>::PRIME;
+    pub(super) const MODULUS: Modulus = Modulus::new::<F>();
 
-    pub(super) const PRIME: [i32; LIMBS_MAX] = Self::split(F::ORDER);
-    pub(super) const MODULUS: Modulus = Modulus::new(Self::PRIME, Self::LIMBS, Self::BITS);
-
-    /// Factors that change the power of two which an element is multiplied by.
-    const FROM_LIBRARY: [i32; LIMBS_MAX] =
-        Self::two_to(2 * Self::LIMBS * Self::BITS - 64 * Self::WORDS);
-    const TO_LIBRARY: [i32; LIMBS_MAX] = Self::two_to(64 * Self::WORDS);
-    const FROM_INTEGER: [i32; LIMBS_MAX] = Self::two_to(2 * Self::LIMBS * Self::BITS);
-    const TO_INTEGER: [i32; LIMBS_MAX] = Self::two_to(0);
-
-    const fn split(integer: [u64; 6]) -> [i32; LIMBS_MAX] {
-        let (mut limbs, mut limb) = ([0; LIMBS_MAX], 0);
-        while limb < Self::LIMBS {
-            limbs[limb] = bits_from(&integer, Self::BITS * limb) as i32 & Self::MASK;
-            limb += 1;
-        }
-        limbs
-    }
-
-    const fn two_to(exponent: usize) -> [i32; LIMBS_MAX] {
-        Self::split(power_of_two(exponent, F::ORDER))
-    }
-
-    /// The bits that stay in limb `i` when the rest is carried. The last limb keeps all, and so the sign.
+    /// The bits that stay in limb `i` when the rest is carried.
     #[target_feature(enable = "avx2")]
     #[inline]
     fn kept(i: usize, limb: __m256i) -> __m256i {
-        _mm256_and_si256(
-            limb,
-            _mm256_set1_epi32(if i < Self::LAST { Self::MASK } else { -1 }),
-        )
+        _mm256_and_si256(limb, _mm256_set1_epi32(Limbs::<F>::kept(i)))
     }
 
-    /// `a b`, with `SQUARE` `a a`, with `PAIR` `a b + c d`. The odd lanes are multiplied first, then the even ones.
-    /// Without `a`, `out` stands for it.
+    /// The odd lanes are multiplied first, then the even ones.
     #[target_feature(enable = "avx2")]
     #[inline(never)]
     fn product<const SQUARE: bool, const PAIR: bool>(
@@ -249,7 +191,7 @@ impl<F: Coordinate> Avx2<F> {
             if PAIR { in_memory(c) } else { c },
             in_memory(&Self::MODULUS),
         );
-        let (mask, bits) = (_mm256_set1_epi64x(Self::MASK.into()), by(Self::BITS));
+        let (mask, bits) = (_mm256_set1_epi64x(Limbs::<F>::MASK.into()), by(Self::BITS));
         let mut columns = limbs!(j => modulus.start[j]);
         unrolled!(i below Self::LIMBS, {
             let (b, d) = (_mm256_srli_epi64::<SHIFT>(b[i]), _mm256_srli_epi64::<SHIFT>(d[i]));
@@ -282,31 +224,7 @@ impl<F: Coordinate> Avx2<F> {
         unrolled!(j below Self::LIMBS, { out[j] = columns[j]; });
     }
 
-    #[target_feature(enable = "avx2")]
-    pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::product::<false, false>(out, Some(a), b, a, b);
-    }
-
-    #[target_feature(enable = "avx2")]
-    pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        Self::product::<false, false>(a, None, b, b, b);
-    }
-
-    #[target_feature(enable = "avx2")]
-    pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
-        Self::product::<true, false>(out, Some(a), a, a, a);
-    }
-
-    #[target_feature(enable = "avx2")]
-    pub(super) fn mul_pair(
-        out: &mut VectorOf<F>,
-        a: &VectorOf<F>,
-        b: &VectorOf<F>,
-        c: &VectorOf<F>,
-        d: &VectorOf<F>,
-    ) {
-        Self::product::<false, true>(out, Some(a), b, c, d);
-    }
+    products!(#[target_feature(enable = "avx2")]);
 
     /// Reduces a factor: takes p away or adds it if the value is beyond p / 2, then carries once.
     #[target_feature(enable = "avx2")]
@@ -462,7 +380,7 @@ impl<F: Coordinate> Avx2<F> {
 
     /// Integers below the prime, times a factor.
     #[target_feature(enable = "avx2")]
-    fn enter(integers: &[F::Words; LANES], factor: &[i32; LIMBS_MAX]) -> VectorOf<F> {
+    fn enter(integers: &[F::Words; LANES], factor: &Number) -> VectorOf<F> {
         let mut a = VectorOf::<F>::default();
         Self::unpack(&mut a, each_lane(|lane| &integers[lane]));
         Self::mul_assign(&mut a, &limbs!(i => _mm256_set1_epi32(factor[i])));
@@ -471,7 +389,7 @@ impl<F: Coordinate> Avx2<F> {
 
     /// The lanes times a factor, as integers below the prime.
     #[target_feature(enable = "avx2")]
-    fn leave(a: &VectorOf<F>, factor: &[i32; LIMBS_MAX]) -> [F::Words; LANES] {
+    fn leave(a: &VectorOf<F>, factor: &Number) -> [F::Words; LANES] {
         let mut product = limbs!(i => _mm256_set1_epi32(factor[i]));
         Self::mul_assign(&mut product, a);
         // Of a product's limbs only the last has a sign.
@@ -481,27 +399,5 @@ impl<F: Coordinate> Avx2<F> {
         }))
     }
 
-    #[target_feature(enable = "avx2")]
-    pub(super) fn load_elements(elements: &[F; LANES]) -> VectorOf<F> {
-        Self::enter(
-            &each_lane(|lane| elements[lane].words()),
-            &Self::FROM_LIBRARY,
-        )
-    }
-
-    #[target_feature(enable = "avx2")]
-    pub(super) fn elements(a: &VectorOf<F>) -> [F; LANES] {
-        let integers = Self::leave(a, &Self::TO_LIBRARY);
-        each_lane(|lane| F::from_words(integers[lane]))
-    }
-
-    #[target_feature(enable = "avx2")]
-    pub(super) fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F> {
-        Self::enter(integers, &Self::FROM_INTEGER)
-    }
-
-    #[target_feature(enable = "avx2")]
-    pub(super) fn integers(a: &VectorOf<F>) -> [F::Words; LANES] {
-        Self::leave(a, &Self::TO_INTEGER)
-    }
+    conversions!(#[target_feature(enable = "avx2")]);
 }

@@ -16,7 +16,8 @@ use std::{
 
 use super::{
     VectorOf,
-    avx2::{Avx2, LIMBS_MAX, by, in_memory, unrolled},
+    avx2::{Avx2, by, in_memory},
+    limbs::{LIMBS_MAX, Limbs, Number, products, unrolled},
 };
 use crate::Coordinate;
 
@@ -53,12 +54,11 @@ fn plus_product(sum: __m512i, a: __m512i, b: __m512i) -> __m512i {
 }
 
 impl<F: Coordinate> Avx512<F> {
-    const LIMBS: usize = Avx2::<F>::LIMBS;
-    const LAST: usize = Avx2::<F>::LAST;
-    const PRIME: [i32; LIMBS_MAX] = Avx2::<F>::PRIME;
+    const LIMBS: usize = Limbs::<F>::COUNT;
+    const LAST: usize = Self::LIMBS - 1;
+    const PRIME: Number = Limbs::<F>::PRIME;
 
-    /// Montgomery's multiplication, row by row: `a b`, with `SQUARE` `a a`, with `PAIR` `a b + c d`. Without `a`, `out`
-    /// stands for it.
+    /// Montgomery's multiplication, row by row.
     #[target_feature(enable = "avx512f")]
     #[inline(never)]
     fn product<const SQUARE: bool, const PAIR: bool>(
@@ -68,7 +68,7 @@ impl<F: Coordinate> Avx512<F> {
         c: &VectorOf<F>,
         d: &VectorOf<F>,
     ) {
-        let (zero, bits, narrow_a) = (_mm512_setzero_si512(), Avx2::<F>::BITS, a.unwrap_or(out));
+        let (zero, bits, narrow_a) = (_mm512_setzero_si512(), Limbs::<F>::BITS, a.unwrap_or(out));
         let (mut columns, mut a, mut wide_c) =
             ([zero; LIMBS_MAX + 1], [zero; LIMBS_MAX], [zero; LIMBS_MAX]);
         unrolled!(j below Self::LIMBS, {
@@ -78,7 +78,7 @@ impl<F: Coordinate> Avx512<F> {
             }
         });
         let modulus = in_memory(&Avx2::<F>::MODULUS);
-        let mask = _mm512_set1_epi64(Avx2::<F>::MASK.into());
+        let mask = _mm512_set1_epi64(Limbs::<F>::MASK.into());
         unrolled!(i below Self::LIMBS, {
             // The upper columns begin with p * 2^(n b - 1), which centres the result.
             columns[Self::LAST] = _mm512_set1_epi64(i64::from(Self::PRIME[i]) << (bits - 1));
@@ -111,7 +111,7 @@ impl<F: Coordinate> Avx512<F> {
         // Two limbs at a time are narrowed, and cut to the bits that were not carried.
         let low_halves =
             _mm512_setr_epi32(0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30);
-        let kept = |j: usize| if j < Self::LAST { Avx2::<F>::MASK } else { -1 };
+        let kept = Limbs::<F>::kept;
         unrolled!(j in [0 2 4 6 8 10 12] below Self::LIMBS, {
             let masks = _mm512_mask_blend_epi32(0xff00, _mm512_set1_epi32(kept(j)), _mm512_set1_epi32(kept(j + 1)));
             let both = _mm512_and_si512(_mm512_permutex2var_epi32(columns[j], low_halves, columns[j + 1]), masks);
@@ -122,29 +122,5 @@ impl<F: Coordinate> Avx512<F> {
         });
     }
 
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::product::<false, false>(out, Some(a), b, a, b);
-    }
-
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        Self::product::<false, false>(a, None, b, b, b);
-    }
-
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
-        Self::product::<true, false>(out, Some(a), a, a, a);
-    }
-
-    #[target_feature(enable = "avx512f")]
-    pub(super) fn mul_pair(
-        out: &mut VectorOf<F>,
-        a: &VectorOf<F>,
-        b: &VectorOf<F>,
-        c: &VectorOf<F>,
-        d: &VectorOf<F>,
-    ) {
-        Self::product::<false, true>(out, Some(a), b, c, d);
-    }
+    products!(#[target_feature(enable = "avx512f")]);
 }

@@ -9,6 +9,9 @@ pub struct Arithmetic(pub(super) Kind);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Scalar,
+    /// Limbs, which are multiplied in NEON on AArch64 and in plain integers elsewhere.
+    #[cfg(any(test, not(target_arch = "x86_64")))]
+    Portable,
     #[cfg(target_arch = "x86_64")]
     Avx2,
     /// For multiplications. All other operations are those of AVX2.
@@ -20,7 +23,8 @@ impl Arithmetic {
     /// 64-bit words, one element after another.
     pub const SCALAR: Self = Self(Kind::Scalar);
 
-    /// The fastest arithmetic of this processor. It stays the same for the life of the process.
+    /// The fastest arithmetic of this processor. It stays the same for the life of the process. On Arm, the first
+    /// call finds it by a measurement of less than a millisecond.
     ///
     /// The environment variable `AUREOLE_ARITHMETIC` can [name](Self::name) another one. A name that is not among
     /// [`Arithmetic::all`] is ignored, so one setting can serve different machines.
@@ -33,7 +37,14 @@ impl Arithmetic {
                 env::var("AUREOLE_ARITHMETIC").unwrap_or_default(),
             );
             let named = all.iter().find(|arithmetic| arithmetic.name() == name);
-            named.copied().unwrap_or(all[all.len() - 1])
+            named.copied().unwrap_or_else(|| {
+                // A browser gives WebAssembly no clock, and the limbs are three times as fast there.
+                #[cfg(not(any(target_arch = "x86_64", target_family = "wasm")))]
+                if !super::race::limbs_win() {
+                    return Self::SCALAR;
+                }
+                all[all.len() - 1]
+            })
         })
     }
 
@@ -44,6 +55,8 @@ impl Arithmetic {
         let has_avx2 = std::arch::is_x86_feature_detected!("avx2");
         let kinds = [
             Some(Kind::Scalar),
+            #[cfg(not(target_arch = "x86_64"))]
+            Some(Kind::Portable),
             #[cfg(target_arch = "x86_64")]
             has_avx2.then_some(Kind::Avx2),
             #[cfg(avx512)]
@@ -52,11 +65,16 @@ impl Arithmetic {
         kinds.into_iter().flatten().map(Self).collect()
     }
 
-    /// `avx512`, `avx2` or `scalar`.
+    /// `scalar`; on x86-64 also `avx2` or `avx512`; on AArch64 also `neon`; elsewhere also `limbs`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self.0 {
             Kind::Scalar => "scalar",
+            #[cfg(any(test, not(target_arch = "x86_64")))]
+            Kind::Portable => match cfg!(target_arch = "aarch64") {
+                true => "neon",
+                false => "limbs",
+            },
             #[cfg(target_arch = "x86_64")]
             Kind::Avx2 => "avx2",
             #[cfg(avx512)]
