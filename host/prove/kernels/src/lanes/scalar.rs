@@ -1,27 +1,29 @@
-//! The operations of [`Lanes`](super::Lanes) in the arithmetic of the field's library.
+//! The operations of [`Lanes`](super::Lanes) in [64-bit words](super::words), one lane after another.
 //!
-//! A vector begins with its eight elements, each in Montgomery form.
+//! A vector begins with its eight elements, each in Montgomery form. The larger fields of BLS12-381 are multiplied by
+//! their library, which has assembly for that. It takes no factors, so theirs are reduced.
 
 use std::marker::PhantomData;
 
-use super::{LANES, VectorOf, Words, each_lane};
+use super::{LANES, VectorOf, Words, each_lane, limbs::products, words::Word};
 use crate::Coordinate;
 
 pub(super) struct Scalar<F>(PhantomData<F>);
 
 impl<F: Coordinate> Scalar<F> {
-    #[inline]
-    fn get(a: &VectorOf<F>, lane: usize) -> F {
-        F::from_words(F::Words::lanes(a)[lane])
+    const USES_LIBRARY: bool = !Word::<F>::CAN_MULTIPLY;
+
+    #[inline(always)]
+    fn get(a: &VectorOf<F>, lane: usize) -> &F::Words {
+        &F::Words::lanes(a)[lane]
     }
 
-    /// Writes word by word. The libraries return a product in memory, and a copy in wider steps would wait until its
-    /// words have reached the cache.
+    /// Writes word by word. A copy in wider steps would wait until the words have reached the cache.
     #[inline(always)]
     #[allow(unsafe_code, reason = "only a volatile write keeps its width")]
-    fn set(out: &mut VectorOf<F>, lane: usize, value: F) {
+    fn set(out: &mut VectorOf<F>, lane: usize, value: F::Words) {
         let places = F::Words::lanes_mut(out)[lane].as_mut();
-        for (place, word) in places.iter_mut().zip(value.words().as_ref()) {
+        for (place, word) in places.iter_mut().zip(value.as_ref()) {
             // SAFETY: the pointer is a reference.
             unsafe { std::ptr::write_volatile(place, *word) };
         }
@@ -29,83 +31,133 @@ impl<F: Coordinate> Scalar<F> {
 
     /// Sets each lane to a function of its index and its old value.
     #[inline(never)]
-    fn update(out: &mut VectorOf<F>, mut value: impl FnMut(usize, F) -> F) {
+    fn update(out: &mut VectorOf<F>, mut value: impl FnMut(usize, &F::Words) -> F::Words) {
         for lane in 0..LANES {
-            Self::set(out, lane, value(lane, Self::get(out, lane)));
+            let value = value(lane, Self::get(out, lane));
+            Self::set(out, lane, value);
         }
     }
 
     #[inline(always)]
-    fn product(a: &VectorOf<F>, b: &VectorOf<F>, lane: usize) -> F {
-        let (a, b) = (F::Words::lanes(a), F::Words::lanes(b));
-        F::from_words(F::words_product(&a[lane], &b[lane]))
-    }
-
-    pub(super) fn mul(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(out, |lane, _| Self::product(a, b, lane));
-    }
-
-    #[inline(never)]
-    pub(super) fn mul_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        for lane in 0..LANES {
-            Self::set(a, lane, Self::product(a, b, lane));
-        }
-    }
-
-    pub(super) fn square(out: &mut VectorOf<F>, a: &VectorOf<F>) {
-        Self::update(out, |lane, _| Self::get(a, lane).times_itself());
-    }
-
-    pub(super) fn mul_pair(
+    fn multiply<const SQUARE: bool, const PAIR: bool>(
         out: &mut VectorOf<F>,
-        a: &VectorOf<F>,
+        a: Option<&VectorOf<F>>,
         b: &VectorOf<F>,
         c: &VectorOf<F>,
         d: &VectorOf<F>,
     ) {
-        Self::update(out, |lane, _| {
-            Self::product(a, b, lane) + Self::product(c, d, lane)
-        });
+        for lane in 0..LANES {
+            let [a, b, c, d] = [
+                Self::get(a.unwrap_or(out), lane),
+                Self::get(b, lane),
+                Self::get(c, lane),
+                Self::get(d, lane),
+            ];
+            let value = if const { Self::USES_LIBRARY } {
+                match (SQUARE, PAIR) {
+                    (true, _) => F::from_words(*a).times_itself().words(),
+                    (_, true) => Word::<F>::add(&F::words_product(a, b), &F::words_product(c, d)),
+                    _ => F::words_product(a, b),
+                }
+            } else if SQUARE {
+                Word::<F>::square(a)
+            } else {
+                Word::<F>::product::<PAIR>(a, b, c, d)
+            };
+            Self::set(out, lane, value);
+        }
+    }
+
+    /// BMI2 has a multiplication that takes any registers and leaves the carry alone.
+    #[cfg(target_arch = "x86_64")]
+    #[target_feature(enable = "bmi2")]
+    fn multiply_with_bmi2<const SQUARE: bool, const PAIR: bool>(
+        out: &mut VectorOf<F>,
+        a: Option<&VectorOf<F>>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
+        Self::multiply::<SQUARE, PAIR>(out, a, b, c, d);
+    }
+
+    #[inline(never)]
+    #[allow(unsafe_code, reason = "the instructions are detected at run time")]
+    fn product<const SQUARE: bool, const PAIR: bool>(
+        out: &mut VectorOf<F>,
+        a: Option<&VectorOf<F>>,
+        b: &VectorOf<F>,
+        c: &VectorOf<F>,
+        d: &VectorOf<F>,
+    ) {
+        #[cfg(target_arch = "x86_64")]
+        if !Self::USES_LIBRARY && std::arch::is_x86_feature_detected!("bmi2") {
+            // SAFETY: the processor has the instructions.
+            return unsafe { Self::multiply_with_bmi2::<SQUARE, PAIR>(out, a, b, c, d) };
+        }
+        Self::multiply::<SQUARE, PAIR>(out, a, b, c, d);
+    }
+
+    products!();
+
+    #[inline(always)]
+    fn difference_factor(a: &F::Words, b: &F::Words) -> F::Words {
+        match Self::USES_LIBRARY {
+            true => Word::<F>::sub(a, b),
+            false => Word::<F>::sub_factor(a, b),
+        }
     }
 
     pub(super) fn add(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(out, |lane, _| Self::get(a, lane) + Self::get(b, lane));
+        Self::update(out, |lane, _| {
+            Word::<F>::add(Self::get(a, lane), Self::get(b, lane))
+        });
     }
 
     pub(super) fn add_assign(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(a, |lane, a| a + Self::get(b, lane));
+        Self::update(a, |lane, a| Word::<F>::add(a, Self::get(b, lane)));
     }
 
     pub(super) fn add_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::add(out, a, b);
+        if Self::USES_LIBRARY {
+            return Self::add(out, a, b);
+        }
+        Self::update(out, |lane, _| {
+            Word::<F>::add_factor(Self::get(a, lane), Self::get(b, lane))
+        });
     }
 
     pub(super) fn sub(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(out, |lane, _| Self::get(a, lane) - Self::get(b, lane));
+        Self::update(out, |lane, _| {
+            Word::<F>::sub(Self::get(a, lane), Self::get(b, lane))
+        });
     }
 
     pub(super) fn sub_from(a: &mut VectorOf<F>, b: &VectorOf<F>) {
-        Self::update(a, |lane, a| Self::get(b, lane) - a);
+        Self::update(a, |lane, a| Word::<F>::sub(Self::get(b, lane), a));
     }
 
     pub(super) fn third_root(x: &mut VectorOf<F>, other: &VectorOf<F>, sum: &mut VectorOf<F>) {
         Self::update(x, |lane, x| {
-            let third = Self::get(sum, lane) - Self::get(other, lane) - x;
-            Self::set(sum, lane, x - third);
+            let rest = Word::<F>::sub(Self::get(sum, lane), Self::get(other, lane));
+            let third = Word::<F>::sub(&rest, x);
+            Self::set(sum, lane, Self::difference_factor(x, &third));
             third
         });
     }
 
     pub(super) fn butterfly(a: &mut VectorOf<F>, b: &mut VectorOf<F>) {
         Self::update(a, |lane, a| {
-            let old = Self::get(b, lane);
-            Self::set(b, lane, a - old);
-            a + old
+            let (a, old) = (*a, *Self::get(b, lane));
+            Self::set(b, lane, Self::difference_factor(&a, &old));
+            Word::<F>::add(&a, &old)
         });
     }
 
     pub(super) fn sub_factor(out: &mut VectorOf<F>, a: &VectorOf<F>, b: &VectorOf<F>) {
-        Self::sub(out, a, b);
+        Self::update(out, |lane, _| {
+            Self::difference_factor(Self::get(a, lane), Self::get(b, lane))
+        });
     }
 
     pub(super) fn negate_lanes(a: &mut VectorOf<F>, flags: &[u32; LANES]) {
@@ -113,7 +165,11 @@ impl<F: Coordinate> Scalar<F> {
         let mut odd = flags.iter().rfold(0_u32, |odd, flag| 2 * odd + flag % 2);
         while odd != 0 {
             let lane = odd.trailing_zeros() as usize;
-            Self::set(a, lane, F::default() - Self::get(a, lane));
+            Self::set(
+                a,
+                lane,
+                Word::<F>::sub(&F::Words::default(), Self::get(a, lane)),
+            );
             odd &= odd - 1;
         }
     }
@@ -125,12 +181,12 @@ impl<F: Coordinate> Scalar<F> {
 
     pub(super) fn transpose(out: &mut [&mut VectorOf<F>; LANES], rows: &[VectorOf<F>; LANES]) {
         for (lane, out) in out.iter_mut().enumerate() {
-            Self::update(out, |row, _| Self::get(&rows[row], lane));
+            Self::update(out, |row, _| *Self::get(&rows[row], lane));
         }
     }
 
     pub(super) fn unpack(out: &mut VectorOf<F>, lanes: [&F::Words; LANES]) {
-        Self::update(out, |lane, _| F::from_words(*lanes[lane]));
+        Self::update(out, |lane, _| *lanes[lane]);
     }
 
     pub(super) fn pack(a: &VectorOf<F>) -> [F::Words; LANES] {
@@ -139,12 +195,12 @@ impl<F: Coordinate> Scalar<F> {
 
     pub(super) fn load_elements(elements: &[F; LANES]) -> VectorOf<F> {
         let mut vector = VectorOf::<F>::default();
-        Self::update(&mut vector, |lane, _| elements[lane]);
+        Self::update(&mut vector, |lane, _| elements[lane].words());
         vector
     }
 
     pub(super) fn elements(a: &VectorOf<F>) -> [F; LANES] {
-        each_lane(|lane| Self::get(a, lane))
+        each_lane(|lane| F::from_words(*Self::get(a, lane)))
     }
 
     pub(super) fn load_integers(integers: &[F::Words; LANES]) -> VectorOf<F> {
@@ -152,6 +208,13 @@ impl<F: Coordinate> Scalar<F> {
     }
 
     pub(super) fn integers(a: &VectorOf<F>) -> [F::Words; LANES] {
-        Self::elements(a).map(F::canonical)
+        if Self::USES_LIBRARY {
+            return Self::elements(a).map(F::canonical);
+        }
+        let mut integers = [F::Words::default(); LANES];
+        for (integer, words) in integers.iter_mut().zip(F::Words::lanes(a)) {
+            *integer = Word::<F>::divided(words.as_ref());
+        }
+        integers
     }
 }
