@@ -420,7 +420,7 @@ fn gateways_that_share_a_cache_count_requests_together() -> anyhow::Result<()> {
             // The testkit's key is in this section already.
             first_key: true,
             config: format!(
-                "{ACCESS}tenant_rate = 20\n[cache]\nurl = \"{}\"\n",
+                "{ACCESS}tenant_rate = 2\n[cache]\nurl = \"{}\"\n",
                 redis.url()
             ),
             ..Options::default()

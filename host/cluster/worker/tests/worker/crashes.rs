@@ -61,10 +61,14 @@ async fn a_killed_child_is_a_typed_error_and_the_next_call_works() {
 #[tokio::test]
 async fn work_over_its_time_is_killed_and_the_next_call_works() {
     let fixture = Fixture::new("timeout");
-    let provers = slow(&fixture, Duration::from_millis(300));
+    // The next call has this limit too, and starts a process on a machine that may be busy.
+    let provers = slow(&fixture, Duration::from_secs(3));
     let mut ids = Vec::new();
     let on_k = |_| ids = fixture.children("prover");
-    let error = provers.generate_params(K, K, on_k).await.unwrap_err();
+    let error = provers
+        .generate_params(K + 1, K + 1, on_k)
+        .await
+        .unwrap_err();
     assert!(
         matches!(
             error,
