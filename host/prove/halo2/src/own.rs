@@ -21,6 +21,10 @@ use super::{
 /// The default budget for one key's tables, as that of a node's prover.
 const TABLE_BYTES: u64 = 256 << 20;
 
+/// Computes the columns of one witness, with [`Recorded::advice`].
+type Advice<'a, W, Config, F> =
+    &'a dyn Fn(&W, &Config, &[&[F]]) -> Result<Vec<Column<Scalar>>, Error>;
+
 pub(crate) struct OwnKey {
     pub(crate) key: aureole_plonk::ProvingKey<Ipa>,
     pub(crate) recorded: Recorded,
@@ -61,13 +65,12 @@ impl OwnKey {
         Self { key, recorded }
     }
 
-    /// `advice` computes the columns of one witness, with [`Recorded::advice`].
     pub(crate) fn prove<C, E, T, W>(
         &self,
         vk: &VerifyingKey<C>,
         circuits: &[W],
         instances: &[&[&[C::Scalar]]],
-        advice: &dyn Fn(&W, &W::Config, &[&[C::Scalar]]) -> Result<Vec<Column<Scalar>>, Error>,
+        advice: Advice<'_, W, W::Config, C::Scalar>,
         next_u64: &mut dyn FnMut() -> u64,
         transcript: &mut T,
     ) -> Result<(), Error>

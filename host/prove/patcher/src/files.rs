@@ -65,6 +65,16 @@ pub(crate) fn read(folder: &Path, is_wanted: &dyn Fn(&str) -> bool) -> Result<Fi
     Ok(files)
 }
 
+/// Reads a folder that the command wrote, if it exists, without the files that editors and file managers leave.
+pub(crate) fn read_ours(folder: &Path) -> Result<Files> {
+    match folder.exists() {
+        true => read(folder, &|path| {
+            !path.ends_with(".DS_Store") && !path.ends_with('~')
+        }),
+        false => Ok(Files::new()),
+    }
+}
+
 pub(crate) fn write(folder: &Path, files: &Files) -> Result<()> {
     files.iter().try_for_each(|(name, bytes)| {
         let path = folder.join(name);

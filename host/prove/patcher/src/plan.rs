@@ -185,7 +185,7 @@ fn from_folder(root: &Path, package: &Json, record: &Record) -> Result<(Origin, 
     let origin =
         origins.find(|it| package["name"] == *it.name && package["version"] == *it.version);
     let origin = origin.context(damaged.clone())?;
-    let all = crate::on_disk(&root.join(FOLDER).join(origin.folder()))?;
+    let all = files::read_ours(&root.join(FOLDER).join(origin.folder()))?;
     let mut sources = files::within(&all, "upstream");
     for (name, bytes) in files::within(&all, "original") {
         sources.insert(name.trim_end_matches(HIDDEN).to_owned(), bytes);

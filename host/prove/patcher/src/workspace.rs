@@ -79,6 +79,9 @@ impl Document {
     }
 
     fn write(&self, text: &str) -> Result<()> {
+        if fs::read(&self.path).is_ok_and(|now| now == text.as_bytes()) {
+            return Ok(());
+        }
         fs::write(&self.path, text).with_context(|| format!("cannot write {}", self.path.display()))
     }
 }
