@@ -27,7 +27,7 @@ fn compare(version: &str, curves: &str, features: &str) {
     app.write("src/main.rs", include_str!("axiom/main.rs"));
     app.write("src/circuit.rs", include_str!("axiom/circuit.rs"));
     let run = || {
-        let mut cargo = app.command(env!("CARGO"));
+        let mut cargo = app.command("cargo");
         // The releases 0.4 need features of nightly Rust.
         cargo.env("RUSTC_BOOTSTRAP", "1").env_remove("MAX_DEGREE");
         let printed = output(cargo.args(["run", "--features", features]));

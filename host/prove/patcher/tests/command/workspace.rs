@@ -33,7 +33,9 @@ impl Workspace {
         let head = "[workspace]\n\n[package]\nname = 'wallet'\nedition = '2021'\n\n[dependencies]";
         workspace.write("Cargo.toml", &format!("{head}\n{dependencies}\n"));
         workspace.write("src/main.rs", "fn main() {}");
-        workspace.cargo(&["generate-lockfile"]);
+        // With our own versions, a release that appears during the test changes nothing.
+        workspace.write("Cargo.lock", include_str!("../../../../../Cargo.lock"));
+        workspace.cargo(&["update", "--workspace"]);
         workspace
     }
 
@@ -58,7 +60,7 @@ impl Workspace {
     }
 
     pub(crate) fn cargo(&self, arguments: &[&str]) -> String {
-        let result = output(self.command(env!("CARGO")).args(arguments));
+        let result = output(self.command("cargo").args(arguments));
         assert!(result.is_ok(), "{}", result.unwrap_err());
         result.unwrap()
     }
