@@ -1,64 +1,32 @@
-//! Strict JSON, for requests and users' files. It refuses input that other parsers disagree on.
+//! Strict JSON, for requests and users' files, with errors as [`Problem`]s.
 //!
-//! Refused: bytes that are not UTF-8, anything after the value, equal keys in one object, nesting over
-//! [`DEPTH_MAX`], more than [`VALUES_MAX`] values, numbers that would lose digits. A byte-order mark is
-//! skipped, as RFC 8259 allows. A whole number is an integer however it is written (`5.0`, `5e0`), as JSON
-//! Schema has it. The result is a [`Value`]; [`typed`] converts it and names the path of a mismatch.
+//! [`read`] makes a [`Value`] by the rules of `aureole-json`. [`typed`] converts it and names the path of a mismatch.
 
-mod number;
 mod shape;
 
-use std::{cell::RefCell, fmt};
-
-use serde::de::{DeserializeOwned, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
-use serde_json::{Map, Value};
+use aureole_json::push_step;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 use serde_path_to_error::Segment;
 
-use self::{number::Numbers, shape::Shaped};
-use crate::{
-    Problem,
-    codes::{Code, json},
-};
+use self::shape::Shaped;
+use crate::{Problem, codes::json};
 
-/// The maximum nesting depth. Real inputs have under ten levels. This is far below serde_json's own
-/// limit of 128 and what a thread's stack allows.
-pub const DEPTH_MAX: u32 = 64;
+/// The maximum nesting depth.
+pub const DEPTH_MAX: u32 = aureole_json::DEPTH_MAX;
 
-/// Values in a document. A value takes 32 bytes in memory and may take two on the wire, so a body of the
-/// largest size would grow sixteenfold; a million values are 32 MB and fifteen times what the largest
-/// Merkle input needs. Objects and lists take more.
-pub const VALUES_MAX: u32 = 1_000_000;
+/// The most values in a document.
+pub const VALUES_MAX: u32 = aureole_json::VALUES_MAX;
 
 /// Reads a document.
 ///
 /// # Errors
 /// Every code of the family `json` except those of [`typed`].
 pub fn read(bytes: &[u8]) -> Result<Value, Problem> {
-    if matches!(bytes, [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
-        return Err(Problem::new(
-            json::ENCODING,
-            "the text is UTF-16, not UTF-8",
-        ));
-    }
-    let text = std::str::from_utf8(bytes).map_err(|error| {
-        let place = format!("byte {} is not UTF-8", error.valid_up_to());
-        Problem::new(json::ENCODING, place)
-    })?;
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let state = ReadState {
-        values: RefCell::default(),
-        numbers: RefCell::new(Numbers::of(text)),
-        fault: RefCell::default(),
-    };
-    let mut reader = serde_json::Deserializer::from_str(text);
-    let value = Strict {
-        state: &state,
-        place: &JsonPointer::Root,
-        depth: 0,
-    }
-    .deserialize(&mut reader)
-    .and_then(|value| reader.end().map(|()| value));
-    value.map_err(|error| state.fault.into_inner().unwrap_or_else(|| syntax(&error)))
+    aureole_json::read(bytes).map_err(|error| {
+        let problem = Problem::named(error.code, error.detail);
+        error.path.into_iter().fold(problem, Problem::at)
+    })
 }
 
 /// Converts a document into a type.
@@ -88,16 +56,6 @@ pub fn typed<T: DeserializeOwned>(value: Value) -> Result<T, Problem> {
     })
 }
 
-fn syntax(error: &serde_json::Error) -> Problem {
-    let text = error.to_string();
-    let code = if text.starts_with("number out of range") {
-        json::NUMBER
-    } else {
-        json::SYNTAX
-    };
-    Problem::new(code, text)
-}
-
 fn pointer(path: &serde_path_to_error::Path) -> String {
     path.iter().fold(String::new(), |mut pointer, segment| {
         match segment {
@@ -108,166 +66,6 @@ fn pointer(path: &serde_path_to_error::Path) -> String {
         }
         pointer
     })
-}
-
-fn push_step(pointer: &mut String, step: &str) {
-    pointer.push('/');
-    pointer.push_str(&step.replace('~', "~0").replace('/', "~1"));
-}
-
-/// The number of values read so far in one document, the digits of its numbers, and the first problem.
-struct ReadState<'t> {
-    values: RefCell<u32>,
-    numbers: RefCell<Numbers<'t>>,
-    fault: RefCell<Option<Problem>>,
-}
-
-/// The path from the root to a value, as a linked list on the stack.
-enum JsonPointer<'a> {
-    Root,
-    Key(&'a JsonPointer<'a>, &'a str),
-    Index(&'a JsonPointer<'a>, usize),
-}
-
-/// Reads the value at one path.
-#[derive(Clone, Copy)]
-struct Strict<'a, 't> {
-    state: &'a ReadState<'t>,
-    place: &'a JsonPointer<'a>,
-    depth: u32,
-}
-
-// === impl JsonPointer ===
-
-impl JsonPointer<'_> {
-    fn pointer(&self) -> String {
-        match self {
-            Self::Root => String::new(),
-            Self::Key(parent, key) => {
-                let mut pointer = parent.pointer();
-                push_step(&mut pointer, key);
-                pointer
-            }
-            Self::Index(parent, index) => format!("{}/{index}", parent.pointer()),
-        }
-    }
-}
-
-// === impl Strict ===
-
-impl Strict<'_, '_> {
-    /// Records the first problem and returns an error that stops serde.
-    fn refuse<E: serde::de::Error>(&self, code: Code, detail: String, at: &JsonPointer<'_>) -> E {
-        let problem = Problem::new(code, detail).at(at.pointer());
-        self.state.fault.borrow_mut().get_or_insert(problem);
-        E::custom(code.code)
-    }
-
-    fn count<E: serde::de::Error>(&self) -> Result<(), E> {
-        let mut values = self.state.values.borrow_mut();
-        *values = values.saturating_add(1);
-        if *values > VALUES_MAX {
-            let detail = format!("more than {VALUES_MAX} values");
-            return Err(self.refuse(json::SIZE, detail, self.place));
-        }
-        Ok(())
-    }
-
-    fn deeper<E: serde::de::Error>(&self) -> Result<u32, E> {
-        if self.depth >= DEPTH_MAX {
-            let detail = format!("nested deeper than {DEPTH_MAX}");
-            return Err(self.refuse(json::DEPTH, detail, self.place));
-        }
-        Ok(self.depth + 1)
-    }
-}
-
-impl<'de> DeserializeSeed<'de> for Strict<'_, '_> {
-    type Value = Value;
-
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        self.count()?;
-        deserializer.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for Strict<'_, '_> {
-    type Value = Value;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a JSON value")
-    }
-
-    fn visit_unit<E>(self) -> Result<Value, E> {
-        Ok(Value::Null)
-    }
-
-    fn visit_bool<E>(self, value: bool) -> Result<Value, E> {
-        Ok(Value::Bool(value))
-    }
-
-    fn visit_u64<E>(self, value: u64) -> Result<Value, E> {
-        self.state.numbers.borrow_mut().skip();
-        Ok(Value::Number(value.into()))
-    }
-
-    fn visit_i64<E>(self, value: i64) -> Result<Value, E> {
-        self.state.numbers.borrow_mut().skip();
-        Ok(Value::Number(value.into()))
-    }
-
-    fn visit_f64<E: serde::de::Error>(self, _: f64) -> Result<Value, E> {
-        // The float is rounded already, so the number is read again from its digits.
-        let exact = number::exact(self.state.numbers.borrow_mut().take());
-        exact
-            .map(Value::Number)
-            .map_err(|detail| self.refuse(json::NUMBER, detail.to_owned(), self.place))
-    }
-
-    fn visit_str<E>(self, value: &str) -> Result<Value, E> {
-        Ok(Value::String(value.to_owned()))
-    }
-
-    fn visit_string<E>(self, value: String) -> Result<Value, E> {
-        Ok(Value::String(value))
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Value, A::Error> {
-        let depth = self.deeper()?;
-        let mut values = Vec::new();
-        loop {
-            let place = JsonPointer::Index(self.place, values.len());
-            let item = Strict {
-                state: self.state,
-                place: &place,
-                depth,
-            };
-            match items.next_element_seed(item)? {
-                Some(value) => values.push(value),
-                None => return Ok(Value::Array(values)),
-            }
-        }
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
-        let depth = self.deeper()?;
-        let mut map = Map::new();
-        while let Some(key) = entries.next_key::<String>()? {
-            let place = JsonPointer::Key(self.place, &key);
-            if map.contains_key(&key) {
-                let detail = "the key appears twice in its object".to_owned();
-                return Err(self.refuse(json::DUPLICATE_KEY, detail, &place));
-            }
-            let item = Strict {
-                state: self.state,
-                place: &place,
-                depth,
-            };
-            let value = entries.next_value_seed(item)?;
-            map.insert(key, value);
-        }
-        Ok(Value::Object(map))
-    }
 }
 
 #[cfg(test)]

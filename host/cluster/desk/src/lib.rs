@@ -25,7 +25,6 @@ pub mod post;
 mod proof_file;
 mod proofs;
 mod receipts;
-mod schema;
 mod sealed;
 pub mod secret;
 pub mod signers;
@@ -42,8 +41,8 @@ mod watch;
 mod webhooks;
 mod workers;
 
+pub use aureole_schema::{Mismatch, Schema};
 pub use plugins::COMPONENT_BYTES_MAX;
-pub use schema::{Mismatch, Schema};
 
 use std::collections::BTreeMap;
 use std::error::Error;

@@ -1,10 +1,9 @@
 //! Reports an input that does not satisfy its circuit, to the task's owner and in the stored
 //! report.
 
-use aureole_prover::Fault;
 use serde::Serialize;
 
-use crate::limits::{FAILURES_SHOWN, REPORT_BYTES_MAX};
+use crate::limits::REPORT_BYTES_MAX;
 use crate::problem::{Problem, clean_problem};
 
 /// The result of a failed witness check: which gates, lookups and copies do not hold, and where.
@@ -17,32 +16,13 @@ impl Unsatisfied {
     /// Stable code: `witness.unsatisfied`, `witness.lookup` or `witness.shape`.
     #[must_use]
     pub fn code(&self) -> &'static str {
-        match self.0.failures.first().map(|failure| &failure.fault) {
-            Some(Fault::Lookup { .. }) => "witness.lookup",
-            Some(Fault::Malformed { .. }) => "witness.shape",
-            _ => "witness.unsatisfied",
-        }
+        self.0.code()
     }
 
     /// A one-sentence problem for the task's owner. It never contains a cell's value.
     #[must_use]
     pub fn to_problem(&self) -> Problem {
-        let failures = &self.0.failures;
-        let shown: Vec<String> = failures
-            .iter()
-            .take(FAILURES_SHOWN)
-            .map(ToString::to_string)
-            .collect();
-        let hidden = failures.len().saturating_sub(FAILURES_SHOWN) as u64;
-        let mut detail = format!(
-            "the input does not satisfy the circuit: {}",
-            shown.join("; ")
-        );
-        match hidden.saturating_add(self.0.more) {
-            0 => {}
-            more => detail.push_str(&format!("; and {more} more")),
-        }
-        clean_problem(self.code(), detail)
+        clean_problem(self.code(), self.0.detail())
     }
 
     /// The report that is kept with a failed task, as JSON: names and places, never a value, and

@@ -8,6 +8,8 @@ use std::fmt;
 use aureole_ir::{Column, ColumnKind};
 use serde::{Deserialize, Serialize};
 
+use crate::limits::FAILURES_SHOWN;
+
 /// A witness does not satisfy its circuit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{}", self.summary())]
@@ -141,6 +143,37 @@ pub struct RegionRow {
 // === impl Unsatisfied ===
 
 impl Unsatisfied {
+    /// Stable code: `witness.unsatisfied`, `witness.lookup` or `witness.shape`.
+    #[must_use]
+    pub fn code(&self) -> &'static str {
+        match self.failures.first().map(|failure| &failure.fault) {
+            Some(Fault::Lookup { .. }) => "witness.lookup",
+            Some(Fault::Malformed { .. }) => "witness.shape",
+            _ => "witness.unsatisfied",
+        }
+    }
+
+    /// The first failures in one sentence, for the input's owner.
+    #[must_use]
+    pub fn detail(&self) -> String {
+        let failures = &self.failures;
+        let shown: Vec<String> = failures
+            .iter()
+            .take(FAILURES_SHOWN)
+            .map(ToString::to_string)
+            .collect();
+        let hidden = failures.len().saturating_sub(FAILURES_SHOWN) as u64;
+        let mut detail = format!(
+            "the input does not satisfy the circuit: {}",
+            shown.join("; ")
+        );
+        match hidden.saturating_add(self.more) {
+            0 => {}
+            more => detail.push_str(&format!("; and {more} more")),
+        }
+        detail
+    }
+
     fn summary(&self) -> String {
         let first = self
             .failures

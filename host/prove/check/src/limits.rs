@@ -28,3 +28,6 @@ pub(crate) const PROBE_PARTNERS_MAX: usize = 12;
 /// Rows that one parallel job of the check evaluates: some 50 µs of work on a small gate, so
 /// that scheduling does not show.
 pub(crate) const CHECK_ROWS_PER_JOB: usize = 256;
+
+/// Failures shown for an unsatisfied witness; the rest follows from the first ones.
+pub(crate) const FAILURES_SHOWN: usize = 4;

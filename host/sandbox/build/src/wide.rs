@@ -17,7 +17,6 @@ mod block;
 mod carries;
 mod emit;
 mod frame;
-mod lower;
 mod step;
 
 use sha2::{Digest as _, Sha256};
@@ -29,7 +28,6 @@ use wasmparser::{
 
 use self::block::Block;
 use self::emit::Locals;
-pub use self::lower::lower_wide_arithmetic;
 use self::step::{Kind, Step};
 use crate::error::Cause;
 use crate::limits::ADDED_LOCALS_MAX;
@@ -45,7 +43,7 @@ const MULTI3: [(&str, u32); 1] = [(
 
 /// Returns a module that computes the same with the wide-arithmetic proposal.
 ///
-/// A module is unchanged if it lacks Rust's `__multi3`, or uses more than WebAssembly 2.0.
+/// A module is unchanged if it lacks Rust's `__multi3`, or uses more than WebAssembly 2.0 with threads.
 ///
 /// # Errors
 /// If the bytes are not a valid module.
@@ -59,7 +57,7 @@ pub fn raise_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
         Ok(None)
     })?;
     // Later proposals have more ways to leave a block than `step` knows.
-    let mut known = Validator::new_with_features(WasmFeatures::WASM2);
+    let mut known = Validator::new_with_features(WasmFeatures::WASM2 | WasmFeatures::THREADS);
     let Some(multi3) = multi3.filter(|_| known.validate_all(module).is_ok()) else {
         return Ok(unchanged);
     };
@@ -72,6 +70,17 @@ pub fn raise_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
             .map(|code| body_with_locals(module, body, locals.added(), &code))
             .transpose()
     })
+}
+
+/// Returns a module that computes the same without the wide-arithmetic proposal.
+///
+/// # Errors
+/// If the bytes are not a valid module.
+pub fn lower_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
+    let lowered = aureole_lower::lower(module, None)?;
+    let features = WasmFeatures::all().difference(WasmFeatures::WIDE_ARITHMETIC);
+    Validator::new_with_features(features).validate_all(&lowered)?;
+    Ok(lowered)
 }
 
 /// A function's new code, if a rule applies to one of its blocks.

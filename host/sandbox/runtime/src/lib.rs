@@ -14,7 +14,8 @@
 //! [`compile`] and [`Plugin`]'s calls block; they belong in a child process with CPU and memory
 //! limits of its own, because no limit in here covers the compiler.
 //!
-//! Without the feature `sandbox` there is [`scan`] only, and no engine is built.
+//! Without the feature `sandbox` there is [`scan`] only, and no engine is built. The feature `portable` runs
+//! a plugin on an engine that the caller brings, such as a browser's.
 #![cfg_attr(
     not(feature = "sandbox"),
     expect(
@@ -23,32 +24,35 @@
     )
 )]
 
+#[cfg(any(feature = "sandbox", feature = "portable"))]
+mod answer;
 #[cfg(feature = "sandbox")]
 mod cache;
 #[cfg(feature = "sandbox")]
 mod engine;
-#[cfg(feature = "sandbox")]
+#[cfg(any(feature = "sandbox", feature = "portable"))]
 mod error;
 mod limits;
 #[cfg(feature = "sandbox")]
 mod plugin;
+#[cfg(feature = "portable")]
+pub mod portable;
 #[cfg(feature = "sandbox")]
 mod sandbox;
 mod scan;
 mod text;
 
+#[cfg(any(feature = "sandbox", feature = "portable"))]
+pub use answer::{Description, PublicInputDescription};
 #[cfg(feature = "sandbox")]
 pub use cache::{CacheError, CodeCache, Trusted};
 #[cfg(feature = "sandbox")]
 pub use engine::compile;
-#[cfg(feature = "sandbox")]
+#[cfg(any(feature = "sandbox", feature = "portable"))]
 pub use error::{Error, Problem, TrapKind};
 pub use limits::{EPOCH_TICK, Limits, MEMORY_GUARD, MEMORY_RESERVATION, TEXT_BYTES, WASM_STACK};
 #[cfg(feature = "sandbox")]
-pub use plugin::{
-    Call, Description, Failure, Handed, Log, LogLevel, LogLine, Plugin, PublicInputDescription,
-    Taker,
-};
+pub use plugin::{Call, Failure, Handed, Log, LogLevel, LogLine, Plugin, Taker};
 #[cfg(feature = "sandbox")]
 pub use sandbox::Sandbox;
 pub use scan::{ScanError, ScanReport, scan};

@@ -1,10 +1,8 @@
 //! A loaded plugin and its four calls, each on an instance of its own.
 
-mod bindings;
+pub(crate) mod bindings;
 mod classify;
 mod contract;
-mod convert;
-mod description;
 mod encoded;
 mod handover;
 mod host;
@@ -22,21 +20,16 @@ use wasmtime::{
     component::{Instance, InstancePre},
 };
 
+use self::contract::{Exports, Functions};
 pub(crate) use self::{bindings::Level, classify::classify, host::Host};
-use self::{
-    bindings::PluginError,
-    contract::{Exports, Functions, ProofSystem},
-    pieces::CircuitError,
-};
 pub use self::{
-    description::{Description, PublicInputDescription},
     handover::Taker,
     host::{Log, LogLevel, LogLine},
 };
 use crate::{
-    error::{Error, Problem},
+    answer::{self, Description, ProofSystem, convert, said},
+    error::Error,
     sandbox::{Inner, shown},
-    text,
 };
 
 /// A plugin that can be called. Cheap to clone; calls wait for one of the sandbox's slots.
@@ -137,13 +130,7 @@ impl Plugin {
         self.call(
             Inputs::None,
             |functions, store| functions.circuit(store, params),
-            |answer| match answer {
-                Ok(recorded) => convert::circuit(recorded, proof_system),
-                Err(CircuitError::Failed(error)) => Err(said(error)),
-                Err(CircuitError::Unsupported(reason)) => Err(Error::Unsupported {
-                    detail: text::sanitise(&reason),
-                }),
-            },
+            |answer| answer::circuit(answer, proof_system),
         )
     }
 
@@ -336,37 +323,13 @@ impl Plugin {
     }
 
     fn check_length(&self, item: &'static str, text: &str) -> Result<(), Failure> {
-        let bytes = u64::try_from(text.len()).unwrap_or(u64::MAX);
-        let limit = self.sandbox.limits.input_bytes;
-        if bytes > limit {
-            return Err(Failure::before_anything(Error::InputTooLarge {
-                item,
-                bytes,
-                limit,
-            }));
-        }
-        Ok(())
+        answer::check_length(item, text, &self.sandbox.limits).map_err(Failure::before_anything)
     }
 }
 
 impl std::fmt::Debug for Plugin {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Plugin").finish_non_exhaustive()
-    }
-}
-
-/// The plugin's own words for what is wrong, made fit to be shown.
-fn said(error: PluginError) -> Error {
-    let problem = |said: bindings::WitProblem| Problem {
-        path: text::sanitise(&said.path),
-        message: text::sanitise(&said.message),
-    };
-    match error {
-        PluginError::Params(said) => Error::Params(problem(said)),
-        PluginError::Input(said) => Error::Input(problem(said)),
-        PluginError::Internal(said) => Error::Internal {
-            detail: text::sanitise(&said),
-        },
     }
 }
 

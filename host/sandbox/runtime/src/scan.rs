@@ -79,6 +79,15 @@ pub struct ScanReport {
 /// The first reason found, in this order: size, kind of file, caps, validity, features, imports,
 /// exports.
 pub fn scan(bytes: &[u8], limits: &Limits) -> Result<ScanReport, ScanError> {
+    scan_with(bytes, limits, validate)
+}
+
+/// As [`scan`], with the caller's validation.
+pub(crate) fn scan_with(
+    bytes: &[u8],
+    limits: &Limits,
+    validate: impl Fn(&[u8]) -> Result<(), ScanError>,
+) -> Result<ScanReport, ScanError> {
     check_kind(bytes, limits)?;
     let census = Census::take(bytes, limits)?;
     validate(bytes)?;

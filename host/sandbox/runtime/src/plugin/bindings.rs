@@ -28,12 +28,16 @@ mod generated {
 }
 
 pub(crate) use generated::v0_1::aureole::circuit::log::Level;
-pub(super) use generated::v0_1::{
+#[allow(
+    unused_imports,
+    reason = "only the feature `portable` names every type"
+)]
+pub(crate) use generated::v0_1::{
     CircuitPlugin, CircuitPluginIndices,
     aureole::circuit::types::{
-        Annotations, Backend, Circuit, Column, ColumnKind, ConstraintSystem, Error as PluginError,
-        Expression, Field, Fill, Gate, Layout, Problem as WitProblem, PublicInput,
-        PublicInputDescription, Query, Region, Witness,
+        Annotations, Backend, Circuit, Column, ColumnKind, Constraint, ConstraintSystem,
+        Description, Error as PluginError, Expression, Field, Fill, Gate, Layout, Lookup,
+        Problem as WitProblem, PublicInput, PublicInputDescription, Query, Region, Witness,
     },
 };
 
@@ -43,11 +47,18 @@ pub(super) const PLUGIN_V0_2: &str = "aureole:circuit/plugin@0.2.0";
 pub(super) const PIECES_V0_3: &str = "aureole:circuit/pieces@0.3.0";
 
 /// Version 0.2.0: what differs.
-pub(super) mod v0_2 {
-    pub(in crate::plugin) use super::generated::v0_2::{
+pub(crate) mod v0_2 {
+    pub(crate) use super::generated::v0_2::{
         CircuitComponent, CircuitComponentIndices,
         aureole::circuit0_2_0::types::{
             Circuit, ConstraintSystem, Description, Expression, Lookup,
         },
     };
+}
+
+/// Version 0.3.0: what differs.
+pub(crate) mod v0_3 {
+    #[cfg(feature = "portable")]
+    pub(crate) use crate::plugin::handover::Copied;
+    pub(crate) use crate::plugin::pieces::{Circuit, CircuitError};
 }

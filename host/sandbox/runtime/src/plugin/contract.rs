@@ -1,6 +1,5 @@
 //! The versions of the contract that a plugin may be written for, behind one set of calls.
 
-use aureole_ir as ir;
 use wasmtime::{
     Result, Store,
     component::{Instance, InstancePre},
@@ -9,38 +8,9 @@ use wasmtime::{
 use super::{
     Host,
     bindings::{self as wit, CircuitPlugin, CircuitPluginIndices, PluginError, v0_2},
-    pieces::{self, CircuitError, InPieces},
+    pieces::{CircuitError, InPieces},
 };
-use crate::{error::Error, text};
-
-/// The proof systems that circuits may be for, with their fields.
-const PROOF_SYSTEMS: [ProofSystem; 5] = [
-    ProofSystem {
-        backend: ir::Backend::Halo2Ipa,
-        field: ir::Field::PallasBase,
-    },
-    ProofSystem::bn254(ir::Transcript::Keccak),
-    ProofSystem::bn254(ir::Transcript::Poseidon),
-    ProofSystem::bn254(ir::Transcript::Blake2b),
-    ProofSystem {
-        backend: ir::Backend::Midnight(ir::Midnight {
-            trash_arguments: 0,
-            key_header: [0; 17],
-            key_digest: [0; 32],
-        }),
-        field: ir::Field::Bls12381Scalar,
-    },
-];
-
-/// Bytes shown of a name that no proof system has.
-const NAME_BYTES: usize = 64;
-
-/// What a plugin's circuits are for.
-#[derive(Clone, Copy)]
-pub(super) struct ProofSystem {
-    pub(super) backend: ir::Backend,
-    pub(super) field: ir::Field,
-}
+use crate::answer::{self, Recorded};
 
 /// Where a component has the functions of its version.
 pub(super) enum Exports {
@@ -52,49 +22,6 @@ pub(super) enum Exports {
 pub(super) enum Functions {
     V0_1(CircuitPlugin),
     V0_2(v0_2::CircuitComponent, Option<InPieces>),
-}
-
-/// A circuit as a plugin answers it.
-pub(super) enum Recorded {
-    V0_1(wit::Circuit),
-    V0_2(v0_2::Circuit),
-    V0_3(pieces::Circuit),
-}
-
-// === impl ProofSystem ===
-
-impl ProofSystem {
-    /// What version 0.1.0 knows.
-    pub(super) const FIRST: Self = PROOF_SYSTEMS[0];
-
-    const fn bn254(transcript: ir::Transcript) -> Self {
-        let backend = ir::Backend::Halo2Kzg {
-            compress_selectors: true,
-            phases: ir::Phases::ONE,
-        };
-        Self {
-            backend: backend.with_transcript(transcript),
-            field: ir::Field::Bn254Scalar,
-        }
-    }
-
-    pub(super) fn named(backend: &str, field: &str) -> Result<Self, Error> {
-        let found = PROOF_SYSTEMS
-            .into_iter()
-            .find(|known| (known.backend.name(), known.field.name()) == (backend, field));
-        found.ok_or_else(|| {
-            let known = PROOF_SYSTEMS
-                .map(|known| format!("{} over {}", known.backend.name(), known.field.name()));
-            Error::Unsupported {
-                detail: format!(
-                    "it is for `{}` over `{}`, and this node knows {}",
-                    text::sanitise_to(backend, NAME_BYTES),
-                    text::sanitise_to(field, NAME_BYTES),
-                    known.join(" and ")
-                ),
-            }
-        })
-    }
 }
 
 // === impl Exports ===
@@ -129,21 +56,7 @@ impl Functions {
         match self {
             Self::V0_1(plugin) => {
                 let said = plugin.aureole_circuit_plugin().call_describe(store)?;
-                Ok(v0_2::Description {
-                    name: said.name,
-                    version: said.version,
-                    summary: said.summary,
-                    backend: match said.backend {
-                        wit::Backend::Halo2Ipa => ProofSystem::FIRST.backend.name().to_owned(),
-                    },
-                    field: match said.field {
-                        wit::Field::PallasBase => ProofSystem::FIRST.field.name().to_owned(),
-                    },
-                    params_schema: said.params_schema,
-                    input_schema: said.input_schema,
-                    default_params: said.default_params,
-                    public_inputs: said.public_inputs,
-                })
+                Ok(answer::described(said))
             }
             Self::V0_2(plugin, _) => plugin.aureole_circuit0_2_0_plugin().call_describe(store),
         }

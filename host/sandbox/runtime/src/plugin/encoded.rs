@@ -3,8 +3,11 @@
 use aureole_ir as ir;
 use wasmtime::{Store, component::Instance};
 
-use super::{Host, bindings::PluginError, handover::Copied, said};
-use crate::error::Error;
+use super::{Host, bindings::PluginError, handover::Copied};
+use crate::{
+    answer::{self, said},
+    error::Error,
+};
 
 const INTERFACE: &str = "aureole:circuit/encoded@0.4.0";
 
@@ -28,10 +31,5 @@ pub(super) fn circuit(answer: Answer) -> Result<ir::Circuit, Error> {
     let answer = answer.ok_or_else(|| Error::World {
         detail: format!("a plugin for `midnight` must export {INTERFACE}"),
     })?;
-    let detail = match ir::Circuit::decode(&answer.map_err(said)?.0) {
-        Ok(circuit) if matches!(circuit.backend, ir::Backend::Midnight(_)) => return Ok(circuit),
-        Ok(_) => "it is not for `midnight`, which the plugin's description names".to_owned(),
-        Err(error) => format!("its bytes are malformed: {error}"),
-    };
-    Err(Error::Unsupported { detail })
+    answer::encoded(&answer.map_err(said)?.0)
 }

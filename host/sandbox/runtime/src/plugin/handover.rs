@@ -68,10 +68,10 @@ pub(super) struct Values<L> {
 }
 
 /// Where a `list<u8>` is in the plugin's memory.
-pub(super) struct Piece(Range<usize>);
+pub(crate) struct Piece(Range<usize>);
 
 /// A `list<u8>` that was copied at once. wasmtime fills a `Vec<u8>` byte by byte unless it is optimised.
-pub(super) struct Copied(pub(super) Vec<u8>);
+pub(crate) struct Copied(pub(crate) Vec<u8>);
 
 /// A `list<list<u8>>`.
 pub(super) type Pieces = Vec<Piece>;

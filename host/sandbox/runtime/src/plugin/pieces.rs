@@ -21,25 +21,25 @@ use super::{
 /// The contract's `recorded-circuit`.
 #[derive(ComponentType, Lift)]
 #[component(record)]
-pub(super) struct Circuit {
-    pub(super) k: u32,
+pub(crate) struct Circuit {
+    pub(crate) k: u32,
     #[component(name = "constraint-system")]
-    pub(super) constraint_system: v0_2::ConstraintSystem,
+    pub(crate) constraint_system: v0_2::ConstraintSystem,
     #[component(name = "public-inputs")]
-    pub(super) public_inputs: Vec<PublicInput>,
-    pub(super) accumulator: Option<Vec<(u32, u32)>>,
+    pub(crate) public_inputs: Vec<PublicInput>,
+    pub(crate) accumulator: Option<Vec<(u32, u32)>>,
     #[component(name = "fixed-fills")]
-    pub(super) fixed_fills: Vec<Fill>,
+    pub(crate) fixed_fills: Vec<Fill>,
     #[component(name = "fixed-cells")]
-    pub(super) fixed_cells: Vec<Copied>,
+    pub(crate) fixed_cells: Vec<Copied>,
     #[component(name = "selector-rows")]
-    pub(super) selector_rows: Vec<Copied>,
-    pub(super) copies: Vec<Copied>,
+    pub(crate) selector_rows: Vec<Copied>,
+    pub(crate) copies: Vec<Copied>,
 }
 
 #[derive(ComponentType, Lift)]
 #[component(variant)]
-pub(super) enum CircuitError {
+pub(crate) enum CircuitError {
     #[component(name = "failed")]
     Failed(PluginError),
     #[component(name = "unsupported")]

@@ -11,6 +11,7 @@ const OWNERS: [(&str, &[&str]); 29] = [
         "wasmparser",
         &[
             "host/sandbox/build",
+            "host/sandbox/lower",
             "host/tools/features",
             "host/sandbox/runtime",
         ],
@@ -38,7 +39,7 @@ const OWNERS: [(&str, &[&str]); 29] = [
     ("ratatui", &["host/cluster/top"]),
     ("prost", &["host/api"]),
     ("prost-reflect", &["host/cluster/gateway"]),
-    ("jsonschema", &["host/cluster/desk"]),
+    ("jsonschema", &["host/sandbox/schema"]),
     ("chacha20poly1305", &["host/cluster/store"]),
     (
         "mimalloc",

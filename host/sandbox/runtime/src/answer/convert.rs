@@ -5,16 +5,13 @@
 
 use aureole_ir::{self as ir, flat};
 
-use super::{
-    bindings as wit,
-    contract::{ProofSystem, Recorded},
-};
+use super::{ProofSystem, Recorded, wit};
 use crate::{error::Error, text};
 
 mod v0_2;
 mod v0_3;
 
-pub(super) fn circuit(recorded: Recorded, proof_system: ProofSystem) -> Result<ir::Circuit, Error> {
+pub(crate) fn circuit(recorded: Recorded, proof_system: ProofSystem) -> Result<ir::Circuit, Error> {
     match recorded {
         Recorded::V0_1(circuit) => Ok(ir::Circuit {
             backend: proof_system.backend,
@@ -31,7 +28,7 @@ pub(super) fn circuit(recorded: Recorded, proof_system: ProofSystem) -> Result<i
     }
 }
 
-pub(super) fn annotations(annotations: wit::Annotations) -> ir::Annotations {
+pub(crate) fn annotations(annotations: wit::Annotations) -> ir::Annotations {
     let region = |region: wit::Region| ir::Region {
         name: text::sanitise(&region.name),
         columns: region.columns.into_iter().map(column).collect(),
@@ -43,7 +40,7 @@ pub(super) fn annotations(annotations: wit::Annotations) -> ir::Annotations {
     }
 }
 
-pub(super) fn witness(witness: wit::Witness) -> Result<ir::Witness, Error> {
+pub(crate) fn witness(witness: wit::Witness) -> Result<ir::Witness, Error> {
     whole::<32>("advice-values", &witness.advice_values)?;
     whole::<32>("public-inputs", &witness.public_inputs)?;
     let denominators = flat::denominators(&witness.denominators)

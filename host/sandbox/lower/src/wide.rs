@@ -3,53 +3,11 @@
 //! Without those instructions the compiler calls a function for each product, which returns through memory. A
 //! module that is raised and then lowered verifies a proof in 0.6 of the time.
 
-use wasm_encoder::{InstructionSink, ValType};
-use wasmparser::{FunctionBody, Operator, Validator, WasmFeatures};
-
-use super::{State, body_with_locals, rewrite};
-use crate::error::Cause;
-
-/// Returns a module that computes the same without the wide-arithmetic proposal.
-///
-/// # Errors
-/// If the bytes are not a valid module.
-pub fn lower_wide_arithmetic(module: &[u8]) -> Result<Vec<u8>, Cause> {
-    let lowered = rewrite(module, |state, body| function_lowered(module, state, body))?;
-    let features = WasmFeatures::all().difference(WasmFeatures::WIDE_ARITHMETIC);
-    Validator::new_with_features(features).validate_all(&lowered)?;
-    Ok(lowered)
-}
-
-fn function_lowered(
-    module: &[u8],
-    state: &State,
-    body: &FunctionBody<'_>,
-) -> Result<Option<Vec<u8>>, Cause> {
-    let spare = [0, 1, 2, 3].map(|at| state.len_locals() + at);
-    let (mut code, mut changed) = (Vec::new(), false);
-    let mut operators = body.get_operators_reader()?;
-    while !operators.eof() {
-        let (operator, offset) = operators.read_with_offset()?;
-        let mut sink = InstructionSink::new(&mut code);
-        match operator {
-            Operator::I64Add128 => add(&mut sink, spare),
-            Operator::I64Sub128 => subtract(&mut sink, spare),
-            Operator::I64MulWideU => multiply(&mut sink, spare),
-            Operator::I64MulWideS => multiply_signed(&mut sink, spare),
-            _ => {
-                code.extend_from_slice(&module[offset..operators.original_position()]);
-                continue;
-            }
-        }
-        changed = true;
-    }
-    let lowered = || body_with_locals(module, body, &[ValType::I64; 4], &code);
-    changed.then(lowered).transpose()
-}
+use wasm_encoder::InstructionSink;
 
 // Each number of 128 bits stands on the stack as its low half, then its high half.
 
-fn add(code: &mut InstructionSink<'_>, [low, a_high, b_low, b_high]: [u32; 4]) {
+pub(crate) fn add(code: &mut InstructionSink<'_>, [low, a_high, b_low, b_high]: [u32; 4]) {
     code.local_set(b_high).local_set(b_low).local_set(a_high);
     code.local_get(b_low).i64_add().local_tee(low);
     code.local_get(a_high).local_get(b_high).i64_add();
@@ -58,7 +16,7 @@ fn add(code: &mut InstructionSink<'_>, [low, a_high, b_low, b_high]: [u32; 4]) {
     code.i64_extend_i32_u().i64_add();
 }
 
-fn subtract(code: &mut InstructionSink<'_>, [a_low, a_high, b_low, b_high]: [u32; 4]) {
+pub(crate) fn subtract(code: &mut InstructionSink<'_>, [a_low, a_high, b_low, b_high]: [u32; 4]) {
     code.local_set(b_high).local_set(b_low).local_set(a_high);
     code.local_tee(a_low).local_get(b_low).i64_sub();
     code.local_get(a_high).local_get(b_high).i64_sub();
@@ -73,7 +31,7 @@ fn subtract(code: &mut InstructionSink<'_>, [a_low, a_high, b_low, b_high]: [u32
 /// middle = a1 * b0 + (a0 * b0 >> 32)
 /// high   = (middle >> 32) + a1 * b1 + (a0 * b1 + middle % 2^32 >> 32)
 /// ```
-fn multiply(code: &mut InstructionSink<'_>, [a, b, middle, _]: [u32; 4]) {
+pub(crate) fn multiply(code: &mut InstructionSink<'_>, [a, b, middle, _]: [u32; 4]) {
     let half = |code: &mut InstructionSink<'_>, local, which| {
         match which {
             0 => code.local_get(local).i64_const(0xffff_ffff).i64_and(),
@@ -100,7 +58,7 @@ fn multiply(code: &mut InstructionSink<'_>, [a, b, middle, _]: [u32; 4]) {
 }
 
 /// Without its sign, a negative factor is too large by 2^64. So the high half is too large by the other factor.
-fn multiply_signed(code: &mut InstructionSink<'_>, spare: [u32; 4]) {
+pub(crate) fn multiply_signed(code: &mut InstructionSink<'_>, spare: [u32; 4]) {
     multiply(code, spare);
     let [a, b, ..] = spare;
     for (factor, other) in [(a, b), (b, a)] {

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
-    bindings::{self as wit, v0_2},
-    contract::ProofSystem,
+    ProofSystem,
+    wit::{self, v0_2},
 };
 use crate::{
     error::Error,
@@ -50,7 +50,7 @@ pub struct PublicInputDescription {
 // === impl Description ===
 
 impl Description {
-    pub(super) fn check(said: v0_2::Description, limits: &Limits) -> Result<Self, Error> {
+    pub(crate) fn check(said: v0_2::Description, limits: &Limits) -> Result<Self, Error> {
         let proof_system = ProofSystem::named(&said.backend, &said.field)?;
         Ok(Self {
             name: name(said.name)?,

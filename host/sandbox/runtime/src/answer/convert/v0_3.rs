@@ -3,10 +3,10 @@
 use aureole_ir as ir;
 
 use super::{ProofSystem, layout_in_pieces, v0_2, wit};
-use crate::{error::Error, plugin::pieces};
+use crate::error::Error;
 
 pub(super) fn circuit(
-    circuit: pieces::Circuit,
+    circuit: wit::v0_3::Circuit,
     proof_system: ProofSystem,
 ) -> Result<ir::Circuit, Error> {
     let without_layout = wit::v0_2::Circuit {

@@ -32,6 +32,7 @@ pub struct Schema {
 /// The first place where a document breaks its schema.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {message}")]
+#[non_exhaustive]
 pub struct Mismatch {
     /// JSON pointer into the document.
     pub path: String,
