@@ -31,7 +31,7 @@ use pasta_curves::EqAffine;
 use sha2::{Digest, Sha256};
 
 use self::digests::{K_MIN, known_digest};
-pub use self::memory::{PastaParams, params_in_memory};
+pub use self::memory::{PastaParams, keys_in_memory, params_in_memory};
 use crate::{Error, limits::K_MAX, rebuild};
 
 /// A directory of parameter files and the parameters read from it so far.

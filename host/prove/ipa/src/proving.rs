@@ -253,7 +253,7 @@ fn stock_values(
     columns.collect()
 }
 
-fn refused(error: aureole_plonk::Error) -> Error {
+pub(crate) fn refused(error: aureole_plonk::Error) -> Error {
     match error {
         aureole_plonk::Error::Refused(refusal) => Error::Refused(refusal),
         error => Error::Halo2 {

@@ -116,6 +116,16 @@ impl Params {
         Ok(Self::new(kzg, Ceremony))
     }
 
+    /// As [`Params::read`], from a file's bytes. They must have the secret of this ceremony, which need not be known.
+    ///
+    /// # Errors
+    /// What is wrong with the file.
+    pub fn from_bytes(bytes: &[u8], ceremony: CeremonyName, k: u32) -> Result<Self, ParamsFault> {
+        let mut file = ParamsFile::new(io::Cursor::new(bytes), bytes.len() as u64)?;
+        file.admit(Some(ceremony))?;
+        Ok(Self::new(file.read(file.rows(Some(k))?)?, Ceremony))
+    }
+
     /// As [`Params::for_verifying`], from the secret's point alone. The caller has checked its fingerprint.
     pub(crate) fn of_secret(secret: G2Affine, k: u32, digest: ParamsDigest) -> Self {
         let powers = Powers {

@@ -80,7 +80,9 @@ fn split(stored: &[u8]) -> Result<(ParamsDigest, &[u8], &[u8]), Error> {
 }
 
 impl<O: Origin> VerifyingKeys<O> {
-    pub(crate) fn export(&self) -> Vec<u8> {
+    /// The key as a proof file has it, and as [`VerifyingKeys::from_stored`] reads it.
+    #[must_use]
+    pub fn export(&self) -> Vec<u8> {
         let mut bytes = self.params.digest().0.to_vec();
         bytes.extend(self.params.halo2().s_g2().to_raw_bytes());
         bytes.extend(self.commitments());

@@ -6,6 +6,7 @@
 mod backend;
 mod cost;
 mod own;
+mod pair;
 mod params;
 mod stock;
 mod system;
@@ -17,6 +18,7 @@ use aureole_backend::Error;
 use midnight_proofs::{poly::kzg::KZGCommitmentScheme, transcript::CircuitTranscript};
 
 pub use backend::Midnight;
+pub use pair::KeyPair;
 pub use params::{K_SLOW, ParamsDir, Published};
 pub use verifying::constraint_system;
 

@@ -103,11 +103,7 @@ impl ParamsDir {
     }
 
     pub(crate) fn generators(&self, k: u32) -> Result<Generators<Bls12381>, Error> {
-        let bytes = self.bytes(k)?;
-        let points = points(&bytes[K_BYTES..bytes.len() - TAIL_BYTES]);
-        drop(bytes);
-        let (powers, basis) = points.split_at(1 << k);
-        Ok(Generators::new(Arithmetic::fastest(), powers, basis))
+        Ok(generators(k, self.bytes(k)?))
     }
 
     pub(crate) fn for_stock(&self, k: u32) -> Result<ParamsKZG<Bls12>, Error> {
@@ -162,6 +158,22 @@ impl ParamsDir {
         file.persist(path)?;
         Ok(())
     }
+}
+
+/// The points of a file that is in memory, if it has the published digest.
+pub(crate) fn published_generators(k: u32, bytes: Vec<u8>) -> Result<Generators<Bls12381>, Error> {
+    let wanted = published(k)?;
+    match Sha256::digest(&bytes) == wanted.digest() {
+        true => Ok(generators(k, bytes)),
+        false => Err(unpublished(wanted.name().as_ref())),
+    }
+}
+
+fn generators(k: u32, bytes: Vec<u8>) -> Generators<Bls12381> {
+    let points = points(&bytes[K_BYTES..bytes.len() - TAIL_BYTES]);
+    drop(bytes);
+    let (powers, basis) = points.split_at(1 << k);
+    Generators::new(Arithmetic::fastest(), powers, basis)
 }
 
 fn published(k: u32) -> Result<Published, Error> {

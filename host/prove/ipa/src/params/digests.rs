@@ -30,6 +30,21 @@ pub(super) fn known_digest(k: u32) -> Option<&'static str> {
     DIGESTS.get(index).copied()
 }
 
+/// For k = 15 and up, as far as browsers prove. A folder keeps these digests beside its files.
+const LARGE_DIGESTS: [&str; 3] = [
+    "e1fb29749c7bd0870768044d5329b4e293cb2d44dae24db2554605427b19d0dd", // k = 15
+    "174780f80c577d968d10bc3f0a8f819e55a96b9e882ffe73c15d55e9f94053e2", // k = 16
+    "7c65b8e3d12f2c1054f07c2721da8670d97f0f14c846df6bcf4d390dd62cbceb", // k = 17
+];
+
+/// As [`known_digest`], for a file that comes without a folder.
+pub(super) fn pinned_digest(k: u32) -> Option<&'static str> {
+    DIGESTS
+        .into_iter()
+        .chain(LARGE_DIGESTS)
+        .nth(k.checked_sub(K_MIN)? as usize)
+}
+
 #[cfg(test)]
 #[allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 mod tests {

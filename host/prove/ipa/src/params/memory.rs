@@ -1,13 +1,16 @@
-//! Public parameters for a verifier that has no disk.
+//! Public parameters for a verifier or a prover that has no disk.
 
+use std::{io, sync::Arc};
+
+use aureole_ir::CheckedCircuit;
 use aureole_kernels::Arithmetic;
 use halo2_proofs::poly::commitment::Params;
 use pasta_curves::EqAffine;
 use sha2::{Digest as _, Sha256};
 
-use super::digests::{K_MIN, known_digest};
+use super::digests::{K_MIN, pinned_digest};
 use super::{at, points, same};
-use crate::{Error, limits::K_MAX, rebuild::guard};
+use crate::{Error, KeyPair, VerifyingKeys, limits::K_MAX, rebuild::guard};
 
 /// The public parameters for circuits of one size.
 pub type PastaParams = Params<EqAffine>;
@@ -17,18 +20,48 @@ pub type PastaParams = Params<EqAffine>;
 /// # Errors
 /// [`Error::K`], or when this machine computes wrongly.
 pub fn params_in_memory(k: u32, file: &[u8]) -> Result<PastaParams, Error> {
+    let (file, _) = checked(k, file)?;
+    Params::read(&mut &*file).map_err(at("read", "memory".as_ref()))
+}
+
+/// The keys of a circuit, and the file of its parameters: `file` if it has their known digest, or else a computed one.
+///
+/// # Errors
+/// As [`params_in_memory`] and [`VerifyingKeys::new`].
+pub fn keys_in_memory(
+    circuit: &CheckedCircuit,
+    file: &[u8],
+    table_bytes: u64,
+) -> Result<(KeyPair, Vec<u8>), Error> {
+    let (file, ordinates) = checked(circuit.shape().k, file)?;
+    let read = || {
+        let generators = points::read(Arithmetic::fastest(), &file, &ordinates);
+        Ok((
+            Params::read(&mut &*file)?,
+            generators.ok_or(io::ErrorKind::InvalidData)?.0,
+        ))
+    };
+    let (params, generators) = read().map_err(at("read", "memory".as_ref()))?;
+    let verifying = VerifyingKeys::new(circuit, Arc::new(params))?;
+    Ok((
+        KeyPair::new(circuit, verifying, generators, table_bytes),
+        file,
+    ))
+}
+
+/// The right file for k. If it had to be computed, the y coordinates of its points come with it.
+fn checked(k: u32, file: &[u8]) -> Result<(Vec<u8>, Vec<u8>), Error> {
     let (min, max) = (K_MIN, K_MAX);
     if !(min..=max).contains(&k) {
         return Err(Error::K { k, min, max });
     }
     let digest = |bytes: &[u8]| hex::encode(Sha256::digest(bytes));
-    let read = |mut bytes: &[u8]| Params::read(&mut bytes).map_err(at("read", "memory".as_ref()));
-    if known_digest(k) == Some(digest(file).as_str()) {
-        return read(file);
+    if pinned_digest(k) == Some(digest(file).as_str()) {
+        return Ok((file.to_vec(), Vec::new()));
     }
     let generate = || points::generate(Arithmetic::fastest(), k);
     // Without points the bytes are empty, and reading them fails.
-    let (bytes, _) = guard("generating public parameters", generate)?.unwrap_or_default();
-    known_digest(k).map_or(Ok(()), |expected| same(k, expected, &digest(&bytes)))?;
-    read(&bytes)
+    let made = guard("generating public parameters", generate)?.unwrap_or_default();
+    pinned_digest(k).map_or(Ok(()), |expected| same(k, expected, &digest(&made.0)))?;
+    Ok(made)
 }
