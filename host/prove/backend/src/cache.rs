@@ -60,6 +60,18 @@ impl<V> KeyCache<V> {
         Some(Arc::clone(&slot.value))
     }
 
+    /// The kept value, or else the one that `make` returns with its bytes. No lock is held while it is made.
+    pub fn get_or<E>(
+        &self,
+        digest: CircuitDigest,
+        make: impl FnOnce() -> Result<(V, u64), E>,
+    ) -> Result<Arc<V>, E> {
+        match self.get(&digest) {
+            Some(value) => Ok(value),
+            None => make().map(|(value, bytes)| self.put(digest, value, bytes)),
+        }
+    }
+
     /// Keeps a value and returns the one that is kept, which may be an earlier one.
     ///
     /// One value above the whole budget is kept beside the others, because such a key takes minutes to make. A

@@ -39,3 +39,6 @@ pub fn circuit_limits(k_max: u32) -> Limits {
         ..Limits::default()
     }
 }
+
+/// Bytes of imported verifying keys that a backend keeps: thousands of usual ones.
+pub const STORED_KEYS_BYTES: u64 = 16 << 20;

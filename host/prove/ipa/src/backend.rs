@@ -4,7 +4,7 @@ use aureole_backend::{
     Backend, Contract, Cost, KeyFiles, Proof, ProofJob, ThreadPool, Verdict, WarmKeys, within,
     witness_count,
 };
-use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
+use aureole_ir::{CheckedCircuit, Shape};
 
 use crate::{Error, Halo2Ipa, KeyFacts, estimate::cost, rebuild::supports, verify};
 
@@ -26,11 +26,11 @@ impl Backend for Halo2Ipa {
     }
 
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
-        self.verifying.get(&circuit.digest()).is_some()
+        self.keys.verifying.get(&circuit.digest()).is_some()
     }
 
     fn keep_keys_in(&mut self, files: KeyFiles) {
-        self.files = files;
+        self.keys.files = files;
     }
 
     fn create_proof(&self, circuit: &CheckedCircuit, job: ProofJob<'_>) -> Result<Proof, Error> {
@@ -38,7 +38,12 @@ impl Backend for Halo2Ipa {
         witness_count(circuit, job.witnesses.len())?;
         let (witnesses, stock) = (job.witnesses, job.stock);
         // The scope of `run` is opened inside, on the pool's own thread.
-        within(job.pool, || self.prove_here(circuit, witnesses, stock))
+        within(job.pool, || {
+            let make = |prover| self.new_keys(circuit, prover);
+            self.keys.prove(circuit, stock, make, |keys| {
+                keys.prove(circuit, witnesses, None)
+            })
+        })
     }
 
     fn prepare(&self, circuit: &CheckedCircuit, pool: Option<&ThreadPool>) -> Result<(), Error> {
@@ -62,15 +67,5 @@ impl Backend for Halo2Ipa {
 }
 
 impl WarmKeys for Halo2Ipa {
-    fn make_room(&self, circuit: &CheckedCircuit, others_max: u64) {
-        self.proving.make_room(&circuit.digest(), others_max);
-    }
-
-    fn warm(&self) -> Vec<CircuitDigest> {
-        self.proving.digests()
-    }
-
-    fn warm_bytes(&self) -> u64 {
-        self.proving.bytes()
-    }
+    aureole_backend::warm_keys!();
 }

@@ -1,9 +1,9 @@
 //! The halo2 backend: keeps keys in memory, makes proofs and verifies them.
 
-use std::{sync::Arc, time::Instant};
+use std::sync::Arc;
 
 use aureole_backend::{
-    Backend as _, JobWitness, KeyCache, KeyFiles, Options, Proof, ProofJob, ProverKind, Verdict,
+    Backend as _, JobWitness, KeyHolder, Options, Proof, ProofJob, ProverKind, Verdict,
 };
 use aureole_ir::{CheckedCircuit, Witness};
 use rayon::ThreadPool;
@@ -17,10 +17,7 @@ use crate::{Error, ParamsDir, ProvingKeys, VerifyingKeys};
 #[derive(Debug)]
 pub struct Halo2Ipa {
     params: ParamsDir,
-    options: Options,
-    pub(crate) files: KeyFiles,
-    pub(crate) verifying: KeyCache<VerifyingKeys>,
-    pub(crate) proving: KeyCache<ProvingKeys>,
+    pub(crate) keys: KeyHolder<ProvingKeys, VerifyingKeys>,
 }
 
 // === impl Halo2Ipa ===
@@ -37,17 +34,14 @@ impl Halo2Ipa {
     pub fn with_options(params: ParamsDir, options: Options) -> Self {
         Self {
             params,
-            options,
-            files: KeyFiles::default(),
-            verifying: KeyCache::new(options.verifying_cache_bytes),
-            proving: KeyCache::new(options.key_cache_bytes),
+            keys: KeyHolder::new(options),
         }
     }
 
     /// Its prover and budgets.
     #[must_use]
     pub fn options(&self) -> Options {
-        self.options
+        self.keys.options
     }
 
     /// The parameters' directory.
@@ -61,14 +55,12 @@ impl Halo2Ipa {
     /// # Errors
     /// Any of [`Error`]'s that concern parameters and keys.
     pub fn verifying(&self, circuit: &CheckedCircuit) -> Result<Arc<VerifyingKeys>, Error> {
-        let digest = circuit.digest();
-        if let Some(keys) = self.verifying.get(&digest) {
-            return Ok(keys);
-        }
-        let params = self.params.get(circuit.circuit().k)?;
-        let keys = VerifyingKeys::new(circuit, params)?;
-        let bytes = keys.facts().verifying_bytes;
-        Ok(self.verifying.put(digest, keys, bytes))
+        self.keys.verifying.get_or(circuit.digest(), || {
+            let params = self.params.get(circuit.circuit().k)?;
+            let keys = VerifyingKeys::new(circuit, params)?;
+            let bytes = keys.facts().verifying_bytes;
+            Ok((keys, bytes))
+        })
     }
 
     /// The circuit's key for the configured prover, warm or new.
@@ -76,21 +68,26 @@ impl Halo2Ipa {
     /// # Errors
     /// As [`Halo2Ipa::verifying`].
     pub fn proving(&self, circuit: &CheckedCircuit) -> Result<Arc<ProvingKeys>, Error> {
-        let digest = circuit.digest();
-        if let Some(keys) = self.proving.get(&digest) {
-            return Ok(keys);
-        }
-        let keys = match self.options.prover {
+        self.keys
+            .proving_key(circuit, |prover| self.new_keys(circuit, prover))
+    }
+
+    pub(crate) fn new_keys(
+        &self,
+        circuit: &CheckedCircuit,
+        prover: ProverKind,
+    ) -> Result<(ProvingKeys, u64), Error> {
+        let keys = match prover {
             ProverKind::Aureole => ProvingKeys::new(
                 circuit,
                 self.params.proving(circuit.shape().k)?,
-                self.options.table_bytes,
-                self.files.of(circuit, &[]),
+                self.keys.options.table_bytes,
+                self.keys.files.of(circuit, &[]),
             )?,
-            ProverKind::Stock => self.stock_keys(circuit)?,
+            ProverKind::Stock => ProvingKeys::stock(circuit, self.params.get(circuit.shape().k)?)?,
         };
         let bytes = keys.memory_bytes();
-        Ok(self.proving.put(digest, keys, bytes))
+        Ok((keys, bytes))
     }
 
     /// Proves on rayon's global threads; see [`Halo2Ipa::prove_in`].
@@ -116,29 +113,6 @@ impl Halo2Ipa {
         let mut job = ProofJob::new([JobWitness::borrowed(witness)]);
         job.pool = pool;
         self.create_proof(circuit, job)
-    }
-
-    fn stock_keys(&self, circuit: &CheckedCircuit) -> Result<ProvingKeys, Error> {
-        ProvingKeys::stock(circuit, self.params.get(circuit.shape().k)?)
-    }
-
-    /// Makes one proof of the witnesses, on the threads that it is called on. If `stock` overrides the configured
-    /// prover, its key is made for this proof alone.
-    pub(crate) fn prove_here(
-        &self,
-        circuit: &CheckedCircuit,
-        witnesses: Vec<JobWitness<'_>>,
-        stock: bool,
-    ) -> Result<Proof, Error> {
-        let start = Instant::now();
-        let keys = match self.options.prover {
-            ProverKind::Aureole if stock => Arc::new(self.stock_keys(circuit)?),
-            _ => self.proving(circuit)?,
-        };
-        let keys_took = start.elapsed();
-        let mut proof = keys.prove(circuit, witnesses, None)?;
-        proof.timings.keys = keys_took;
-        Ok(proof)
     }
 
     /// Verifies one proof against flat public inputs, 32 bytes each.

@@ -1,17 +1,16 @@
 //! This proof system for nodes: keys in memory, proofs for contracts.
 
-use std::{sync::Arc, time::Instant};
+use std::sync::Arc;
 
 use aureole_backend::{
     Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyCache, KeyDigest, KeyFacts,
-    KeyFiles, Options, Proof, ProofJob, ProverKind, Reason, StoredKey, ThreadPool, Verdict,
-    WarmKeys, within, witness_count,
+    KeyFiles, KeyHolder, Options, Proof, ProofJob, ProverKind, Reason, STORED_KEYS_BYTES,
+    StoredKey, ThreadPool, Verdict, WarmKeys, within, witness_count,
 };
-use aureole_ir::{CheckedCircuit, CircuitDigest, Shape, Witness};
+use aureole_ir::{CheckedCircuit, Shape, Witness};
 
 use crate::{
     Origin, ParamsSource, ProofFormat, ProvingKeys, SecondPhase, VerifyingKeys, cost,
-    limits::STORED_KEYS_BYTES,
     warm::{WarmKey, contract, facts},
 };
 
@@ -21,13 +20,9 @@ use crate::{
 #[derive(Debug)]
 pub struct Halo2Kzg<S: ParamsSource> {
     params: S,
-    options: Options,
-    files: KeyFiles,
-    stored: KeyCache<StoredKey>,
+    keys: KeyHolder<WarmKey<S::Origin>, VerifyingKeys<S::Origin>>,
     /// The commitments of exported keys, which our prover need not compute again.
     exported: KeyCache<Vec<u8>>,
-    verifying: KeyCache<VerifyingKeys<S::Origin>>,
-    proving: KeyCache<WarmKey<S::Origin>>,
 }
 
 // === impl Halo2Kzg ===
@@ -44,12 +39,8 @@ impl<S: ParamsSource> Halo2Kzg<S> {
     pub fn with_options(params: S, options: Options) -> Self {
         Self {
             params,
-            options,
-            files: KeyFiles::default(),
-            stored: KeyCache::new(STORED_KEYS_BYTES),
+            keys: KeyHolder::new(options),
             exported: KeyCache::new(STORED_KEYS_BYTES),
-            verifying: KeyCache::new(options.verifying_cache_bytes),
-            proving: KeyCache::new(options.key_cache_bytes),
         }
     }
 
@@ -69,46 +60,26 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         self.create_proof(circuit, job)
     }
 
-    /// Makes one proof of the witnesses, on the threads that it is called on. If `stock` overrides the configured
-    /// prover, its key is made for this proof alone.
-    fn prove_here(
-        &self,
-        circuit: &CheckedCircuit,
-        witnesses: Vec<JobWitness<'_>>,
-        second: SecondPhase<'_>,
-        stock: bool,
-    ) -> Result<Proof, Error> {
-        let start = Instant::now();
-        let keys = match self.options.prover {
-            ProverKind::Aureole if stock => Arc::new(self.new_keys(circuit, ProverKind::Stock)?),
-            _ => self.proving(circuit)?,
-        };
-        let keys_took = start.elapsed();
-        let mut proof = keys.prove(circuit, witnesses, second)?;
-        proof.timings.keys = keys_took;
-        Ok(proof)
-    }
-
     fn new_keys(
         &self,
         circuit: &CheckedCircuit,
         prover: ProverKind,
-    ) -> Result<WarmKey<S::Origin>, crate::Error> {
+    ) -> Result<(WarmKey<S::Origin>, u64), Error> {
         crate::supports(circuit)?;
         let params = self.params.of(circuit)?;
-        let file = self.files.of(circuit, &params.digest().0);
+        let file = self.keys.files.of(circuit, &params.digest().0);
         let known = self.exported.get(&circuit.digest());
-        ProvingKeys::with_file(
+        let keys = ProvingKeys::with_file(
             Arc::new(circuit.clone()),
             params,
             Options {
                 prover,
-                ..self.options
+                ..self.keys.options
             },
             file,
             known.as_deref().map(Vec::as_slice),
-        )
-        .map(WarmKey::new)
+        )?;
+        Ok((WarmKey::new(keys), cost::key_bytes(circuit.shape())))
     }
 
     fn verifying(
@@ -116,27 +87,20 @@ impl<S: ParamsSource> Halo2Kzg<S> {
         circuit: &CheckedCircuit,
     ) -> Result<Arc<VerifyingKeys<S::Origin>>, crate::Error> {
         let digest = circuit.digest();
-        if let Some(keys) = self.verifying.get(&digest) {
-            return Ok(keys);
-        }
-        crate::supports(circuit)?;
-        let keys = match self.stored.get(&digest) {
-            Some(stored) => VerifyingKeys::import(circuit, &stored, &self.params)?,
-            // Not the proving key's: stock halo2-axiom makes the key that judges our prover.
-            None => VerifyingKeys::new(Arc::new(circuit.clone()), self.params.of(circuit)?)?,
-        };
-        let bytes = cost::verifying_key_bytes(circuit.shape());
-        Ok(self.verifying.put(digest, keys, bytes))
+        self.keys.verifying.get_or(digest, || {
+            crate::supports(circuit)?;
+            let keys = match self.keys.stored.get(&digest) {
+                Some(stored) => VerifyingKeys::import(circuit, &stored, &self.params)?,
+                // Not the proving key's: stock halo2-axiom makes the key that judges our prover.
+                None => VerifyingKeys::new(Arc::new(circuit.clone()), self.params.of(circuit)?)?,
+            };
+            Ok((keys, cost::verifying_key_bytes(circuit.shape())))
+        })
     }
 
-    fn proving(&self, circuit: &CheckedCircuit) -> Result<Arc<WarmKey<S::Origin>>, crate::Error> {
-        let digest = circuit.digest();
-        if let Some(keys) = self.proving.get(&digest) {
-            return Ok(keys);
-        }
-        let keys = self.new_keys(circuit, self.options.prover)?;
-        let bytes = cost::key_bytes(circuit.shape());
-        Ok(self.proving.put(digest, keys, bytes))
+    fn proving(&self, circuit: &CheckedCircuit) -> Result<Arc<WarmKey<S::Origin>>, Error> {
+        self.keys
+            .proving_key(circuit, |prover| self.new_keys(circuit, prover))
     }
 }
 
@@ -146,7 +110,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
-        cost::cost(shape, witnesses, self.options.prover)
+        cost::cost(shape, witnesses, self.keys.options.prover)
     }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
@@ -158,13 +122,13 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
-        self.verifying.get(&circuit.digest()).is_some()
+        self.keys.verifying.get(&circuit.digest()).is_some()
     }
 
     fn export_key(&self, circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
         let keys = self.verifying(circuit)?;
         // A prover has no further use for it, and needs the memory.
-        self.verifying.remove(&circuit.digest());
+        self.keys.verifying.remove(&circuit.digest());
         let commitments = keys.commitments();
         let bytes = commitments.len() as u64;
         self.exported.put(circuit.digest(), commitments, bytes);
@@ -182,7 +146,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         if ProofFormat::of(circuit) == ProofFormat::Evm {
             return Ok(None);
         }
-        let digest = match self.proving.get(&circuit.digest()) {
+        let digest = match self.keys.proving.get(&circuit.digest()) {
             Some(warm) => warm.params.digest(),
             None => self.verifying(circuit)?.params().digest(),
         };
@@ -194,23 +158,18 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
     }
 
     fn import_key(&self, circuit: &CheckedCircuit, key: StoredKey) {
-        let (digest, bytes) = (circuit.digest(), key.bytes.len() as u64);
-        if self.stored.get(&digest).as_deref() != Some(&key) {
-            self.stored.remove(&digest);
-            self.stored.put(digest, key, bytes);
-            self.verifying.remove(&digest);
-        }
+        self.keys.import(circuit, key);
     }
 
     fn verifying_bytes(&self, circuit: &CheckedCircuit) -> u64 {
-        match self.stored.get(&circuit.digest()) {
+        match self.keys.stored.get(&circuit.digest()) {
             Some(_) => cost::importing_bytes(circuit.shape()),
             None => self.cost(circuit.shape(), 1).verifying_bytes,
         }
     }
 
     fn keep_keys_in(&mut self, files: KeyFiles) {
-        self.files = files;
+        self.keys.files = files;
     }
 
     fn decide(&self, circuit: &CheckedCircuit, public_inputs: &[u8]) -> Result<(), Error> {
@@ -227,12 +186,15 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         witness_count(circuit, job.witnesses.len())?;
         let (witnesses, second, stock) = (job.witnesses, job.second, job.stock);
         within(job.pool, || {
-            self.prove_here(circuit, witnesses, second, stock)
+            let make = |prover| self.new_keys(circuit, prover);
+            self.keys.prove(circuit, stock, make, |keys| {
+                Ok(keys.prove(circuit, witnesses, second)?)
+            })
         })
     }
 
     fn prepare(&self, circuit: &CheckedCircuit, pool: Option<&ThreadPool>) -> Result<(), Error> {
-        Ok(within(pool, || self.proving(circuit)?.key.prepare())?)
+        within(pool, || Ok(self.proving(circuit)?.key.prepare()?))
     }
 
     fn verify_proofs(
@@ -257,7 +219,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
         if ProofFormat::of(circuit) != ProofFormat::Evm {
             return Ok(None);
         }
-        Ok(Some(match self.proving.get(&circuit.digest()) {
+        Ok(Some(match self.keys.proving.get(&circuit.digest()) {
             Some(warm) => warm.contract(circuit, witnesses)?,
             None => contract(&*self.verifying(circuit)?, witnesses)?,
         }))
@@ -265,17 +227,7 @@ impl<S: ParamsSource> Backend for Halo2Kzg<S> {
 }
 
 impl<S: ParamsSource> WarmKeys for Halo2Kzg<S> {
-    fn make_room(&self, circuit: &CheckedCircuit, others_max: u64) {
-        self.proving.make_room(&circuit.digest(), others_max);
-    }
-
-    fn warm(&self) -> Vec<CircuitDigest> {
-        self.proving.digests()
-    }
-
-    fn warm_bytes(&self) -> u64 {
-        self.proving.bytes()
-    }
+    aureole_backend::warm_keys!();
 }
 
 /// The verdict on a proof. What went wrong for another reason than the proof stays an error.

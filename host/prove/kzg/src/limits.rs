@@ -27,6 +27,3 @@ pub(crate) const HASH_BUFFER_BYTES: usize = 1 << 16;
 
 /// Characters kept of a panic's message.
 pub(crate) const PANIC_MESSAGE_MAX: usize = 512;
-
-/// Bytes of imported verifying keys that a backend keeps: thousands of usual ones.
-pub(crate) const STORED_KEYS_BYTES: u64 = 16 << 20;

@@ -8,11 +8,11 @@ use std::{
 };
 
 use aureole_backend::{
-    Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyCache, KeyFacts, KeyFiles,
+    Backend, CircuitSetup, Contract, Cost, Error, JobWitness, KeyFacts, KeyFiles, KeyHolder,
     Options, Proof, ProofJob, ProverKind, StoredKey, ThreadPool, Timings, Verdict, WarmKeys,
     within, witness_count,
 };
-use aureole_ir::{CheckedCircuit, CircuitDigest, Shape};
+use aureole_ir::{CheckedCircuit, Shape};
 use aureole_kernels::Bls12381;
 use aureole_openings::Midnight as Scheme;
 use aureole_plonk::{Generators, OsRandomness, ProvingKey, Randomness};
@@ -22,20 +22,13 @@ use crate::{
     verifying::{VerifyingKey, check_gates, settings},
 };
 
-/// Bytes of imported verifying keys that are kept: thousands of them.
-const STORED_KEYS_BYTES: u64 = 16 << 20;
-
 /// Midnight's proof system.
 #[derive(Debug)]
 pub struct Midnight {
     params: ParamsDir,
-    options: Options,
-    files: KeyFiles,
+    keys: KeyHolder<Keys, Arc<VerifyingKey>>,
     /// By k. Keys of one size share them, and so their tables.
     generators: Mutex<BTreeMap<u32, Weak<Generators<Bls12381>>>>,
-    stored: KeyCache<Vec<u8>>,
-    verifying: KeyCache<Arc<VerifyingKey>>,
-    proving: KeyCache<Keys>,
 }
 
 struct Keys {
@@ -54,12 +47,8 @@ impl Midnight {
     pub fn new(params: ParamsDir, options: Options) -> Self {
         Self {
             params,
-            options,
-            files: KeyFiles::default(),
+            keys: KeyHolder::new(options),
             generators: Mutex::default(),
-            stored: KeyCache::new(STORED_KEYS_BYTES),
-            verifying: KeyCache::new(options.verifying_cache_bytes),
-            proving: KeyCache::new(options.key_cache_bytes),
         }
     }
 
@@ -75,25 +64,23 @@ impl Midnight {
         stock: bool,
         randomness: &mut dyn Randomness,
     ) -> Result<Proof, Error> {
-        let start = Instant::now();
-        let keys = match self.options.prover {
-            ProverKind::Aureole if stock => Arc::new(self.new_keys(circuit, ProverKind::Stock)?),
-            _ => self.proving(circuit)?,
-        };
-        let mut timings = Timings {
-            keys: start.elapsed(),
-            ..Timings::default()
-        };
-        let bytes = guard("create_proof", || match &keys.prover {
-            Prover::Own(key) => own::prove(key, &keys.verifying, circuit, witness, randomness),
-            Prover::Stock(key) => key.prove(circuit, &witness, randomness),
-        })?;
-        timings.prove = start.elapsed().saturating_sub(timings.keys);
-        let (expected, found) = (keys.verifying.facts.proof_bytes, bytes.len() as u64);
-        if expected != found {
-            return Err(Error::ProofLength { expected, found });
-        }
-        Ok(Proof { bytes, timings })
+        let make = |prover| self.new_keys(circuit, prover);
+        self.keys.prove(circuit, stock, make, |keys| {
+            let start = Instant::now();
+            let bytes = guard("create_proof", || match &keys.prover {
+                Prover::Own(key) => own::prove(key, &keys.verifying, circuit, witness, randomness),
+                Prover::Stock(key) => key.prove(circuit, &witness, randomness),
+            })?;
+            let timings = Timings {
+                prove: start.elapsed(),
+                ..Timings::default()
+            };
+            let (expected, found) = (keys.verifying.facts.proof_bytes, bytes.len() as u64);
+            if expected != found {
+                return Err(Error::ProofLength { expected, found });
+            }
+            Ok(Proof { bytes, timings })
+        })
     }
 
     fn generators(&self, k: u32) -> Result<Arc<Generators<Bls12381>>, Error> {
@@ -111,7 +98,7 @@ impl Midnight {
         Ok(generators)
     }
 
-    fn new_keys(&self, circuit: &CheckedCircuit, kind: ProverKind) -> Result<Keys, Error> {
+    fn new_keys(&self, circuit: &CheckedCircuit, kind: ProverKind) -> Result<(Keys, u64), Error> {
         let (prover, verifying) = guard("keygen_pk", || {
             check_gates(circuit)?;
             if kind == ProverKind::Stock {
@@ -119,11 +106,14 @@ impl Midnight {
                 return Ok((Prover::Stock(Box::new(key)), verifying));
             }
             let generators = self.generators(circuit.shape().k)?;
-            let file = self.files.of(circuit, &[self.params.is_forgeable.into()]);
+            let file = self
+                .keys
+                .files
+                .of(circuit, &[self.params.is_forgeable.into()]);
             let (key, made) = Scheme::key(
                 circuit,
                 generators,
-                self.options.table_bytes.into(),
+                self.keys.options.table_bytes.into(),
                 Some(&file),
                 None,
             );
@@ -137,35 +127,38 @@ impl Midnight {
                 VerifyingKey::with_commitments(circuit, &self.params, &fixed, &permuted)?;
             Ok((Prover::Own(Box::new(key)), verifying))
         })?;
-        Ok(Keys {
-            prover,
-            verifying: Arc::new(verifying),
-        })
+        let bytes = self.facts(circuit, &verifying).memory_bytes;
+        let verifying = Arc::new(verifying);
+        Ok((Keys { prover, verifying }, bytes))
     }
 
     fn proving(&self, circuit: &CheckedCircuit) -> Result<Arc<Keys>, Error> {
-        if let Some(keys) = self.proving.get(&circuit.digest()) {
-            return Ok(keys);
-        }
-        let keys = self.new_keys(circuit, self.options.prover)?;
-        let bytes = self.facts(circuit, &keys.verifying).memory_bytes;
-        Ok(self.proving.put(circuit.digest(), keys, bytes))
+        self.keys
+            .proving_key(circuit, |prover| self.new_keys(circuit, prover))
     }
 
     /// Our prover may compute the key that judges it, because the key's digest was given.
     fn verifying(&self, circuit: &CheckedCircuit) -> Result<Arc<VerifyingKey>, Error> {
         let digest = circuit.digest();
-        if let Some(key) = self.verifying.get(&digest) {
+        if let Some(key) = self.keys.verifying.get(&digest) {
             return Ok(Arc::clone(&key));
         }
-        let key = match (self.proving.get(&digest), self.stored.get(&digest)) {
+        let key = match (
+            self.keys.proving.get(&digest),
+            self.keys.stored.get(&digest),
+        ) {
             (Some(keys), _) => Arc::clone(&keys.verifying),
-            (_, Some(bytes)) => Arc::new(guard("keygen_vk", || {
-                VerifyingKey::read(circuit, &self.params, bytes.to_vec())
+            (_, Some(stored)) => Arc::new(guard("keygen_vk", || {
+                VerifyingKey::read(circuit, &self.params, stored.bytes.clone())
             })?),
-            _ => self.new_keys(circuit, self.options.prover)?.verifying,
+            _ => {
+                self.new_keys(circuit, self.keys.options.prover)?
+                    .0
+                    .verifying
+            }
         };
-        self.verifying
+        self.keys
+            .verifying
             .put(digest, Arc::clone(&key), key.facts.verifying_bytes);
         Ok(key)
     }
@@ -195,7 +188,7 @@ impl Backend for Midnight {
     }
 
     fn cost(&self, shape: &Shape, witnesses: u32) -> Cost {
-        cost::cost(shape, witnesses, self.options.prover)
+        cost::cost(shape, witnesses, self.keys.options.prover)
     }
 
     fn keygen(&self, circuit: &CheckedCircuit) -> Result<KeyFacts, Error> {
@@ -207,7 +200,7 @@ impl Backend for Midnight {
     }
 
     fn has_verifying_key(&self, circuit: &CheckedCircuit) -> bool {
-        self.verifying.get(&circuit.digest()).is_some()
+        self.keys.verifying.get(&circuit.digest()).is_some()
     }
 
     fn export_key(&self, circuit: &CheckedCircuit) -> Result<Option<StoredKey>, Error> {
@@ -228,20 +221,18 @@ impl Backend for Midnight {
     }
 
     fn import_key(&self, circuit: &CheckedCircuit, key: StoredKey) {
-        let bytes = key.bytes.len() as u64;
-        self.stored.remove(&circuit.digest());
-        self.stored.put(circuit.digest(), key.bytes, bytes);
+        self.keys.import(circuit, key);
     }
 
     fn verifying_bytes(&self, circuit: &CheckedCircuit) -> u64 {
-        match self.stored.get(&circuit.digest()) {
+        match self.keys.stored.get(&circuit.digest()) {
             Some(_) => cost::importing_bytes(circuit.shape()),
             None => self.cost(circuit.shape(), 1).verifying_bytes,
         }
     }
 
     fn keep_keys_in(&mut self, files: KeyFiles) {
-        self.files = files;
+        self.keys.files = files;
     }
 
     fn create_proof(
@@ -292,17 +283,7 @@ impl Backend for Midnight {
 }
 
 impl WarmKeys for Midnight {
-    fn make_room(&self, circuit: &CheckedCircuit, others_max: u64) {
-        self.proving.make_room(&circuit.digest(), others_max);
-    }
-
-    fn warm(&self) -> Vec<CircuitDigest> {
-        self.proving.digests()
-    }
-
-    fn warm_bytes(&self) -> u64 {
-        self.proving.bytes()
-    }
+    aureole_backend::warm_keys!();
 }
 
 impl fmt::Debug for Keys {
