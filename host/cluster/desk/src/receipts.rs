@@ -43,7 +43,7 @@ impl Handle<GetReceipt> for Desk {
             Ok(Receipt::make(&*log, leaf, index, &note, &trusted)?)
         });
         let receipt = made.await?.map_err(|error| self.unreadable(&*error))?;
-        let build = Digest::from_bytes(*receipt.leaf.verifier.as_bytes());
+        let build = receipt.leaf.verifier;
         let verifier = self
             .coordinator
             .read(|state| state.build(&build).map(str::to_owned));

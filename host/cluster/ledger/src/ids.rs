@@ -6,6 +6,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+pub use aureole_receipts::Digest;
+use aureole_receipts::{TextError, fixed_bytes};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sha2::{Digest as _, Sha256};
 use thiserror::Error;
@@ -59,125 +61,46 @@ pub enum IdError {
     },
 }
 
-/// Parses exactly `N` bytes of lower-case hexadecimal.
-fn parse_hex<const N: usize>(text: &str) -> Result<[u8; N], IdError> {
-    if text.len() != N * 2 {
-        return Err(IdError::Length {
-            expected: u32::try_from(N * 2).unwrap_or(u32::MAX),
-            found: text.len() as u64,
-        });
+type ParseError = IdError;
+
+impl From<TextError> for IdError {
+    fn from(error: TextError) -> Self {
+        match error {
+            TextError::Prefix { expected } => Self::Prefix { expected },
+            TextError::Length { expected, found } => Self::Length { expected, found },
+            _ => Self::Digit,
+        }
     }
-    if text.bytes().any(|byte| byte.is_ascii_uppercase()) {
-        return Err(IdError::Digit);
-    }
-    let mut bytes = [0; N];
-    hex::decode_to_slice(text, &mut bytes).map_err(|_| IdError::Digit)?;
-    Ok(bytes)
 }
 
-/// Defines an id of a fixed number of bytes with a prefixed hexadecimal text form.
-macro_rules! byte_id {
-    ($(#[$doc:meta])* $name:ident, $bytes:literal, $prefix:literal) => {
-        $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub struct $name([u8; $bytes]);
-
-        impl $name {
-            /// Wraps raw bytes.
-            pub const fn from_bytes(bytes: [u8; $bytes]) -> Self {
-                Self(bytes)
-            }
-
-            /// Wraps raw bytes, if there are exactly as many as the id has.
-            pub fn from_slice(bytes: &[u8]) -> Option<Self> {
-                bytes.try_into().ok().map(Self)
-            }
-
-            /// Returns the raw bytes.
-            pub const fn as_bytes(&self) -> &[u8; $bytes] {
-                &self.0
-            }
-        }
-
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str($prefix)?;
-                f.write_str(&hex::encode(self.0))
-            }
-        }
-
-        impl fmt::Debug for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                fmt::Display::fmt(self, f)
-            }
-        }
-
-        impl FromStr for $name {
-            type Err = IdError;
-
-            fn from_str(text: &str) -> Result<Self, IdError> {
-                let digits =
-                    text.strip_prefix($prefix).ok_or(IdError::Prefix { expected: $prefix })?;
-                parse_hex(digits).map(Self)
-            }
-        }
-
-        impl Serialize for $name {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                if serializer.is_human_readable() {
-                    serializer.collect_str(self)
-                } else {
-                    self.0.serialize(serializer)
-                }
-            }
-        }
-
-        impl<'de> Deserialize<'de> for $name {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                if deserializer.is_human_readable() {
-                    let text = String::deserialize(deserializer)?;
-                    text.parse().map_err(de::Error::custom)
-                } else {
-                    <[u8; $bytes]>::deserialize(deserializer).map(Self)
-                }
-            }
-        }
-    };
-}
-
-byte_id! {
+fixed_bytes! {
     /// The public part of an API key. It identifies the key and grants no access.
     KeyId, 8, "aur_"
 }
 
-byte_id! {
-    /// The SHA-256 digest that identifies some bytes: 64 lower-case hexadecimal digits.
-    Digest, 32, ""
-}
-
-byte_id! {
+fixed_bytes! {
     /// A task: `tsk_` and 32 lower-case hexadecimal digits, drawn at random by the submitter.
     TaskId, 16, "tsk_"
 }
 
-byte_id! {
+fixed_bytes! {
     /// A circuit: `cir_` and 32 lower-case hexadecimal digits, computed from its plugin and
     /// parameters.
     CircuitId, 16, "cir_"
 }
 
-byte_id! {
+fixed_bytes! {
     /// A webhook: `whk_` and 32 lower-case hexadecimal digits, chosen at random when it is created.
     WebhookId, 16, "whk_"
 }
 
-byte_id! {
+fixed_bytes! {
     /// An archive: `arc_` and 32 lower-case hexadecimal digits, drawn at random by its database
     /// when the tables are made.
     ArchiveId, 16, "arc_"
 }
 
-byte_id! {
+fixed_bytes! {
     /// The publisher of a component: `ed25519:` and a public key, 64 lower-case hexadecimal digits.
     Signer, 32, "ed25519:"
 }
@@ -195,15 +118,6 @@ impl TaskId {
     /// cluster destroys that key when the task ends, so only the submitter can read them afterwards.
     pub fn is_sealed(&self) -> bool {
         self.0.ends_with(SEALED_SUFFIX)
-    }
-}
-
-// === impl Digest ===
-
-impl Digest {
-    /// Computes the digest of some bytes.
-    pub fn of(bytes: &[u8]) -> Self {
-        Self(Sha256::digest(bytes).into())
     }
 }
 

@@ -42,7 +42,33 @@ pub enum TextError {
     Digit,
 }
 
-/// Defines a fixed number of bytes with a prefixed hexadecimal text form.
+type ParseError = TextError;
+
+/// Reads a prefix and exactly `N` bytes in lower-case hexadecimal.
+#[doc(hidden)]
+pub fn parse_hex<const N: usize>(text: &str, prefix: &'static str) -> Result<[u8; N], TextError> {
+    let digits = text
+        .strip_prefix(prefix)
+        .ok_or(TextError::Prefix { expected: prefix })?;
+    if digits.len() != N * 2 {
+        return Err(TextError::Length {
+            expected: N as u32 * 2,
+            found: digits.len() as u64,
+        });
+    }
+    if digits.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        return Err(TextError::Digit);
+    }
+    let mut bytes = [0; N];
+    hex::decode_to_slice(digits, &mut bytes).map_err(|_| TextError::Digit)?;
+    Ok(bytes)
+}
+
+/// Defines a fixed number of bytes with a prefixed hexadecimal text form. The ledger's ids use it too.
+///
+/// The caller imports `fmt`, `FromStr` and serde's traits, and has a `ParseError` that a [`TextError`] converts to.
+#[doc(hidden)]
+#[macro_export]
 macro_rules! fixed_bytes {
     ($(#[$doc:meta])* $name:ident, $bytes:literal, $prefix:literal) => {
         $(#[$doc])*
@@ -80,24 +106,10 @@ macro_rules! fixed_bytes {
         }
 
         impl FromStr for $name {
-            type Err = TextError;
+            type Err = ParseError;
 
-            fn from_str(text: &str) -> Result<Self, TextError> {
-                let digits = text
-                    .strip_prefix($prefix)
-                    .ok_or(TextError::Prefix { expected: $prefix })?;
-                if digits.len() != $bytes * 2 {
-                    return Err(TextError::Length {
-                        expected: $bytes * 2,
-                        found: digits.len() as u64,
-                    });
-                }
-                if digits.bytes().any(|byte| byte.is_ascii_uppercase()) {
-                    return Err(TextError::Digit);
-                }
-                let mut bytes = [0; $bytes];
-                hex::decode_to_slice(digits, &mut bytes).map_err(|_| TextError::Digit)?;
-                Ok(Self(bytes))
+            fn from_str(text: &str) -> Result<Self, ParseError> {
+                Ok(Self($crate::parse_hex(text, $prefix)?))
             }
         }
 

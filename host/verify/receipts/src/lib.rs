@@ -25,7 +25,7 @@ mod writer;
 pub use audit::{AuditError, AuditReport, audit};
 pub use bundle::{BundleError, decode_bundle, encode_bundle};
 pub use checkpoint::{Checkpoint, CheckpointError, OpenedCheckpoint};
-pub use digest::{Digest, Hash, Salt, TaskId, TextError, commit};
+pub use digest::{Digest, Hash, Salt, TaskId, TextError, commit, parse_hex};
 pub use key::{KeyError, SignerKey, VerifierKey};
 pub use leaf::{Leaf, LeafError};
 pub use log::{Log, LogError, TileReader};

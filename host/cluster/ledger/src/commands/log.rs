@@ -34,11 +34,11 @@ impl State {
         let build = Digest::of(acceptance.verifier.as_bytes());
         let leaf = Leaf {
             task: aureole_receipts::TaskId::from_bytes(*id.as_bytes()),
-            circuit: of_log(&facts.circuit_digest),
-            key: of_log(&facts.key_digest),
-            public_inputs: commit(&acceptance.salt, &of_log(public_inputs)),
-            proof: of_log(proof),
-            verifier: of_log(&build),
+            circuit: facts.circuit_digest,
+            key: facts.key_digest,
+            public_inputs: commit(&acceptance.salt, public_inputs),
+            proof: *proof,
+            verifier: build,
             submitted_ms: task.submitted_at,
             finished_ms: now,
         };
@@ -58,8 +58,4 @@ impl State {
             builds.entry(digest).or_insert_with(|| name.to_owned());
         }
     }
-}
-
-fn of_log(digest: &Digest) -> aureole_receipts::Digest {
-    aureole_receipts::Digest::from_bytes(*digest.as_bytes())
 }

@@ -7,10 +7,6 @@ use aureole_receipts::{Tree, commit};
 
 use crate::kit::{Ledger, digest, facts, proved, task_id};
 
-fn log_digest(digest: aureole_ledger::Digest) -> aureole_receipts::Digest {
-    aureole_receipts::Digest::from_bytes(*digest.as_bytes())
-}
-
 /// Completes a leased proof with a salt and a verifier.
 fn accept(ledger: &mut Ledger, command: Command, salt: u8) -> Option<Box<LogLeaf>> {
     let command = accepting(command, salt);
@@ -42,19 +38,19 @@ fn an_accepted_proof_has_a_leaf_that_says_what_was_accepted() {
     let task = ledger.task(task_id(1));
     assert_eq!(appended.index, 0);
     assert_eq!(leaf.task.as_bytes(), task.id.as_bytes());
-    assert_eq!(leaf.circuit, log_digest(facts("a").circuit_digest));
-    assert_eq!(leaf.key, log_digest(facts("a").key_digest));
-    assert_eq!(leaf.proof, log_digest(digest("proof")));
+    assert_eq!(leaf.circuit, facts("a").circuit_digest);
+    assert_eq!(leaf.key, facts("a").key_digest);
+    assert_eq!(leaf.proof, digest("proof"));
     assert_eq!(
         (leaf.submitted_ms, leaf.finished_ms),
         (task.submitted_at, 9_000)
     );
-    let inputs = log_digest(digest("public inputs"));
+    let inputs = digest("public inputs");
     assert_eq!(
         leaf.public_inputs,
         commit(&Salt::from_bytes([7; 32]), &inputs)
     );
-    let verifier = aureole_ledger::Digest::from_bytes(*leaf.verifier.as_bytes());
+    let verifier = leaf.verifier;
     assert_eq!(ledger.state.build(&verifier), Some("aureole 0.1.0"));
     let accepted = task.accepted.unwrap();
     assert_eq!(
@@ -76,7 +72,7 @@ fn the_same_public_inputs_look_like_nothing_known_in_the_log() {
         leaves.push(accept(&mut ledger, complete, salt).unwrap().leaf);
     }
     assert_ne!(leaves[0].public_inputs, leaves[1].public_inputs);
-    let plain = log_digest(digest("public inputs"));
+    let plain = digest("public inputs");
     let encoded: Vec<u8> = leaves
         .iter()
         .flat_map(aureole_receipts::Leaf::encode)
