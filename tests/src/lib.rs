@@ -11,6 +11,7 @@
 //! - [`Net`] is several hosts on one machine, whose links break on demand; [`Faults`] makes a disk
 //!   slow, broken or full, and a clock wrong; [`damage`] flips bits in a stopped node's files.
 //! - [`Secret`] is planted, and looked for in every form in which it could have been written down.
+//! - [`Application`] has the npm package that proves in browsers.
 //! - [`released`] is what earlier versions wrote and promised.
 //! - [`verify_on_chain`] runs a contract that verifies proofs.
 //! - [`linear`] says whether what clients saw of a task could have happened one thing at a time.
@@ -23,6 +24,7 @@ pub mod chaos;
 pub mod cli;
 pub mod cluster;
 pub mod damage;
+mod device;
 mod evm;
 mod fallback;
 mod faults;
@@ -43,6 +45,7 @@ mod secret;
 mod slow;
 mod wait;
 
+pub use device::Application;
 pub use evm::verify_on_chain;
 pub use fallback::{refuse_fallback, refuse_fallback_in_dev};
 pub use faults::{FaultCounts, Faults};

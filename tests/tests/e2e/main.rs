@@ -21,6 +21,7 @@ mod console;
 mod crash;
 mod cubic;
 mod deadlines;
+mod device;
 mod evm;
 mod faithful;
 mod first_party;

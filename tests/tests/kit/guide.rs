@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use aureole_tests::Node;
+use aureole_tests::{Application, Node};
 use serde_json::json;
 
 use crate::author::{Author, checkout, ran};
@@ -48,6 +48,22 @@ async fn the_guides_worked_example_ends_with_a_proof_from_a_node() -> anyhow::Re
             .is_some_and(|signer| signer.starts_with("ed25519:"))
     );
     Ok(())
+}
+
+#[tokio::test]
+async fn the_tutorials_plugin_proves_in_the_manuals_vite_application_under_a_nodes_key()
+-> anyhow::Result<()> {
+    let (node, author) = (Node::start()?, Author::of("circles", None)?);
+    let component = author.path().join("circles.wasm").display().to_string();
+    author
+        .run(&["plugin", "build", "circles", "-o", &component])?
+        .text()?;
+    node.upload(fs::read(&component)?).await?;
+    let key = node
+        .circuit("circles", json!({"factors": 3}))
+        .await?
+        .key_digest;
+    Application::new(&[])?.run(None, &["manual.mjs", &component, &key.context("no key")?])
 }
 
 #[test]

@@ -5,6 +5,7 @@
 //! after the other, and their figures are written to a page.
 //! `prove` is a workspace of its own, because it builds the peers. Its page also has the prover's targets.
 
+mod browser;
 mod page;
 mod provers;
 mod stamp;
@@ -41,6 +42,8 @@ enum Verb {
         /// Measure only these circuits, and write no page
         cases: Vec<String>,
     },
+    /// Time, memory and download of a proof in Chromium and Node, compared with Semaphore and Midnight's package
+    Browser(browser::Options),
     /// Time and memory of published crates with the patch, compared with the same crates without it
     Library,
     /// Time and memory of `orchard` with the patch, compared with its fastest peer; also on Arm
@@ -180,6 +183,7 @@ struct Program {
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let benches = match &options.verb {
         Some(Verb::Page) => return page::write(workspace),
+        Some(Verb::Browser(files)) => return browser::run(workspace, files),
         Some(Verb::Prove { cases }) => return prove(workspace, cases),
         Some(Verb::Library) => return judge(workspace, "bench"),
         Some(Verb::Wallet) => return judge(workspace, "wallet"),

@@ -10,7 +10,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use sha2::{Digest as _, Sha256};
 
-use crate::{shell, tidy};
+use crate::{prover, shell, tidy};
 
 /// Each line has a digest, and the arguments of `cargo xtask` that wrote it.
 const RECORD: &str = "tests/binaries.txt";
@@ -28,7 +28,7 @@ pub(crate) struct Build {
     writes: fn(&str) -> bool,
 }
 
-const ZKIR_FILE: &str = "plugins/bundled/zkir.wasm";
+pub(crate) const ZKIR_FILE: &str = "plugins/bundled/zkir.wasm";
 
 pub(crate) const BUNDLE: Build = Build {
     command: "plugins --bundle",
@@ -53,6 +53,17 @@ pub(crate) const VERIFIER: Build = Build {
     packages: "aureole-verify-wasm",
     target: "wasm32-wasip1",
     writes: |file| file == "host/verify/page/web/verifier.bin",
+};
+
+pub(crate) const PROVER: Build = Build {
+    command: "prover",
+    workspace: ".",
+    packages: "aureole-prove-wasm",
+    target: prover::TARGET,
+    // The package has a copy of the plugin `zkir`.
+    writes: |file| {
+        file.ends_with("/zkir.wasm") || file.starts_with(prover::FOLDER) && file.ends_with(".bin")
+    },
 };
 
 /// Notes that the binaries of a build were just made from the present sources.
@@ -86,6 +97,7 @@ fn line(workspace: &Path, build: Build) -> anyhow::Result<String> {
             .split(' ')
             .map(|name| format!("--package={name}")),
     );
+    tree.args((build.target == prover::TARGET).then_some(prover::MODULES));
     let root = format!("({}/", fs::canonicalize(workspace)?.display());
     let tree = shell::output(&mut tree)?
         .replace(&root, "(./")
@@ -137,7 +149,7 @@ mod tests {
     -> anyhow::Result<()> {
         let workspace = crate::workspace()?;
         let record = fs::read_to_string(workspace.join(RECORD))?;
-        for build in [BUNDLE, ZKIR, VERIFIER] {
+        for build in [BUNDLE, ZKIR, VERIFIER, PROVER] {
             anyhow::ensure!(
                 record.contains(&line(&workspace, build)?),
                 "a committed binary or its sources have changed: run `cargo xtask {}`",

@@ -53,6 +53,7 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         "--workspace",
         "--all-targets",
         crate::test::PROGRAMS,
+        crate::prover::MODULES,
     ]);
     shell::run_beside(clippy.args(["--", "--deny", "warnings"]), lint_scripts)
 }

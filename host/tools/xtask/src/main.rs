@@ -20,6 +20,7 @@ mod demo;
 mod deploy_check;
 mod lint;
 mod package;
+mod prover;
 mod schemathesis;
 mod semver;
 mod shell;
@@ -27,6 +28,7 @@ mod test;
 mod tidy;
 mod tools;
 mod verifier;
+mod wasm;
 
 /// Developer tasks of Aureole.
 #[derive(Debug, Parser)]
@@ -79,6 +81,12 @@ enum Verb {
         #[arg(long)]
         check: bool,
     },
+    /// Build the prover for browsers and Node into host/prove/page/web
+    Prover {
+        /// Only compare the result with the committed modules
+        #[arg(long)]
+        check: bool,
+    },
     /// Generate the protobuf code
     Codegen {
         /// Only check whether the committed code is up to date
@@ -126,6 +134,11 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
         Verb::Verifier { check: false } => {
             verifier::run(&workspace()?, false)?;
             binaries::record(&workspace()?, binaries::VERIFIER)
+        }
+        Verb::Prover { check: true } => prover::run(&workspace()?, true),
+        Verb::Prover { check: false } => {
+            prover::run(&workspace()?, false)?;
+            binaries::record(&workspace()?, binaries::PROVER)
         }
         Verb::Codegen { check } => {
             let mut write = shell::cargo(&workspace()?);

@@ -99,6 +99,22 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/prove/prover",
         &["ir", "backend", "check", "ipa", "kzg", "midnight"],
     ),
+    (
+        "host/prove/wasm",
+        &[
+            "backend",
+            "check",
+            "ipa",
+            "ir",
+            "json",
+            "kzg",
+            "midnight",
+            "proof-file",
+            "runtime",
+            "schema",
+        ],
+    ),
+    ("host/prove/page", &[]),
     ("host/verify/proof-file", &[]),
     (
         "host/verify/verifier",

@@ -11,11 +11,12 @@ use aureole_servers::Need;
 use crate::shell;
 
 /// The npm packages that drive the browser, check accessibility and bundle the verifier.
-const BROWSER: [&str; 4] = [
+const BROWSER: [&str; 5] = [
     "playwright-core@1.65.1",
     "axe-core@4.14.1",
     "esbuild@0.28.2",
     "vite@8.4.6",
+    "webpack@5.114.5",
 ];
 
 pub(crate) const SOLC: &str = "solc@0.8.39";

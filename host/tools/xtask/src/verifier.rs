@@ -4,13 +4,11 @@
 //! compress. The packed file leaves the table out, and `worker.js` computes it again. The file is a
 //! zlib stream of the table's offset, as four little-endian bytes, and the rest of the module.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::{env, fs};
+use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 
-use crate::shell;
+use crate::{shell, wasm};
 
 const TARGET: &str = "wasm32-wasip1";
 const PACKED: &str = "host/verify/page/web/verifier.bin";
@@ -34,68 +32,24 @@ const ONE: [u128; 2] = [
 /// Writes the packed module, or with `check` only compares it.
 pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
     let packed = pack(&build(workspace)?)?;
-    let (path, bytes) = (workspace.join(PACKED), packed.len());
+    let bytes = packed.len();
     ensure!(
         bytes <= PACKED_BYTES_MAX,
         "the packed verifier has {bytes} bytes, the limit is {PACKED_BYTES_MAX}"
     );
-    if check {
-        let is_same = fs::read(&path).is_ok_and(|committed| committed == packed);
-        ensure!(
-            is_same,
-            "{PACKED} is out of date: run `cargo xtask verifier`"
-        );
-        return Ok(());
-    }
-    fs::write(&path, packed).with_context(|| format!("could not write {PACKED}"))?;
-    println!("{PACKED}: {bytes} bytes");
-    Ok(())
+    wasm::commit(workspace, PACKED, &packed, check.then_some("verifier"))
 }
 
 /// Builds the module, without any path of this machine in it.
 fn build(workspace: &Path) -> anyhow::Result<Vec<u8>> {
     shell::step("building the verifier as WebAssembly");
-    let rustc = |arguments: &[&str]| {
-        shell::output(Command::new("rustc").args(arguments).current_dir(workspace))
-    };
-    let sysroot = PathBuf::from(rustc(&["--print", "sysroot"])?.trim());
-    if !sysroot.join("lib/rustlib").join(TARGET).is_dir() {
-        let mut rustup = Command::new("rustup");
-        shell::run(
-            rustup
-                .args(["target", "add", TARGET])
-                .current_dir(workspace),
-        )?;
-    }
-    let version = rustc(&["-vV"])?;
-    let mut lines = version.lines();
-    let commit = lines.find_map(|line| line.strip_prefix("commit-hash: "));
-    let commit = commit.context("rustc does not say its commit")?;
-    let home = env::var_os("CARGO_HOME").map(PathBuf::from);
-    let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
-    let flags = format!(
-        "--remap-path-prefix={}=/cargo\u{1f}--remap-path-prefix={}=/rustc/{commit}",
-        home.context("set CARGO_HOME")?.display(),
-        sysroot.join("lib/rustlib/src/rust").display()
-    );
-    let folder = workspace.join("target");
-    let mut cargo = shell::cargo(workspace);
-    cargo.args(["build", "--locked", "--package", "aureole-verify-wasm"]);
-    cargo.args(["--profile", "verifier", "--target", TARGET, "--target-dir"]);
+    let mut cargo = wasm::cargo(workspace, TARGET, "verifier", &[])?;
     cargo.env("RUSTC_WRAPPER", workspace.join(WITHOUT_THREADS));
-    shell::run(cargo.arg(&folder).env("CARGO_ENCODED_RUSTFLAGS", flags))?;
-    let module = folder
-        .join(TARGET)
-        .join("verifier/aureole-verify-wasm.wasm");
-    let lowered = tempfile::NamedTempFile::new()?;
-    fs::copy(&module, &lowered).with_context(|| format!("could not copy {}", module.display()))?;
-    // With the workspace's features, the tests have built this program already.
-    let mut cargo = shell::cargo(workspace);
-    cargo.args(["build", "--workspace", "--bin=aureole-build"]);
-    shell::run(cargo.arg("--target-dir").arg(&folder))?;
-    let mut lower = Command::new(folder.join("debug/aureole-build"));
-    shell::run(lower.arg("lower").arg(lowered.path()))?;
-    Ok(fs::read(&lowered)?)
+    shell::run(cargo.args(["--package", "aureole-verify-wasm"]))?;
+    wasm::lowered(
+        workspace,
+        &format!("{TARGET}/verifier/aureole-verify-wasm.wasm"),
+    )
 }
 
 fn pack(module: &[u8]) -> anyhow::Result<Vec<u8>> {

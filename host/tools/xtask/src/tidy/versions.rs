@@ -10,7 +10,7 @@ const RELEASED: [&str; 1] = ["0.1.0"];
 const OTHERS: [&str; 2] = ["host/prove/patch/", "host/cluster/coordinator/log-engines/"];
 
 /// The files other than cargo's that name the version, and the text before it.
-const PLACES: [(&str, &str); 8] = [
+const PLACES: [(&str, &str); 9] = [
     ("deployments/helm/aureole/Chart.yaml", "\nversion: "),
     ("deployments/helm/aureole/Chart.yaml", "\nappVersion: "),
     ("deployments/kubernetes/dev/kustomization.yaml", "newTag: "),
@@ -21,6 +21,7 @@ const PLACES: [(&str, &str); 8] = [
     ),
     ("host/client/python/pyproject.toml", "\nversion = \""),
     ("host/client/typescript/package.json", "\"version\": \""),
+    ("host/prove/page/web/package.json", "\"version\": \""),
     ("host/verify/page/web/package.json", "\"version\": \""),
 ];
 

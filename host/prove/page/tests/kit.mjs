@@ -1,0 +1,52 @@
+// What these scripts share. `tests/src/device.rs` runs each in a folder that has the installed package.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { readFile, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { createRequire } from "node:module";
+import { extname } from "node:path";
+
+export const { AUREOLE, BROWSER, CHECKOUT, TOOLS } = process.env;
+
+export const digestOf = (file) => createHash("sha256").update(readFileSync(file)).digest("hex");
+export const bundled = (name) => `${CHECKOUT}/plugins/bundled/${name}.wasm`;
+export const example = (name) =>
+  readFileSync(`${CHECKOUT}/plugins/${name === "member-evm" ? "member/src/example-evm" : `${name}/src/example`}.json`, "utf8");
+
+export const aureole = (...words) => JSON.parse(execFileSync(AUREOLE, [...words, "--output", "json"], { stdio: "pipe" }));
+export const tool = (name, ...words) => execFileSync(`${TOOLS}/node_modules/.bin/${name}`, words, { stdio: "pipe" });
+
+/** The native program must accept a file under this key. */
+export function assertValid(file, key) {
+  writeFileSync("proof.json", file);
+  assert.equal(aureole("verify", "proof.json", "--key", key).valid, true);
+}
+
+export const ISOLATED = { "cross-origin-opener-policy": "same-origin", "cross-origin-embedder-policy": "require-corp" };
+const TYPES = { ".js": "text/javascript", ".mjs": "text/javascript", ".html": "text/html", ".wasm": "application/wasm" };
+
+/** Serves a folder on loopback, and notes each request. */
+export async function serve(folder, headers = {}) {
+  const requests = [];
+  const server = createServer(({ url }, response) => {
+    const path = new URL(url, "file:").pathname;
+    requests.push(path);
+    const type = TYPES[extname(path)] ?? "application/octet-stream";
+    const all = { ...headers, "content-type": type, "cache-control": "no-store", "access-control-allow-origin": "*" };
+    readFile(folder + path, (error, body) => response.writeHead(error ? 404 : 200, all).end(body));
+  });
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return { url: `http://127.0.0.1:${server.address().port}`, requests };
+}
+
+/** Starts Chromium with a new profile. */
+export async function chromium(...flags) {
+  const args = ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", ...flags];
+  const options = { executablePath: BROWSER, args, ignoreDefaultArgs: ["--disable-extensions"] };
+  const browser = await createRequire(`${TOOLS}/package.json`)("playwright-core").chromium.launchPersistentContext("", options);
+  browser.setDefaultTimeout(300_000);
+  return browser;
+}

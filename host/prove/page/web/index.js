@@ -1,0 +1,119 @@
+// @ts-check
+// Proves with an Aureole plugin in a browser or in Node. types.d.ts describes the interface.
+
+import { bytesOf, own } from "./files.js";
+import { Circuit } from "./prover.js";
+import { AureoleError } from "./session.js";
+
+/** @import { Bytes } from "./files.js" */
+/** @import { CallOptions, Json, Needed, Options, Prover, PublicInput, Source } from "./types.js" */
+
+export { AureoleError };
+
+const OPTIONS = ["digest", "params", "setup", "signal", "onProgress", "threads", "pluginTimeoutMs", "pluginMemoryMiB", "workerUrl"];
+
+/** @type {Record<string, () => URL>} The proving module of each field, and the parameters that the package has. */
+const FILES = {
+  "pallas-base": () => new URL("./pasta.bin", import.meta.url),
+  "bn254-scalar": () => new URL("./evm.bin", import.meta.url),
+  "pasta-9": () => new URL("./pasta-9.params", import.meta.url),
+  "pasta-10": () => new URL("./pasta-10.params", import.meta.url),
+  "pasta-11": () => new URL("./pasta-11.params", import.meta.url),
+  "hermez-8": () => new URL("./hermez-8.params", import.meta.url),
+};
+
+/**
+ * @param {Source} component
+ * @param {Options} options
+ * @returns {Promise<Prover>}
+ */
+export async function load(component, options) {
+  const digest = /^(?:sha256:)?([0-9a-f]{64})$/i.exec(String(options?.digest).trim())?.[1].toLowerCase();
+  if (!digest) throw new TypeError("`digest` must be the component's SHA-256 in 64 hex digits, which `aureole plugin build` prints");
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown) throw new TypeError(`unknown option \`${unknown}\`: use ${OPTIONS.join(", ")}`);
+  // A prover that starts again after a cancelled proof loads neither a second time.
+  /** @type {{ component?: Promise<Bytes>, setup?: Promise<Bytes> }} */
+  const files = {};
+  const circuit = new Circuit({
+    component: (signal) => (files.component ??= bytesOf(component, signal)),
+    setup: (needed, signal) => (files.setup ??= setupFor(needed, options.setup, signal)),
+    module: moduleFor,
+    digest,
+    params: options.params === undefined ? undefined : textOf(options.params),
+    limits: options,
+  });
+  const facts = await circuit.inTurn(options, async (running) => {
+    const { name, version, input_schema: inputSchema } = await running.described();
+    return { name, version, inputSchema, ...(await running.keyed()) };
+  });
+  /** @type {<T>(verb: string, input: Json, options?: CallOptions) => Promise<T>} */
+  const call = async (verb, input, callOptions = {}) => {
+    const json = textOf(input);
+    return circuit.inTurn(callOptions, async (running) => {
+      await running.keyed();
+      running.onStage("witness");
+      return running.call(verb, json);
+    });
+  };
+  return {
+    ...facts,
+    prove: (input, callOptions) => call("file", input, callOptions),
+    check: (input, callOptions) => call("check", input, callOptions),
+    calldata: (file) =>
+      circuit.inTurn({}, async (running) => {
+        /** @type {{ key_digest: string, proof: string, public_inputs: PublicInput[] }} */
+        const { key_digest, proof, public_inputs } = JSON.parse(file);
+        if (key_digest !== (await running.keyed()).keyDigest) throw new TypeError("this proof file is of another circuit");
+        if ((await running.described()).backend !== "halo2-kzg") {
+          throw new AureoleError({ code: "circuit.no_contract", message: "only a circuit over BN254 with the Keccak transcript has a contract" });
+        }
+        const bytes = Uint8Array.from(atob(proof), (byte) => byte.charCodeAt(0));
+        return running.call("calldata", bytes, ...public_inputs.flatMap((it) => it.values));
+      }),
+    close: () => circuit.close(),
+  };
+}
+
+/** @param {string} field */
+function moduleFor(field) {
+  if (field in FILES) return own(field, FILES[field]);
+  throw new AureoleError({ code: "circuit.backend", message: 'this plugin is for Midnight: import "aureole-prove/midnight"' });
+}
+
+/**
+ * @param {Needed} needed
+ * @param {Options["setup"]} setup
+ * @param {AbortSignal} signal
+ */
+async function setupFor(needed, setup, signal) {
+  const { k, ceremony } = needed;
+  const name = ceremony === "hermez" ? `hermez-${Math.max(k, 8)}` : `${ceremony ?? "pasta"}-${k}`;
+  if (name in FILES) return own(name, FILES[name]);
+  if (setup) return bytesOf(typeof setup === "function" ? await setup(needed) : setup, signal);
+  // The module computes the parameters over Pasta.
+  if (!ceremony) return new Uint8Array();
+  const message = `the circuit needs the parameters of the ceremony ${ceremony} for 2^${k} rows: pass their file as \`setup\``;
+  throw new AureoleError({ code: "ceremony.missing", message });
+}
+
+/**
+ * JSON text for the module to read. A bigint is written as the TypeScript client writes it for a node.
+ * @param {Json} json
+ */
+function textOf(json) {
+  if (typeof json === "string") return json;
+  if (json instanceof Uint8Array || json instanceof ArrayBuffer) return new Uint8Array(json).slice();
+  // `stringify` cannot write all integers of 64 bits, so they pass it as strings with this mark.
+  const mark = crypto.getRandomValues(new Uint32Array(4)).join("_");
+  const text = JSON.stringify(json ?? null, (name, value) => {
+    if (typeof value === "number" && !(Math.abs(value) <= Number.MAX_SAFE_INTEGER)) {
+      throw new AureoleError({ code: "json.number", message: `the number at \`${name}\` is not exact: pass a bigint or a string` });
+    }
+    if (typeof value !== "bigint") return value;
+    if (value >= -(2n ** 63n) && value < 2n ** 64n) return `${mark}:${value}`;
+    // 64 decimal digits could be mistaken for hexadecimal ones.
+    return /^\d{64}$/.test(`${value}`) ? `0x${value.toString(16)}` : `${value}`;
+  });
+  return text.replace(new RegExp(`"${mark}:(-?\\d+)"`, "g"), "$1");
+}

@@ -1,0 +1,89 @@
+//! `cargo xtask prover`: builds the modules of the prover for browsers and Node, and compresses each with zlib.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use aureole_servers::Need;
+
+use crate::{shell, tools, wasm};
+
+pub(crate) const TARGET: &str = "wasm32-wasip1-threads";
+
+/// The npm package.
+pub(crate) const FOLDER: &str = "host/prove/page/web";
+
+/// Makes cargo build the modules, which no other build can link.
+pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/modules";
+
+const RUSTFLAGS: [&str; 3] = [
+    // `worker.js` makes each module's memory with this maximum.
+    "-Clink-arg=--max-memory=2147483648",
+    // Otherwise each index of a function takes five bytes.
+    "-Clink-arg=--compress-relocations",
+    // V8 optimises the whole function around a hot loop, so large inlined functions delay the first proof.
+    "-Cllvm-args=-inline-max-stacksize=200",
+];
+
+/// Writes the modules, or with `check` only compares them.
+pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
+    tools::install(&[Need::Zig]);
+    shell::step("building the prover as WebAssembly");
+    let mut cargo = wasm::cargo(workspace, TARGET, "prover", &RUSTFLAGS)?;
+    cargo.env("RUSTC_WRAPPER", workspace.join("host/prove/wasm/rustc.sh"));
+    // Midnight's curve is written in C. Zig has a pinned clang, so every machine gets the same bytes.
+    cargo.env("ZIG_PYTHON", Need::Zig.require()?);
+    cargo.env(
+        format!("CC_{TARGET}"),
+        workspace.join("host/prove/wasm/clang.sh"),
+    );
+    cargo.env(
+        format!("AR_{TARGET}"),
+        format!("{} -m ziglang ar", Need::Zig.require()?.display()),
+    );
+    shell::run(cargo.args(["--keep-going", "--package=aureole-prove-wasm", MODULES]))?;
+    let check = check.then_some("prover");
+    for name in ["sandbox", "pasta", "evm", "midnight"] {
+        let module = wasm::lowered(workspace, &format!("{TARGET}/prover/{name}.wasm"))?;
+        let packed = pack(workspace, &module)?;
+        wasm::commit(workspace, &format!("{FOLDER}/{name}.bin"), &packed, check)?;
+    }
+    // An npm package cannot have links. git stores the two equal files once.
+    let zkir = fs::read(workspace.join(crate::binaries::ZKIR_FILE))?;
+    wasm::commit(workspace, &format!("{FOLDER}/zkir.wasm"), &zkir, check)
+}
+
+/// Shrinks a module with Binaryen, and compresses it with Zopfli. Each saves a twentieth of the download.
+fn pack(workspace: &Path, module: &[u8]) -> anyhow::Result<Vec<u8>> {
+    const FEATURES: &str = "bulk-memory extended-const multivalue nontrapping-float-to-int reference-types simd threads";
+    const COMPRESS: &str = "import pathlib, sys, zopfli.zlib; file = pathlib.Path(sys.argv[1]); \
+                            file.write_bytes(zopfli.zlib.compress(file.read_bytes(), numiterations=5))";
+    let [binaryen, zopfli] =
+        ["binaryen", "zopfli"].map(|it| workspace.join("target/tools").join(it));
+    tools::npm(&binaryen, &["binaryen@132.0.0"])?;
+    tools::pip(&zopfli, &["zopfli==0.4.3"])?;
+    let file = tempfile::NamedTempFile::new()?.into_temp_path();
+    fs::write(&file, module)?;
+    let mut shrink = Command::new(binaryen.join("node_modules/.bin/wasm-opt"));
+    shrink.args(FEATURES.split(' ').map(|it| format!("--enable-{it}")));
+    shrink.args([
+        "-Oz",
+        "--one-caller-inline-max-function-size=30",
+        "--output",
+    ]);
+    shell::run(shrink.args([&file, &file]))?;
+    shell::run(
+        Command::new(zopfli.join("bin/python"))
+            .args(["-c", COMPRESS])
+            .arg(&file),
+    )?;
+    Ok(fs::read(&file)?)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_committed_modules_are_those_that_the_sources_give() -> anyhow::Result<()> {
+        super::run(&crate::workspace()?, true)
+    }
+}

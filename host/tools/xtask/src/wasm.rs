@@ -1,0 +1,90 @@
+//! What the builds of the committed modules for browsers share.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+use anyhow::{Context as _, ensure};
+
+use crate::shell;
+
+/// A `cargo build` whose output has no path of this machine in it. It installs the target if that is missing.
+pub(crate) fn cargo(
+    workspace: &Path,
+    target: &str,
+    profile: &str,
+    rustflags: &[&str],
+) -> anyhow::Result<Command> {
+    let rustc = |arguments: &[&str]| {
+        shell::output(Command::new("rustc").args(arguments).current_dir(workspace))
+    };
+    let sysroot = PathBuf::from(rustc(&["--print", "sysroot"])?.trim());
+    if !sysroot.join("lib/rustlib").join(target).is_dir() {
+        let mut rustup = Command::new("rustup");
+        shell::run(
+            rustup
+                .args(["target", "add", target])
+                .current_dir(workspace),
+        )?;
+    }
+    let version = rustc(&["-vV"])?;
+    let mut lines = version.lines();
+    let commit = lines.find_map(|line| line.strip_prefix("commit-hash: "));
+    let commit = commit.context("rustc does not say its commit")?;
+    let home = env::var_os("CARGO_HOME").map(PathBuf::from);
+    let home = home.or_else(|| Some(env::home_dir()?.join(".cargo")));
+    let flags = format!(
+        "--remap-path-prefix={}=/cargo\u{1f}--remap-path-prefix={}=/rustc/{commit}",
+        home.context("set CARGO_HOME")?.display(),
+        sysroot.join("lib/rustlib/src/rust").display()
+    );
+    let mut cargo = shell::cargo(workspace);
+    cargo.args([
+        "build",
+        "--locked",
+        "--profile",
+        profile,
+        "--target",
+        target,
+    ]);
+    cargo.arg("--target-dir").arg(workspace.join("target"));
+    cargo.env(
+        "CARGO_ENCODED_RUSTFLAGS",
+        [&[&*flags], rustflags].concat().join("\u{1f}"),
+    );
+    Ok(cargo)
+}
+
+/// Reads a module below `target`, and inlines its 128-bit products.
+pub(crate) fn lowered(workspace: &Path, module: &str) -> anyhow::Result<Vec<u8>> {
+    let (folder, lowered) = (workspace.join("target"), tempfile::NamedTempFile::new()?);
+    fs::copy(folder.join(module), &lowered).with_context(|| format!("could not copy {module}"))?;
+    // With the workspace's features, the tests have built this program already.
+    let mut cargo = shell::cargo(workspace);
+    cargo.args(["build", "--workspace", "--bin=aureole-build"]);
+    shell::run(cargo.arg("--target-dir").arg(&folder))?;
+    let mut lower = Command::new(folder.join("debug/aureole-build"));
+    shell::run(lower.arg("lower").arg(lowered.path()))?;
+    Ok(fs::read(&lowered)?)
+}
+
+/// Writes a committed file. With `check`, it only compares the file, and names that command if it differs.
+pub(crate) fn commit(
+    workspace: &Path,
+    file: &str,
+    bytes: &[u8],
+    check: Option<&str>,
+) -> anyhow::Result<()> {
+    let path = workspace.join(file);
+    if let Some(command) = check {
+        let is_same = fs::read(&path).is_ok_and(|committed| committed == bytes);
+        ensure!(
+            is_same,
+            "{file} is out of date: run `cargo xtask {command}`"
+        );
+        return Ok(());
+    }
+    fs::write(&path, bytes).with_context(|| format!("could not write {file}"))?;
+    println!("{file}: {} bytes", bytes.len());
+    Ok(())
+}
