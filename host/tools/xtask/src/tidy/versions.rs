@@ -7,7 +7,7 @@ use std::path::Path;
 const RELEASED: [&str; 1] = ["0.1.0"];
 
 /// Crates below `host/` that are not ours to number: the patches have the versions of the crates that they replace.
-const OTHERS: [&str; 2] = ["host/prove/patch/", "host/cluster/coordinator/log-engines/"];
+const PATCHES: &str = "host/prove/patch/";
 
 /// The files other than cargo's that name the version, and the text before it.
 const PLACES: [(&str, &str); 9] = [
@@ -42,9 +42,7 @@ pub(super) fn check(workspace: &Path, files: &[String]) -> Vec<String> {
         )];
     }
     let crates = files.iter().filter(|file| {
-        file.starts_with("host/")
-            && file.ends_with("/Cargo.toml")
-            && !OTHERS.iter().any(|folder| file.starts_with(folder))
+        file.starts_with("host/") && file.ends_with("/Cargo.toml") && !file.starts_with(PATCHES)
     });
     let places = crates.map(|file| (file.as_str(), PROGRAM.1)).chain(PLACES);
     places
