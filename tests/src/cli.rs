@@ -55,6 +55,8 @@ where
         .current_dir(folder)
         .env("AUREOLE_PARAMS_DIR", params)
         .env("AUREOLE_KEY", KEY)
+        // No test may use the developer's credentials for registries.
+        .env("DOCKER_CONFIG", folder)
         .env_remove("AUREOLE_URL")
         .stdin(Stdio::null());
     if let Some(url) = url {

@@ -21,7 +21,7 @@ mod task;
 mod webhook;
 
 pub(crate) use admin::{Admin, Key, KeyRole, Limit, QuotaChanges, Quotas, Tenant};
-pub(crate) use cluster::{Cluster, CoordinatorAccess, JoinToken, Role, Serve};
+pub(crate) use cluster::{Cluster, CoordinatorAccess, JoinToken, Role, Serve, duration};
 pub(crate) use plugin::Plugin;
 pub(crate) use receipts::{Receipts, VerifyingKey, Worker};
 pub(crate) use task::{List, Moment, Order, Submit, Task};
@@ -89,6 +89,7 @@ pub(crate) enum Command {
     /// Create a cluster, show its state, and change its members
     #[command(subcommand)]
     Cluster(Cluster),
+    Apply(crate::commands::apply::Apply),
     /// Write, check and publish plugins; list, show and retire the plugins of a node
     #[command(subcommand)]
     Plugin(Plugin),
@@ -358,7 +359,7 @@ pub(crate) enum Deadline {
 
 /// Reads a deadline.
 fn deadline(text: &str) -> Result<Deadline, String> {
-    match (text.parse(), cluster::duration(text)) {
+    match (text.parse(), duration(text)) {
         (Ok(instant), _) => Ok(Deadline::At(instant)),
         (_, Ok(from_now)) => Ok(Deadline::In(from_now)),
         (Err(_), Err(_)) => Err(
@@ -416,7 +417,7 @@ pub(crate) struct Top {
     #[arg(long)]
     pub(crate) json: bool,
     /// Time between two updates, such as 2s or 1m
-    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = cluster::duration)]
+    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = duration)]
     pub(crate) every: Duration,
 }
 

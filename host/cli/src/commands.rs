@@ -1,6 +1,7 @@
 //! The commands, one file for each group.
 
 mod admin;
+pub(crate) mod apply;
 pub(crate) mod circuit;
 mod cluster;
 mod dev;
@@ -85,6 +86,7 @@ pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         Command::Serve(options) => return serve::run(&context, options).await,
         Command::Migrate(options) => migrate::run(&context, &options).await?,
         Command::Cluster(verb) => cluster::run(&context, verb).await?,
+        Command::Apply(options) => return apply::run(&context, options).await,
         Command::Plugin(verb) => return plugin::run(&context, verb).await,
         Command::Circuit(verb) => return circuit::run(&context, verb).await,
         #[cfg(feature = "evm")]

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use clap::Parser as _;
 
 mod arguments;
+mod artifact;
 mod bundle;
 mod commands;
 mod files;

@@ -1,4 +1,4 @@
-//! Private PostgreSQL, Redis, MinIO and Prometheus servers for tests: real ones, on free loopback ports, in temporary
+//! Private PostgreSQL, Redis, MinIO, OCI and Prometheus servers for tests: real ones, on free loopback ports, in temporary
 //! folders, that can be killed and started again. And an EVM, which runs contracts. [`Need`] lists what a
 //! machine must have for tests.
 //!
@@ -12,6 +12,7 @@ mod needs;
 mod postgres;
 mod prometheus;
 mod redis;
+mod registry;
 
 pub use child::free_port;
 pub use evm::{Call, Deployed, Solidity};
@@ -21,3 +22,4 @@ pub use needs::Need;
 pub use postgres::Postgres;
 pub use prometheus::{Prometheus, promtool};
 pub use redis::Redis;
+pub use registry::Registry;

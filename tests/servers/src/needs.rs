@@ -26,6 +26,8 @@ pub enum Need {
     Redis,
     /// The MinIO server, and curl to sign requests to it.
     Minio,
+    /// The OCI registry `docker-registry`, and the client `oras`.
+    Registry,
     /// Prometheus and `promtool`.
     Prometheus,
     /// Node.js 20 or later, and npm.
@@ -54,10 +56,11 @@ pub enum Need {
 
 impl Need {
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Postgres,
         Self::Redis,
         Self::Minio,
+        Self::Registry,
         Self::Prometheus,
         Self::Node,
         Self::Python,
@@ -78,6 +81,7 @@ impl Need {
             Self::Postgres => "PostgreSQL",
             Self::Redis => "Redis",
             Self::Minio => "MinIO with curl",
+            Self::Registry => "docker-registry with oras",
             Self::Prometheus => "Prometheus",
             Self::Node => "Node.js 20 with npm",
             Self::Python => "Python with venv",
@@ -99,6 +103,7 @@ impl Need {
             Self::Postgres => Some("postgresql"),
             Self::Redis => Some("redis-server"),
             Self::Minio => Some("curl"),
+            Self::Registry => Some("docker-registry"),
             Self::Prometheus => Some("prometheus"),
             Self::Node | Self::Foundry => Some("npm"),
             Self::Python | Self::Schemathesis | Self::Zig => Some("python3-venv"),
@@ -121,7 +126,9 @@ impl Need {
             Self::Namespaces | Self::Mount | Self::Container => {
                 "sudo --preserve-env env PATH=\"$PATH\" cargo xtask test".to_owned()
             }
-            Self::Minio => format!("{install}; install micromamba; cargo xtask test"),
+            Self::Minio | Self::Registry => {
+                format!("{install}; install micromamba; cargo xtask test")
+            }
             Self::Browser => format!("{install} npm && cargo xtask test"),
             Self::Schemathesis | Self::Zig | Self::Foundry => {
                 format!("{install} && cargo xtask test")
@@ -145,6 +152,7 @@ impl Need {
             Self::Postgres => newest_postgres().or_else(|| on_path("initdb")),
             Self::Redis => on_path("redis-server"),
             Self::Minio => on_path("minio").or_else(|| Some(self.folder().join("bin/minio"))),
+            Self::Registry => on_path("docker-registry"),
             Self::Prometheus => on_path("prometheus"),
             Self::Node => on_path("node"),
             Self::Python => on_path("python3"),
@@ -177,6 +185,7 @@ impl Need {
         match self {
             Self::Postgres | Self::Redis | Self::OpenSsl | Self::Schemathesis => true,
             Self::Minio => on_path("curl").is_some(),
+            Self::Registry => self.folder().join("bin/oras").is_file(),
             Self::Prometheus => program.with_file_name("promtool").is_file(),
             Self::Node => {
                 let is_recent = "process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)";

@@ -9,6 +9,7 @@
 )]
 
 mod accumulator;
+mod apply;
 mod backup;
 mod batches;
 mod bill;
@@ -34,6 +35,7 @@ mod grpc;
 mod keys;
 mod meaning;
 mod metrics;
+mod oci;
 mod openapi;
 mod privacy;
 mod proof_file;

@@ -174,7 +174,7 @@ pub(crate) enum JoinToken {
 }
 
 /// Reads a duration.
-pub(super) fn duration(text: &str) -> Result<Duration, String> {
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
     let unit = |unit: char| match unit {
         's' => Some(1),
         'm' => Some(60),

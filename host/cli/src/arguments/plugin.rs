@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::{ArgGroup, Subcommand};
 
 use crate::commands::plugin::{
-    build, check, encode, fuzz, inspect, key, layout, new, prove, publish, test,
+    build, check, encode, fuzz, inspect, key, layout, new, prove, publish, sign, test,
 };
 
 #[derive(Debug, Subcommand)]
@@ -22,11 +22,13 @@ pub(crate) enum Plugin {
     Layout(layout::Layout),
     Fuzz(fuzz::Fuzz),
     Publish(publish::Publish),
+    Sign(sign::Sign),
     #[command(subcommand)]
     Key(key::Key),
     /// Upload a component and wait for its inspection
     Upload {
-        /// WASM component
+        /// WASM component: a file, an HTTPS URL, or `oci://REGISTRY/REPOSITORY:TAG`. The signature beside the file or
+        /// in the registry is sent too
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
     },

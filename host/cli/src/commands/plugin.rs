@@ -14,6 +14,7 @@ pub(crate) mod prove;
 pub(crate) mod publish;
 mod registry;
 mod sdk;
+pub(crate) mod sign;
 pub(crate) mod source;
 pub(crate) mod test;
 
@@ -37,6 +38,7 @@ pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitC
         Plugin::Layout(options) => layout::run(context, &options).await?,
         Plugin::Fuzz(options) => return fuzz::run(context, &options).await,
         Plugin::Publish(options) => publish::run(context, &options).await?,
+        Plugin::Sign(options) => sign::run(context, &options)?,
         Plugin::Key(verb) => key::run(context, &verb)?,
         Plugin::Upload { files } => registry::upload(context, &files).await?,
         Plugin::List => registry::list(context).await?,

@@ -37,6 +37,9 @@ const ZIG: [&str; 1] = ["ziglang==0.17.1"];
 /// Debian has no MinIO.
 const MINIO: [&str; 1] = ["minio-server=2025.01.20.14.49.07"];
 
+/// Debian 12 has no oras.
+const ORAS: [&str; 1] = ["oras=1.2.3"];
+
 /// Says which of these it will install, and installs them. A failure is shown and stops nothing:
 /// the tests that need the tool are skipped.
 pub(crate) fn install(needs: &[Need]) {
@@ -69,6 +72,7 @@ fn own_packages(need: Need) -> &'static [&'static str] {
         Need::Schemathesis => &SCHEMATHESIS,
         Need::Zig => &ZIG,
         Need::Minio => &MINIO,
+        Need::Registry => &ORAS,
         Need::Foundry => &FOUNDRY,
         _ => &[],
     }
@@ -80,7 +84,9 @@ fn lacks_package(need: Need) -> bool {
         Need::Minio => Command::new("curl").arg("--version").output().is_err(),
         Need::Foundry => Need::Node.require().is_err(),
         Need::Schemathesis | Need::Zig => Need::Python.require().is_err(),
-        Need::Browser | Need::Namespaces | Need::Container => need.program().is_none(),
+        Need::Browser | Need::Namespaces | Need::Container | Need::Registry => {
+            need.program().is_none()
+        }
         _ => need.require().is_err(),
     }
 }
@@ -92,7 +98,7 @@ fn install_one(need: Need) -> anyhow::Result<()> {
     match need {
         Need::Browser | Need::Foundry => npm(&need.folder(), own_packages(need)),
         Need::Schemathesis | Need::Zig => pip(&need.folder(), own_packages(need)),
-        Need::Minio => conda(&need.folder(), own_packages(need)),
+        Need::Minio | Need::Registry => conda(&need.folder(), own_packages(need)),
         _ => Ok(()),
     }
 }

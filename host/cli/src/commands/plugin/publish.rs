@@ -9,12 +9,13 @@ use clap::Args;
 use super::check::{Findings, steps};
 use super::source::Source;
 use super::{key, registry};
+use crate::artifact::{Artifact, signature};
 use crate::commands::Context;
 use crate::host::Host;
 use crate::progress;
 use crate::workbench::Purpose;
 
-/// Build and check a plugin, then upload it to a node.
+/// Build and check a plugin, then upload it to a node or an OCI registry.
 ///
 /// Nothing is sent that the check refuses. With --key the component's digest is signed, and the
 /// node shows who published the plugin; a node may take plugins of trusted signers only.
@@ -22,13 +23,20 @@ use crate::workbench::Purpose;
 pub(crate) struct Publish {
     #[command(flatten)]
     source: Source,
-    /// Key to sign with, made by `aureole plugin key new`
+    /// Key to sign with, made by `aureole plugin key new` [default: send the signature beside FILE.wasm, if any]
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
+    /// Push to `oci://REGISTRY/REPOSITORY[:TAG]` in place of a node, with docker's credentials. The default tag is
+    /// the plugin's version
+    #[cfg(feature = "oci")]
+    #[arg(long, value_name = "ADDRESS")]
+    to: Option<String>,
 }
 
 /// Publishes.
 pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<()> {
+    #[cfg(feature = "oci")]
+    let to = options.to.as_deref().map(str::parse).transpose()?;
     let bytes = options.source.component()?;
     // The node says itself which k it takes.
     let host = Host::open(bytes.clone(), K_MAX, Purpose::Trial).await?;
@@ -41,8 +49,32 @@ pub(super) async fn run(context: &Context, options: &Publish) -> anyhow::Result<
     };
     let signature = match &options.key {
         Some(file) => Some(key::sign(file, host.component().as_bytes())?),
-        None => None,
+        None => signature::beside(&options.source.path)?,
     };
+    let digest = aureole_ledger::Digest::of(&bytes);
+    signature
+        .iter()
+        .try_for_each(|it| signature::check(it, &digest))?;
+    let artifact = Artifact {
+        component: bytes,
+        signature,
+    };
+    #[cfg(feature = "oci")]
+    if let Some(to) = to {
+        use crate::{artifact::oci, print};
+        let (name, version) = (&description.name, &description.version);
+        let pushed = oci::push(to, artifact, name, version).await;
+        let source = pushed.map_err(|error| error.context("could not push the plugin"))?;
+        let document = serde_json::json!({"name": name, "version": version, "source": source, "digest": digest});
+        return print::result(context.output, &document, |_| {
+            print::remark(format_args!(
+                "pushed {name}@{version}; `aureole apply` installs it with this entry"
+            ));
+            print::line(format_args!(
+                "[[plugin]]\nsource = \"{source}\"\nsha256 = \"{digest}\""
+            ));
+        });
+    }
     let name = format!("{}@{}", description.name, description.version);
-    registry::send(context, bytes, &name, signature).await
+    registry::send(context, artifact, &name).await
 }

@@ -1,12 +1,13 @@
 //! A node's plugins: upload, list, show, share, retire.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
-use aureole_client::rest::{ComponentSignature, PluginState, Sharing};
+use anyhow::bail;
+use aureole_client::rest::{PluginState, Sharing};
 
 use crate::arguments::Output;
+use crate::artifact::{Artifact, Location};
 use crate::commands::Context;
 use crate::{print, progress};
 
@@ -17,7 +18,10 @@ const INSPECTION_WAIT: Duration = Duration::from_secs(50);
 /// Uploads components, each with its inspection.
 pub(super) async fn upload(context: &Context, files: &[PathBuf]) -> anyhow::Result<()> {
     for file in files {
-        upload_file(context, file).await?;
+        let location = Location::try_from(file.clone())?;
+        let name = location.to_string();
+        let name = print::foreign(name.rsplit('/').next().unwrap_or_default());
+        send(context, location.artifact().await?, &name).await?;
     }
     Ok(())
 }
@@ -57,23 +61,14 @@ pub(super) async fn retire(context: &Context, plugin: &str) -> anyhow::Result<()
     })
 }
 
-async fn upload_file(context: &Context, file: &Path) -> anyhow::Result<()> {
-    let component =
-        std::fs::read(file).with_context(|| format!("could not read {}", file.display()))?;
-    let name = file
-        .file_name()
-        .unwrap_or(file.as_os_str())
-        .to_string_lossy()
-        .into_owned();
-    send(context, component, &name, None).await
-}
-
 /// Sends a component, signed or not, and waits for its inspection.
 pub(super) async fn send(
     context: &Context,
-    component: Vec<u8>,
+    Artifact {
+        component,
+        signature,
+    }: Artifact,
     name: &str,
-    signature: Option<ComponentSignature>,
 ) -> anyhow::Result<()> {
     let total = component.len() as u64;
     let bar = progress::bytes(context.output, total, &format!("uploading {name}"));

@@ -5,11 +5,12 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 29] = [
+const OWNERS: [(&str, &[&str]); 30] = [
     ("wasmtime", &["host/sandbox/runtime"]),
     (
         "wasmparser",
         &[
+            "host/cli",
             "host/sandbox/build",
             "host/sandbox/lower",
             "host/tools/features",
@@ -35,6 +36,7 @@ const OWNERS: [(&str, &[&str]); 29] = [
         "reqwest",
         &["host/client", "host/cluster/oidc", "host/cluster/store"],
     ),
+    ("oci-client", &["host/cli"]),
     ("jsonwebtoken", &["host/cluster/oidc"]),
     ("ratatui", &["host/cluster/top"]),
     ("prost", &["host/api"]),
