@@ -77,6 +77,8 @@ compose() {
     local command=(docker compose)
     docker compose version > /dev/null 2>&1 || { have docker-compose || return; command=(docker-compose); }
     check "compose/compose.yaml: config" "${command[@]}" -f compose/compose.yaml --profile '*' config --quiet
+    check "compose/apply.yaml: config" env AUREOLE_APPLY_DIR="$work" "${command[@]}" -f compose/compose.yaml \
+        -f compose/apply.yaml -f compose/apply-ceremonies.yaml config --quiet
     command+=(-f compose/compose.yaml -f compose/object-store.yaml)
     check "compose/object-store.yaml: names a missing variable" \
         sh -c 'AUREOLE_S3_URL="" "$@" config 2>&1 | grep "required variable AUREOLE_S3_"' - "${command[@]}"
@@ -237,6 +239,22 @@ helm_() {
     check "helm: a change of the configuration restarts the pods" \
         refused grep -qF "$(grep -m 1 checksum/config "$work/alone.yaml")" "$work/with-values.yaml"
     helm_store
+    helm_apply
+}
+
+# The job that runs `aureole apply`.
+helm_apply() {
+    local file=apply.file=$work/cluster.toml rendered=$work/with-values.yaml
+    printf '[[tenant]]\nname = "acme"\n' > "$work/cluster.toml"
+    compare "a file to apply" "--set-file $file"
+    check "helm: the job mounts no coordinator's volume" refused grep -q claimName "$rendered"
+    check "helm: only one policy opens the internet" test "$(grep -c 'cidr: 0.0.0.0/0' "$rendered")" -eq 1
+    printf '[[ceremony]]\nname = "hermez"\n' >> "$work/cluster.toml"
+    check "helm: a ceremony without apply.ceremonies is refused" refused helm template aureole helm/aureole --set-file "$file"
+    compare "a ceremony and a private registry" "--set-file $file --set apply.ceremonies=true,apply.registrySecret=pull \
+        --set apply.caConfigMap=ca,apply.plainHttp={registry.tools:5000},apply.ports={5000} \
+        --set apply.namespaces={tools},apply.networks={10.6.0.0/16}"
+    compare "the values of a release that had no job" "--set apply=null"
 }
 
 # The object store, in the chart and in kustomize's component.

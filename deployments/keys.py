@@ -84,7 +84,7 @@ def configurations(path: str) -> Iterator[tuple[str, str]]:
         yield path, text
         return
     for item in yaml.safe_load_all(text):
-        if item and item["kind"] == "ConfigMap":
+        if item and item["kind"] == "ConfigMap" and item["metadata"]["name"] != "aureole-apply":
             yield from item["data"].items()
 
 

@@ -22,7 +22,7 @@ if [ "${1:-}" != --inside ]; then
     for tool in kube{-apiserver,-controller-manager,-scheduler,-proxy,let,ctl} helm etcd coredns; do
         command -v "$tool" > /dev/null || missing "$tool" "install micromamba, and deploy-check gets it from conda-forge"
     done
-    for tool in containerd ctr runc iptables ip unshare curl jq openssl redis-server; do
+    for tool in containerd ctr runc iptables ip unshare curl jq openssl redis-server docker-registry; do
         command -v "$tool" > /dev/null || missing "$tool" "install it with the system's package manager"
     done
     AUREOLE_BIN=$(realpath -m "${AUREOLE_BIN:-$root/target/release/aureole}")
@@ -217,6 +217,23 @@ logs_json() {
         and all(.level and all(.[] | strings; test("^(Some\\(|None$)") | not))' log/pods
 }
 
+# Pushes a plugin to a registry on the node, and names it in the chart's values.
+declares() {
+    local registry=10.77.0.1:5000 run
+    echo "{version: 0.1, http: {addr: '$registry'}, storage: {inmemory: {}}}" > registry.yaml
+    docker-registry serve registry.yaml > log/registry 2>&1 &
+    await curl --silent --fail "http://$registry/v2/"
+    AUREOLE_PLAIN_HTTP=$registry "$AUREOLE_BIN" plugin publish "$root/plugins/bundled/range.wasm" \
+        --to "oci://$registry/range" > cluster.toml
+    deployments/kubernetes/secrets.sh D aureole D/admin/admin.key | kubectl apply --filename -
+    for run in '1 changed, 0 unchanged' '0 changed, 1 unchanged'; do
+        helm upgrade aureole deployments/helm/aureole --namespace aureole --reuse-values --timeout 10m \
+            --set-file apply.file=cluster.toml --set "apply.plainHttp={$registry}"
+        k logs job/aureole-apply | grep "$run"
+    done
+    "$AUREOLE_BIN" --url "$url" --key-file D/admin/admin.key prove range --example -o declared
+}
+
 mkdir answers bin proofs
 ln -s "$AUREOLE_RELEASED" bin/aureole
 ln -s "$root/deployments" deployments
@@ -235,4 +252,5 @@ step "every task of that client was proved" client_ends
 step "a task waits in a cluster without workers, and the next worker proves it" scales_to_zero
 step "all $(find proofs -type f | wc -l) proofs are served unchanged, and are valid" finds_proofs
 step "the new program passes the ten checks" serves
+step "the chart installs a plugin from a registry, and a second run changes nothing" declares
 step "every line of the pods' logs is JSON" logs_json

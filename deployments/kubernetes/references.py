@@ -287,6 +287,11 @@ def wrong(objects: list[Item]) -> Iterator[str]:
     yield from wrong_store_access(objects, pods)
     for name, pod in pods.items():
         yield from wrong_pod(name, pod, objects)
+    for job in (item for item in objects if item["kind"] == "Job"):
+        name = f"Job/{job['metadata']['name']}"
+        pods[name] = job["spec"]["template"]
+        yield from unconfined(name, pods[name])
+        yield from unresolved(name, pods[name], objects)
     for item in objects:
         yield from wrong_object(item, pods)
 

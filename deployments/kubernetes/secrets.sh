@@ -11,11 +11,13 @@
 # For existing servers, write their passwords into the two files, and the CA of PostgreSQL's certificate into
 # D/services/archive.ca.pem. Without Redis, omit `cache.password`. Without PostgreSQL and Redis, omit both.
 #
+# With the file of an API key as a third argument, it also prints the secret aureole-apply for the chart's job.
+#
 # The CA key, D/ca.key, is not in any secret. Store it safely, outside the cluster.
 set -euo pipefail
 
-if [ $# -ne 2 ]; then
-    echo "usage: $0 FOLDER NAMESPACE" >&2
+if [ $# -lt 2 ] || [ $# -gt 3 ]; then
+    echo "usage: $0 FOLDER NAMESPACE [API-KEY-FILE]" >&2
     exit 2
 fi
 dir=$1 namespace=$2
@@ -61,4 +63,8 @@ if [ ${#files[@]} -gt 0 ]; then
     secret aureole-services "${files[@]}"
 else
     echo "no $dir/services: the cluster gets no secret aureole-services, which PostgreSQL and Redis need" >&2
+fi
+if [ $# -eq 3 ]; then
+    echo "---"
+    secret aureole-apply "--from-file=key=$3"
 fi

@@ -53,6 +53,32 @@ config:
     # null uses the program's default.
     filter: null
 
+# Tenants, plugins and circuits that the cluster is to have. After each install, upgrade and rollback, a job runs
+# `aureole apply` with this file: see docs/operating/apply.md.
+apply:
+  # The file's text, here or with `--set-file apply.file=cluster.toml`. With null there is no job.
+  file: null
+  # A secret of the namespace with an API key in `key`. Only the job gets it.
+  keySecret: aureole-apply
+  # A secret of the type kubernetes.io/dockerconfigjson, for registries that need a password.
+  registrySecret: null
+  # A ConfigMap whose `ca.crt` replaces the public certificate authorities.
+  caConfigMap: null
+  # Registries without TLS, such as registry.registry:5000.
+  plainHttp: []
+  # The job may reach these ports on the public internet, and in these networks and namespaces.
+  ports: [443]
+  networks: []
+  namespaces: []
+  # Set it if the file has a [[ceremony]]. The job then runs on the machine of aureole-coordinator-0, and mounts the
+  # folder `params` of that pod's volume.
+  ceremonies: false
+  # The time for the whole job, with its wait for the cluster.
+  deadlineSeconds: 1800
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+    limits: {memory: 2Gi}
+
 # PostgreSQL, for the archive of finished tasks. The secret aureole-services holds the password in
 # archive.password and, if the server has a private CA, its certificate in archive.ca.pem.
 archive:

@@ -53,6 +53,9 @@ spec:
   ingress:
     - from:
         - podSelector: {matchLabels: {{ toJson .Values.gateway.clientLabels }}}
+        {{- if (.Values.apply).file }}
+        - podSelector: {matchLabels: {{ include "aureole.labels" "apply" }}}
+        {{- end }}
         {{- range .Values.gateway.clientNamespaces }}
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ . }}}}
         {{- end }}

@@ -23,7 +23,8 @@ const CONDA: [&str; 5] = [
 ];
 
 /// Debian's packages, each with a file that it brings.
-const DEBIAN: [(&str, &str); 8] = [
+const DEBIAN: [(&str, &str); 9] = [
+    ("/usr/bin/docker-registry", "docker-registry"),
     ("/usr/bin/containerd", "containerd"),
     ("/usr/lib/cni/bridge", "containernetworking-plugins"),
     ("/usr/sbin/iptables", "iptables"),

@@ -1,0 +1,7 @@
+# Give this file after apply.yaml if cluster.toml has a [[ceremony]]. The parameters are imported into the volume of
+# coordinator-1, and the cluster copies them from there.
+services:
+  apply:
+    command: [apply, /apply/cluster.toml, --wait, 10m, --params-dir, /var/lib/aureole/params]
+    depends_on: {coordinator-1: {condition: service_healthy}}
+    volumes: ["coordinator-1:/var/lib/aureole"]
