@@ -131,6 +131,8 @@ pub(crate) enum Reply {
     /// The request waits for [`Request::Resume`] with the second phase of the witness. Blobs: the challenges, 32
     /// bytes each.
     NeedSecondPhase,
+    /// A line that a plugin printed, before the final reply. Only a sandbox with `show_panics` sends it.
+    Printed { line: String },
     /// The plugin, the parameters, the circuit or the input is to blame.
     Refused(Problem),
     /// This process has too little memory for the circuit.

@@ -3,6 +3,7 @@
 //! After an interrupted call (an error or a dropped future), half a message may be on a pipe, so
 //! the process must not be used again. Dropping it kills it.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -19,7 +20,7 @@ use crate::child::Kind;
 use crate::error::{Error, Seen};
 use crate::frame::{self, Blobs, FrameError};
 use crate::limits::{EXIT_TIMEOUT, NICE_MOST, START_TIMEOUT, STDERR_TAIL_BYTES};
-use crate::message::{Reply, Request, Stage, Start, Usage};
+use crate::message::{Reply, Request, Role, Stage, Start, Usage};
 use crate::processor_time;
 
 /// How child processes are started: a program, and arguments before the child's kind.
@@ -215,6 +216,18 @@ impl Process {
                 (Reply::Params { k }, _) => on_reply(Progress::Params(k)),
                 (Reply::Usage(usage), _) => on_reply(Progress::Usage(usage)),
                 (Reply::Spent { micros }, _) => processor_time::add(micros),
+                (Reply::Printed { line }, _)
+                    if matches!(
+                        self.start.role,
+                        Role::Sandbox {
+                            show_panics: true,
+                            ..
+                        }
+                    ) =>
+                {
+                    // A closed standard error must not fail the proof.
+                    let _ = writeln!(std::io::stderr(), "plugin: {line}");
+                }
                 answer => return Ok(answer),
             }
         }

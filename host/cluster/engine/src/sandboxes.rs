@@ -70,8 +70,8 @@ pub struct SandboxesConfig {
     pub meters: WorkerMeters,
     /// Added to the children's niceness; compilations always get the maximum.
     pub nice: i32,
-    /// Whether panic messages of plugins are shown. They may contain parts of the input, so this is
-    /// only for the user who provided it, on their own machine. Default: false.
+    /// Whether panic messages of plugins are shown, and their printed lines go to standard error. Both may contain
+    /// parts of the input, so this is only for the user who provided it, on their own machine. Default: false.
     pub show_panics: bool,
 }
 

@@ -27,8 +27,10 @@ pub(super) struct Plugins {
     sandbox: Sandbox,
     /// `None` if the folder could not be opened: the node then sends the code.
     code: Option<CodeCache>,
-    /// Whether the message of a plugin's panic is shown for a call with an input.
+    /// Whether the message of a plugin's panic is shown for a call with an input, and its printed lines for any call.
     show_panics: bool,
+    /// The lines to show of the current request.
+    printed: Vec<String>,
     loaded: Recent<Loaded>,
 }
 
@@ -57,6 +59,7 @@ impl Plugins {
             sandbox,
             code,
             show_panics,
+            printed: Vec::new(),
             loaded: Recent::new(LOADED_PLUGINS_MAX, LOADED_PLUGINS_BYTES),
         })
     }
@@ -99,9 +102,9 @@ impl Plugins {
                 Ok(plain(Reply::Done))
             }
             Request::Describe { component } => {
+                let plugin = self.plugin(*component)?;
                 let call = self
-                    .plugin(*component)?
-                    .describe()
+                    .note_printed(plugin.describe())
                     .map_err(|error| failure(&error))?;
                 let (log, micros) = (log(&call, Privacy::Public), micros(call.duration));
                 Ok(plain(Reply::Described {
@@ -113,8 +116,8 @@ impl Plugins {
             Request::Circuit { component } => {
                 let [params] = take(blobs)?;
                 let plugin = self.plugin(*component)?;
-                let mut call = plugin
-                    .circuit(text(&params, "params")?)
+                let mut call = self
+                    .note_printed(plugin.circuit(text(&params, "params")?))
                     .map_err(|e| failure(&e))?;
                 super::ceremony::put(&mut call.value, named).map_err(Reply::Refused)?;
                 Ok(made(&call, call.value.encode(), Privacy::Public))
@@ -159,8 +162,7 @@ impl Plugins {
                 let result = text(&params, "params")
                     .and_then(|params| Ok((params, text(&input, "input")?)))
                     .and_then(|(params, input)| {
-                        plugin
-                            .witness_to(params, input, taker(place.clone()))
+                        self.note_printed(plugin.witness_to(params, input, taker(place.clone())))
                             .map_err(|error| self.private_failure(error))
                     });
                 drop(reserving);
@@ -196,13 +198,31 @@ impl Plugins {
     ) -> Result<(Reply, Blobs), Reply> {
         let challenges = challenges.as_chunks::<32>().0.iter().copied();
         let challenges: Vec<_> = challenges.map(FieldElement).collect();
+        let call = self.plugin(component)?.second_phase(
+            text(params, "params")?,
+            text(input, "input")?,
+            &challenges,
+        );
         let mut call = self
-            .plugin(component)?
-            .second_phase(text(params, "params")?, text(input, "input")?, &challenges)
+            .note_printed(call)
             .map_err(|error| self.private_failure(error))?;
         let reply = made(&call, call.value.encode(), Privacy::Private);
         wipe_witness(&mut call.value);
         Ok(reply)
+    }
+
+    /// Keeps what a call printed, if this is the machine of the user who made the call.
+    fn note_printed<T>(&mut self, call: Result<Call<T>, Failure>) -> Result<Call<T>, Failure> {
+        if self.show_panics {
+            let log = call.as_ref().map_or_else(|it| &it.log, |it| &it.log);
+            let printed = log
+                .lines
+                .iter()
+                .filter(|line| line.level == LogLevel::Debug);
+            self.printed
+                .extend(printed.map(|line| line.message.clone()));
+        }
+        call
     }
 
     /// The failure of a call that had an input.
@@ -215,8 +235,17 @@ impl Plugins {
 }
 
 impl Service for Plugins {
-    fn handle(&mut self, request: Request, blobs: Blobs, _: &mut Connection) -> (Reply, Blobs) {
-        self.answer(&request, blobs).unwrap_or_else(plain)
+    fn handle(
+        &mut self,
+        request: Request,
+        blobs: Blobs,
+        parent: &mut Connection,
+    ) -> (Reply, Blobs) {
+        let answer = self.answer(&request, blobs).unwrap_or_else(plain);
+        for line in self.printed.drain(..) {
+            parent.notify(&Reply::Printed { line });
+        }
+        answer
     }
 }
 
@@ -264,6 +293,7 @@ fn log<T>(call: &Call<T>, privacy: Privacy) -> Vec<String> {
             .log
             .lines
             .iter()
+            .filter(|line| line.level != LogLevel::Debug)
             .take(PLUGIN_LOG_LINES)
             .map(|line| line.message.clone())
             .collect(),
