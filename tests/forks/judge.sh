@@ -1,17 +1,23 @@
 #!/usr/bin/env bash
-# Makes circuit.rs a crate for each named fork, with that fork's default features, and the crate a plugin.
+# Makes circuit.rs or axiom.rs a crate for each named fork, with that fork's default features, and the crate a plugin.
 # Then the fork's own verifier judges the plugin's proof. It works in the current folder, with the `aureole` on the PATH.
 #
-#   judge.sh zcash-0.3 zcash-0.4 zakura-2.2
+#   judge.sh zcash-0.3 zcash-0.4 zakura-2.2 axiom-0.4.4
 #   judge.sh pse-0.3 pse-0.4    # from GitHub, or from the repository in PSE_GIT
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
 judge() (
-    version=${1#*-} features='' verifier=ipa
+    version=${1#*-} features='' verifier=ipa circuit=circuit
     case $1 in
     zcash-*) halo2="version = '$version'" ;;
     zakura-*) halo2="package = 'zakura-halo2-proofs', version = '~$version'" ;;
+    axiom-*)
+        halo2="package = 'halo2-axiom', version = '=$version'"
+        features="'dep:rand_chacha'" verifier=kzg circuit=axiom
+        # For the verifier: this fork is written for nightly Rust. A plugin's build never sees the variable.
+        export RUSTC_BOOTSTRAP=halo2_axiom
+        ;;
     pse-*)
         halo2="git = '${PSE_GIT:-https://github.com/privacy-scaling-explorations/halo2}', tag = 'v$version.0'"
         features="'pse'" verifier=kzg
@@ -21,7 +27,7 @@ judge() (
     esac
     mkdir -p "$1/theirs/src"
     cd "$1"
-    cp "$here/circuit.rs" theirs/src/lib.rs
+    cp "$here/$circuit.rs" theirs/src/lib.rs
     cp "$here/$verifier.rs" theirs/src/main.rs
     cp "$here"/../../{Cargo.lock,rust-toolchain.toml} theirs
     cat >theirs/Cargo.toml <<END
@@ -35,9 +41,8 @@ END
     theirs() { cargo run --quiet --manifest-path theirs/Cargo.toml "$@"; }
 
     aureole plugin new port --from theirs --sdk "$here/../.."
-    sed -i.old s/Transcript::Keccak/Transcript::Blake2b/ port/src/lib.rs
     echo '{}' >params.json
-    if [[ $1 == pse-0.3 ]]; then
+    if [[ $1 == pse-0.3 || $1 == axiom-* ]]; then
         export AUREOLE_PARAMS_DIR=$PWD/params
         theirs setup.srs
         ceremony=$(tail -c 128 setup.srs | sha256sum | cut -d' ' -f1)

@@ -1,4 +1,4 @@
-//! Verifies `proof/proof.bin` with PSE's own key and verifier. With an argument, it writes its parameters there instead.
+//! Verifies `proof/proof.bin` with the fork's own key and verifier. With an argument, it writes its parameters there instead.
 
 use halo2_proofs::halo2curves::bn256::{Bn256, Fr};
 use halo2_proofs::plonk::{keygen_vk, verify_proof};

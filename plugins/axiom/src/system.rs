@@ -13,7 +13,7 @@ use aureole_sdk::{ir, phases, wrapper};
 use halo2_axiom::halo2curves::bn256::Fr as AxiomFr;
 use halo2_axiom::plonk as axiom;
 
-#[cfg(feature = "pse")]
+#[allow(unused_imports, reason = "halo2-axiom has this getter from 0.5.2 on")]
 use crate::record::MinimumDegree as _;
 use crate::record::{column_of, simple_selectors};
 use crate::{foreign::is_foreign, from_axiom};

@@ -14,3 +14,12 @@ fn each_forks_own_key_and_verifier_accept_the_proof_of_its_plugin() -> anyhow::R
     );
     Ok(())
 }
+
+#[test]
+fn the_verifier_of_halo2_axiom_0_4_accepts_the_proof_of_its_plugin() -> anyhow::Result<()> {
+    let author = Author::new(None)?;
+    let mut judge = author.program(&checkout()?.join("tests/forks/judge.sh"))?;
+    let said = ran(judge.arg("axiom-0.4.4"))?.text()?;
+    assert!(said.contains("its own verifier accepts"), "{said}");
+    Ok(())
+}

@@ -17,4 +17,5 @@ mod publishing;
 mod refusals;
 mod released;
 mod stack;
+mod system;
 mod versions;

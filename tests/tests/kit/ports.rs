@@ -7,10 +7,10 @@ use std::path::Path;
 
 use crate::author::{Author, checkout, ran};
 
-const HALO2: &str = "halo2_proofs = { version = \"0.4\", default-features = false }\n";
+pub(crate) const HALO2: &str = "halo2_proofs = { version = \"0.4\", default-features = false }\n";
 
 /// Runs a command of words without spaces in a folder of the author's.
-fn run(author: &Author, folder: &str, command: &str) -> anyhow::Result<String> {
+pub(crate) fn run(author: &Author, folder: &str, command: &str) -> anyhow::Result<String> {
     let mut words = command.split(' ');
     let mut program = author.program(Path::new(words.next().unwrap_or_default()))?;
     ran(program.current_dir(author.path().join(folder)).args(words))?.text()
@@ -18,7 +18,7 @@ fn run(author: &Author, folder: &str, command: &str) -> anyhow::Result<String> {
 
 /// An author with the workspace `team`. Its crate `acme` has a circuit, and inherits its version. Cargo reads the
 /// crate before the SDK, because of its name.
-fn team(dependencies: &str) -> anyhow::Result<Author> {
+pub(crate) fn team(dependencies: &str) -> anyhow::Result<Author> {
     let author = Author::new(None)?;
     fs::create_dir_all(author.path().join("team/acme/src"))?;
     let workspace =
@@ -102,12 +102,12 @@ fn a_halo2_that_does_not_fit_is_refused_before_anything_is_compiled() -> anyhow:
     author.write("fork/src/lib.rs", "")?;
     author.write(
         "fork/Cargo.toml",
-        "[package]\nname = \"halo2-axiom\"\nversion = \"0.4.4\"\n",
+        "[package]\nname = \"halo2-axiom\"\nversion = \"0.3.0\"\n",
     )?;
     let refused = author.run(&["plugin", "new", "port", "--from", "team/acme"])?;
     let said = refused.stderr;
     assert!(
-        said.contains("halo2-axiom@0.4.4") && said.contains("halo2-axiom 0.5"),
+        said.contains("halo2-axiom@0.3.0") && said.contains("halo2-axiom 0.4 or 0.5"),
         "{said}"
     );
     assert!(!author.path().join("port").exists());

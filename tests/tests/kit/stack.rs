@@ -31,7 +31,9 @@ fn a_table_that_fits_a_native_stack_fits_the_plugins_and_an_overflow_names_the_s
     author.edit("circles/Cargo.toml", "stack-mib = 8", "stack-mib = 2")?;
     let said = prove("second")?.stderr;
     assert!(
-        said.contains("stack overflow") && said.contains("raise `stack-mib`"),
+        said.contains("plugin.stack_overflow")
+            && said.contains("2097152 bytes")
+            && said.contains("raise `stack-mib`"),
         "{said}"
     );
 

@@ -81,7 +81,7 @@ codes! {
         "Use less memory. The detail names the limit.";
     STACK_OVERFLOW = "plugin.stack_overflow", 422, "the plugin's stack overflowed",
         "A plugin's stack is limited.",
-        "Look for deep recursion.";
+        "Look for deep recursion. Keep large arrays in a `Vec`, or raise `stack-mib` in the plugin's Cargo.toml.";
     TABLE_LIMIT = "plugin.table_limit", 422, "the plugin's WebAssembly table grew too large",
         "The size of WebAssembly tables is limited.",
         "Use fewer table entries. The detail names the limit.";

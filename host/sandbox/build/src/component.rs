@@ -7,9 +7,9 @@ use sha2::{Digest as _, Sha256};
 use wit_component::ComponentEncoder;
 
 use crate::error::{Cause, Error};
-use crate::wide;
 use crate::workspace::Package;
 use crate::world::{name_world, names_world};
+use crate::{system, wide};
 
 /// A plugin as nodes take it.
 #[derive(Clone, Debug)]
@@ -26,7 +26,11 @@ pub struct Component {
 
 impl Component {
     /// Makes a component of the module that cargo built.
-    pub(crate) fn encode(package: &Package, module: &Path) -> Result<Self, Error> {
+    pub(crate) fn encode(
+        package: &Package,
+        module: &Path,
+        has_system: bool,
+    ) -> Result<Self, Error> {
         let module = fs::read(module).map_err(|source| Error::File {
             path: module.to_owned(),
             done: "read",
@@ -47,7 +51,7 @@ impl Component {
         Ok(Self {
             package: package.component(),
             version: package.version.clone(),
-            bytes: encode(&module).map_err(world)?,
+            bytes: encode(&module, has_system).map_err(world)?,
         })
     }
 
@@ -59,7 +63,7 @@ impl Component {
     /// [`Error::Module`] with the export or import that does not fit.
     pub fn from_module(name: &str, mut module: Vec<u8>) -> Result<Self, Error> {
         let bytes = name_world(&mut module)
-            .and_then(|()| encode(&module))
+            .and_then(|()| encode(&module, false))
             .map_err(|source| Error::Module {
                 module: name.to_owned(),
                 source,
@@ -106,10 +110,15 @@ impl Component {
     }
 }
 
-fn encode(module: &[u8]) -> Result<Vec<u8>, Cause> {
+fn encode(module: &[u8], has_system: bool) -> Result<Vec<u8>, Cause> {
+    // This comes first, because it knows a stack frame only as the compiler wrote it.
+    let mut module = wide::raise_wide_arithmetic(module)?;
+    if has_system {
+        module = system::link(&module)?;
+    }
     Ok(ComponentEncoder::default()
         .validate(true)
-        .module(&wide::raise_wide_arithmetic(module)?)?
+        .module(&module)?
         .encode()?)
 }
 
@@ -138,7 +147,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let module = folder.path().join("circles.wasm");
         fs::write(&module, b"\0asm\x01\0\0\0").unwrap();
-        let error = Component::encode(&package(), &module).unwrap_err();
+        let error = Component::encode(&package(), &module, false).unwrap_err();
         assert!(matches!(error, Error::World { .. }), "{error:?}");
         assert!(error.to_string().contains("export!"), "{error}");
     }
@@ -148,7 +157,7 @@ mod tests {
         let module = tempfile::NamedTempFile::new().unwrap();
         let text = "(module (func (result i64 i64) i64.const 2 i64.const 3 i64.mul_wide_s))";
         fs::write(&module, wat::parse_str(text).unwrap()).unwrap();
-        let error = Component::encode(&package(), module.path()).unwrap_err();
+        let error = Component::encode(&package(), module.path(), false).unwrap_err();
         assert!(matches!(error, Error::WideArithmetic { .. }), "{error:?}");
     }
 
@@ -163,7 +172,8 @@ mod tests {
 
     #[test]
     fn a_module_that_is_not_there_is_named() {
-        let error = Component::encode(&package(), Path::new("/nowhere/circles.wasm")).unwrap_err();
+        let error =
+            Component::encode(&package(), Path::new("/nowhere/circles.wasm"), false).unwrap_err();
         assert_eq!(error.to_string(), "/nowhere/circles.wasm could not be read");
     }
 

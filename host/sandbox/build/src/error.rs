@@ -175,4 +175,24 @@ pub enum Error {
         #[source]
         source: io::Error,
     },
+    /// Another setting in the plugin's manifest has a wrong value.
+    #[error("`{name}` below [package.metadata.aureole] in Cargo.toml must be {expected}")]
+    #[non_exhaustive]
+    Setting {
+        /// Its key.
+        name: &'static str,
+        /// The values that it can have.
+        expected: &'static str,
+    },
+    /// A ported crate comes from git, but cargo has only a vendored copy of it.
+    #[error(
+        "the vendored copy of `{name}` lacks the lock file and the settings of its git repository, so the plugin \
+         could prove another circuit: clone the repository and depend on the crate's folder. Or accept this in the \
+         plugin's Cargo.toml, below [package.metadata.aureole]: may-differ = [\"{name}\"]"
+    )]
+    #[non_exhaustive]
+    Vendored {
+        /// The crate's package.
+        name: String,
+    },
 }

@@ -1,5 +1,6 @@
 //! Reads and rewrites the text files that cargo works with.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -64,6 +65,14 @@ pub(crate) fn update(path: &Path, text: &str) -> Result<(), Error> {
     path.parent()
         .map_or(Ok(()), fs::create_dir_all)
         .and_then(|()| fs::write(path, text))
+        .map_err(|error| failed(path, "written", error))
+}
+
+/// Writes an executable file, and returns its absolute path.
+pub(crate) fn script(path: &Path, text: &str) -> Result<PathBuf, Error> {
+    update(path, text)?;
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755))
+        .and_then(|()| std::path::absolute(path))
         .map_err(|error| failed(path, "written", error))
 }
 

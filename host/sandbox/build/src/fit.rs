@@ -13,7 +13,6 @@ use crate::cargo::metadata;
 use crate::error::Error;
 use crate::files::{self, Saved, failed, update};
 use crate::fork::{self, Halo2, series};
-use crate::target::TARGET;
 use crate::workspace::{Package, Workspace};
 
 /// Stands between a new line and the one that it replaces.
@@ -31,17 +30,23 @@ impl Workspace {
 
     /// The output of `cargo metadata` for a plugin, with its dependencies.
     pub(crate) fn graph(&self, package: &Package) -> Result<Value, Error> {
+        Ok(self.graph_and_lock(package)?.0)
+    }
+
+    /// The same, and the lock file that cargo would write for it.
+    pub(crate) fn graph_and_lock(&self, package: &Package) -> Result<(Value, String), Error> {
         // In a fresh clone the SDK does not match the lock file yet, and cargo would rewrite that.
         let lock = Saved::new(self.root().join("Cargo.lock"))?;
         let arguments = [
             "--filter-platform",
-            TARGET,
+            self.target(),
             "--features",
             &package.features(),
         ];
         let graph = metadata(&mut self.cargo(), &arguments);
+        let written = files::read(&lock.path);
         lock.restore()?;
-        graph
+        Ok((graph?, written?.unwrap_or_default()))
     }
 
     /// Gives the SDK in the folder `sdk` the plugin's [halo2](Self::halo2), and returns that. A plugin without `halo2`
@@ -113,10 +118,10 @@ pub(crate) fn admit_ported(sdk: &Path, root: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Lets the SDK's line for `halo2_proofs` take every compatible release, so that the ported crate's lock file can choose
-/// an earlier one. Not so for halo2-axiom, whose earlier releases lack what the wrapper needs.
+/// Lets the SDK's line for a halo2 take every compatible release, so that the ported crate's lock file can choose
+/// an earlier one.
 fn widened(line: &str) -> String {
-    let is_halo2 = line.starts_with("halo2_proofs = ");
+    let is_halo2 = line.starts_with("halo2_proofs = ") || line.starts_with("halo2-wrapped = ");
     let version = line
         .rsplit_once("version = \"")
         .and_then(|(_, rest)| rest.split('"').next());

@@ -22,6 +22,9 @@ pub(crate) const SDK: [&str; 6] = [
     "aureole-audit",
 ];
 
+/// The packages that are a halo2.
+pub(crate) const FORKS: [&str; 3] = ["halo2_proofs", "zakura-halo2-proofs", "halo2-axiom"];
+
 /// Forks of halo2 that share an interface for circuits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Family {
@@ -112,14 +115,9 @@ pub(crate) fn find(
 
 /// The versions of a fork that the SDK compiles against, unless this is one of them.
 fn supported_instead(halo2: &Halo2) -> Option<&'static str> {
-    const AXIOM: &str = "halo2-axiom 0.5.3, which halo2-base 0.5.5 uses";
     let (name, version) = halo2.name.split_once('@')?;
     let (fitting, supported): (&[&str], _) = match halo2.family {
-        // The wrapper needs a getter of 0.5.2. From crates.io, cargo can give the plugin a later release than the crate's.
-        Family::Axiom if ["0.5.0", "0.5.1"].contains(&version) && !halo2.is_default() => {
-            (&[], AXIOM)
-        }
-        Family::Axiom => (&["0.5."], AXIOM),
+        Family::Axiom => (&["0.4.", "0.5."], "halo2-axiom 0.4 or 0.5"),
         Family::Pse => (&["0.3.", "0.4."], "v0.3.0 or v0.4.0 of PSE's fork"),
         Family::Zcash if name == "halo2_proofs" => (&["0.3.", "0.4."], "halo2_proofs 0.3 or 0.4"),
         Family::Zcash => return None,
@@ -131,7 +129,7 @@ fn supported_instead(halo2: &Halo2) -> Option<&'static str> {
 /// The package as a halo2, if it is one. PSE's has the name of Zcash's, and other curves.
 fn read(metadata: &Value, package: &Value, through: &str) -> Option<Halo2> {
     let name = text(&package["name"]);
-    if !["halo2_proofs", "zakura-halo2-proofs", "halo2-axiom"].contains(&name) {
+    if !FORKS.contains(&name) {
         return None;
     }
     let own = dependencies(metadata, text(&package["id"]));
@@ -182,7 +180,7 @@ fn read(metadata: &Value, package: &Value, through: &str) -> Option<Halo2> {
 }
 
 /// The libraries that a package links, each with the name that its code uses.
-fn dependencies<'a>(metadata: &'a Value, id: &str) -> Vec<(&'a str, &'a Value)> {
+pub(crate) fn dependencies<'a>(metadata: &'a Value, id: &str) -> Vec<(&'a str, &'a Value)> {
     list(&metadata["resolve"]["nodes"])
         .filter(|node| node["id"] == id)
         .flat_map(|node| list(&node["deps"]))
@@ -207,14 +205,8 @@ pub(crate) fn dependency(package: &Value, features: &[&str]) -> String {
             json!(Path::new(text(&package["manifest_path"])).parent())
         )
     } else if let Some(git) = source.strip_prefix("git+") {
-        let git = git.split_once('#').map_or(git, |(git, _commit)| git);
-        let (url, reference) = git.split_once('?').unwrap_or((git, ""));
-        match reference.split_once('=') {
-            Some((kind, name)) => {
-                format!("git = {}, {kind} = {}", json!(url), json!(unescaped(name)))
-            }
-            None => format!("git = {}", json!(url)),
-        }
+        let keys = git_keys(git).map(|(key, value)| format!("{key} = {}", json!(value)));
+        Vec::from_iter(keys).join(", ")
     } else {
         format!("version = {}", json!(series(text(&package["version"]))))
     };
@@ -222,8 +214,20 @@ pub(crate) fn dependency(package: &Value, features: &[&str]) -> String {
     format!("{{ package = {name}, {place}, default-features = false, features = {features} }}")
 }
 
+/// The keys of a dependency on the git source `URL[?KIND=NAME]#COMMIT`.
+pub(crate) fn git_keys(git: &str) -> impl Iterator<Item = (&str, String)> {
+    let git = git.split_once('#').map_or(git, |(git, _commit)| git);
+    let (url, reference) = git.split_once('?').unwrap_or((git, ""));
+    let reference = reference
+        .split_once('=')
+        .map(|(kind, name)| (kind, unescaped(name)));
+    std::iter::once(("git", url.to_owned())).chain(reference)
+}
+
 /// The part of a version that compatible releases share. The author's lock file chooses among them.
 pub(crate) fn series(version: &str) -> &str {
+    // A dash in build metadata, as in `0.11.0+wasi-snapshot-preview1`, does not make a pre-release.
+    let version = version.split_once('+').map_or(version, |(own, _)| own);
     let dot = version
         .match_indices('.')
         .nth(version.starts_with("0.").into());
@@ -273,8 +277,8 @@ mod tests {
             (STOCK, &[]),
             (OLDER, curves),
             ("halo2_proofs@0.2.0", curves),
+            ("halo2-axiom@0.3.0", &[]),
             ("halo2-axiom@0.4.4", &[]),
-            ("halo2-axiom@0.5.1", &[]),
             ("halo2_proofs@1.1.0", &["halo2curves@0.1.0"]),
             ("halo2curves@0.1.0", &[]),
             (curves[0], &[]),
@@ -326,20 +330,21 @@ mod tests {
     #[test]
     fn a_halo2_that_does_not_fit_is_refused_with_the_versions_that_do_unless_the_author_names_it() {
         for (halo2, fitting) in [
-            ("halo2-axiom@0.4.4", "halo2-axiom 0.5"),
+            ("halo2-axiom@0.3.0", "halo2-axiom 0.4 or 0.5"),
             ("halo2_proofs@1.1.0", "v0.3.0"),
         ] {
             let error = chosen(&[halo2], None).unwrap_err();
             assert!(error.contains(halo2) && error.contains(fitting), "{error}");
             assert_eq!(chosen(&[halo2], Some(halo2)).unwrap(), halo2);
         }
-        assert!(chosen(&["halo2-axiom@0.5.1"], None).is_ok());
+        assert!(chosen(&["halo2-axiom@0.4.4"], None).is_ok());
     }
 
     #[test]
     fn the_sdk_takes_a_package_from_where_the_author_takes_it() {
         for (source, version, place) in [
             (CRATES_IO, "0.3.5", r#"version = "0.3","#),
+            (CRATES_IO, "0.3.5+spec-1", r#"version = "0.3","#),
             (CRATES_IO, "2.2.0", r#"version = "2","#),
             (CRATES_IO, "5.0.0-rc.1", r#"version = "5.0.0-rc.1","#),
             ("git+file:///h#1f", "", r#"git = "file:///h", default"#),

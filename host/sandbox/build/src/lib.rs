@@ -1,7 +1,7 @@
 //! Builds a plugin's crate into a component that nodes accept.
 //!
 //! ```text
-//! crate ── cargo, wasm32-unknown-unknown ──▸ module ── wit-component ──▸ Component: bytes, digest
+//! crate ── cargo, for WebAssembly ─────────▸ module ── wit-component ──▸ Component: bytes, digest
 //!          scrubbed environment, own flags,
 //!          own profile, remapped paths
 //! ```
@@ -27,6 +27,7 @@ mod limits;
 mod outside;
 mod planner;
 mod port;
+mod system;
 mod target;
 mod threads;
 mod wide;

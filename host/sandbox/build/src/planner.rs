@@ -2,7 +2,6 @@
 
 use crate::cargo::{asked, tool};
 use crate::error::Error;
-use crate::target::TARGET;
 use crate::workspace::{Package, Workspace};
 
 /// With it, halo2's floor planner `V1` lays out regions of equal area in another order. Cargo turns it on for
@@ -16,7 +15,7 @@ impl Workspace {
     /// # Errors
     /// When cargo does not know all packages of these programs, because none was built here yet.
     pub fn planners_differ(&self, package: &Package) -> Result<bool, Error> {
-        let plugin = ["--edges", "normal", "--target", TARGET, "--package"];
+        let plugin = ["--edges", "normal", "--target", self.target(), "--package"];
         let plugin = self.has_feature(plugin.into_iter().chain([&*package.id]))?;
         let programs = self.has_feature(["--edges", "normal,dev", "--workspace"])?;
         Ok(plugin != programs)

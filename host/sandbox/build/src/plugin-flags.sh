@@ -22,3 +22,15 @@ esac
 if [ -n "$AUREOLE_STACK_BYTES" ] && [ -n "$CARGO_PRIMARY_PACKAGE" ]; then
     case " $* " in *" --target "*) set -- "$@" "-Clink-arg=-zstack-size=$AUREOLE_STACK_BYTES" ;; esac
 fi
+# Build scripts also call this script, without a crate's name, to find out what the compiler can do.
+if [ -n "$AUREOLE_SYSTEM" ] && [ -n "$CARGO_CRATE_NAME" ]; then
+    # Allows `#![feature]`, which halo2-axiom 0.4 and halo2-base 0.4 have. The plugin pins its compiler.
+    export RUSTC_BOOTSTRAP=1
+    case "$CARGO_PRIMARY_PACKAGE $* " in
+    1*" --target "*)
+        # `force` links a crate that the source does not name.
+        set -- "$@" -Zunstable-options "--extern=force:aureole_system=$AUREOLE_SYSTEM/libaureole_system.rlib" \
+            "-Clinker=$AUREOLE_SYSTEM/linker"
+        ;;
+    esac
+fi

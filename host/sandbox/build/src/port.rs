@@ -5,11 +5,13 @@
 //! Before each build they are therefore copied into the plugin's files, where `cargo test` finds them too. Then the
 //! result is compared with the crate's workspace, and any difference stops the build.
 //!
-//! A ported crate is any dependency on a folder of another workspace. Nothing marks it, so this also holds for plugins
-//! that were written by hand or by an earlier release.
+//! A ported crate is any dependency on a folder of another workspace, or on another member if the plugin has joined the
+//! author's workspace. Nothing marks it, so this also holds for plugins that were written by hand or by an earlier
+//! release. `fetched` says which crates from git and from registries count.
 
 mod config;
 mod features;
+mod fetched;
 mod lock;
 mod original;
 mod settings;
@@ -18,7 +20,7 @@ mod tests;
 mod tree;
 mod update;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use serde_json::Value;
@@ -31,6 +33,7 @@ use crate::error::Error;
 use crate::files::Saved;
 use crate::fork::{EVERY_TARGET, Halo2, SDK, list, text};
 use crate::limits::STACK_MIB_MAX;
+use crate::system::Variables;
 use crate::workspace::{Locked, Package, Workspace};
 use crate::{fit, outside};
 
@@ -55,6 +58,8 @@ pub(crate) struct Carried {
     pub(crate) profile: Vec<String>,
     /// The `[env]` tables as text. Cargo does not run a build script again when they change.
     pub(crate) env: String,
+    /// The variables of those tables that the plugin also has while it runs, as under `cargo run`.
+    pub(crate) variables: Variables,
 }
 
 /// A ported crate, and what its workspace compiles.
@@ -65,10 +70,25 @@ struct Ported {
     declined: Tree,
 }
 
+impl Ported {
+    /// `dependency` is the entry for the crate in the plugin's metadata.
+    fn new(dependency: &Value, original: Original, target: &str) -> Result<Self, Error> {
+        let declined = match dependency["uses_default_features"].as_bool() {
+            Some(false) => original.alone(target)?,
+            _ => Tree::default(),
+        };
+        Ok(Self {
+            resolved: original.resolve(target)?,
+            original,
+            declined,
+        })
+    }
+}
+
 impl Workspace {
-    /// Gets a plugin ready for [`Self::build`]. It reads `stack-mib`, and [fits the SDK](Self::fit_sdk) in the folder `sdk`. If the plugin
-    /// depends on a crate in a folder of another workspace, it also takes over that workspace's locked versions,
-    /// patches, features and settings.
+    /// Gets a plugin ready for [`Self::build`]. It reads `stack-mib` and `system`, and [fits the SDK](Self::fit_sdk) in
+    /// the folder `sdk`. If the plugin ports a crate, it also takes over the locked versions, patches, features and
+    /// settings of that crate's workspace.
     ///
     /// # Errors
     /// [`Error::Differs`] with all that cannot be taken over. [`Error::Outdated`] if the plugin's files would have to
@@ -82,6 +102,7 @@ impl Workspace {
         let listed = list(&self.member(package)["metadata"]["aureole"]["may-differ"]);
         let may_differ: Vec<String> = listed.map(|entry| text(entry).to_owned()).collect();
         self.stack_bytes = stack_bytes(&self.member(package)["metadata"]["aureole"]["stack-mib"])?;
+        self.has_system = has_system(&self.member(package)["metadata"]["aureole"]["system"])?;
         let dependencies = self.ported_dependencies(package);
         let _alone = self.lock()?;
         if !dependencies.is_empty() {
@@ -93,15 +114,15 @@ impl Workspace {
                 continue;
             }
             let original = Original::open(Path::new(text(&dependency["path"])), &package.folder)?;
-            let declined = match dependency["uses_default_features"].as_bool() {
-                Some(false) => original.alone()?,
-                _ => Tree::default(),
-            };
-            crates.push(Ported {
-                resolved: original.resolve()?,
-                original,
-                declined,
-            });
+            crates.push(Ported::new(dependency, original, self.target())?);
+        }
+        let fetched = self.fetched_crates(package, |name| {
+            may_differ.iter().any(|entry| entry == name)
+                || crates.iter().any(|it| it.resolved.lock.has(name))
+        })?;
+        for (dependency, original) in fetched {
+            fit::admit_ported(sdk, self.root())?;
+            crates.push(Ported::new(&dependency, original, self.target())?);
         }
         let prepared = if crates.is_empty() && !has_copies(package, self.folder())? {
             let halo2 = self.fit_sdk(package, sdk)?;
@@ -124,18 +145,6 @@ impl Workspace {
         Ok(prepared)
     }
 
-    /// Whether the plugin takes the dependency with this name in Rust code from a git repository. Cargo then ignores
-    /// that repository's lock file and settings, and so does [`Self::prepare`].
-    #[must_use]
-    pub fn is_from_git(&self, package: &Package, library: &str) -> bool {
-        list(&self.member(package)["dependencies"]).any(|dependency| {
-            let name = dependency["rename"]
-                .as_str()
-                .unwrap_or(text(&dependency["name"]));
-            name.replace('-', "_") == library && text(&dependency["source"]).starts_with("git+")
-        })
-    }
-
     fn member(&self, package: &Package) -> &Value {
         let mut members = list(&self.metadata["packages"]);
         members
@@ -143,8 +152,11 @@ impl Workspace {
             .unwrap_or(&Value::Null)
     }
 
-    /// The dependencies on folders of other workspaces: the plugin's, and those of the members that it uses.
+    /// The dependencies on ported crates in folders: the plugin's, and those of its own workspace's members that it uses.
     fn ported_dependencies(&self, package: &Package) -> Vec<Value> {
+        // The first-party plugins share a workspace with the SDK, and port nothing.
+        let has_sdk = list(&self.metadata["packages"]).any(|it| it["name"] == "aureole-sdk");
+        let has_joined = package.folder != self.root() && !has_sdk;
         let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
         let mut next = vec![self.member(package)];
         while let Some(member) = next.pop() {
@@ -152,19 +164,36 @@ impl Workspace {
                 let Some(folder) = dependency["path"].as_str() else {
                     continue;
                 };
-                let is_built = dependency["kind"] != "dev" && dependency["target"] != EVERY_TARGET;
-                if !is_built || SDK.contains(&text(&dependency["name"])) || !seen.insert(folder) {
+                if !is_built(dependency)
+                    || SDK.contains(&text(&dependency["name"]))
+                    || !seen.insert(folder)
+                {
                     continue;
                 }
                 let manifest = Path::new(folder).join("Cargo.toml");
                 let mut members = list(&self.metadata["packages"]);
                 match members.find(|member| Path::new(text(&member["manifest_path"])) == manifest) {
-                    Some(member) => next.push(member),
-                    None => found.push(dependency.clone()),
+                    Some(member) if !has_joined => next.push(member),
+                    _ => found.push(dependency.clone()),
                 }
             }
         }
         found
+    }
+}
+
+/// Whether the author wrote this dependency for the plugin itself, not for its tests.
+fn is_built(dependency: &Value) -> bool {
+    dependency["kind"] != "dev" && dependency["target"] != EVERY_TARGET
+}
+
+fn has_system(setting: &Value) -> Result<bool, Error> {
+    match setting {
+        Value::Null => Ok(false),
+        _ => setting.as_bool().ok_or(Error::Setting {
+            name: "system",
+            expected: "true or false",
+        }),
     }
 }
 
@@ -195,20 +224,42 @@ fn flags_and_env(crates: &[Ported], may_differ: &[String]) -> Carried {
         cfgs: BTreeSet::from_iter(cfgs.cloned()).into_iter().collect(),
         profile: Vec::new(),
         env: env.map(ToString::to_string).collect(),
+        variables: originals()
+            .flat_map(|original| variables(original, may_differ))
+            .collect(),
     }
+}
+
+/// These become part of the component. So paths and files outside the repository, which may hold secrets, are left out.
+fn variables(original: &Original, may_differ: &[String]) -> Variables {
+    let configs = original.configs.iter().rev();
+    configs
+        .filter(|config| config.path.starts_with(original.repository()))
+        .flat_map(|config| settings::read(&config.table, config.base()))
+        .filter(|(keys, table)| {
+            keys[0] == "env"
+                && !settings::has_path(table)
+                && !may_differ.contains(&settings::dotted(keys))
+        })
+        .filter_map(|(mut keys, table)| {
+            Some((keys.pop()?, table.get("value")?.as_str()?.to_owned()))
+        })
+        .collect()
 }
 
 /// Debug assertions are the one setting of a profile that code can ask for, with `cfg(debug_assertions)`.
 fn profile(crates: &[Ported], tree: &Tree) -> Vec<String> {
-    let mut names = BTreeSet::new();
+    let mut names = BTreeMap::new();
     for Ported { original, .. } in crates {
-        let units = tree.below(&original.name, &original.version).into_iter();
-        names.extend(
-            units
-                .filter(|unit| original.has_debug_assertions(unit))
-                .map(|unit| &unit.name),
-        );
+        for unit in tree.below(&original.name, &original.version) {
+            // The plugin's profile turns them on for members of its workspace, and off for other packages.
+            let is_on = original.has_debug_assertions(unit);
+            if is_on || original.is_beside_plugin(unit) {
+                *names.entry(&unit.name).or_insert(false) |= is_on;
+            }
+        }
     }
-    let setting = |name| format!("profile.release.package.\"{name}\".debug-assertions=true");
+    let setting =
+        |(name, is_on)| format!("profile.release.package.\"{name}\".debug-assertions={is_on}");
     names.into_iter().map(setting).collect()
 }

@@ -13,8 +13,8 @@ use crate::error::Error;
 use crate::flags::{profile, rustflags};
 use crate::outside::{self, Outside};
 use crate::port::Carried;
-use crate::target::{TARGET, ensure_target};
-use crate::{files, threads};
+use crate::target::{self, TARGET};
+use crate::{files, system, threads};
 
 /// A folder that cargo builds, with the plugins in it.
 #[derive(Clone, Debug)]
@@ -35,6 +35,8 @@ pub struct Workspace {
     pub(crate) outside: Vec<Outside>,
     /// Set by [`Self::prepare`], unless the plugin has the 1 MiB that rustc gives it.
     pub(crate) stack_bytes: Option<u64>,
+    /// Set by [`Self::prepare`] for a plugin with `system = true`.
+    pub(crate) has_system: bool,
 }
 
 /// A package of the workspace, plugin or not.
@@ -128,6 +130,7 @@ impl Workspace {
             carried: None,
             outside: Vec::new(),
             stack_bytes: None,
+            has_system: false,
         })
     }
 
@@ -139,6 +142,15 @@ impl Workspace {
             cargo.env("CARGO_ENCODED_RUSTFLAGS", carried.cfgs.join("\u{1f}"));
         }
         cargo
+    }
+
+    /// The target that the plugin is compiled for.
+    pub(crate) fn target(&self) -> &'static str {
+        if self.has_system {
+            system::TARGET
+        } else {
+            TARGET
+        }
     }
 
     /// Where cargo is called.
@@ -192,18 +204,19 @@ impl Workspace {
     /// When cargo fails, which it explains on standard error, or a module does not implement the
     /// world in `wit/`.
     pub fn build(&self, packages: &[Package], locked: Locked) -> Result<Vec<Component>, Error> {
-        ensure_target(&self.folder)?;
+        target::ensure(&self.folder, self.target())?;
         let carried = self.carried.clone().unwrap_or_default();
         let target_dir = self.target_dir_for(&carried);
         let flags = [&[rustflags(&self.folder)?], &carried.cfgs[..]].concat();
         let mut cargo = tool("cargo", &self.folder);
         cargo
-            .args(["build", "--release", "--lib", "--target", TARGET])
+            .args(["build", "--release", "--lib", "--target", self.target()])
             .arg("--target-dir")
             .arg(&target_dir)
             .env("CARGO_ENCODED_RUSTFLAGS", flags.join("\u{1f}"))
             .env("AUREOLE_STABLE_NAMES", outside::stable_names(&self.outside))
             .env("AUREOLE_STACK_BYTES", self.stack())
+            .env_remove("AUREOLE_SYSTEM")
             .env_remove("AUREOLE_HOST_FLAGS");
         if locked == Locked::Yes {
             cargo.arg("--locked");
@@ -227,14 +240,20 @@ impl Workspace {
                 std::path::absolute(&path).map_err(|error| files::failed(&path, "found", error))?;
             cargo.env("AUREOLE_HOST_FLAGS", path);
         }
-        self.part_from_others(&target_dir, locked)?;
+        let mut unseen = self.stack();
+        if self.has_system {
+            let folder = system::compile(&self.folder, &target_dir, &flags[0], &carried.variables)?;
+            cargo.env("AUREOLE_SYSTEM", folder);
+            unseen += &system::fingerprint(&carried.variables);
+        }
+        self.part_from_others(&target_dir, &unseen, locked)?;
         shown(&mut cargo, "cargo")?;
-        let modules = target_dir.join(TARGET).join("release");
+        let modules = target_dir.join(self.target()).join("release");
         packages
             .iter()
             .map(|package| {
                 let module = modules.join(format!("{}.wasm", package.library));
-                Component::encode(package, &module)
+                Component::encode(package, &module, self.has_system)
             })
             .collect()
     }
@@ -259,13 +278,14 @@ impl Workspace {
     /// workspaces share, packages of one name and one place within their workspaces are the same
     /// to cargo, and it would take the other's module wherever that is newer than this source.
     /// The same removes outside packages that an earlier release compiled under their folders' names.
-    fn part_from_others(&self, target_dir: &Path, locked: Locked) -> Result<(), Error> {
-        // Cargo does not see the size of the stack either.
-        let root = [
-            self.root.as_os_str().as_encoded_bytes(),
-            self.stack().as_bytes(),
-        ]
-        .concat();
+    /// `unseen` stands for the settings that cargo does not see, which must not have changed either.
+    fn part_from_others(
+        &self,
+        target_dir: &Path,
+        unseen: &str,
+        locked: Locked,
+    ) -> Result<(), Error> {
+        let root = [self.root.as_os_str().as_encoded_bytes(), unseen.as_bytes()].concat();
         let stamp = |member: &Member| {
             let file = format!(".{}.built-from", member.name);
             target_dir.join(file)
@@ -287,7 +307,7 @@ impl Workspace {
         }
         let mut cargo = self.cargo();
         cargo
-            .args(["clean", "--quiet", "--release", "--target", TARGET])
+            .args(["clean", "--quiet", "--release", "--target", self.target()])
             .arg("--target-dir")
             .arg(target_dir);
         if locked == Locked::Yes {

@@ -82,15 +82,6 @@ pub(super) fn build(
         ));
     }
     let fitted = prepared.halo2;
-    if let Some(Halo2 { through, .. }) = &fitted
-        && !through.starts_with("halo2")
-        && workspace.is_from_git(package, through)
-    {
-        print::remark(format_args!(
-            "warning: `{through}` comes from git, so its repository's Cargo.lock, [patch] and settings do not apply. \
-             To prove the circuit as its author builds it, clone the repository and depend on the crate's folder"
-        ));
-    }
     let built = workspace.build(std::slice::from_ref(package), locked);
     if let Err(Error::Failed { .. }) = built
         && let Ok(Some(halo2)) = workspace.halo2(package)
@@ -131,6 +122,10 @@ pub(super) fn build(
 fn advice(halo2: &Halo2, fitted: bool) -> Option<&'static str> {
     Some(match halo2.family {
         Family::Zcash if halo2.is_default() => return None,
+        Family::Axiom if halo2.name.contains("@0.4.") => {
+            "It needs the wrapper `aureole_axiom::Axiom` of this release's SDK, and in Cargo.toml\n  \
+             [package.metadata.aureole]\n  halo2 = \"auto\"\n  system = true"
+        }
         Family::Axiom => {
             "Its circuits need `Plugin<bn254::Fr>`, the wrapper `aureole_axiom::Axiom`, and in Cargo.toml\n  \
              aureole-axiom = { path = \".aureole-sdk/plugins/axiom\" }"

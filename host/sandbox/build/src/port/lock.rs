@@ -6,6 +6,7 @@ use std::fmt;
 use serde_json::json;
 use toml::{Table, Value};
 
+use super::fetched::Fetched;
 use crate::fork::{series, unescaped};
 
 /// A locked package. A package in a folder has an empty source, and a git source ends with `#COMMIT`.
@@ -118,20 +119,20 @@ impl Lock {
         Self(ids.iter().cloned().zip(entries).collect())
     }
 
-    /// The package of this name and version that comes from a folder.
-    fn local(&self, name: &str, version: &str) -> Option<&Id> {
+    /// The package of this name and version. One in a folder comes first.
+    fn find(&self, name: &str, version: &str) -> Option<&Id> {
         let mut ids = self.0.keys();
-        ids.find(|id| id.name == name && id.version == version && id.source.is_empty())
+        ids.find(|id| id.name == name && id.version == version)
     }
 
     fn dependencies(&self, id: &Id) -> &[Id] {
         self.0.get(id).map_or(&[], |entry| &entry.dependencies)
     }
 
-    /// Only a crate in a folder, and all that it depends on.
+    /// Only a crate, and all that it depends on.
     pub(super) fn below(&self, name: &str, version: &str) -> Self {
         let mut kept = BTreeMap::new();
-        let mut next = Vec::from_iter(self.local(name, version));
+        let mut next = Vec::from_iter(self.find(name, version));
         while let Some(id) = next.pop() {
             if let Some(entry) = self.0.get(id)
                 && kept.insert(id.clone(), entry.clone()).is_none()
@@ -140,6 +141,26 @@ impl Lock {
             }
         }
         Self(kept)
+    }
+
+    pub(super) fn checksum(&self, name: &str, version: &str) -> Option<String> {
+        self.0.get(self.find(name, version)?)?.checksum.clone()
+    }
+
+    /// The same as a user of the crate sees it: the packages in folders come from where the crate came from.
+    pub(super) fn fetched(self, Fetched { source, checksum }: &Fetched) -> Self {
+        let moved = self.0.into_iter().map(|(mut id, mut entry)| {
+            if id.source.is_empty() {
+                entry.checksum.clone_from(checksum);
+            }
+            for id in entry.dependencies.iter_mut().chain([&mut id]) {
+                if id.source.is_empty() {
+                    id.source.clone_from(source);
+                }
+            }
+            (id, entry)
+        });
+        Self(moved.collect())
     }
 
     pub(super) fn has(&self, name: &str) -> bool {
@@ -183,7 +204,7 @@ impl Lock {
         is_compiled: impl Fn(&Id) -> bool,
     ) -> BTreeSet<(Id, Id)> {
         let mut seen = BTreeSet::new();
-        let mut next = Vec::from_iter(self.local(name, version).zip(theirs.local(name, version)));
+        let mut next = Vec::from_iter(self.find(name, version).zip(theirs.find(name, version)));
         while let Some(pair) = next.pop() {
             if !seen.insert(pair) {
                 continue;

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use toml::Table;
 
 use super::config::{self, Config};
+use super::fetched::Fetched;
 use super::lock::Lock;
 use super::settings::{self, entries, get};
 use super::tree::{Tree, Unit};
@@ -16,7 +17,7 @@ use crate::files::{self, Saved};
 use crate::fork::{self, Halo2, list, text};
 use crate::target::TARGET;
 
-/// A crate in a folder that belongs to another workspace than the plugin.
+/// The crate that has a plugin's circuit.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Original {
@@ -40,6 +41,10 @@ pub struct Original {
     sysroot: String,
     /// The plugin's lock file.
     plugins_lock: PathBuf,
+    /// The plugin's package, if it is a member of the crate's workspace.
+    plugin: Option<String>,
+    /// Nothing if the plugin depends on the crate by its folder.
+    pub(super) fetched: Option<Fetched>,
 }
 
 /// What cargo compiles in a ported crate's workspace.
@@ -49,7 +54,7 @@ pub(super) struct Resolved {
     pub(super) tree: Tree,
     /// The crate and its dependencies.
     pub(super) lock: Lock,
-    /// Whether the workspace has a lock file. Without one, any version that the manifests allow is right.
+    /// Whether the crate has a lock file other than the plugin's. Without one, any version that the manifests allow is right.
     pub(super) is_pinned: bool,
 }
 
@@ -88,6 +93,9 @@ impl Original {
         let mut configs = config::around(folder)?;
         // A crate below the plugin's folder would get back what was copied from it.
         configs.retain(|config| config.scope != plugin);
+        let mut packages = list(&workspace["packages"]);
+        let member =
+            packages.find(|it| Path::new(text(&it["manifest_path"])).parent() == Some(plugin));
         Ok(Self {
             name: text(&package["name"]).to_owned(),
             path: settings::relative(folder, plugin),
@@ -101,7 +109,75 @@ impl Original {
             package: package.clone(),
             sysroot,
             plugins_lock: plugin.join("Cargo.lock"),
+            plugin: member.map(|package| text(&package["name"]).to_owned()),
+            fetched: None,
         })
+    }
+
+    /// Reads cargo's copy of a package of `cargo metadata`.
+    pub(super) fn fetched(
+        package: &Value,
+        checksum: Option<String>,
+        plugin: &Path,
+    ) -> Result<Self, Error> {
+        let folder = Path::new(text(&package["manifest_path"]).trim_end_matches("/Cargo.toml"));
+        let (name, source) = (
+            text(&package["name"]).to_owned(),
+            text(&package["source"]).to_owned(),
+        );
+        if source.is_empty() {
+            // A patch has put a folder in its place.
+            return Self::open(folder, plugin);
+        }
+        if !source.starts_with("git+") {
+            // Of its workspace, a published crate has only the lock file.
+            return Ok(Self {
+                name,
+                path: settings::relative(folder, plugin),
+                version: text(&package["version"]).to_owned(),
+                folder: folder.to_owned(),
+                root: folder.to_owned(),
+                manifest: Table::new(),
+                configs: Vec::new(),
+                rustflags: Vec::new(),
+                members: Vec::new(),
+                package: package.clone(),
+                sysroot: String::new(),
+                plugins_lock: PathBuf::new(),
+                plugin: None,
+                fetched: Some(Fetched { source, checksum }),
+            });
+        }
+        if folder.join(".cargo-checksum.json").exists() {
+            return Err(Error::Vendored { name });
+        }
+        let mut original = Self::open(folder, plugin)?;
+        // The folders around cargo's copy belong to this machine.
+        let repository = original.repository().to_owned();
+        original
+            .configs
+            .retain(|config| config.scope.starts_with(&repository));
+        original.rustflags = config::rustflags(&original.configs, plugin)?;
+        original.fetched = Some(Fetched { source, checksum });
+        Ok(original)
+    }
+
+    /// The source of a crate from git, as `URL[?KIND=NAME]#COMMIT`.
+    fn git(&self) -> Option<&str> {
+        self.fetched.as_ref()?.source.strip_prefix("git+")
+    }
+
+    fn is_published(&self) -> bool {
+        self.fetched.is_some() && self.git().is_none()
+    }
+
+    /// Makes a patch with a folder of a fetched repository name the repository, in which cargo finds any package.
+    pub(super) fn point_to_repository(&self, patch: &mut Table) {
+        if let Some(git) = self.git()
+            && patch.remove("path").is_some()
+        {
+            patch.extend(fork::git_keys(git).map(|(key, value)| (key.to_owned(), value.into())));
+        }
     }
 
     /// The halo2 that the crate uses in its own workspace.
@@ -130,24 +206,42 @@ impl Original {
         self.root.join("Cargo.lock")
     }
 
-    pub(super) fn resolve(&self) -> Result<Resolved, Error> {
-        let is_pinned = self.lock_path().is_file();
-        self.ask(|cargo, arguments| {
-            let tree = Tree::ask(cargo, &[arguments, &["--workspace"]].concat())?;
+    pub(super) fn resolve(&self, target: &str) -> Result<Resolved, Error> {
+        let is_pinned = self.lock_path().is_file() && self.plugin.is_none();
+        let resolved = |tree| {
             let lock = Lock::parse(&files::read(&self.lock_path())?.unwrap_or_default());
-            let lock = lock.below(&self.name, &self.version);
+            let mut lock = lock.below(&self.name, &self.version);
+            if let Some(fetched) = &self.fetched {
+                lock = lock.fetched(fetched);
+            }
             Ok(Resolved {
                 tree,
                 lock,
                 is_pinned,
             })
+        };
+        if self.is_published() {
+            return resolved(Tree::default());
+        }
+        let mut selection = vec!["--workspace"];
+        // Otherwise a feature that was copied into the plugin would stay for ever.
+        if let Some(plugin) = &self.plugin {
+            selection.extend(["--exclude", plugin]);
+        }
+        self.ask(|cargo, arguments| {
+            resolved(Tree::ask(cargo, target, &[arguments, &selection].concat())?)
         })
     }
 
     /// What cargo compiles for the crate with its default features, without the rest of its workspace.
-    pub(super) fn alone(&self) -> Result<Tree, Error> {
+    pub(super) fn alone(&self, target: &str) -> Result<Tree, Error> {
+        if self.is_published() {
+            return Ok(Tree::default());
+        }
         let id = text(&self.package["id"]);
-        self.ask(|cargo, arguments| Tree::ask(cargo, &[arguments, &["--package", id]].concat()))
+        self.ask(|cargo, arguments| {
+            Tree::ask(cargo, target, &[arguments, &["--package", id]].concat())
+        })
     }
 
     /// Runs cargo in the crate's workspace, and leaves its lock file as it was.
@@ -178,6 +272,11 @@ impl Original {
         folders
             .find(|folder| folder.join(".git").exists())
             .unwrap_or(&self.root)
+    }
+
+    /// Whether this package is a member of the plugin's workspace.
+    pub(super) fn is_beside_plugin(&self, unit: &Unit) -> bool {
+        self.plugin.is_some() && self.members.contains(&unit.name)
     }
 
     /// Whether a release build in the crate's workspace compiles this package with `cfg(debug_assertions)`.

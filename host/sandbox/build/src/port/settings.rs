@@ -69,14 +69,20 @@ pub(super) fn read(file: &Table, base: &Path) -> Settings {
     found
 }
 
-fn change_paths(table: &mut Table, change: impl Fn(&Path) -> PathBuf) {
+/// Whether a table's key has a path as its value.
+fn is_path(table: &Table, key: &str) -> bool {
     let is_relative = table.get("relative").and_then(Value::as_bool) == Some(true);
-    for (key, value) in table {
-        if (["path", "directory", "local-registry"].contains(&key.as_str())
-            || key == "value" && is_relative)
-            && let Value::String(path) = value
-        {
-            *path = change(Path::new(path)).display().to_string();
+    ["path", "directory", "local-registry"].contains(&key) || key == "value" && is_relative
+}
+
+pub(super) fn has_path(table: &Table) -> bool {
+    table.keys().any(|key| is_path(table, key))
+}
+
+fn change_paths(table: &mut Table, change: impl Fn(&Path) -> PathBuf) {
+    for (key, value) in table.clone() {
+        if let Some(path) = value.as_str().filter(|_| is_path(table, &key)) {
+            table.insert(key, change(Path::new(path)).display().to_string().into());
         }
     }
 }

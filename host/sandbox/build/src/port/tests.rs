@@ -69,11 +69,11 @@ impl Folder {
         );
     }
 
-    /// Commits the repository `gadget`, and returns the commit as cargo shows it.
-    fn commit(&self) -> String {
+    /// Commits a repository, and returns the commit as cargo shows it.
+    fn commit(&self, repository: &str) -> String {
         let git = |arguments: &str| {
             let mut git = Command::new("git");
-            git.current_dir(self.path("gadget")).args([
+            git.current_dir(self.path(repository)).args([
                 "-c",
                 "user.name=Ada",
                 "-c",
@@ -140,7 +140,7 @@ fn contains(module: &[u8], text: &str) -> bool {
 fn a_plugin_takes_the_commit_that_the_author_locked_and_follows_a_later_update() {
     let folder = Folder::new("");
     folder.package("gadget", "gadget@0.1.0", "");
-    let first = folder.commit();
+    let first = folder.commit("gadget");
     let repository = folder.path("gadget");
     let dependency = format!(
         "[dependencies]\ngadget = {{ git = \"file://{}\", branch = \"ada/main\" }}\n",
@@ -148,7 +148,7 @@ fn a_plugin_takes_the_commit_that_the_author_locked_and_follows_a_later_update()
     );
     folder.package("team/theirs", "theirs@1.0.0", &dependency);
     folder.cargo("team", "generate-lockfile");
-    let second = folder.commit();
+    let second = folder.commit("gadget");
 
     // An earlier release left the plugin with the newest commit.
     folder.cargo("port", "generate-lockfile");
@@ -420,6 +420,131 @@ fn a_port_compiles_to_the_same_bytes_in_another_folder() {
     });
     assert!(contains(&modules[0], "/crates/theirs-1.0.0/src/lib.rs"));
     assert!(modules[0] == modules[1], "the modules differ");
+}
+
+#[test]
+fn a_crate_from_git_brings_the_lock_file_patches_and_features_of_its_repository() {
+    let folder = Folder::new("");
+    let url = |repository| format!("file://{}", folder.path(repository).display());
+    folder.package("halo2", "halo2_proofs@0.4.0", "[features]\nwide = []\n");
+    let locked = folder.commit("halo2");
+    folder.package("chip", "chip@1.0.0", "");
+    folder.commit("chip");
+    let halo2 = format!("[dependencies]\nhalo2_proofs.git = \"{}\"\n", url("halo2"));
+    folder.package(
+        "team/theirs",
+        "theirs@1.0.0",
+        &format!("{halo2}chip.git = \"{}\"\n", url("chip")),
+    );
+    folder.package(
+        "team/wallet",
+        "wallet@1.0.0",
+        &format!("{halo2}halo2_proofs.features = [\"wide\"]\n"),
+    );
+    folder.package("team/mended", "chip@1.0.1", "");
+    folder.write(
+        "team/Cargo.toml",
+        &format!(
+            "{MEMBERS}[patch.\"{}\"]\nchip.path = \"mended\"\n",
+            url("chip")
+        ),
+    );
+    folder.cargo("team", "generate-lockfile");
+    folder.commit("team");
+    folder.commit("halo2");
+
+    folder.plugin(
+        "",
+        &format!(
+            "theirs = {{ git = \"{}\", branch = \"ada/main\" }}\n",
+            url("team")
+        ),
+    );
+    folder.prepare(Locked::No).unwrap();
+    let compiled = folder.compiled();
+    for unit in [&format!("{locked})[wide]"), "chip v1.0.1 (file://"] {
+        assert!(compiled.contains(unit), "{compiled}");
+    }
+    folder.prepare(Locked::Yes).unwrap();
+
+    folder.write(
+        "team/.cargo/config.toml",
+        "[env]\nTABLE = { value = \"table\", relative = true }\n",
+    );
+    folder.commit("team");
+    folder.cargo("port", "update theirs");
+    let refusal = folder.refusal(Locked::No);
+    assert!(
+        refusal.contains("config.toml of `theirs` sets `env.TABLE`"),
+        "{refusal}"
+    );
+}
+
+#[test]
+fn a_published_crate_that_is_named_as_ported_brings_its_lock_file() {
+    let folder = Folder::new("[dependencies]\ngadget = \"1\"\n");
+    folder.publish("gadget@1.0.0", "");
+    folder.cargo("team", "generate-lockfile");
+    folder.publish("gadget@1.5.0", "");
+    folder.publish("theirs@1.0.0", "[dependencies]\ngadget = \"1\"\n");
+    folder.write(
+        "team/vendor/theirs@1.0.0/Cargo.lock",
+        &folder.read("team/Cargo.lock"),
+    );
+    folder.write(
+        "port/.cargo/config.toml",
+        &VENDORED.replace("\"vendor\"", "\"../team/vendor\""),
+    );
+    let name = |ported: &str| {
+        folder.plugin("", "theirs = \"1\"\n");
+        let manifest = folder.read("port/Cargo.toml");
+        folder.write(
+            "port/Cargo.toml",
+            &manifest.replace("may-differ = []", &format!("ported = {ported}")),
+        );
+    };
+    for wrong in ["[\"thiers\"]", "\"theirs\""] {
+        name(wrong);
+        assert!(folder.refusal(Locked::No).starts_with("`ported` below"));
+    }
+    folder.cargo("port", "generate-lockfile");
+    for (ported, gadget) in [("[]", "gadget v1.5.0"), ("[\"theirs\"]", "gadget v1.0.0")] {
+        name(ported);
+        folder.prepare(Locked::No).unwrap();
+        assert!(folder.compiled().contains(gadget), "{}", folder.compiled());
+    }
+    folder.prepare(Locked::Yes).unwrap();
+}
+
+#[test]
+fn a_plugin_that_joins_the_authors_workspace_gets_its_features_flags_and_profile() {
+    let folder = Folder::new("[features]\ndeep = []\n[lints.rust]\nunexpected_cfgs = \"allow\"\n");
+    fs::remove_file(folder.path("team/Cargo.toml")).unwrap();
+    folder.write(
+        "Cargo.toml",
+        "[workspace]\nresolver = \"2\"\nmembers = [\"team/*\", \"port\"]\n",
+    );
+    let own = folder.read("port/Cargo.toml").replace("[workspace]\n", "");
+    folder.write("port/Cargo.toml", &own);
+    folder.write(
+        ".cargo/config.toml",
+        "[build]\nrustflags = [\"--cfg=wide\"]\n",
+    );
+    folder.package(
+        "team/wallet",
+        "wallet@1.0.0",
+        "[dependencies]\ntheirs = { path = \"../theirs\", features = [\"deep\"] }\n",
+    );
+    folder.write(
+        "team/theirs/src/lib.rs",
+        r#"#[cfg(all(wide, feature = "deep", not(debug_assertions)))]
+        pub fn value(at: usize) -> u8 { b"as in the workspace"[at] }"#,
+    );
+    assert!(contains(&folder.module(), "as in the workspace"));
+
+    folder.package("team/wallet", "wallet@1.0.0", "");
+    folder.prepare(Locked::No).unwrap();
+    assert_eq!(folder.read("port/Cargo.toml"), own);
 }
 
 #[test]

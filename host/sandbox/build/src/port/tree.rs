@@ -8,7 +8,6 @@ use std::process::Command;
 use crate::cargo::asked;
 use crate::error::Error;
 use crate::fork::series;
-use crate::target::TARGET;
 
 /// A package as it is compiled.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,7 +30,7 @@ const INDENT: usize = 4;
 
 impl Tree {
     /// Runs `cargo tree` for the sandbox's target. This also brings the lock file up to date.
-    pub(super) fn ask(mut cargo: Command, selection: &[&str]) -> Result<Self, Error> {
+    pub(super) fn ask(mut cargo: Command, target: &str, selection: &[&str]) -> Result<Self, Error> {
         cargo
             .args([
                 "tree",
@@ -43,7 +42,7 @@ impl Tree {
                 "--edges=normal,build",
                 "--format={p}|{f}",
                 "--target",
-                TARGET,
+                target,
             ])
             .args(selection);
         Ok(Self::parse(&asked(&mut cargo, "cargo")?))

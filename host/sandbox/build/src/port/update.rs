@@ -177,7 +177,10 @@ impl<'a> Update<'a> {
                     theirs.insert(keys, (table, &config.path, is_shared));
                 }
             }
-            for (keys, (table, file, is_shared)) in theirs {
+            for (keys, (mut table, file, is_shared)) in theirs {
+                if keys[0] == "patch" {
+                    original.point_to_repository(&mut table);
+                }
                 let heading = settings::dotted(&keys);
                 // A patch is accepted by the name of its package, as is another version.
                 let entry = replaced_package(&keys, &table)
@@ -196,6 +199,11 @@ impl<'a> Update<'a> {
                     }
                     None if keys[0] == "patch" && self.workspace.root() != self.package.folder => {
                         "the plugin shares its workspace: add the patch to that workspace's Cargo.toml"
+                    }
+                    None if original.fetched.is_some()
+                        && (settings::has_path(&table) || patches_itself(&keys, &table)) =>
+                    {
+                        "that needs a folder of the repository: clone it, and depend on the crate's folder"
                     }
                     // Such a file is not published with the crate, and may hold secrets.
                     None if !file.starts_with(original.repository()) => {
@@ -264,10 +272,14 @@ impl<'a> Update<'a> {
                 self.prepared.changes.push(change);
             }
         }
+        let first = match self.crates.iter().any(|it| it.original.fetched.is_some()) {
+            true => "depend on a clone of the crate's repository, and ",
+            false => "",
+        };
         for (name, difference) in after {
             let text = format!(
-                "{difference}, which another dependency of the plugin needs: move the crate's workspace to it with \
-                 `cargo update {name}`"
+                "{difference}, which another dependency of the plugin needs: {first}move the crate's workspace to it \
+                 with `cargo update {name}`"
             );
             self.differences.entry(name).or_insert(text);
         }
@@ -281,6 +293,7 @@ impl<'a> Update<'a> {
         let features = self.package.features();
         let tree = Tree::ask(
             self.workspace.cargo(),
+            self.workspace.target(),
             &["--package", &self.package.id, "--features", &features],
         )?;
         let ours = Lock::parse(&files::read(&self.lock_path())?.unwrap_or_default());
@@ -342,11 +355,27 @@ impl<'a> Update<'a> {
         self.workspace.root().join("Cargo.lock")
     }
 
-    /// A path as messages show it: from the current folder.
+    /// A path as messages show it: from the current folder, unless cargo has fetched the file.
     fn shown(&self, path: &Path) -> String {
         let here = std::env::current_dir().unwrap_or_else(|_| self.package.folder.clone());
+        for Ported { original, .. } in self.crates {
+            if let (Some(_), Ok(file)) = (&original.fetched, path.strip_prefix(&original.root)) {
+                return format!("the {} of `{}`", file.display(), original.name);
+            }
+        }
         settings::relative(path, &here).display().to_string()
     }
+}
+
+/// Whether a patch replaces a git repository by the same one, which cargo refuses.
+fn patches_itself(keys: &[String], table: &Table) -> bool {
+    let plain = |url: &str| {
+        url.trim_end_matches('/')
+            .trim_end_matches(".git")
+            .to_lowercase()
+    };
+    let git = table.get("git").and_then(toml::Value::as_str);
+    keys[0] == "patch" && git.map(plain) == Some(plain(&keys[1]))
 }
 
 /// The package that a `[patch]` or `[replace]` entry is for.

@@ -24,6 +24,10 @@ pub(crate) enum LimitHit {
 const FUEL_EXHAUSTED: &str = "fuel allocated for hostcalls has been exhausted";
 const HANDLES_EXHAUSTED: &str = "store handle limit exceeded";
 
+/// `aureole plugin build` adds a function that traps when the stack in the plugin's memory is full. Its name is this
+/// text and the stack's size.
+const STACK_GUARD: &str = "stack_overflow_at_";
+
 pub(crate) fn classify(error: &wasmtime::Error, limits: &Limits) -> Error {
     if let Some(hit) = error.downcast_ref::<LimitHit>() {
         return match *hit {
@@ -42,7 +46,7 @@ pub(crate) fn classify(error: &wasmtime::Error, limits: &Limits) -> Error {
         };
     }
     if let Some(trap) = error.downcast_ref::<Trap>() {
-        return trapped(*trap, limits);
+        return full_stack(error).unwrap_or_else(|| trapped(*trap, limits));
     }
     let root = error.root_cause().to_string();
     if root.contains(FUEL_EXHAUSTED) {
@@ -71,6 +75,13 @@ pub(crate) fn classify(error: &wasmtime::Error, limits: &Limits) -> Error {
     Error::AbiViolation {
         detail: shown(error),
     }
+}
+
+fn full_stack(error: &wasmtime::Error) -> Option<Error> {
+    let frame = error.downcast_ref::<WasmBacktrace>()?.frames().first()?;
+    let limit = frame.func_name()?.strip_prefix(STACK_GUARD)?.parse().ok()?;
+    let is_guard = error.downcast_ref() == Some(&Trap::UnreachableCodeReached);
+    is_guard.then_some(Error::StackOverflow { limit })
 }
 
 fn trapped(trap: Trap, limits: &Limits) -> Error {

@@ -29,8 +29,8 @@ const WRAPPED: [(&str, &str); 9] = [
     (
         "\n    type Params",
         "    // As in your halo2's plain `keygen_vk`.\n    const COMBINE_SELECTORS: bool = false;\n    \
-         // As in your verifier: `Keccak` for contracts, `Blake2b` or `Poseidon`.\n    \
-         const TRANSCRIPT: Transcript = Transcript::Keccak;\n\n    type Params",
+         // As in your verifier: halo2's own `Blake2b`, `Keccak` for contracts, or `Poseidon`.\n    \
+         const TRANSCRIPT: Transcript = Transcript::Blake2b;\n\n    type Params",
     ),
     ("= MyCircuit", "= Axiom<MyCircuit>"),
     ("MyCircuit::default()", "Axiom::new(MyCircuit::default())"),
@@ -77,10 +77,21 @@ pub(super) fn finish(folder: &Path, name: &str, from: &Crate) -> anyhow::Result<
             original.halo2()?
         }
         Crate::Published(release) => {
-            add(folder, release)?;
+            let (name, version) = release.split_once('@').unwrap_or((release, ""));
+            // Cargo would take the newest compatible release, which can have another circuit.
+            let is_bare = version.starts_with(|first: char| first.is_ascii_digit());
+            add(
+                folder,
+                &format!("{name}@{}{version}", if is_bare { "=" } else { "" }),
+            )?;
+            let ported = format!(
+                "# The plugin follows the lock file of this crate.\nported = {}",
+                json!([name])
+            );
+            insert(folder, "package.metadata.aureole", &ported)?;
             print::remark(format_args!(
-                "note: {release} gets the dependencies that cargo gives any user of it. To keep the Cargo.lock and \
-                 [patch] of its repository, clone that and give --from the crate's folder"
+                "note: the plugin follows the Cargo.lock of {release}, if that was published with one. A registry has \
+                 no [patch] or settings of a workspace: for those, clone the repository and give --from the crate's folder"
             ));
             let workspace = Workspace::open(folder)?;
             workspace.halo2(&workspace.plugins_in(folder)?[0])?
@@ -120,10 +131,16 @@ pub(super) fn finish(folder: &Path, name: &str, from: &Crate) -> anyhow::Result<
 
 /// Adds a line to the new crate's dependencies.
 fn depend(folder: &Path, line: &str) -> anyhow::Result<()> {
+    insert(folder, "dependencies", line)
+}
+
+/// Adds a line to a table of the new crate's manifest.
+fn insert(folder: &Path, table: &str, line: &str) -> anyhow::Result<()> {
     let path = folder.join("Cargo.toml");
     let manifest =
         fs::read_to_string(&path).with_context(|| format!("could not read {}", path.display()))?;
-    let manifest = manifest.replace("\n[dependencies]\n", &format!("\n[dependencies]\n{line}\n"));
+    let heading = format!("\n[{table}]\n");
+    let manifest = manifest.replace(&heading, &format!("{heading}{line}\n"));
     put(&path, manifest.as_bytes())
 }
 
