@@ -110,7 +110,8 @@ def alternatives(schema: Schema) -> list[Schema]:
         return [each for form in forms for each in alternatives(form)]
     kinds = schema.get("type")
     kinds = kinds if isinstance(kinds, list) else [kinds]
-    return [{**schema, "type": kind} for kind in kinds if kind != "null"]
+    excluded = ("null", schema.get("not", {}).get("type", "null"))
+    return [{**schema, "type": kind} for kind in kinds if kind not in excluded]
 
 
 def literals(schema: Schema) -> list[str]:

@@ -40,6 +40,10 @@ pub enum Need {
     Browser,
     /// Schemathesis, which generates requests from the OpenAPI document.
     Schemathesis,
+    /// OpenAPI Generator with Java, and the packages that its clients in Python and TypeScript need.
+    Generator,
+    /// Go, and the package that OpenAPI Generator's client imports.
+    Go,
     /// The C compiler that made the committed module of the plugin in C.
     Zig,
     /// Foundry's `forge` and `anvil`, with solc and viem.
@@ -55,8 +59,11 @@ pub enum Need {
 // === impl Need ===
 
 impl Need {
+    /// Where Debian puts the sources of Go's packages.
+    pub const GOPATH: &str = "/usr/share/gocode";
+
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 17] = [
         Self::Postgres,
         Self::Redis,
         Self::Minio,
@@ -67,6 +74,8 @@ impl Need {
         Self::OpenSsl,
         Self::Browser,
         Self::Schemathesis,
+        Self::Generator,
+        Self::Go,
         Self::Zig,
         Self::Foundry,
         Self::Namespaces,
@@ -88,6 +97,8 @@ impl Need {
             Self::OpenSsl => "OpenSSL",
             Self::Browser => "Chromium with Playwright",
             Self::Schemathesis => "Schemathesis",
+            Self::Generator => "OpenAPI Generator with Java",
+            Self::Go => "Go with validator.v2",
             Self::Zig => "Zig's C compiler",
             Self::Foundry => "Foundry with viem",
             Self::Namespaces => "network namespaces",
@@ -107,6 +118,8 @@ impl Need {
             Self::Prometheus => Some("prometheus"),
             Self::Node | Self::Foundry => Some("npm"),
             Self::Python | Self::Schemathesis | Self::Zig => Some("python3-venv"),
+            Self::Generator => Some("default-jre-headless"),
+            Self::Go => Some("golang-gopkg-validator.v2-dev"),
             Self::OpenSsl => Some("openssl"),
             Self::Browser => Some("chromium"),
             Self::Namespaces => Some("iproute2"),
@@ -126,11 +139,11 @@ impl Need {
             Self::Namespaces | Self::Mount | Self::Container => {
                 "sudo --preserve-env env PATH=\"$PATH\" cargo xtask test".to_owned()
             }
-            Self::Minio | Self::Registry => {
+            Self::Minio | Self::Go | Self::Registry => {
                 format!("{install}; install micromamba; cargo xtask test")
             }
             Self::Browser => format!("{install} npm && cargo xtask test"),
-            Self::Schemathesis | Self::Zig | Self::Foundry => {
+            Self::Schemathesis | Self::Generator | Self::Zig | Self::Foundry => {
                 format!("{install} && cargo xtask test")
             }
             _ => install,
@@ -162,6 +175,8 @@ impl Need {
             }
             Self::Schemathesis => named("AUREOLE_SCHEMATHESIS")
                 .or_else(|| Some(self.folder().join("bin/schemathesis"))),
+            Self::Generator => Some(self.folder().join("bin/openapi-generator-cli")),
+            Self::Go => Some(self.folder().join("bin/go")),
             Self::Zig => Some(self.folder().join("bin/python")),
             Self::Foundry => Some(crate::foundry::program("forge")),
             Self::Namespaces => on_path("ip"),
@@ -195,6 +210,12 @@ impl Need {
             Self::Browser | Self::Foundry => {
                 self.folder().join("installed").is_file() && Self::Node.require().is_ok()
             }
+            Self::Generator => {
+                on_path("java").is_some() && self.folder().join("npm/installed").is_file()
+            }
+            Self::Go => Path::new(Self::GOPATH)
+                .join("src/gopkg.in/validator.v2")
+                .is_dir(),
             Self::Zig => succeeds(program, &["-m", "ziglang", "version"]),
             Self::Namespaces => may_unshare("--net"),
             Self::Mount => may_unshare("--mount"),

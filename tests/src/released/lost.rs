@@ -31,6 +31,9 @@ fn compare<'a>(place: &mut Vec<&'a str>, old: &'a Value, new: &Value, lost: &mut
         _ if new["detail"] == Problem::CONCEALED && new["code"] == old["code"] => {}
         (Value::Object(old), Value::Object(all)) => {
             for (name, old) in old {
+                if is_lifted(name, new) {
+                    continue;
+                }
                 let Some(new) = all.get(name) else {
                     lost.push(format!("{}: `{name}` is gone", told(place)));
                     continue;
@@ -70,6 +73,13 @@ fn compare<'a>(place: &mut Vec<&'a str>, old: &'a Value, new: &Value, lost: &mut
             shown(new)
         )),
     }
+}
+
+/// Whether this key is a request's upper limit, and the new schema says that it has none.
+fn is_lifted(key: &str, new: &Value) -> bool {
+    let lifted = new["not limited by"].as_array().into_iter().flatten();
+    let mut lifted = lifted.filter_map(Value::as_str);
+    lifted.any(|limit| key == format!("{AT_MOST} ({limit})"))
 }
 
 /// Whether a limit leaves more room than before, or a count has grown.

@@ -239,6 +239,10 @@ mod tests {
             }
         };
         assert_eq!((lost_by(limit(10))?, lost_by(limit(8))?), (0, 1));
+        let unlimited = |document: &mut Value| {
+            task(document)["properties"]["limit"] = json!({"type": "integer"})
+        };
+        assert_eq!(lost_by(unlimited)?, 0);
         // Required in a request is narrower, always there in an answer is more.
         assert_eq!(
             lost_by(|document| task(document)["required"] = json!(["id", "limit"]))?,

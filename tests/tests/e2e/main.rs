@@ -31,6 +31,7 @@ mod fit;
 mod foreign;
 mod foundry;
 mod gateway;
+mod generated;
 mod grpc;
 mod keys;
 mod meaning;

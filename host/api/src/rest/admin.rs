@@ -192,6 +192,7 @@ pub struct Me {
 /// Which other tenants may use a plugin.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(transform = form::sharing))]
 #[serde(rename_all = "snake_case", tag = "visibility", deny_unknown_fields)]
 pub enum Sharing {
     /// None.

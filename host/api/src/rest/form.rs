@@ -52,7 +52,8 @@ fn targets(schema: &mut Schema, kind: &str, input: &str) {
         let fields = form.get_mut("properties").and_then(Value::as_object_mut);
         for (name, field) in fields.into_iter().flatten() {
             if without.contains(&name.as_str()) {
-                *field = json!({"type": "null"});
+                // Only null fits. Client generators have no type for `"type": "null"`.
+                *field = json!({"type": ["string", "null"], "not": {"type": "string"}});
             } else if name == target {
                 never_null(field);
             }
@@ -66,6 +67,21 @@ fn targets(schema: &mut Schema, kind: &str, input: &str) {
         whole.insert("description".to_owned(), says);
     }
     *schema = whole;
+}
+
+/// Joins the forms `private` and `public` of a plugin's sharing, because generated Go tells forms apart only by their
+/// fields. Generated TypeScript tries forms in the order of their titles, and must try the one with the list first.
+pub(crate) fn sharing(schema: &mut Schema) {
+    if let Some(Value::Array(forms)) = schema.get_mut("oneOf")
+        && let [private, shared, _public] = forms.as_mut_slice()
+    {
+        shared["title"] = "SharingWithList".into();
+        private["title"] = "SharingWithoutList".into();
+        private["description"] = "No other tenant, or all tenants.".into();
+        private["properties"]["visibility"] =
+            json!({"type": "string", "enum": ["private", "public"]});
+        forms.pop();
+    }
 }
 
 /// Removes null from the allowed values of an optional field.

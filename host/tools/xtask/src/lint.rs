@@ -10,7 +10,7 @@ const PYPI: [&str; 2] = ["ruff==0.17.8", "mypy==2.5.0"];
 /// The linters, then the packages whose types the scripts use.
 const NPM: [&str; 5] = [
     "@biomejs/biome@2.6.11",
-    "typescript@7.1.2",
+    tools::TYPESCRIPT,
     "@types/node@20.19.0",
     tools::SOLC,
     tools::VIEM,

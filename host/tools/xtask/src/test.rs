@@ -19,7 +19,12 @@ use runner::Runner;
 const THREADS: &str = "RUST_TEST_THREADS";
 
 /// What only the long tests need.
-const FOR_LONG: [Need; 2] = [Need::Container, Need::Schemathesis];
+const FOR_LONG: [Need; 4] = [
+    Need::Container,
+    Need::Generator,
+    Need::Go,
+    Need::Schemathesis,
+];
 
 /// Makes cargo build the benches and the other programs of `tests/src/bin`, which no test starts.
 pub(crate) const PROGRAMS: &str = "--features=aureole-tests/programs";

@@ -20,6 +20,7 @@ const BROWSER: [&str; 5] = [
 ];
 
 pub(crate) const SOLC: &str = "solc@0.8.39";
+pub(crate) const TYPESCRIPT: &str = "typescript@7.1.2";
 pub(crate) const VIEM: &str = "viem@2.58.13";
 
 const FOUNDRY: [&str; 4] = [
@@ -30,6 +31,16 @@ const FOUNDRY: [&str; 4] = [
 ];
 
 const SCHEMATHESIS: [&str; 1] = ["schemathesis==4.32.5"];
+
+const GENERATOR: [&str; 4] = [
+    "openapi-generator-cli==7.26.0",
+    "pydantic==2.14.4",
+    "python-dateutil==4.0.0",
+    "urllib3==2.8.1",
+];
+
+/// Debian's Go is older than the generated client asks for.
+const GO: [&str; 1] = ["go-nocgo=1.24.13"];
 
 /// The version that `plugins/cubic-c/cubic.wasm.origin` names.
 const ZIG: [&str; 1] = ["ziglang==0.17.1"];
@@ -70,6 +81,8 @@ fn own_packages(need: Need) -> &'static [&'static str] {
     match need {
         Need::Browser => &BROWSER,
         Need::Schemathesis => &SCHEMATHESIS,
+        Need::Generator => &GENERATOR,
+        Need::Go => &GO,
         Need::Zig => &ZIG,
         Need::Minio => &MINIO,
         Need::Registry => &ORAS,
@@ -82,6 +95,10 @@ fn lacks_package(need: Need) -> bool {
     match need {
         Need::Mount => false,
         Need::Minio => Command::new("curl").arg("--version").output().is_err(),
+        Need::Generator => Command::new("java").arg("-version").output().is_err(),
+        Need::Go => !Path::new(Need::GOPATH)
+            .join("src/gopkg.in/validator.v2")
+            .is_dir(),
         Need::Foundry => Need::Node.require().is_err(),
         Need::Schemathesis | Need::Zig => Need::Python.require().is_err(),
         Need::Browser | Need::Namespaces | Need::Container | Need::Registry => {
@@ -98,7 +115,11 @@ fn install_one(need: Need) -> anyhow::Result<()> {
     match need {
         Need::Browser | Need::Foundry => npm(&need.folder(), own_packages(need)),
         Need::Schemathesis | Need::Zig => pip(&need.folder(), own_packages(need)),
-        Need::Minio | Need::Registry => conda(&need.folder(), own_packages(need)),
+        Need::Generator => {
+            pip(&need.folder(), own_packages(need))?;
+            npm(&need.folder().join("npm"), &[TYPESCRIPT])
+        }
+        Need::Minio | Need::Go | Need::Registry => conda(&need.folder(), own_packages(need)),
         _ => Ok(()),
     }
 }

@@ -116,7 +116,7 @@ pub(super) fn verifier_file() -> Parameter {
 
 /// A number of leaves, or a leaf index.
 pub(super) fn number(name: &'static str, text: &'static str, required: bool) -> Parameter {
-    let schema = json!({"type": "integer", "minimum": 0, "maximum": u64::MAX});
+    let schema = json!({"type": "integer", "format": "int64", "minimum": 0});
     Parameter {
         required,
         ..parameter("query", name, text, schema)
@@ -187,7 +187,7 @@ pub(super) fn limit() -> Parameter {
 }
 
 pub(super) fn before_act() -> Parameter {
-    let schema = json!({"type": "integer", "minimum": 0});
+    let schema = json!({"type": "integer", "format": "int64", "minimum": 0});
     let text = "Only acts before this number: the `next` of the previous page.";
     parameter("query", "before", text, schema)
 }

@@ -82,7 +82,9 @@ impl Schemas {
                 settings.definitions_path = SCHEMAS.into();
                 settings.meta_schema = None;
             });
-            settings.with_transform(RecursiveTransform(as_enum))
+            settings
+                .with_transform(RecursiveTransform(as_enum))
+                .with_transform(RecursiveTransform(known_width))
         };
         Self {
             requests: settings().for_deserialize().into_generator(),
@@ -282,6 +284,16 @@ fn as_enum(schema: &mut Schema) {
     schema.insert("description".to_owned(), lines.join("\n").into());
     let words: Vec<String> = words.into_iter().map(|(word, _)| word).collect();
     schema.insert("enum".to_owned(), words.into());
+}
+
+/// Names an integer's width as OpenAPI does. Client generators take any other format for 32 bits with a sign.
+fn known_width(schema: &mut Schema) {
+    let known = match schema.get("format").and_then(Value::as_str) {
+        Some("uint8" | "uint16") => "int32",
+        Some("uint32" | "uint64") => "int64",
+        _ => return,
+    };
+    schema.insert("format".to_owned(), known.into());
 }
 
 /// A string constant and its description.

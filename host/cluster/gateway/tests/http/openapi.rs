@@ -120,6 +120,21 @@ fn generators_of_clients_make_usable_types() {
                     !fields.contains_key("const"),
                     "{place}: a constant is an `enum`"
                 );
+                let is_null = schema["type"] == "null";
+                assert!(
+                    !is_null || place.ends_with("/anyOf"),
+                    "{place}: null is no field's type"
+                );
+                if let Some(format) = schema["format"].as_str() {
+                    assert!(!format.starts_with("uint"), "{place}: {format}");
+                }
+                let bits = if schema["format"] == "int64" { 63 } else { 31 };
+                let most = schema["maximum"].as_u64().unwrap_or(0);
+                assert_eq!(
+                    most >> bits,
+                    0,
+                    "{place}: the maximum does not fit the format"
+                );
                 for (name, field) in fields {
                     look(field, &format!("{place}/{name}"));
                 }
