@@ -100,7 +100,7 @@ try {
 
   await step("a key that opens nothing is refused in words", async () => {
     await page.goto(`${url}/`);
-    assert.equal(new URL(page.url()).pathname, "/console");
+    assert.equal(page.url(), `${url}/console`);
     await page.getByLabel("Key", { exact: true }).fill("aur_0000000000000000_0000000000000000000000000000000000000000");
     await button("Log in").click();
     await page.getByRole("alert").getByText("access.unauthenticated").waitFor();

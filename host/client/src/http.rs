@@ -56,7 +56,7 @@ impl Http {
             url: base.to_owned(),
             reason,
         };
-        let url =
+        let mut url =
             Url::parse(base).map_err(|_| refuse("expected a form such as http://host:8080"))?;
         if !matches!(url.scheme(), "http" | "https") {
             return Err(refuse("this client supports http and https"));
@@ -71,9 +71,15 @@ impl Http {
                 reason: "remove the user name and password: nodes use API keys",
             });
         }
-        if !matches!(url.path(), "" | "/") || url.query().is_some() || url.fragment().is_some() {
-            return Err(refuse("remove everything after host and port"));
+        if url.query().is_some() || url.fragment().is_some() {
+            return Err(refuse("remove the part from ? or # on"));
         }
+        // A proxy may offer the node below a path.
+        let prefix = format!("{}/", url.path().trim_end_matches('/'));
+        if prefix.ends_with("/api/v1/") {
+            return Err(refuse("remove /api/v1, which the client adds"));
+        }
+        url.set_path(&prefix);
         let builder = reqwest::Client::builder()
             .connect_timeout(CONNECT_MAX)
             .tls_backend_preconfigured(tls(url.scheme() == "https", authorities)?)
@@ -135,7 +141,7 @@ impl Http {
     pub(crate) fn request(&self, method: Method, segments: &[&str]) -> RequestBuilder {
         let mut url = self.base.clone();
         if let Ok(mut path) = url.path_segments_mut() {
-            path.clear().extend(segments);
+            path.pop_if_empty().extend(segments);
         }
         let request = self.inner.request(method, url);
         match &self.key {

@@ -71,6 +71,7 @@ fn only_a_plain_address_of_a_node_is_taken() {
         "http://localhost:8080",
         "http://10.0.0.1",
         "http://[::1]:8080/",
+        "http://a/tools/prover",
     ] {
         assert!(Client::new(base).unwrap().base().ends_with('/'), "{base}");
     }

@@ -44,7 +44,7 @@ async fn run(tool: Need, folder: &str, arguments: &[&str], url: &str) -> anyhow:
     Ok(())
 }
 
-/// Runs a client's tests against a node: `script` calls every operation, then `suite` runs the rest.
+/// Runs a client's tests against a node: `script` calls every operation below a proxy's path, then `suite` runs the rest.
 async fn tested(tool: Need, folder: &str, script: &str, suite: &[&str]) -> anyhow::Result<()> {
     let node = Node::start_with(Options {
         config: CONFIG.to_owned(),
@@ -52,7 +52,8 @@ async fn tested(tool: Need, folder: &str, script: &str, suite: &[&str]) -> anyho
     })?;
     let component = std::path::absolute(plugin_path("merkle")?)?;
     let component = component.to_string_lossy();
-    run(tool, folder, &[script, node.url(), &component], node.url()).await?;
+    let url = crate::below_path::proxied(&node).await?;
+    run(tool, folder, &[script, &url, &component], &url).await?;
     let node = node.having(&["preimage", "range"]).await?;
     run(tool, folder, suite, node.url()).await
 }

@@ -41,7 +41,7 @@ async fn the_console_does_all_it_says_in_a_real_browser() -> anyhow::Result<()> 
     let mut story = Command::new("node");
     story
         .arg(workspace().join("tests/console/story.mjs"))
-        .arg(node.url())
+        .arg(crate::below_path::proxied(&node).await?)
         .arg(workspace().join("target/console"))
         .arg(plugin_path("merkle")?)
         .arg(fixture_path("workload")?)

@@ -12,6 +12,7 @@ mod accumulator;
 mod apply;
 mod backup;
 mod batches;
+mod below_path;
 mod bill;
 mod cancel;
 mod charges;

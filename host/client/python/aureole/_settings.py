@@ -43,9 +43,13 @@ class Settings:
             raise ValueError("the node's address must not have a user or a password: give the key as `key`")
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError(f"{url!r} is not the address of a node: expected http://host:port")
-        if parts.path not in ("", "/") or parts.query or parts.fragment:
-            raise ValueError(f"{url!r} must end after host and port")
-        self.url = f"{parts.scheme}://{parts.netloc}"
+        if parts.query or parts.fragment:
+            raise ValueError(f"{url!r} must end before ? or #")
+        # A proxy may offer the node below a path.
+        self.prefix = urllib.parse.quote(parts.path.rstrip("/"), safe="/%:@!$&'()*+,;=")
+        if self.prefix.endswith("/api/v1"):
+            raise ValueError(f"{url!r} must end before /api/v1, which the client adds")
+        self.url = f"{parts.scheme}://{parts.netloc}{self.prefix}"
         self.node = _address(parts)
         local = _is_loopback(self.node.host)
         if key is None and from_environment:

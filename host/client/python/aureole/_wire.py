@@ -39,6 +39,7 @@ class Route(NamedTuple):
 
 def route(settings: Settings, path: str, headers: Mapping[str, str], body: bytes | None) -> Route:
     node, proxy = settings.node, settings.proxy
+    path = settings.prefix + path
     host = node.authority.removesuffix(":443" if node.tls else ":80")
     fields = {"host": host, "user-agent": "aureole-python", "connection": "close", **headers}
     if settings.key:

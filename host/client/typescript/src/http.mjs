@@ -39,7 +39,7 @@ const NO_KEY = "; give the client a key, or leave out its URL to use AUREOLE_URL
 
 /** Sends requests to one node. */
 export class Http {
-  #origin;
+  #base;
   #key;
   #timeout;
   #retries;
@@ -51,7 +51,7 @@ export class Http {
    */
   constructor(url, { key, timeout = 30_000, retries = 4, fetch = globalThis.fetch }) {
     const found = settings(url, key);
-    this.#origin = found.origin;
+    this.#base = found.base;
     this.#key = found.key;
     this.#timeout = timeout;
     this.#retries = retries;
@@ -82,7 +82,7 @@ export class Http {
   /** @param {Uint8Array} bytes */
   document(bytes) {
     const found = parsed(text(bytes));
-    if (!found) throw new BadResponse(`${this.#origin} did not answer like an Aureole node`);
+    if (!found) throw new BadResponse(`${this.#base} did not answer like an Aureole node`);
     return found;
   }
 
@@ -134,7 +134,7 @@ export class Http {
     const delimited = response.headers.has("content-length") || response.headers.has("transfer-encoding");
     const cut = () => bytes.length === 0 || (bytes[0] === "{".charCodeAt(0) && !parsed(text(bytes)));
     if (response.status !== 204 && !delimited && cut()) {
-      throw new ConnectionFailed(`the answer from ${this.#origin} was cut short`);
+      throw new ConnectionFailed(`the answer from ${this.#base} was cut short`);
     }
     return bytes;
   }
@@ -151,14 +151,14 @@ export class Http {
     if (this.#key !== undefined) fields.authorization = `Bearer ${this.#key}`;
     const wrong = Object.keys(fields).find((name) => !isHeaderValue(fields[name]));
     if (wrong) throw new TypeError(`the ${wrong} has a line break or a character outside ASCII`);
-    const watchdog = new Watchdog(this.#origin, signal);
+    const watchdog = new Watchdog(this.#base, signal);
     const size = raw?.byteLength ?? raw?.size ?? raw?.length ?? 0;
     const upload = Math.trunc(size / SLOW_BYTES_PER_MS);
     // A browser's `fetch` throws if it is called as a method of this object.
     const fetch = this.#fetch;
     const response = await watchdog.during(this.#timeout + patience + upload, () =>
       // A node never redirects, so a key is never sent elsewhere.
-      fetch(this.#origin + target, {
+      fetch(this.#base + target, {
         method,
         headers: fields,
         body: raw,
@@ -181,15 +181,15 @@ export class Http {
 /** Aborts a request when one of its steps is silent for too long. The time between the steps does not count. */
 class Watchdog {
   #silence = new AbortController();
-  #origin;
+  #base;
   #caller;
 
   /**
-   * @param {string} origin
+   * @param {string} base
    * @param {AbortSignal | undefined} caller
    */
-  constructor(origin, caller) {
-    this.#origin = origin;
+  constructor(base, caller) {
+    this.#base = base;
     this.#caller = caller;
     this.signal = caller ? AbortSignal.any([this.#silence.signal, caller]) : this.#silence.signal;
   }
@@ -206,7 +206,7 @@ class Watchdog {
     } catch (error) {
       this.#caller?.throwIfAborted();
       const cause = /** @type {Error & { cause?: Error }} */ (error);
-      const failed = `no answer from ${this.#origin}`;
+      const failed = `no answer from ${this.#base}`;
       if (this.#silence.signal.aborted) throw new TimedOut(`${failed}: not within ${millis} ms`, { cause });
       throw new ConnectionFailed(`${failed}: ${cause.cause?.message || cause.message}`, { cause });
     } finally {

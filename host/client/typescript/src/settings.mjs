@@ -25,7 +25,8 @@ export function settings(given, key) {
   if (trimmed && !isHeaderValue(trimmed)) {
     throw new TypeError("the key has a line break or a character outside ASCII: give only the key");
   }
-  return { origin: url.origin, key: trimmed };
+  // A proxy may offer the node below a path.
+  return { base: url.origin + url.pathname.replace(/\/+$/, ""), key: trimmed };
 }
 
 /** @param {string} value */
@@ -42,7 +43,8 @@ function address(given) {
   if (!url || !["http:", "https:"].includes(url.protocol)) {
     throw new TypeError(`${given} is not the address of a node: expected http://host:port`);
   }
-  if (url.pathname !== "/" || url.search || url.hash) throw new TypeError(`${given} must end after host and port`);
+  if (url.search || url.hash) throw new TypeError(`${given} must end before ? or #`);
+  if (/\/api\/v1\/*$/.test(url.pathname)) throw new TypeError(`${given} must end before /api/v1, which the client adds`);
   return url;
 }
 

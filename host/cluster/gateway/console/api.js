@@ -4,6 +4,8 @@
 import { parse } from "./exact.js";
 
 const STORED = "aureole.key";
+// The node's address. A proxy may offer the node below a path.
+export const NODE = new URL("..", import.meta.url).href.slice(0, -1);
 const BASE = "/api/v1";
 
 let key = sessionStorage.getItem(STORED) ?? "";
@@ -62,7 +64,7 @@ const refusal = (status, text) => {
 // Sends a request. Throws `console.network` if the node does not answer.
 const reach = async (path, options) => {
   try {
-    return await fetch(path, { ...options, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer" });
+    return await fetch(NODE + path, { ...options, cache: "no-store", credentials: "omit", referrerPolicy: "no-referrer" });
   } catch (error) {
     if (options.signal?.aborted) throw error;
     throw unreachable(error);
@@ -121,7 +123,7 @@ export const withQuery = (path, query) => {
 // Uploads a component and reports the progress, which fetch cannot do.
 export const upload = (file, told) => new Promise((resolve, reject) => {
   const request = new XMLHttpRequest();
-  request.open("POST", `${BASE}/plugins?wait=0s`);
+  request.open("POST", `${NODE}${BASE}/plugins?wait=0s`);
   request.setRequestHeader("authorization", `Bearer ${key}`);
   request.setRequestHeader("content-type", "application/wasm");
   request.upload.addEventListener("progress", (event) => told(event.loaded, event.total));

@@ -19,8 +19,8 @@ use crate::{
     extract::Segment,
 };
 
-/// The console's path.
-const PATH: &str = "/console";
+/// The console's path. It is relative, because a proxy may offer the node below a path.
+const PATH: &str = "console";
 
 /// The file name of the page itself.
 const PAGE: &str = "index.html";

@@ -104,7 +104,7 @@ const statement = (task, { circuit, plugin }) => {
 };
 
 const exported = async (task, signal) => {
-  const [{ selfVerifyingPage }, page, file] = await Promise.all([import("/verify/index.js"), text("/verify", signal), blob(`tasks/${task.id}/bundle`, signal)]);
+  const [{ selfVerifyingPage }, page, file] = await Promise.all([import("../../verify/index.js"), text("/verify", signal), blob(`tasks/${task.id}/bundle`, signal)]);
   return selfVerifyingPage(page, file);
 };
 
@@ -116,7 +116,7 @@ const downloads = (task, circuit, { signal }) => {
   };
   return [
     h("p", {}, "The proof file has all that a recipient needs, for ", h("code", {}, "aureole verify"), " or ",
-      h("a", { href: "/verify" }, "the verifier's page"), ". The web page has the file inside, and verifies itself offline."),
+      h("a", { href: "verify" }, "the verifier's page"), ". The web page has the file inside, and verifies itself offline."),
     h("div", { class: "buttons" },
       offer("Download the proof file", "json", () => blob(`tasks/${task.id}/bundle`, signal), "main"),
       offer("Export as a web page", "html", () => exported(task, signal)),

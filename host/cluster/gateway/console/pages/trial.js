@@ -1,7 +1,7 @@
 // The form for checking and proving an input, either built from the input's JSON Schema or as JSON text, and the
 // same request as a program.
 
-import { call, get, Problem } from "../api.js";
+import { call, get, NODE, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
 import { schemaForm } from "../schema-form.js";
 import { indented, snippets } from "../snippets.js";
@@ -77,7 +77,7 @@ const programs = (target, draft) => {
   const draw = () => {
     for (const tab of tabs) tab.setAttribute("aria-pressed", tab.textContent === language);
     try {
-      put(code, snippets(location.origin, target, draft.text())[language]);
+      put(code, snippets(NODE, target, draft.text())[language]);
     } catch (problem) {
       put(code, `The input is not valid JSON: ${problem.message}`);
     }

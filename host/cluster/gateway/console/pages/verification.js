@@ -10,7 +10,7 @@ import { button, checklist, doing, say } from "../ui.js";
 // The verifier throws if it cannot check a file, for example because the circuit is too large for a browser.
 const verdictOf = async (file, options) => {
   try {
-    const { verify } = await import("/verify/index.js");
+    const { verify } = await import("../../verify/index.js");
     return await verify(file, options);
   } catch (error) {
     throw new Problem({ code: "console.verifier", title: "this browser could not check the proof", detail: error.message });

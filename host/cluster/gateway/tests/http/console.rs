@@ -106,7 +106,7 @@ async fn the_nodes_name_alone_leads_to_the_console_and_what_is_no_file_nowhere()
     let server = server().await;
     let root = open(&server, Method::GET, "/", "").await;
     assert_eq!(root.status, 307);
-    assert_eq!(root.header("location"), Some("/console"));
+    assert_eq!(root.header("location"), Some("console"));
     for path in [
         "/console/none.js",
         "/console/index.html",
@@ -174,7 +174,7 @@ fn every_link_and_import_leads_to_a_file_and_every_file_is_reached() {
     let mut reached = BTreeSet::from(["index.html".to_owned()]);
     let page = fs::read_to_string(format!("{FOLDER}/index.html")).unwrap();
     for place in between(&page, "href=\"").chain(between(&page, "src=\"")) {
-        let Some(name) = place.strip_prefix("/console/") else {
+        let Some(name) = place.strip_prefix("console/") else {
             assert!(place.starts_with('#'), "{place} leads away");
             continue;
         };

@@ -81,7 +81,7 @@ const trial = (method, path, operation) => {
   send.addEventListener("click", async () => {
     const query = new URLSearchParams();
     const headers = {};
-    let url = path;
+    let url = `.${path}`;
     for (const { parameter, input } of inputs) {
       const value = input.value || (parameter.in === "path" ? input.placeholder : "");
       if (parameter.in === "path") url = url.replace(`{${parameter.name}}`, encodeURIComponent(value));
@@ -128,7 +128,7 @@ const show = (path, method, operation) => {
 };
 
 const start = async () => {
-  const api = await (await fetch("/openapi.json")).json();
+  const api = await (await fetch("openapi.json")).json();
   byId("about").replaceChildren(...prose(`${api.info.summary} Version ${api.info.version}. ${api.info.description}`));
   const groups = new Map(api.tags.map((tag) => [tag.name, []]));
   for (const [path, methods] of Object.entries(api.paths))
