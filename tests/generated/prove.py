@@ -3,14 +3,18 @@
 import hashlib
 import sys
 from base64 import b64encode
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta
 from pathlib import Path
 
 import openapi_client as api  # type: ignore[import-not-found]
 
 url, key, component = sys.argv[1:]
 client = api.ApiClient(api.Configuration(host=url, access_token=key))
-plugins, tasks, tenants = api.PluginsApi(client), api.TasksApi(client), api.TenantsApi(client)
+plugins, tasks, tenants = (
+    api.PluginsApi(client),
+    api.TasksApi(client),
+    api.TenantsApi(client),
+)
 message = {"message": ["1", "2"]}
 
 plugin = plugins.put_plugin(Path(component).read_bytes(), wait="50s")
@@ -18,7 +22,7 @@ public = api.Sharing.from_dict({"visibility": "public"})
 assert tenants.share_plugin(plugin.digest, public).sharing == public
 circuit = api.CircuitsApi(client).put_circuit(api.CircuitRequest(plugin="preimage"))
 
-deadline = datetime.now(timezone.utc) + timedelta(hours=1)
+deadline = datetime.now().astimezone() + timedelta(hours=1)
 for target in (
     api.TaskOfPlugin(plugin="preimage", params={}, input=message, deadline=deadline),
     api.TaskOfCircuit(circuit=circuit.id, input=message),
@@ -27,7 +31,9 @@ for target in (
     proof = tasks.download_proof(task.id)
     assert hashlib.sha256(proof).hexdigest() == task.proof.digest
     claim = api.VerifyRequest(
-        circuit=circuit.id, public_inputs=task.public_inputs, proof=b64encode(proof).decode()
+        circuit=circuit.id,
+        public_inputs=task.public_inputs,
+        proof=b64encode(proof).decode(),
     )
     assert api.ProofsApi(client).verify_proof(claim).valid
 

@@ -44,7 +44,8 @@ function address(given) {
     throw new TypeError(`${given} is not the address of a node: expected http://host:port`);
   }
   if (url.search || url.hash) throw new TypeError(`${given} must end before ? or #`);
-  if (/\/api\/v1\/*$/.test(url.pathname)) throw new TypeError(`${given} must end before /api/v1, which the client adds`);
+  if (/\/api\/v1\/*$/.test(url.pathname))
+    throw new TypeError(`${given} must end before /api/v1, which the client adds`);
   return url;
 }
 
