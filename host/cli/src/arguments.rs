@@ -281,6 +281,17 @@ pub(crate) enum Circuit {
         )]
         out: PathBuf,
     },
+    /// Save a circuit's public parameters, for example to prove with them in a browser
+    Setup {
+        /// A circuit's id (cir_...), or a plugin as NAME or NAME@VERSION
+        circuit: String,
+        /// JSON file with the plugin's parameters
+        #[arg(long, value_name = "FILE")]
+        params: Option<PathBuf>,
+        /// File to write
+        #[arg(short = 'o', long, value_name = "FILE")]
+        out: PathBuf,
+    },
     /// Check whether an input satisfies a circuit, and show the failed constraints; exits 1 if
     /// there are any
     Check {

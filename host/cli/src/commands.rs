@@ -5,6 +5,7 @@ pub(crate) mod apply;
 pub(crate) mod circuit;
 mod cluster;
 mod dev;
+mod download;
 mod errors;
 #[cfg(feature = "evm")]
 mod evm;

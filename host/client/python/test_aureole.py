@@ -88,6 +88,8 @@ class Proving(unittest.TestCase):
             self.node.contract(task["circuit"])
         self.assertEqual(refused.exception.code, "circuit.no_contract")
         self.assertTrue(self.node.circuit_ir(task["circuit"]))
+        self.assertEqual(len(self.node.component(task.plugin)), self.node.plugin(task.plugin).bytes)
+        self.assertEqual(self.node.circuit_setup(task.circuit)[0], self.node.circuit(task.circuit).shape.k)
         self.assertIn("<svg", self.node.drawing(task["circuit"])["svg"])
         self.assertTrue(self.node.check(task["circuit"], INPUT)["satisfied"])
 

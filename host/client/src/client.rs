@@ -152,13 +152,23 @@ impl Client {
     /// Returns a circuit's canonical bytes without checking their digest; [`Client::bundle`] checks
     /// it.
     pub async fn circuit_ir(&self, id: &str) -> Result<Bytes, Error> {
-        let request = self
-            .http
-            .request(Method::GET, &path(&["circuits", id, "ir"]));
-        self.http
-            .send(request, Duration::ZERO, Twice::Same)
-            .await?
-            .raw()
+        self.file(&["circuits", id, "ir"], Duration::ZERO).await
+    }
+
+    /// Returns a ready plugin's component. Its SHA-256 is the plugin's digest.
+    pub async fn component(&self, plugin: &str) -> Result<Bytes, Error> {
+        self.file(&["plugins", plugin, "component"], Duration::ZERO)
+            .await
+    }
+
+    /// Returns the file of a circuit's public parameters, for a prover on another device.
+    pub async fn circuit_setup(&self, id: &str) -> Result<Bytes, Error> {
+        self.file(&["circuits", id, "setup"], CHECK_WAIT).await
+    }
+
+    async fn file(&self, segments: &[&str], wait: Duration) -> Result<Bytes, Error> {
+        let request = self.http.request(Method::GET, &path(segments));
+        self.http.send(request, wait, Twice::Same).await?.raw()
     }
 
     /// Returns a picture of a circuit's layout, and its constraints as formulas.

@@ -164,6 +164,10 @@ export class Aureole {
   togetherCircuit(circuit: string | Circuit, inputs: number, options?: Waiting): Promise<Circuit>;
   circuit(circuit: string | Circuit, options?: Waiting): Promise<Circuit>;
   circuitIr(circuit: string | Circuit): Promise<Uint8Array>;
+  /** A ready plugin's component. Its SHA-256 is the plugin's digest. */
+  component(plugin: string): Promise<Uint8Array>;
+  /** The file of a circuit's public parameters, which `aureole-prove` takes as `setup`. */
+  circuitSetup(circuit: string | Circuit): Promise<Uint8Array>;
   /** A picture of a circuit's layout as SVG, and its constraints as formulas. */
   drawing(circuit: string | Circuit): Promise<Drawing>;
   /** A task's `proof.calldata` is what to call this contract with. */

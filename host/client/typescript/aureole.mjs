@@ -93,6 +93,14 @@ export class Aureole {
     return this.#http.call("GET", `/circuits/${quoted(circuit)}/ir`);
   }
 
+  async component(plugin) {
+    return this.#http.call("GET", `/plugins/${quoted(plugin)}/component`);
+  }
+
+  async circuitSetup(circuit) {
+    return this.#http.call("GET", `/circuits/${quoted(circuit)}/setup`);
+  }
+
   async drawing(circuit) {
     return this.#http.json("GET", `/circuits/${quoted(circuit)}/drawing`);
   }

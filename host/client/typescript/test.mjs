@@ -54,6 +54,8 @@ test("a component becomes a plugin and an input a proof that verifies", async ()
   assert.equal((await node.circuit(task.circuit)).state, "ready");
   await assert.rejects(node.contract(task.circuit), (error) => error.code === "circuit.no_contract");
   assert.ok((await node.circuitIr(task.circuit)).length > 0);
+  assert.equal((await node.component(task.plugin)).length, (await node.plugin(task.plugin)).bytes);
+  assert.equal((await node.circuitSetup(task.circuit))[0], (await node.circuit(task.circuit)).shape.k);
   assert.match((await node.drawing(task.circuit)).svg, /^<svg/);
   assert.equal((await node.check(task.circuit, INPUT)).satisfied, true);
 });

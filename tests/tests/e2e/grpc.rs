@@ -9,7 +9,7 @@ use aureole_tests::{KEY, Node, preimage_input};
 use tonic::{Code, Request, transport::Channel};
 
 /// A call that shows a key.
-fn by<T>(key: &str, message: T) -> anyhow::Result<Request<T>> {
+pub(crate) fn by<T>(key: &str, message: T) -> anyhow::Result<Request<T>> {
     let mut request = Request::new(message);
     let bearer = format!("Bearer {key}").parse()?;
     request.metadata_mut().insert("authorization", bearer);

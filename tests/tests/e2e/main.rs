@@ -24,6 +24,7 @@ mod crash;
 mod cubic;
 mod deadlines;
 mod device;
+mod downloads;
 mod evm;
 mod faithful;
 mod first_party;

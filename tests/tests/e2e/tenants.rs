@@ -48,9 +48,10 @@ const OF_TASKS: [&str; 8] = [
     "GET /api/v1/tasks/ID/events",
     "DELETE /api/v1/tasks/ID",
 ];
-const OF_CIRCUITS: [&str; 8] = [
+const OF_CIRCUITS: [&str; 9] = [
     "GET /api/v1/circuits/ID",
     "GET /api/v1/circuits/ID/ir",
+    "GET /api/v1/circuits/ID/setup",
     "GET /api/v1/circuits/ID/drawing",
     "GET /api/v1/circuits/ID/key",
     r#"POST /api/v1/circuits/ID/check {"input":{}}"#,
@@ -58,9 +59,10 @@ const OF_CIRCUITS: [&str; 8] = [
     r#"POST /api/v1/proofs/verify {"circuit":"ID","public_inputs":{},"proof":"AAAA"}"#,
     r#"POST /api/v1/proofs/verify:batch {"circuit":"ID","proofs":[{"public_inputs":{},"proof":"AAAA"}]}"#,
 ];
-const OF_PLUGINS: [&str; 4] = [
+const OF_PLUGINS: [&str; 5] = [
     "DELETE /api/v1/plugins/ID",
     "GET /api/v1/plugins/ID",
+    "GET /api/v1/plugins/ID/component",
     r#"PUT /api/v1/plugins/ID/visibility {"visibility":"private"}"#,
     r#"POST /api/v1/circuits {"plugin":"ID","params":{}}"#,
 ];

@@ -25,6 +25,9 @@ codes! {
     NO_CONTRACT = "circuit.no_contract", 409, "no contract can verify the circuit's proofs",
         "Contracts on Ethereum verify proofs with KZG over BN254. This circuit's proofs are of another kind.",
         "Build the plugin for Ethereum: `aureole plugin new NAME --for evm` shows how.";
+    NO_SETUP = "circuit.no_setup", 409, "the node does not serve the circuit's public parameters",
+        "The circuit is too large for a browser, is for Midnight, or was prepared with an unsafe setup. The detail says which.",
+        "Prove on the node, or get the parameters from their ceremony.";
     K = "circuit.k", 422, "this node has no public parameters for the circuit's k",
         "The prover does not support this k. The detail names the supported range.",
         "Make the circuit smaller.";

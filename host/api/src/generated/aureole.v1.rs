@@ -107,6 +107,11 @@ pub struct DownloadCircuitRequest {
     pub circuit: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DownloadSetupRequest {
+    #[prost(string, tag = "1")]
+    pub circuit: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DrawCircuitRequest {
     #[prost(string, tag = "1")]
     pub circuit: ::prost::alloc::string::String,
@@ -522,6 +527,31 @@ pub mod circuits_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Circuits", "DownloadCircuit"));
+            self.inner.server_streaming(req, path, codec).await
+        }
+        /// Returns the file of a ready circuit's public parameters, in parts.
+        pub async fn download_setup(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DownloadSetupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::BytesPart>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Circuits/DownloadSetup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Circuits", "DownloadSetup"));
             self.inner.server_streaming(req, path, codec).await
         }
         /// Draws a ready circuit's layout, and writes its constraints as formulas.
@@ -1371,6 +1401,12 @@ pub struct PutPluginReply {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListPluginsRequest {}
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DownloadComponentRequest {
+    /// Its name, name@version or digest.
+    #[prost(string, tag = "1")]
+    pub plugin: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListVersionsRequest {
     /// Its name, name@version or digest.
     #[prost(string, tag = "1")]
@@ -1711,6 +1747,31 @@ pub mod plugins_client {
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Plugins", "GetPlugin"));
             self.inner.unary(req, path, codec).await
+        }
+        /// Returns a ready plugin's component, in parts.
+        pub async fn download_component(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DownloadComponentRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::BytesPart>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Plugins/DownloadComponent",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Plugins", "DownloadComponent"));
+            self.inner.server_streaming(req, path, codec).await
         }
         /// Retires a version: it gets no new circuits or tasks.
         pub async fn retire_plugin(

@@ -39,6 +39,14 @@ pub(crate) enum Plugin {
         /// NAME for the newest version, or NAME@VERSION
         plugin: String,
     },
+    /// Save a plugin's component, for example to prove with it in a browser
+    Download {
+        /// NAME, NAME@VERSION or digest
+        plugin: String,
+        /// File to write
+        #[arg(short = 'o', long, value_name = "FILE")]
+        out: PathBuf,
+    },
     /// Share a plugin with other tenants
     #[command(group(ArgGroup::new("whom").required(true)))]
     Share {

@@ -36,6 +36,15 @@ pub(crate) async fn run(context: &Context, verb: Circuit) -> anyhow::Result<Exit
             layout(context, &circuit, params.as_deref(), &out).await?;
             Ok(ExitCode::SUCCESS)
         }
+        Circuit::Setup {
+            circuit,
+            params,
+            out,
+        } => {
+            let id = ready(context, &circuit, params.as_deref()).await?.id;
+            super::download::setup(context, &id, &out).await?;
+            Ok(ExitCode::SUCCESS)
+        }
         Circuit::Check {
             circuit,
             input,

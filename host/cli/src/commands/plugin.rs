@@ -43,6 +43,9 @@ pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitC
         Plugin::Upload { files } => registry::upload(context, &files).await?,
         Plugin::List => registry::list(context).await?,
         Plugin::Show { plugin } => registry::show(context, &plugin).await?,
+        Plugin::Download { plugin, out } => {
+            super::download::component(context, &plugin, &out).await?
+        }
         Plugin::Share {
             plugin,
             with,

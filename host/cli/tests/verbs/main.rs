@@ -63,6 +63,8 @@ const COMMANDS: &[(&str, &str)] = &[
     ("showCircuit", "circuit show CIRCUIT"),
     ("checkInput", "circuit check CIRCUIT --input input.json"),
     ("downloadCircuit", "task bundle TASK -o downloaded"),
+    ("downloadComponent", "plugin download merkle -o merkle.wasm"),
+    ("downloadSetup", "circuit setup CIRCUIT -o setup.params"),
     ("drawCircuit", "circuit layout CIRCUIT"),
     ("getContract", "circuit contract CIRCUIT -o Verifier.sol"),
     ("showCircuitKey", "verifying-key show CIRCUIT"),

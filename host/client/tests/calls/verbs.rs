@@ -93,6 +93,8 @@ const CALLS: &[(&str, Call)] = calls! {
     "putCircuit": |client| client.put_circuit(&circuit(), WAIT);
     "showCircuit": |client| client.circuit(CIRCUIT, WAIT);
     "downloadCircuit": |client| client.circuit_ir(CIRCUIT);
+    "downloadSetup": |client| client.circuit_setup(CIRCUIT);
+    "downloadComponent": |client| client.component("merkle");
     "drawCircuit": |client| client.drawing(CIRCUIT);
     "getContract": |client| client.contract(CIRCUIT);
     "checkInput": |client| client.check(CIRCUIT, &check());

@@ -11,6 +11,7 @@ pub mod check;
 mod circuits;
 mod contracts;
 mod documents;
+mod downloads;
 mod explain;
 pub mod health;
 pub mod history;
@@ -106,6 +107,7 @@ pub struct Parts {
     checker: check::Checker,
     documents: Documents,
     circuit_parts: proof_file::CircuitParts,
+    setups: downloads::Setups,
     intake: Arc<intake::Intake>,
     /// Sends webhook events. Unset if webhooks are off.
     courier: OnceLock<Courier>,
@@ -178,6 +180,7 @@ impl Desk {
             checker,
             documents,
             circuit_parts: proof_file::CircuitParts::default(),
+            setups: downloads::Setups::default(),
             intake: Arc::default(),
             courier: OnceLock::new(),
             submitting: Mutex::default(),

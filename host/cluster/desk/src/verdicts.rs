@@ -100,6 +100,18 @@ impl Verifications {
             .await
     }
 
+    /// Returns the file of a circuit's public parameters.
+    pub(super) async fn params_file(
+        &self,
+        tenant: &TenantId,
+        facts: &CircuitFacts,
+    ) -> Result<Vec<u8>, Problem> {
+        self.verifier.expect_key(facts);
+        let (verifier, circuit) = (Arc::clone(&self.verifier), facts.circuit_digest);
+        self.run(tenant, async move { verifier.params_file(circuit).await })
+            .await
+    }
+
     /// Runs the work if the tenant gets a permit.
     async fn run<T: Send + 'static>(
         &self,

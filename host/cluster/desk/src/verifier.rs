@@ -75,6 +75,14 @@ impl ChildVerifier {
         })
     }
 
+    /// Returns the file of a circuit's public parameters.
+    pub(crate) async fn params_file(&self, circuit: Digest) -> Result<Vec<u8>, VerifyError> {
+        let file = self.provers(&circuit).params_file(&circuit).await;
+        file.map_err(|error| VerifyError {
+            reason: error.to_string(),
+        })
+    }
+
     /// Writes the contract that verifies a circuit's proofs on Ethereum.
     pub(crate) async fn contract(&self, circuit: Digest) -> Result<Contract, VerifyError> {
         let written = self.provers(&circuit).contract(&circuit).await;

@@ -98,6 +98,8 @@ pub(crate) enum Request {
     /// Prover child: the verifying key for a proof file. Blobs: none. Reply: [`Reply::Done`], with the key if the
     /// proof system can read one.
     KeyForFile { circuit: Key },
+    /// Prover child: a circuit's public parameters. Blobs: none. Reply: [`Reply::Done`], with their file.
+    ParamsFile { circuit: Key, ceremony_dir: PathBuf },
     /// Prover child: a circuit's picture and formulas, as JSON. Blobs: the annotations, if there are any. Reply:
     /// [`Reply::Made`].
     Draw { circuit: Key, title: String },

@@ -292,6 +292,15 @@ impl Provers {
         self.with_key(circuit, write).await
     }
 
+    /// Returns the file of a circuit's public parameters.
+    ///
+    /// # Errors
+    /// As [`Provers::verifying_key`].
+    pub async fn params_file(&self, circuit: &Digest) -> Result<Vec<u8>, Error> {
+        let read = |mut session: Session| to_its_end(async move { session.params_file().await });
+        self.with_key(circuit, read).await
+    }
+
     /// Takes a process for one circuit, waiting for a free one.
     ///
     /// # Errors

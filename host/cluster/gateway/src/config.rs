@@ -48,6 +48,8 @@ pub struct Config {
     pub stream_stall_max: Duration,
     /// Proxies whose `X-Forwarded-For` is trusted. They are exempt from the limit per address.
     pub trusted_proxies: Vec<IpNet>,
+    /// The origins whose web pages may read the answers.
+    pub origins: Vec<String>,
     /// The metrics of responses. The default records nothing.
     pub meters: HttpMeters,
     /// The default `wait` of uploads, registrations and `POST /tasks/{plugin}`.
@@ -87,6 +89,7 @@ impl Default for Config {
             heartbeat: limits::HEARTBEAT,
             stream_stall_max: limits::STREAM_STALL_MAX,
             trusted_proxies: Vec::new(),
+            origins: Vec::new(),
             meters: HttpMeters::default(),
             wait_default: limits::WAIT_DEFAULT,
             midnight: None,

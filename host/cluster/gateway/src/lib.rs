@@ -13,6 +13,7 @@ mod caller;
 mod client_address;
 mod config;
 mod console;
+mod cors;
 mod edge;
 mod extract;
 mod grpc;

@@ -95,7 +95,10 @@ pub(crate) fn router(shared: Shared, settings: &Midnight) -> Router {
         .method_not_allowed_fallback(routes::no_method)
         .layer(from_fn(origins::guard))
         .layer(from_fn_with_state(shared.clone(), edge::run))
-        .layer(from_fn(origins::cors))
+        .layer(from_fn_with_state(
+            Arc::from(&*settings.origins),
+            crate::cors::run,
+        ))
         .layer(Extension(Arc::new(settings.clone())))
         .layer(Extension(TextErrors))
         .with_state(shared)

@@ -4,6 +4,7 @@ mod admin;
 mod batch;
 mod bill;
 mod circuits;
+mod downloads;
 mod errors;
 mod events;
 mod health;
@@ -14,6 +15,8 @@ mod proofs;
 mod tasks;
 mod verifying_keys;
 mod webhooks;
+
+use std::sync::Arc;
 
 use aureole_api::{Problem, codes::request};
 use aureole_verbs::*;
@@ -29,7 +32,7 @@ use self::plain::{all, one};
 use crate::{
     access::{self, Access, Guard, of},
     answer::Refusal,
-    console, edge, grpc, openapi,
+    console, cors, edge, grpc, openapi,
     shared::Shared,
     verify_page,
 };
@@ -96,6 +99,12 @@ fn work() -> Vec<Row> {
             }),
         )
         .rpc("/aureole.v1.Plugins/ListVersions"),
+        get(
+            "/api/v1/plugins/{plugin}/component",
+            of::<DownloadComponent>(),
+            downloads::component,
+        )
+        .rpc("/aureole.v1.Plugins/DownloadComponent"),
         get("/api/v1/plugins/{plugin}", of::<GetPlugin>(), plugins::show)
             .rpc("/aureole.v1.Plugins/GetPlugin"),
         delete(
@@ -140,6 +149,12 @@ fn work() -> Vec<Row> {
             circuits::ir,
         )
         .rpc("/aureole.v1.Circuits/DownloadCircuit"),
+        get(
+            "/api/v1/circuits/{circuit}/setup",
+            of::<DownloadSetup>(),
+            downloads::setup,
+        )
+        .rpc("/aureole.v1.Circuits/DownloadSetup"),
         get(
             "/api/v1/circuits/{circuit}/drawing",
             of::<DrawCircuit>(),
@@ -436,11 +451,17 @@ pub(crate) fn router(shared: Shared) -> Router {
         let guard = from_fn_with_state(guard, access::guard);
         router.route(row.path, row.handler.route_layer(guard))
     });
-    table
+    let mut router = table
         .fallback(no_route)
         .method_not_allowed_fallback(no_method)
-        .layer(from_fn_with_state(shared.clone(), edge::run))
-        .with_state(shared)
+        .layer(from_fn_with_state(shared.clone(), edge::run));
+    if !shared.config.origins.is_empty() {
+        router = router.layer(from_fn_with_state(
+            Arc::from(&*shared.config.origins),
+            cors::run,
+        ));
+    }
+    router.with_state(shared)
 }
 
 fn get<H, T>(path: &'static str, access: Access, handler: H) -> Row

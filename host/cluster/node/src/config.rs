@@ -7,6 +7,7 @@ mod cluster;
 mod depot;
 mod limits;
 mod midnight;
+mod origins;
 mod paths;
 mod services;
 mod signers;
@@ -96,6 +97,8 @@ pub struct Http {
     /// X-Forwarded-For is trusted, and the address in it appears in log lines. Any other address
     /// may hold at most half of the connections.
     pub trusted_proxies: Vec<IpNet>,
+    /// The origins whose web pages may call the API, written as in `midnight.origins`. Default: none.
+    pub origins: Vec<String>,
     /// How long a connection may be idle between two requests, in milliseconds. It must exceed the
     /// proxy's idle timeout, or the proxy sometimes answers 502.
     pub idle_ms: u64,
@@ -265,6 +268,7 @@ impl Default for Http {
         Self {
             listen: SocketAddr::from(([127, 0, 0, 1], 8080)),
             trusted_proxies: Vec::new(),
+            origins: Vec::new(),
             idle_ms: 75_000,
         }
     }
@@ -404,6 +408,7 @@ impl Config {
         let per_mille = self.traces.per_mille.into();
         within("traces.per_mille", per_mille, 0..=1000, "0 to 1000")?;
         self.traces.validate()?;
+        origins::validate("http.origins", &self.http.origins)?;
         midnight::validate(&self)?;
         self.plugins.signers()?;
         Ok(self)

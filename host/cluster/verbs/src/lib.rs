@@ -11,6 +11,7 @@ mod answer;
 mod caller;
 mod circuits;
 mod condition;
+mod downloads;
 mod gateway;
 mod key;
 mod keys;
@@ -28,6 +29,7 @@ pub use answer::{Answer, Blob, Packed};
 pub use caller::{Asker, Caller, Credential, Gateway, Roles, unauthenticated};
 pub use circuits::{CheckInput, DownloadCircuit, DrawCircuit, GetCircuit, GetContract, PutCircuit};
 pub use condition::{Condition, entity_tag};
+pub use downloads::{DescribeSetup, DownloadComponent, DownloadSetup};
 pub use gateway::{Authenticate, GetChecks, KeepCeremony, KeepParams};
 pub use key::{ApiKey, KeyHash, KeyHashError};
 pub use keys::{
@@ -184,6 +186,9 @@ verbs! {
         PutTogetherCircuit,
         GetCircuit,
         DownloadCircuit,
+        DownloadComponent,
+        DescribeSetup,
+        DownloadSetup,
         DrawCircuit,
         GetContract,
         CheckInput,

@@ -1,5 +1,6 @@
 //! The proof systems of this build. Each circuit names its proof system.
 
+use std::io;
 use std::path::Path;
 
 use aureole_backend::{Backend, Error, KeyFacts, KeyFiles, Options};
@@ -111,6 +112,36 @@ impl Backends {
     #[must_use]
     pub fn generated_params(&self) -> &ParamsDir {
         self.ipa.params()
+    }
+
+    /// The file of public parameters for a circuit's k: Pasta's, or that of its ceremony in `ceremony_dir`.
+    ///
+    /// # Errors
+    /// If the parameters cannot be read, or the circuit is for Midnight.
+    #[cfg_attr(
+        not(feature = "evm"),
+        expect(unused_variables, reason = "only KZG has a ceremony")
+    )]
+    pub fn params_file(
+        &self,
+        circuit: &CheckedCircuit,
+        ceremony_dir: &Path,
+    ) -> io::Result<Vec<u8>> {
+        let mut file = Vec::new();
+        match circuit.circuit().backend.base() {
+            aureole_ir::Backend::Halo2Ipa => {
+                let params = self.generated_params().get(circuit.shape().k);
+                params.map_err(io::Error::other)?.write(&mut file)?;
+            }
+            #[cfg(feature = "evm")]
+            aureole_ir::Backend::Halo2Kzg { .. } => {
+                use aureole_kzg::{ParamsDir, ParamsSource as _};
+                let params = ParamsDir::open(ceremony_dir).and_then(|dir| dir.of(circuit));
+                params.map_err(io::Error::other)?.write(&mut file)?;
+            }
+            _ => return Err(io::ErrorKind::Unsupported.into()),
+        }
+        Ok(file)
     }
 
     /// Makes a circuit's keys, and keeps the keys of all proof systems together within the budget.

@@ -113,6 +113,14 @@ class AsyncAureole(AsyncRequests):
         """A circuit's canonical bytes."""
         return await self._call("GET", f"/circuits/{segment(circuit)}/ir")
 
+    async def component(self, plugin: str) -> bytes:
+        """A ready plugin's component. Its SHA-256 is the plugin's digest."""
+        return await self._call("GET", f"/plugins/{segment(plugin)}/component")
+
+    async def circuit_setup(self, circuit: Reference) -> bytes:
+        """The file of a circuit's public parameters, for a prover on another device."""
+        return await self._call("GET", f"/circuits/{segment(circuit)}/setup")
+
     async def drawing(self, circuit: Reference) -> types.Drawing:
         """A picture of a circuit's layout as SVG, and its constraints as formulas."""
         return await self._json(types.Drawing, "GET", f"/circuits/{segment(circuit)}/drawing")

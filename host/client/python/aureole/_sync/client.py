@@ -114,6 +114,14 @@ class Aureole(Requests):
         """A circuit's canonical bytes."""
         return self._call("GET", f"/circuits/{segment(circuit)}/ir")
 
+    def component(self, plugin: str) -> bytes:
+        """A ready plugin's component. Its SHA-256 is the plugin's digest."""
+        return self._call("GET", f"/plugins/{segment(plugin)}/component")
+
+    def circuit_setup(self, circuit: Reference) -> bytes:
+        """The file of a circuit's public parameters, for a prover on another device."""
+        return self._call("GET", f"/circuits/{segment(circuit)}/setup")
+
     def drawing(self, circuit: Reference) -> types.Drawing:
         """A picture of a circuit's layout as SVG, and its constraints as formulas."""
         return self._json(types.Drawing, "GET", f"/circuits/{segment(circuit)}/drawing")

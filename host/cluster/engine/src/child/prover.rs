@@ -207,6 +207,16 @@ impl Prover {
                 let key = key.map_err(|error| refusal(&error, During::Keygen))?;
                 Ok((Reply::Done, Vec::from_iter(key)))
             }
+            Request::ParamsFile {
+                circuit,
+                ref ceremony_dir,
+            } => {
+                let circuit = self.circuit(circuit)?;
+                // The key's threads generate or cut missing parameters, while this one goes on verifying.
+                self.require_key(&circuit)?;
+                let file = self.backends.params_file(&circuit, ceremony_dir);
+                Ok((Reply::Done, vec![file.map_err(|it| errors::failed(&it))?]))
+            }
             Request::Draw { circuit, ref title } => {
                 super::drawing::draw(&self.circuit(circuit)?.circuit, title, &blobs)
             }

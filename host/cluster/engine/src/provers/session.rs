@@ -337,6 +337,17 @@ impl Session {
         }
     }
 
+    pub(super) async fn params_file(&mut self) -> Result<Vec<u8>, Error> {
+        let during = "reading the public parameters";
+        let request = Request::ParamsFile {
+            circuit: self.key(),
+            ceremony_dir: self.inner.config.ceremony_dir.clone(),
+        };
+        let limit = self.inner.config.keygen_timeout;
+        let (_, mut blobs) = self.call(&request, &[], during, limit, &mut |_| {}).await?;
+        blobs.pop().ok_or_else(|| self.lease.unexpected(during))
+    }
+
     /// Verifies pairs of public inputs and proof, alternating.
     pub(super) async fn verify(&mut self, blobs: &[&[u8]]) -> Result<Verdicts, Error> {
         let request = Request::Verify {

@@ -25,6 +25,7 @@ pub(super) fn operations() -> Vec<Operation> {
         together(),
         show(),
         ir(),
+        setup(),
         drawing(),
         contract(),
         check(),
@@ -136,18 +137,30 @@ fn ir() -> Operation {
          verified offline.",
     )
     .with(parameters::circuit())
-    .with(parameters::if_none_match())
-    .replies(
-        200,
-        "application/octet-stream",
-        Shape::Bytes,
-        &[Header::Etag],
-        "The canonical bytes.",
-    )
-    .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
+    .downloads("The canonical bytes.")
     .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::REJECTED])
     .refuses(families(OF_COMPONENTS))
     .refuses(node_errors())
+}
+
+fn setup() -> Operation {
+    Operation::new(
+        TAG,
+        "downloadSetup",
+        Method::GET,
+        "/api/v1/circuits/{circuit}/setup",
+    )
+    .says(
+        "Downloads a circuit's public parameters",
+        "With them and the plugin's component, a browser makes the circuit's proofs itself. A node \
+         serves them up to k = 18, over Pasta and over BN254.",
+    )
+    .with(parameters::circuit())
+    .downloads("The parameters in halo2's own form. The ETag is their SHA-256.")
+    .refuses([circuit::UNKNOWN, circuit::NOT_READY, circuit::NO_SETUP])
+    .refuses(families(OF_COMPONENTS))
+    .refuses(node_errors())
+    .refuses(storage_errors())
 }
 
 fn drawing() -> Operation {

@@ -180,6 +180,14 @@ impl Operation {
         self
     }
 
+    /// Answers with bytes whose ETag is their digest.
+    pub(super) fn downloads(self, description: &'static str) -> Self {
+        let media = "application/octet-stream";
+        self.with(super::parameters::if_none_match())
+            .replies(200, media, Shape::Bytes, &[Header::Etag], description)
+            .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
+    }
+
     pub(super) fn refuses(mut self, codes: impl IntoIterator<Item = Code>) -> Self {
         self.refusals.extend(codes);
         self

@@ -41,6 +41,7 @@ pub(super) fn operations() -> Vec<Operation> {
         show("showPluginVersion", "/api/v1/plugins/{plugin}/{version}")
             .with(name)
             .with(version),
+        component(),
         retire("retirePlugin", "/api/v1/plugins/{plugin}")
             .with(parameters::plugin())
             .refuses([plugin::VERSION_REQUIRED]),
@@ -96,6 +97,16 @@ fn show(id: &'static str, path: &'static str) -> Operation {
         .replies(304, "", Shape::Empty, &[Header::Etag], "Not modified.")
         .refuses([plugin::UNKNOWN])
         .refuses(node_errors())
+}
+
+fn component() -> Operation {
+    Operation::new(TAG, "downloadComponent", Method::GET, "/api/v1/plugins/{plugin}/component")
+        .says("Downloads a plugin's component", "Every tenant that may use a ready plugin can download it, for example to prove in a browser.")
+        .with(parameters::plugin())
+        .downloads("The component as it was uploaded. The ETag is its SHA-256.")
+        .refuses([plugin::UNKNOWN, plugin::NOT_READY, plugin::REJECTED, plugin::RETIRED])
+        .refuses(node_errors())
+        .refuses(storage_errors())
 }
 
 fn retire(id: &'static str, path: &'static str) -> Operation {

@@ -397,6 +397,36 @@ impl Perform<DownloadCircuit> for FakePlatform {
 }
 
 #[async_trait]
+impl Perform<DownloadComponent> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: DownloadComponent) -> Result<Blob, Problem> {
+        self.perform(caller, GetPlugin::now(verb.plugin)).await?;
+        let bytes = Bytes::from_static(b"\0asm");
+        Ok(Blob {
+            digest: Digest::of(&bytes),
+            bytes,
+        })
+    }
+}
+
+#[async_trait]
+impl Perform<DescribeSetup> for FakePlatform {
+    async fn perform(&self, _: &Caller, _: DescribeSetup) -> Result<(Digest, usize), Problem> {
+        Ok((Digest::of(CIRCUIT_BYTES), CIRCUIT_BYTES.len()))
+    }
+}
+
+#[async_trait]
+impl Perform<DownloadSetup> for FakePlatform {
+    async fn perform(&self, _: &Caller, verb: DownloadSetup) -> Result<Blob, Problem> {
+        let bytes = Bytes::from_static(&CIRCUIT_BYTES[verb.offset..]);
+        Ok(Blob {
+            digest: Digest::of(&bytes),
+            bytes,
+        })
+    }
+}
+
+#[async_trait]
 impl Perform<ListVerifyingKeys> for FakePlatform {
     async fn perform(&self, _: &Caller, _: ListVerifyingKeys) -> Result<VerifyingKeyList, Problem> {
         Ok(VerifyingKeyList {

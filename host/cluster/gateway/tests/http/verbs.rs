@@ -38,6 +38,8 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ),
     ("showCircuit", "aureole.v1.Circuits/GetCircuit"),
     ("downloadCircuit", "aureole.v1.Circuits/DownloadCircuit"),
+    ("downloadComponent", "aureole.v1.Plugins/DownloadComponent"),
+    ("downloadSetup", "aureole.v1.Circuits/DownloadSetup"),
     ("drawCircuit", "aureole.v1.Circuits/DrawCircuit"),
     ("getContract", "aureole.v1.Circuits/GetContract"),
     ("checkInput", "aureole.v1.Circuits/CheckInput"),

@@ -254,6 +254,17 @@ fn verbs_of_keys_and_workers_keep_the_form_that_other_builds_of_a_cluster_know()
     is_written_as(&publish, &expected);
     let expected = json!({"circuit_key": {"circuit": text}});
     is_written_as(&GetCircuitKey { circuit }, &expected);
+    is_written_as(
+        &DescribeSetup { circuit },
+        &json!({"setup": {"circuit": text}}),
+    );
+    let expected = json!({"setup_part": {"circuit": text, "offset": 7}});
+    is_written_as(&DownloadSetup { circuit, offset: 7 }, &expected);
+    let plugin = "merkle".parse().unwrap();
+    is_written_as(
+        &DownloadComponent { plugin },
+        &json!({"component": {"plugin": "merkle"}}),
+    );
     let reason = "a gate lacks a constraint".to_owned();
     let expected = json!({"revoke_verifying_key": {"circuit": text, "reason": reason}});
     is_written_as(&RevokeVerifyingKey { circuit, reason }, &expected);

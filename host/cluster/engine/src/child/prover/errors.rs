@@ -28,14 +28,12 @@ pub(in crate::child) fn refusal(error: &Error, during: During) -> Reply {
         Error::Panicked { during, .. } => Reply::Failed {
             detail: format!("halo2 panicked during {during}"),
         },
-        error => Reply::Failed {
-            detail: chain(error),
-        },
+        error => failed(error),
     }
 }
 
-/// An error with its causes.
-fn chain(error: &dyn std::error::Error) -> String {
+/// Blames the node for an error, and gives its causes.
+pub(super) fn failed(error: &dyn std::error::Error) -> Reply {
     let mut text = error.to_string();
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -43,5 +41,5 @@ fn chain(error: &dyn std::error::Error) -> String {
         text.push_str(&error.to_string());
         cause = error.source();
     }
-    text
+    Reply::Failed { detail: text }
 }
