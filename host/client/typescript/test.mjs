@@ -15,6 +15,8 @@ const ABSENT = {
   root: "leads people to the console",
   console: "a page for people",
   consoleFile: "part of that page",
+  provePage: "a page for browsers",
+  proveFile: "the prover for browsers",
   verifyPage: "a page for people",
   verifyFile: "the verifier for browsers",
   docs: "a page for people",

@@ -42,6 +42,7 @@ mod oci;
 mod openapi;
 mod privacy;
 mod proof_file;
+mod prove_page;
 mod receipts;
 mod refusals;
 mod repeats;

@@ -39,6 +39,8 @@ const ABSENT: &[(&str, &str)] = &[
     ("root", "leads browsers to the console"),
     ("console", "a page for browsers"),
     ("consoleFile", "a part of a page for browsers"),
+    ("provePage", "a page for browsers"),
+    ("proveFile", "the prover for browsers"),
     ("verifyPage", "a page for browsers"),
     ("verifyFile", "the verifier for browsers"),
     ("docs", "a page for browsers"),

@@ -19,7 +19,7 @@ use crate::script::{ReceivedRequest, TASK, answer, refusal, serve, task};
 const OPENAPI: &str = include_str!("../../../api/openapi.json");
 
 /// Operations without a method.
-const ABSENT: [(&str, &str); 11] = [
+const ABSENT: [(&str, &str); 13] = [
     (
         "listErrors",
         "the table is compiled in: `aureole_client::codes`",
@@ -31,6 +31,8 @@ const ABSENT: [(&str, &str); 11] = [
     ("root", "leads browsers to the console"),
     ("console", "a page for browsers"),
     ("consoleFile", "a part of a page for browsers"),
+    ("provePage", "a page for browsers"),
+    ("proveFile", "the prover for browsers"),
     ("verifyPage", "a page for browsers"),
     ("verifyFile", "the verifier for browsers"),
     ("docs", "a page for browsers"),

@@ -7,6 +7,9 @@ use ipnet::IpNet;
 
 use crate::{Midnight, limits};
 
+/// A plugin's name and component.
+type NamedComponent = (&'static str, &'static [u8]);
+
 /// The gateway's limits and timeouts.
 #[derive(Clone, Debug)]
 pub struct Config {
@@ -56,6 +59,8 @@ pub struct Config {
     pub wait_default: Duration,
     /// The routes of Midnight's proof server. Off by default.
     pub midnight: Option<Midnight>,
+    /// Lists the plugins that `/prove` offers without a key.
+    pub first_party: fn() -> Vec<NamedComponent>,
 }
 
 // === impl Config ===
@@ -93,6 +98,7 @@ impl Default for Config {
             meters: HttpMeters::default(),
             wait_default: limits::WAIT_DEFAULT,
             midnight: None,
+            first_party: Vec::new,
         }
     }
 }

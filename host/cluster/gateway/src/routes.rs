@@ -32,7 +32,7 @@ use self::plain::{all, one};
 use crate::{
     access::{self, Access, Guard, of},
     answer::Refusal,
-    console, cors, edge, grpc, openapi,
+    console, cors, edge, grpc, openapi, prove_page,
     shared::Shared,
     verify_page,
 };
@@ -73,6 +73,8 @@ fn node() -> Vec<Row> {
         get("/console/{*file}", Open, console::file),
         get("/verify", Open, verify_page::page),
         get("/verify/{*file}", Open, verify_page::file),
+        get("/prove", Open, prove_page::page),
+        get("/prove/{*file}", Open, prove_page::file),
         get("/docs", Open, openapi::page),
         get("/docs/page.js", Open, openapi::script),
         get("/docs/page.css", Open, openapi::style),

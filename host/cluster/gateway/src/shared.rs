@@ -1,6 +1,9 @@
 //! The state shared by all requests: the platform, the settings and the budgets.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use aureole_api::{Problem, rest::Plugin};
 use aureole_ledger::TenantId;
@@ -9,7 +12,7 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    Config, Limiter, Platform, budget::Budget, shares::Shares,
+    Config, Limiter, Platform, budget::Budget, page_files::PageFiles, shares::Shares,
     tenant_connections::TenantConnections, watch::Hub,
 };
 
@@ -30,6 +33,7 @@ pub(crate) struct Shared {
     pub(crate) requests: Arc<Semaphore>,
     /// The tasks that are watched.
     pub(crate) hub: Hub,
+    pub(crate) prove_page: Arc<OnceLock<PageFiles>>,
     pub(crate) stopping: CancellationToken,
 }
 
@@ -50,6 +54,7 @@ impl Shared {
             bodies: Budget::new(config.json_in_flight_max),
             requests: Arc::new(Semaphore::new(config.requests_max as usize)),
             hub: Hub::new(config.watchers_max),
+            prove_page: Arc::default(),
             config: Arc::new(config),
             stopping,
         }

@@ -204,12 +204,13 @@ pub(crate) fn list_unprepared(list: &mut rest::PluginList, names: &[&str]) {
     list.plugins.sort_by(|a, b| a.name.cmp(&b.name));
 }
 
+/// The name and the component of each first-party plugin of this build.
+pub(crate) fn all() -> Vec<(&'static str, &'static [u8])> {
+    [&COMPONENTS, ON_DEMAND].concat()
+}
+
 fn bundled(name: &str) -> Option<(&'static str, &'static [u8])> {
-    COMPONENTS
-        .iter()
-        .chain(ON_DEMAND)
-        .copied()
-        .find(|(known, _)| *known == name)
+    all().into_iter().find(|(known, _)| *known == name)
 }
 
 /// Uploads a component, waits for its inspection, and shares it with all tenants.

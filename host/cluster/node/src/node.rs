@@ -435,6 +435,7 @@ fn gateway_config(
         connections_of_address_max: (connections / 2).max(1),
         trusted_proxies: config.http.trusted_proxies.clone(),
         origins: config.http.origins.clone(),
+        first_party: first_party::all,
         idle_timeout: Duration::from_millis(config.http.idle_ms),
         meters: meters.http(),
         tenant_requests_max: match config.access.tenant_requests {

@@ -41,7 +41,8 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let lint_scripts = || {
         python(workspace, &scripts(&files, &unlinted, &["py"]))?;
         let endings = ["js", "mjs", "cjs", "ts", "mts"];
-        javascript(workspace, &scripts(&files, &unlinted, &endings))
+        let all = scripts(&files, "", &endings);
+        javascript(workspace, &scripts(&files, &unlinted, &endings), &all)
     };
     if options.no_clippy {
         return lint_scripts();
@@ -78,7 +79,8 @@ fn python(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn javascript(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
+/// `importable` also has the unlinted scripts.
+fn javascript(workspace: &Path, scripts: &[&str], importable: &[&str]) -> anyhow::Result<()> {
     shell::step("linting JavaScript and TypeScript");
     let folder = workspace.join("target/tools/javascript-lints");
     tools::npm(&folder, &NPM)?;
@@ -94,7 +96,7 @@ fn javascript(workspace: &Path, scripts: &[&str]) -> anyhow::Result<()> {
             scripts,
         )?;
         // tsc looks for packages above each file, so it gets copies beside them.
-        for script in scripts {
+        for script in importable {
             let copy = folder.join(script);
             std::fs::create_dir_all(copy.parent().unwrap_or(&folder))?;
             std::fs::copy(workspace.join(script), copy)?;

@@ -156,7 +156,15 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("host/cluster/verbs", &["ledger", "api"]),
     (
         "host/cluster/gateway",
-        &["ir", "ledger", "api", "telemetry", "verbs", "verify-page"],
+        &[
+            "ir",
+            "ledger",
+            "api",
+            "telemetry",
+            "verbs",
+            "verify-page",
+            "prove-page",
+        ],
     ),
     ("host/cluster/telemetry", &[]),
     ("host/cluster/oidc", &[]),

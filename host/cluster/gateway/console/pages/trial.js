@@ -3,8 +3,8 @@
 
 import { call, get, NODE, Problem } from "../api.js";
 import { fresh, h, put } from "../dom.js";
-import { schemaForm } from "../schema-form.js";
-import { indented, snippets } from "../snippets.js";
+import { inputDraft } from "../draft.js";
+import { snippets } from "../snippets.js";
 import { button, choice, copy, doing, field, problemBox } from "../ui.js";
 import { failures } from "./failures.js";
 
@@ -27,48 +27,8 @@ const privacy = (revealed) => (name) => {
 };
 
 // The fields with their values. They outlive the page, in memory only, so a refusal loses nothing.
-const draftOf = (circuit, plugin) => {
-  const schema = plugin?.input_schema;
-  const labels = privacy((circuit.public_inputs ?? []).map((each) => each.name));
-  // A plugin's examples are for its default parameters.
-  const example = circuit.id === plugin?.default_circuit && Array.isArray(schema?.examples) ? schema.examples[0] : undefined;
-  const area = h("textarea", { rows: 10, spellcheck: "false", id: fresh("json"), "aria-label": "Input as JSON" });
-  const [asForm, asText] = [h("div", {}), h("div", { hidden: true }, area)];
-  const note = h("p", { class: "hint example", hidden: example === undefined }, "The example is public. For a real proof, replace all of its private values.");
-  let form;
-  const build = () => {
-    form = schemaForm(schema ?? {}, example, labels);
-    put(asForm, form.element);
-  };
-  const turn = (toText) => {
-    if (toText && schema) area.value = indented(form.text());
-    [asForm.hidden, asText.hidden] = [toText, !toText];
-    toggle.textContent = toText ? "Use the form" : "Write JSON";
-  };
-  const toggle = button("Write JSON", () => turn(asText.hidden), "small");
-  const fill = button("Fill with an example", () => {
-    turn(false);
-    if (example === undefined) form.example();
-    else build();
-  }, "small");
-  build();
-  turn(!schema);
-  return {
-    element: h("div", {}, schema && h("div", { class: "buttons tools" }, fill, toggle), note, asForm, asText),
-    // The input is sent as the original text, so that no number loses digits.
-    text: () => {
-      try {
-        const text = asText.hidden ? form.text() : area.value;
-        JSON.parse(text);
-        return text;
-      } catch (error) {
-        throw new Problem({ code: "console.json", title: "the input is not valid JSON", detail: error.message });
-      }
-    },
-    mark: (pointer) => { if (asText.hidden) form.mark(pointer); },
-    clear: () => form.clear(),
-  };
-};
+const draftOf = (circuit, plugin) =>
+  inputDraft(plugin?.input_schema, circuit.id === plugin?.default_circuit, privacy((circuit.public_inputs ?? []).map((each) => each.name)));
 
 // The request as a program. It follows the form.
 const programs = (target, draft) => {
@@ -131,7 +91,8 @@ export const trial = (circuit, plugin, context) => {
   const prove = h("button", { type: "submit", class: "main" }, "Prove");
   const revealed = (circuit.public_inputs ?? []).map((each) => each.name).join(", ");
   const whole = h("form", { class: "trial", "aria-label": "Try the circuit" }, draft.element,
-    h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input."),
+    h("p", { class: "hint" }, revealed ? `The proof reveals: ${revealed}.` : "The proof has no public inputs.", " The node sees the whole input. ",
+      !circuit.inputs && h("a", { href: `prove#/?circuit=${circuit.id}` }, "Keep it in this browser instead")),
     h("details", {}, h("summary", {}, "Options"), field("Priority", priority),
       h("div", { class: "field" }, h("label", { class: "flag", for: reveal.id }, reveal, " Show cell values when a check fails; they can reveal the input"))),
     told, h("div", { class: "buttons" }, prove, check), answer);

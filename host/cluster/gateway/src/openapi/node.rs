@@ -66,7 +66,7 @@ pub(super) fn operations() -> Vec<Operation> {
             ),
     ];
     operations.extend(console());
-    operations.extend(verifier());
+    operations.extend(verifier_and_prover());
     operations
 }
 
@@ -116,39 +116,56 @@ fn console() -> [Operation; 3] {
     ]
 }
 
-/// The page that verifies proof files, and the files of its package.
-fn verifier() -> [Operation; 2] {
+/// The pages that verify and prove in the browser, and their files.
+fn verifier_and_prover() -> [Operation; 4] {
     let get = |id, path| Operation::new(TAG, id, Method::GET, path);
-    let page = get("verifyPage", "/verify")
-        .says(
-            "Shows the verifier",
-            "A web page that verifies a proof file in the browser.",
-        )
-        .replies(
+    let page = |id, path| {
+        get(id, path).replies(
             200,
             "text/html; charset=utf-8",
             Shape::Text,
             ETAG,
             "A page.",
-        );
-    let file = get("verifyFile", "/verify/{*file}")
-        .says("Returns a script or the module of the verifier", "")
-        .with(parameters::verifier_file())
-        .replies(
-            200,
-            "text/javascript; charset=utf-8",
-            Shape::Text,
-            ETAG,
-            "A file.",
         )
-        .replies(
-            200,
-            "application/octet-stream",
-            Shape::Bytes,
-            ETAG,
-            "A file.",
-        );
-    [page, file].map(|operation| {
+    };
+    let file = |id, path| {
+        get(id, path)
+            .replies(
+                200,
+                "text/javascript; charset=utf-8",
+                Shape::Text,
+                ETAG,
+                "A file.",
+            )
+            .replies(
+                200,
+                "application/octet-stream",
+                Shape::Bytes,
+                ETAG,
+                "A file.",
+            )
+    };
+    [
+        page("verifyPage", "/verify").says(
+            "Shows the verifier",
+            "A web page that verifies a proof file in the browser.",
+        ),
+        file("verifyFile", "/verify/{*file}")
+            .says("Returns a script or the module of the verifier", "")
+            .with(parameters::verifier_file()),
+        page("provePage", "/prove").says(
+            "Shows the prover",
+            "A web page that makes a proof in the browser.",
+        ),
+        file("proveFile", "/prove/{*file}")
+            .says(
+                "Returns a script, a module or a first-party plugin for the prover",
+                "",
+            )
+            .with(parameters::console_file())
+            .replies(200, "application/json", Shape::Json, ETAG, "A file."),
+    ]
+    .map(|operation| {
         operation.with(parameters::if_none_match()).replies(
             304,
             "",

@@ -99,7 +99,7 @@ pub(super) fn console_file() -> Parameter {
         ..parameter(
             "path",
             "file",
-            "The path of a file, below `/console/`.",
+            "The path of a file, below that of its page.",
             schema,
         )
     }

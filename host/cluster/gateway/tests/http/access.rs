@@ -114,6 +114,7 @@ async fn only_health_codes_descriptions_of_the_api_and_the_consoles_files_are_op
             || *path == "/"
             || path.starts_with("/console")
             || path.starts_with("/verify")
+            || path.starts_with("/prove")
             || path.starts_with("/grpc.health.v1.")
             || path.starts_with("/grpc.reflection.v1")
     };

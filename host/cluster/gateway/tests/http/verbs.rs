@@ -102,11 +102,13 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
 ];
 
 /// The operations without a method, and why.
-const APART: [(&str, &str); 9] = [
+const APART: [(&str, &str); 11] = [
     ("live", "a process that takes a call lives"),
     ("root", "leads a browser to the console"),
     ("console", "a page for a browser"),
     ("consoleFile", "a part of that page"),
+    ("provePage", "a page for browsers"),
+    ("proveFile", "the prover for browsers"),
     ("verifyPage", "a page for a browser"),
     ("verifyFile", "the verifier for a browser"),
     ("docs", "a page for a browser"),

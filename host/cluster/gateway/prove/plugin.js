@@ -1,0 +1,89 @@
+// The view that proves with any plugin: the user chooses it, writes an input, and gets the proof file.
+// @ts-check
+
+import { get, hasKey, text } from "../console/api.js";
+import { h, put } from "../console/dom.js";
+import { inputDraft } from "../console/draft.js";
+import { parse } from "../console/exact.js";
+import { counted } from "../console/format.js";
+import { choice, field, heading, link, section } from "../console/ui.js";
+import { firstParty, loadFile, loadFirstParty, loadOfNode } from "./sources.js";
+import { proved, workForm } from "./work.js";
+
+/** @import { AureoleError, Prover } from "../../../prove/page/web/types.js" */
+/** @typedef {{ digest: string, name: string, version: string, state: string, default_circuit?: string }} Plugin */
+/** @typedef {{ id: string, component: string, plugin: string, params: unknown }} Circuit */
+
+/** The choice that stands for a component's file. No plugin has this name. */
+const FILE = "a file";
+
+/** @type {(prover: Prover, hasDefaults: boolean, left: AbortSignal) => unknown} */
+const inputSection = (prover, hasDefaults, left) => {
+  const draft = inputDraft(prover.inputSchema, hasDefaults);
+  const size = h("p", { class: "quiet" }, `The circuit has 2^${prover.k} rows. This browser proves with ${counted(prover.threads, "thread")}.`);
+  return section(`2. Write an input for ${prover.name}@${prover.version}`, size, workForm("Prove", [draft.element], left, async (options) => {
+    draft.clear();
+    try {
+      return proved(`${prover.name}-proof.json`, await prover.prove(draft.text(), options));
+    } catch (error) {
+      const { path } = /** @type {AureoleError} */ (error);
+      if (path) draft.mark(path);
+      throw error;
+    }
+  }));
+};
+
+/** @type {(query: URLSearchParams, left: AbortSignal) => Promise<unknown[]>} */
+export const pluginView = async (query, left) => {
+  /** @type {Plugin[]} */
+  const plugins = hasKey() ? (await get("plugins", left)).plugins : [];
+  const id = query.get("circuit");
+  const circuit = id ? /** @type {Circuit} */ (parse(await text(`circuits/${encodeURIComponent(id)}`, left))) : undefined;
+  const linkedParams = circuit && !plugins.some((it) => it.default_circuit === id) ? JSON.stringify(circuit.params) : "";
+
+  const offered = plugins.filter((it) => it.state === "ready" || it.digest === circuit?.component);
+  const plugin = choice([
+    ...offered.map((it) => [it.digest, `${it.name}@${it.version} of this node`]),
+    ...Object.keys(await firstParty(left)).sort().map((name) => [name, name]),
+    [FILE, "a component's file …"],
+  ], circuit?.component ?? "preimage");
+  const [component, setup] = [h("input", { type: "file", accept: ".wasm" }), h("input", { type: "file" })];
+  const params = h("textarea", { rows: 2, spellcheck: "false" }, linkedParams);
+  const [ofFile, input] = [h("div", { hidden: true }, field("Component", component)), h("div", {})];
+
+  // A loaded prover and its form last until the user changes what they were made from.
+  let loaded = new AbortController();
+  const unload = () => {
+    loaded.abort();
+    loaded = new AbortController();
+    ofFile.hidden = plugin.value !== FILE;
+    put(input);
+  };
+  left.addEventListener("abort", unload);
+  const fields = h("fieldset", { class: "bare", oninput: unload },
+    field("Plugin", plugin, !hasKey() && h("span", {}, link("Log in", "login"), " for the plugins that were uploaded to this node.")), ofFile,
+    h("details", { open: linkedParams !== "" }, h("summary", {}, "Options"),
+      field("The plugin's parameters", params, 'JSON, such as `{"depth": 8}`. Leave it empty for the defaults.'),
+      field("Public parameters", setup, "The file from `aureole circuit setup`. The page says when it needs one.")));
+
+  const form = workForm("Load", [fields], left, async (call) => {
+    unload();
+    const written = params.value.trim();
+    const options = { ...call, params: written || undefined, setup: setup.files[0] };
+    const ofNode = offered.find((it) => it.digest === plugin.value);
+    const linked = plugin.value === circuit?.component && written === linkedParams ? circuit?.id : undefined;
+    const load = () => {
+      if (ofNode) return loadOfNode(ofNode.digest, written ? linked : ofNode.default_circuit, options);
+      return plugin.value === FILE ? loadFile(component.files[0], options) : loadFirstParty(plugin.value, options);
+    };
+    fields.disabled = true;
+    const prover = await load().finally(() => { fields.disabled = false; });
+    loaded.signal.addEventListener("abort", () => prover.close());
+    put(input, inputSection(prover, !written, loaded.signal));
+  });
+  return [
+    heading("Prove in this browser"),
+    h("p", {}, "Your input stays on this device. You still trust this node, which sent the page, and the plugin's author, who chose what a proof reveals."),
+    section("1. Choose a plugin", form), input,
+  ];
+};
