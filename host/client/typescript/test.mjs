@@ -27,7 +27,7 @@ const ABSENT = {
 };
 const asked = new Set();
 const heard = (at, options) => {
-  asked.add(`${options.method} ${new URL(at).pathname}`);
+  asked.add(`${options.method} ${at.slice(url.length).split("?")[0]}`);
   return fetch(at, options);
 };
 const client = (key, options) => new Aureole(url, { key, fetch: heard, ...options });
