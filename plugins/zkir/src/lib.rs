@@ -9,12 +9,12 @@ mod interpret;
 mod record;
 mod request;
 pub mod scalar;
+mod size;
 // The backend compares each circuit's constraint system with what this file gives.
 #[path = "../../../host/prove/midnight/src/system.rs"]
 mod system;
 
 use aureole_ir::{Circuit, FieldElement, Witness};
-use midnight_transient_crypto::proofs::Zkir as _;
 
 use request::Document;
 
@@ -56,11 +56,7 @@ pub fn witness(params: &str, input: &str) -> Result<Witness, Problem> {
                 .map(|skip| skip.map_or(0, |count| count as u64 + 1))
                 .collect()
         }
-        Some("k") => {
-            // Midnight's search for k panics if the program has no circuit.
-            record::try_layout(&program)?;
-            vec![program.k().into()]
-        }
+        Some("k") => vec![size::k(&program)?.into()],
         Some(_) => return Err(Problem::new("ask", "must be `skips` or `k`")),
     };
     let elements = numbers

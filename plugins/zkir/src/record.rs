@@ -18,7 +18,7 @@ use midnight_zkir::{Instruction as I, IrSource, Preprocessed};
 use crate::{
     Problem,
     interpret::FIELD_BITS,
-    request::{K_MAX, Key, PREIMAGE, ZKIR, foreign_key},
+    request::{Key, PREIMAGE, ZKIR, foreign_key},
     system::{self, element},
 };
 
@@ -41,7 +41,7 @@ struct Recorder {
 }
 
 pub(crate) fn circuit(program: &IrSource, key: &Key) -> Result<ir::Circuit, Problem> {
-    let recorded = synthesize(program, key.k, key.table_bits, None)?;
+    let recorded = synthesize(program, key, None)?;
     let (constraint_system, trash_arguments) = system::describe(&recorded.system);
     let declared = program
         .instructions
@@ -86,7 +86,7 @@ pub(crate) fn witness(
     run: Preprocessed,
 ) -> Result<ir::Witness, Problem> {
     let public_inputs = run.pis.iter().flat_map(Fq::to_bytes_le).collect();
-    let recorded = synthesize(program, key.k, key.table_bits, Some(run))?;
+    let recorded = synthesize(program, key, Some(run))?;
     let denominator = |((column, row), value)| ir::Denominator { column, row, value };
     Ok(ir::Witness {
         advice_rows: recorded
@@ -100,15 +100,9 @@ pub(crate) fn witness(
     })
 }
 
-/// Refuses a program that has no circuit of any size.
-pub(crate) fn try_layout(program: &IrSource) -> Result<(), Problem> {
-    synthesize(program, K_MAX, 8, None).map(drop)
-}
-
 fn synthesize(
     program: &IrSource,
-    k: u8,
-    table_bits: u8,
+    &Key { k, table_bits, .. }: &Key,
     run: Option<Preprocessed>,
 ) -> Result<Recorder, Problem> {
     check_bits(program)?;
@@ -133,15 +127,16 @@ fn synthesize(
             PREIMAGE,
             "the circuit's chips refuse a value of the preimage",
         )),
-        Err(error) => Err(Problem::new(
-            ZKIR,
-            format!("the program has no circuit: {error}"),
-        )),
+        Err(error) => Err(no_circuit(error)),
     }
 }
 
+pub(crate) fn no_circuit(error: Error) -> Problem {
+    Problem::new(ZKIR, format!("the program has no circuit: {error}"))
+}
+
 /// The chips panic at widths beyond these.
-fn check_bits(program: &IrSource) -> Result<(), Problem> {
+pub(crate) fn check_bits(program: &IrSource) -> Result<(), Problem> {
     for (index, instruction) in program.instructions.iter().enumerate() {
         let (bits, most) = match *instruction {
             I::LessThan { bits, .. } => (bits, 252),

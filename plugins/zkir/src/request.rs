@@ -15,7 +15,11 @@ pub(crate) const KEY: &str = "verifying_key";
 pub(crate) const PREIMAGE: &str = "preimage";
 
 /// The largest k that Midnight's ceremony has parameters for.
-pub(crate) const K_MAX: u8 = 25;
+const K_MAX: u8 = 25;
+
+/// After the second tag come a byte for the minor version, and then the same bytes as after the first.
+const PROGRAM_TAG: &[u8] = b"midnight:ir-source[v2]:";
+const GENERIC_TAG: &[u8] = b"midnight:ir-source[v2-generic]:";
 
 const KEY_TAG: &str = "midnight:verifier-key[v6]:";
 
@@ -56,15 +60,10 @@ impl Document {
             (_, Some([digit @ b'0'..=b'9', ..])) => Some((digit - b'0').into()),
             _ => None,
         };
-        let read = match version {
-            Some(3) => {
-                let message = "this is ZKIR 3, of ledger 9, which is not supported; compile the contract to ZKIR 2";
-                return Err(Problem::new(ZKIR, message));
-            }
-            _ if bytes.starts_with(b"midnight:ir-source[v2-") => {
-                let message = "this is a later form of ZKIR 2, which is not supported; compile the contract for ledger 8";
-                return Err(Problem::new(ZKIR, message));
-            }
+        let read = match (version, bytes.strip_prefix(GENERIC_TAG)) {
+            (Some(major @ 3..), _) => return Err(unsupported(&major.to_string())),
+            (_, Some([0, body @ ..])) => tagged_deserialize(&[PROGRAM_TAG, body].concat()[..]),
+            (_, Some([minor, ..])) => return Err(unsupported(&format!("2.{minor}"))),
             _ if json.is_some() => IrSource::load(&bytes[..]),
             _ => tagged_deserialize(&bytes[..]),
         };
@@ -115,6 +114,13 @@ impl Document {
         let message = "its bytes are cut, too long or malformed; give it as Midnight serializes it, without a tag";
         whole(&self.bytes(member)?).ok_or_else(|| Problem::new(member, message))
     }
+}
+
+fn unsupported(version: &str) -> Problem {
+    let message = format!(
+        "this is ZKIR {version}, and only ZKIR 2.0 is supported; prove it with Midnight's own server"
+    );
+    Problem::new(ZKIR, message)
 }
 
 pub(crate) fn foreign_key(fault: &str) -> Problem {

@@ -3,12 +3,13 @@
 //! FOLDER has the built-in circuits and `bls_midnight_2p14`. REQUEST is a body of `/prove` for one of them. Those in
 //! `requests/` hold valid preimages of made-up coins.
 //!
-//! - `judge` verifies the answer on standard input.
+//! - `judge` verifies the answer on standard input, and `judge-forgeable` does so with the forgeable parameters.
 //! - `check` writes the answer of `/check`.
+//! - `k` writes the answer of `/k`.
 //! - `keys` writes the parameters and keys that `prove` needs. Above k = 14 they are forgeable.
 //! - `prove` reads lines `WORKERS PROOFS`, and writes a line when each worker has made so many proofs.
 
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Write as _};
 use std::path::PathBuf;
 use std::{fs, thread};
 
@@ -19,8 +20,8 @@ use midnight_proofs::{poly::kzg::params::ParamsKZG, utils::SerdeFormat};
 use midnight_serialize::{Deserializable, tagged_deserialize, tagged_serialize};
 use midnight_transient_crypto::curve::Fr;
 use midnight_transient_crypto::proofs::{
-    KeyLocation, PARAMS_VERIFIER, ParamsProver, ParamsProverProvider, Proof, ProofPreimage,
-    ProvingKeyMaterial, Resolver, VerifierKey, Zkir as _,
+    KeyLocation, PARAMS_VERIFIER, ParamsProver, ParamsProverProvider, ParamsVerifier, Proof,
+    ProofPreimage, ProvingKeyMaterial, Resolver, VerifierKey, Zkir as _,
 };
 use midnight_zkir::{Instruction, IrSource};
 use rand::{SeedableRng as _, rngs::OsRng};
@@ -56,12 +57,17 @@ fn main() -> Result<()> {
     };
     let ir: IrSource = tagged_deserialize(&fs::read(files.path("bzkir"))?[..])?;
     match verb.as_str() {
-        "judge" => judge(&files, &ir, &preimage),
+        "judge" => judge(&files, &ir, &preimage, &PARAMS_VERIFIER),
+        "judge-forgeable" => {
+            let params = ParamsVerifier::read(&encode(&forge(1))?[..])?;
+            judge(&files, &ir, &preimage, &params)
+        }
         "check" => {
             let skips = ir.check(&preimage)?.into_iter();
             let skips: Vec<_> = skips.map(|skip| Some(skip? as u64)).collect();
             Ok(tagged_serialize(&skips, &mut io::stdout())?)
         }
+        "k" => Ok(write!(io::stdout(), "{}", ir.k())?),
         "keys" => keys(&files, &ir),
         "prove" => prove(&files, &preimage),
         _ => bail!("there is no verb {verb}"),
@@ -77,7 +83,12 @@ fn decode<T: Deserializable>(tag: &[u8], bytes: &[u8]) -> Result<T> {
 
 /// The statement is the binding input, a contract's communications commitment, and the public transcript with zeros
 /// for the branches that were not taken.
-fn judge(files: &Files, ir: &IrSource, preimage: &ProofPreimage) -> Result<()> {
+fn judge(
+    files: &Files,
+    ir: &IrSource,
+    preimage: &ProofPreimage,
+    params: &ParamsVerifier,
+) -> Result<()> {
     let mut answer = Vec::new();
     io::stdin().read_to_end(&mut answer)?;
     let proof: Proof = decode(ANSWER, &answer)?;
@@ -97,7 +108,18 @@ fn judge(files: &Files, ir: &IrSource, preimage: &ProofPreimage) -> Result<()> {
         }
     }
     let key: VerifierKey = tagged_deserialize(&fs::read(files.path("verifier"))?[..])?;
-    key.verify(&PARAMS_VERIFIER, &proof, statement.into_iter())
+    key.verify(params, &proof, statement.into_iter())
+}
+
+/// The same parameters as those of `--unsafe-setup`.
+fn forge(k: u8) -> ParamsKZG<Bls12> {
+    ParamsKZG::unsafe_setup(k.into(), ChaCha20Rng::seed_from_u64(0))
+}
+
+fn encode(params: &ParamsKZG<Bls12>) -> Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    params.write_custom(&mut bytes, SerdeFormat::RawBytesUnchecked)?;
+    Ok(bytes)
 }
 
 fn keys(files: &Files, ir: &IrSource) -> Result<()> {
@@ -108,12 +130,9 @@ fn keys(files: &Files, ir: &IrSource) -> Result<()> {
             params.downsize(k.into());
             params
         } else {
-            // The same as those of `--unsafe-setup`.
-            ParamsKZG::<Bls12>::unsafe_setup(k.into(), ChaCha20Rng::seed_from_u64(0))
+            forge(k)
         };
-        let mut bytes = Vec::new();
-        params.write_custom(&mut bytes, SerdeFormat::RawBytesUnchecked)?;
-        fs::write(files.params(k), bytes)?;
+        fs::write(files.params(k), encode(&params)?)?;
     }
     let (proving, verifying) = block_on(ir.keygen(files))?;
     tagged_serialize(&verifying, &mut fs::File::create(files.path("verifier"))?)?;

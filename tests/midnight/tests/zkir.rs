@@ -91,6 +91,11 @@ impl Case {
         json!({"ask": ask, "preimage": STANDARD.encode(bytes(&self.preimage))}).to_string()
     }
 
+    fn k(&self) -> u8 {
+        let answer = aureole_zkir::witness(&self.params(), &self.input(Some("k")));
+        answer.unwrap().public_inputs[0]
+    }
+
     /// Adds a random instruction, which may be invalid.
     fn grow(&mut self, rng: &mut ChaCha20Rng) {
         let [a, b, var] = [(); 3].map(|()| {
@@ -235,6 +240,8 @@ fn random_programs_get_the_verdict_and_the_skips_of_midnights_check_and_no_error
         assert_eq!(case.refusal(), None);
         used.extend(case.instructions.iter().map(discriminant));
 
+        assert_eq!(case.k(), case.program().k());
+
         // Their chips compute each value again, and refuse one that differs from our interpreter's.
         let witness = aureole_zkir::witness(&case.params(), &case.input(None)).unwrap();
         let limits = aureole_ir::Limits {
@@ -273,6 +280,47 @@ fn random_programs_get_the_verdict_and_the_skips_of_midnights_check_and_no_error
 }
 
 #[test]
+fn k_is_midnights_at_the_last_row_of_a_size_and_where_a_wider_table_saves_rows() {
+    let mut case = Case::new(&mut ChaCha20Rng::seed_from_u64(0));
+    let mut assert_equal = |instructions: Vec<I>| {
+        case.instructions = instructions;
+        let k = case.k();
+        assert_eq!(k, case.program().k(), "{}", case.instructions.len());
+        k
+    };
+    for step in [I::Mul { a: 2, b: 3 }, I::DeclarePubInput { var: 2 }] {
+        let sizes = (235..258).map(|count| assert_equal(vec![step.clone(); count]));
+        assert_eq!(BTreeSet::from_iter(sizes).len(), 2);
+    }
+    for count in (10..300).step_by(13) {
+        let checked = |index| {
+            let (var, bits) = (INPUTS + index, 240);
+            [
+                I::PrivateInput { guard: None },
+                I::ConstrainBits { var, bits },
+            ]
+        };
+        assert_equal((0..count).flat_map(checked).collect());
+    }
+}
+
+#[test]
+fn both_encodings_of_a_program_give_one_circuit() {
+    let mut case = Case::new(&mut ChaCha20Rng::seed_from_u64(0));
+    case.instructions = vec![I::Mul { a: 2, b: 3 }];
+    let mut params: serde_json::Value = case.params().parse().unwrap();
+    let generic = [
+        &b"midnight:ir-source[v2-generic]:\0"[..],
+        &bytes(&case.program()),
+    ]
+    .concat();
+    params["zkir"] = STANDARD.encode(generic).into();
+    let [old, new] =
+        [case.params(), params.to_string()].map(|it| aureole_zkir::circuit(&it).unwrap().encode());
+    assert!(old == new);
+}
+
+#[test]
 fn parts_are_joined_only_below_the_modulus() {
     // The lowest byte of -1 is zero.
     for (modulus, is_refused) in [(0, false), (1, true)] {
@@ -295,7 +343,8 @@ fn zkir_3_is_refused_by_name_and_other_bytes_as_no_program() {
         ("midnight:ir-source[v3]:", "ZKIR 3"),
         (r#"{"version": {"major": 3, "minor": 0}}"#, "ZKIR 3"),
         ("midnight:ir-source[v2]:", "not a whole program"),
-        ("midnight:ir-source[v2-generic]:", "later form"),
+        ("midnight:ir-source[v2-generic]:\x01", "ZKIR 2.1"),
+        ("midnight:ir-source[v2-generic]:\0", "not a whole program"),
         ("", "not a whole program"),
     ] {
         let problem =
