@@ -46,8 +46,9 @@ pub fn prove(input: &str) -> String {
 
 #[test]
 fn variables_timers_and_printing_work_and_only_the_author_sees_the_lines() -> anyhow::Result<()> {
+    // Later releases of wasm-bindgen leave out their imports and exports for this target by themselves.
     let author = team(&format!(
-        "{HALO2}wasm-bindgen = \"0.2\"\ngetrandom = {{ version = \"0.2\", features = [\"js\"] }}\n"
+        "{HALO2}wasm-bindgen = \"=0.2.92\"\ngetrandom = {{ version = \"0.2\", features = [\"js\"] }}\n"
     ))?;
     let source = "team/acme/src/lib.rs";
     author.edit(source, "F::from(5)", "F::from(offset())")?;
