@@ -267,7 +267,11 @@ async fn the_listener_for_wallets_is_busy_until_it_has_its_plugin_and_serves_non
         assert_eq!(document["status"], "ok");
     }
     assert_eq!(server.ask("GET", "/proof-versions").await.body, r#"["V2"]"#);
-    assert_refused(&server.ask("GET", "/prove").await, 405, "request.method");
+    // `ask` would compare the answer with the API's document, where this path is a page.
+    let mut stream = server.connect().await;
+    let page = b"GET /prove HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
+    stream.write_all(page).await.unwrap();
+    assert_refused(&last_reply(stream).await, 405, "request.method");
     let mut stream = server.connect().await;
     let me = b"GET /api/v1/me HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n";
     stream.write_all(me).await.unwrap();
