@@ -4,6 +4,7 @@
 #
 # builds the binary in the image's first stage. With `--build-arg BINARY=prebuilt` it takes one that
 # stands at target/release/aureole instead, which must fit the base's C library (Debian 12).
+# With `--target midnight` the image starts a proof server for Midnight; see docs/midnight.md.
 
 ARG BINARY=build
 
@@ -19,7 +20,7 @@ COPY target/release/aureole /aureole
 # hadolint ignore=DL3006
 FROM ${BINARY} AS binary
 
-FROM debian:bookworm-slim
+FROM debian:bookworm-slim AS platform
 # Public CA certificates, to verify PostgreSQL, Redis and webhook receivers.
 # hadolint ignore=DL3008
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
@@ -36,3 +37,10 @@ EXPOSE 8080 7400
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/local/bin/aureole"]
 CMD ["serve", "--config", "/var/lib/aureole/node.toml"]
+
+FROM platform AS midnight
+EXPOSE 6300
+CMD ["dev", "--no-plugins", "--midnight", "0.0.0.0:6300"]
+
+# The last stage is the default.
+FROM platform

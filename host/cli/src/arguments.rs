@@ -100,7 +100,7 @@ pub(crate) enum Command {
     #[cfg(feature = "evm")]
     #[command(subcommand)]
     Params(crate::commands::params::Params),
-    /// Install the built-in circuits of Midnight's ledger 8, which no public network runs any more
+    /// Install the built-in circuits of the proof server for Midnight
     #[command(subcommand)]
     Midnight(crate::commands::midnight::Midnight),
     Prove(Prove),
@@ -224,10 +224,22 @@ pub(crate) struct Settings {
     /// Address and port of /metrics, which requires no key [default: off]
     #[arg(long, value_name = "ADDRESS", env = "AUREOLE_METRICS_LISTEN")]
     pub(crate) metrics_listen: Option<SocketAddr>,
-    /// Be a proof server for Midnight's ledger 8 at this address, which requires no key [default: off;
+    /// Be a proof server for Midnight at this address, which requires no key [default: off;
     /// without an address: 127.0.0.1:6300]
     #[arg(long, value_name = "ADDRESS", num_args = 0..=1, default_missing_value = "127.0.0.1:6300")]
     pub(crate) midnight: Option<SocketAddr>,
+    /// Download Midnight's missing parameters and built-in circuits [default: only in the single node of `aureole dev`]
+    #[arg(long)]
+    pub(crate) midnight_fetch: bool,
+    /// One of Midnight's own proof servers, which gets the requests that Aureole cannot prove, with their secrets
+    /// [default: none]
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "AUREOLE_MIDNIGHT_FALLBACK",
+        hide_env_values = true
+    )]
+    pub(crate) midnight_fallback: Option<String>,
     /// Receiver of traces by OTLP over gRPC, such as http://127.0.0.1:4317 [default: none]
     #[arg(long, value_name = "URL", env = "AUREOLE_TRACES_ENDPOINT")]
     pub(crate) traces_endpoint: Option<String>,

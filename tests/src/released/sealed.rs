@@ -141,15 +141,25 @@ impl SealedNode {
         fs::remove_dir_all(&data)?;
         kept.put_back(&data.with_file_name(""), Some(&sealed.archive))?;
         share_code(&data)?;
-        sealed.node.restart()?;
+        // The routes would upload this build's plugin `zkir`, and the release's data is first compared as it was.
+        sealed.start_with_midnight(false)?;
         Ok(sealed)
+    }
+
+    fn start_with_midnight(&mut self, is_on: bool) -> anyhow::Result<()> {
+        let config = self.node.data_dir().with_file_name("node.toml");
+        let [old, new] = [!is_on, is_on].map(|it| format!("[midnight]\nenabled = {it}"));
+        fs::write(&config, fs::read_to_string(&config)?.replace(&old, &new))?;
+        self.node.restart()
     }
 
     /// Checks that new proofs have the old keys, and that the node knows the old claims for its own.
     ///
     /// # Errors
     /// When a proof fails, a key has changed, or an old claim stays.
-    pub async fn goes_on(&self, kept: &ReleasedData) -> anyhow::Result<()> {
+    pub async fn goes_on(&mut self, kept: &ReleasedData) -> anyhow::Result<()> {
+        self.node.stop(PATIENCE)?;
+        self.start_with_midnight(true)?;
         let facts = kept.document("facts.json")?;
         let before = facts["seen"]["admin"]["circuits"].as_object();
         let before = before.context("the release had no circuits")?;

@@ -91,11 +91,10 @@ async fn their_client_gets_valid_proofs_while_a_worker_and_the_leader_are_killed
         lease_ms: 3_000,
         tables: false,
         log: "debug,openraft=warn,h2=warn,tower=warn",
-        services: midnight.section() + "listen = \"127.0.0.1:0\"\n",
+        services: midnight.section() + "listen = \"127.0.0.1:0\"\nfetch = true\n",
         ..Layout::default()
     })
     .await?;
-    midnight.import(14, &cluster.server("c1")?.data_dir().join("params"))?;
     let gateway = cluster.follower().await?;
     let url = &cluster.url(&gateway)?.to_owned();
     ready(url).await?;
@@ -139,7 +138,8 @@ async fn their_client_gets_valid_proofs_while_a_worker_and_the_leader_are_killed
         .client(&gateway)?
         .wait_task(&task.id, PATIENCE, |_| {})
         .await?;
-    assert_eq!(ended.state, TaskState::Cancelled);
+    // Cancelling a running proof would cost the worker its keys.
+    assert_eq!(ended.state, TaskState::Done);
 
     // A byte of the recipient's key.
     body[REQUEST_HEAD + 16] ^= 1;

@@ -38,6 +38,7 @@ mod grpc;
 mod keys;
 mod meaning;
 mod metrics;
+mod midnight;
 mod oci;
 mod openapi;
 mod privacy;

@@ -48,7 +48,7 @@ async fn sealed_tasks_and_claims_open_and_midnight_gets_a_proof(
     release: &Path,
 ) -> anyhow::Result<()> {
     let kept = ReleasedData::open(&release.join("sealed.tar.xz")).await?;
-    let sealed = SealedNode::open(&kept)?;
+    let mut sealed = SealedNode::open(&kept)?;
     all_is_there(&kept, sealed.node.url()).await?;
     sealed.goes_on(&kept).await
 }

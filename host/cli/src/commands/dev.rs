@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use aureole_client::is_loopback;
-use aureole_node::{Access, NodeRole, first_key, mark_for_first_party, telemetry};
+use aureole_node::{Access, Founding, NodeRole, first_key, mark_for_first_party, telemetry};
 
 use super::{Context, FIRST_KEYS, serve};
 use crate::arguments::{DEFAULT_URL, Dev};
@@ -30,6 +30,10 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
     if config.params_dir.is_none() && config.midnight.circuits_dir.is_none() {
         config.midnight.circuits_dir = super::midnight::installed_dir().ok();
     }
+    config
+        .midnight
+        .fetch
+        .get_or_insert(config.cluster.founding == Founding::Alone);
     let told = telemetry::install(&config)?;
     let first = match config.access {
         // A user who configured the first key already has it.

@@ -23,7 +23,7 @@ pub(crate) enum Params {
         #[arg(value_name = "K", value_parser = clap::value_parser!(u32).range(1..=i64::from(K_MAX)))]
         k: u32,
         /// The address of a folder with the files that `aureole params files` lists [default: https://circom.info, or
-        /// https://srs.midnight.network for Midnight]
+        /// for Midnight $MIDNIGHT_PARAM_SOURCE or https://srs.midnight.network]
         #[allow(rustdoc::bare_urls, reason = "it is the text of --help")]
         #[arg(
             long,

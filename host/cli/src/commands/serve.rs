@@ -171,6 +171,12 @@ pub(super) fn configure(
     config.traces.endpoint = options.traces_endpoint.or(config.traces.endpoint);
     config.metrics.listen = options.metrics_listen.or(config.metrics.listen);
     config.midnight.listen = options.midnight.or(config.midnight.listen);
+    if options.midnight_fetch {
+        config.midnight.fetch = Some(true);
+    }
+    if let Some(url) = options.midnight_fallback {
+        config.midnight.fallback = Some(url.into());
+    }
     if let Some(slots) = options.slots {
         config.worker.slots = slots;
     }

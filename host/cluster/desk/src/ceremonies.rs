@@ -2,10 +2,13 @@
 
 use aureole_api::{Problem, ceremony, codes, internal::CEREMONIES};
 use aureole_ledger::{CeremonyParams, PluginRecord, State, commands};
-use aureole_verbs::{Caller, Gateway, KeepCeremony, Target};
+use aureole_verbs::{Availability, Caller, Gateway, KeepCeremony, Target, WantMidnightParams};
 use serde_json::Value;
 
 use super::{Desk, Handle};
+
+/// Looks for Midnight's parameters for a k on this machine, and may start their download.
+pub(crate) type ParamsSource = Box<dyn Fn(u32) -> Availability + Send + Sync>;
 
 // === impl Desk ===
 
@@ -22,7 +25,34 @@ impl Handle<KeepCeremony, Gateway> for Desk {
     }
 }
 
+impl Handle<WantMidnightParams, Gateway> for Desk {
+    async fn handle(
+        &self,
+        _: &Gateway,
+        WantMidnightParams { k }: WantMidnightParams,
+    ) -> Result<Availability, Problem> {
+        let is_shared = self.coordinator.read(|state| {
+            state
+                .ceremonies()
+                .any(|(name, params)| name == ceremony::MIDNIGHT && params.k >= k)
+        });
+        Ok(match self.midnight_params.get() {
+            _ if is_shared => Availability::Present,
+            Some(source) => source(k),
+            None => Availability::Missing,
+        })
+    }
+}
+
 impl Desk {
+    /// Sets where the desk asks for those parameters of Midnight that the cluster lacks.
+    pub fn set_midnight_params(
+        &self,
+        source: impl Fn(u32) -> Availability + Send + Sync + 'static,
+    ) {
+        self.midnight_params.get_or_init(|| Box::new(source));
+    }
+
     /// Refuses parameters with a ceremony while a process of an earlier build could ignore it.
     pub(super) fn admit_ceremony(&self, params: &Value) -> Result<(), Problem> {
         if params.get(ceremony::MEMBER).is_none() {

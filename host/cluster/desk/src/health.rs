@@ -33,7 +33,7 @@ const RECEIPTS: &str = "receipts";
 /// The coordinator can start a process that verifies proofs. Reported only when it fails.
 const VERIFIER: &str = "verifier";
 /// At least one worker takes tasks.
-const WORKERS: &str = "workers";
+pub const WORKERS: &str = "workers";
 /// This worker has joined a leader.
 const JOINED: &str = "joined";
 /// The archive accepts finished tasks.

@@ -111,6 +111,8 @@ pub struct Parts {
     intake: Arc<intake::Intake>,
     /// Sends webhook events. Unset if webhooks are off.
     courier: OnceLock<Courier>,
+    /// Unset in a build without Midnight.
+    midnight_params: OnceLock<ceremonies::ParamsSource>,
     /// A lock for each submission in progress, by the id that its task will have.
     submitting: Mutex<BTreeMap<TaskId, Arc<tokio::sync::Mutex<()>>>>,
     /// Held while a resource is being changed; see `change`.
@@ -183,6 +185,7 @@ impl Desk {
             setups: downloads::Setups::default(),
             intake: Arc::default(),
             courier: OnceLock::new(),
+            midnight_params: OnceLock::new(),
             submitting: Mutex::default(),
             changes: tokio::sync::RwLock::default(),
             schemas,

@@ -39,7 +39,7 @@ pub use aureole_verbs::{ApiKey, Caller, Credential, KeyHash};
 pub use client_address::network;
 pub use config::Config;
 pub use limiter::{Limiter, MemoryLimiter, Rates};
-pub use midnight::Midnight;
+pub use midnight::{Fallback, FallbackBody, FallbackServer, Midnight, MidnightNode};
 pub use openapi::{codes_of, document as openapi};
 pub use platform::Platform;
 pub use routes::table;

@@ -202,6 +202,13 @@ pub const MIDNIGHT_VERIFYING_KEY_MAX: usize = 64 * 1024;
 /// Bytes of a Midnight request. Nearly all are the proving key, which is not kept.
 pub const MIDNIGHT_BODY_MAX: usize = 2 << 30;
 
+/// Bytes of all proving keys that are on disk in case their requests go to the fallback server. One tenant may use
+/// half, which holds four of the largest keys that contracts are known to have.
+pub const FALLBACK_DISK_MAX: u64 = u32::MAX as u64;
+
+/// How long the fallback server may take for `/proof-versions`, which needs no work.
+pub const FALLBACK_STATUS_WAIT: Duration = Duration::from_secs(3);
+
 /// The deadline of a Midnight request's task. It ends the task if its gateway dies and cannot cancel it.
 pub const MIDNIGHT_TASK_MAX: Duration = Duration::from_secs(3600);
 

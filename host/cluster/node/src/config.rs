@@ -372,6 +372,8 @@ impl Config {
             0..=86_400_000,
             "0 to 86400000",
         )?;
+        let drain = self.midnight.drain_ms;
+        within("midnight.drain_ms", drain, 0..=3_600_000, "0 to 3600000")?;
         let losses = self.worker.losses_max.into();
         within("worker.losses_max", losses, 1..=100, "1 to 100")?;
         within(

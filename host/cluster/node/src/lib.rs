@@ -21,6 +21,7 @@ mod link;
 mod log_key;
 mod memory;
 mod metrics;
+pub mod midnight;
 pub mod migrations;
 mod node;
 mod open_history;

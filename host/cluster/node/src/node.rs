@@ -69,6 +69,9 @@ pub enum StartError {
         "cannot listen on {0}; is another proof server running? --midnight takes another address"
     )]
     MidnightListen(SocketAddr, #[source] io::Error),
+    /// The client for Midnight's own server cannot be set up.
+    #[error("cannot set up the HTTP client for midnight.fallback")]
+    MidnightFallback(#[source] io::Error),
     /// Connections between the cluster's processes cannot be set up.
     #[error("cannot set up connections between the cluster's processes")]
     Transport(#[from] TransportError),
@@ -121,6 +124,7 @@ pub enum StartError {
 pub struct Node {
     http_addr: Option<SocketAddr>,
     midnight_addr: Option<SocketAddr>,
+    midnight_requests: midnight::Requests,
     member: Option<Member>,
     worker: Option<Worker>,
     metrics_addr: Option<SocketAddr>,
@@ -216,9 +220,16 @@ impl Node {
             sources.platform = Some(relay.clone());
         }
         // Before the first request, which must find the plugins pending.
+        let midnight_requests = midnight::Requests::new(&config);
+        let midnight = midnight::start(
+            &config,
+            &relay,
+            administrator.clone(),
+            &midnight_requests,
+            &stop,
+        )?;
         let administrator = sources.platform.clone().zip(administrator);
         let pending = relay.first_party.clone();
-        let midnight = midnight::start(&config, administrator.clone(), &stop);
         let first_party = first_party::register(&config, administrator, pending, &stop);
         let gateway = listener.map(|listener| {
             let limiter = limiter(&config, cache);
@@ -248,6 +259,7 @@ impl Node {
         Ok(Self {
             http_addr,
             midnight_addr,
+            midnight_requests,
             metrics_addr,
             member,
             worker,
@@ -292,7 +304,8 @@ impl Node {
         }
     }
 
-    /// Runs until asked to stop, then shuts down in order. New requests and leases stop first.
+    /// Runs until asked to stop, then shuts down in order. Midnight's running requests finish first.
+    /// Then new requests and leases stop.
     /// Running proofs finish, or are handed back after the drain timeout. The log is closed last.
     ///
     /// Returns the reason if the node stopped without being asked.
@@ -309,6 +322,9 @@ impl Node {
                 tracing::error!(reason, "the coordinator stopped unexpectedly; stopping the node");
                 unasked = Some(format!("the coordinator stopped unexpectedly: {reason}"));
             }
+        }
+        if unasked.is_none() {
+            self.midnight_requests.drain().await;
         }
         tracing::info!("stopping: running tasks are finished or handed back");
         if let Some(member) = &self.member {

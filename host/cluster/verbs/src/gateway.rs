@@ -33,6 +33,31 @@ pub struct KeepCeremony {
     pub params: CeremonyParams,
 }
 
+/// Asks for Midnight's parameters. The leader starts to download missing ones, if its operator allows that.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct WantMidnightParams {
+    /// The circuit has 2^k rows.
+    pub k: u32,
+}
+
+/// Whether a file that may be downloaded is there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Availability {
+    /// The file can be used.
+    Present,
+    /// Its download is running.
+    Coming,
+    /// Its download has failed, or is not allowed.
+    Missing,
+}
+
+impl Verb<Gateway> for WantMidnightParams {
+    type Answer = Availability;
+    const NAME: &'static str = "want_midnight_params";
+    const ROLES: Roles = &[];
+}
+
 impl Verb<Gateway> for KeepCeremony {
     type Answer = ();
     const NAME: &'static str = "keep_ceremony";

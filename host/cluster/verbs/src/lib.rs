@@ -30,7 +30,9 @@ pub use caller::{Asker, Caller, Credential, Gateway, Roles, unauthenticated};
 pub use circuits::{CheckInput, DownloadCircuit, DrawCircuit, GetCircuit, GetContract, PutCircuit};
 pub use condition::{Condition, entity_tag};
 pub use downloads::{DescribeSetup, DownloadComponent, DownloadSetup};
-pub use gateway::{Authenticate, GetChecks, KeepCeremony, KeepParams};
+pub use gateway::{
+    Authenticate, Availability, GetChecks, KeepCeremony, KeepParams, WantMidnightParams,
+};
 pub use key::{ApiKey, KeyHash, KeyHashError};
 pub use keys::{
     GetCircuitKey, GetVerifyingKey, ListVerifyingKeys, PublishVerifyingKey, RevokeVerifyingKey,
@@ -237,5 +239,5 @@ verbs! {
         TrustWorker,
     ],
     uploads: [PutPlugin],
-    gateways: [Authenticate, GetChecks, KeepCeremony, KeepParams]
+    gateways: [Authenticate, GetChecks, KeepCeremony, KeepParams, WantMidnightParams]
 }

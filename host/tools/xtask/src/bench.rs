@@ -102,8 +102,8 @@ enum Bench {
         /// Warm requests for each circuit on each side
         #[arg(long, default_value_t = 3)]
         rounds: u32,
-        /// Measure only these circuits
-        #[arg(value_parser = ["zswap-output", "zswap-sign", "dust-spend", "zswap-spend"])]
+        /// Measure only these circuits. `contract` has 2^18 rows, and runs only if it is named
+        #[arg(value_parser = ["zswap-output", "zswap-sign", "dust-spend", "zswap-spend", "contract"])]
         circuits: Vec<String>,
     },
     /// Number of cores that can prove for a coordinator, measured with workers that return recorded

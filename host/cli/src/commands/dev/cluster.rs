@@ -226,6 +226,12 @@ fn start(
     if let Some(address) = midnight {
         command.args(["--midnight", &address.to_string()]);
     }
+    if settings.midnight_fetch {
+        command.arg("--midnight-fetch");
+    }
+    if let Some(url) = &settings.midnight_fallback {
+        command.env("AUREOLE_MIDNIGHT_FALLBACK", url);
+    }
     if let Some(slots) = settings.slots {
         command.args(["--slots", &slots.to_string()]);
     }

@@ -50,7 +50,7 @@ pub(super) async fn run(context: &Context, k: u32, mirror: &str) -> anyhow::Resu
 }
 
 /// Downloads a file of about so many bytes. Other commands leave it alone until the handle is dropped.
-pub(super) async fn download(
+async fn download(
     context: &Context,
     mirror: &str,
     name: &str,

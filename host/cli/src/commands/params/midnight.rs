@@ -1,16 +1,14 @@
 //! `aureole params` for Midnight's ceremony, which has a file for each size.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, anyhow};
 use aureole_ir::Midnight;
-use aureole_prover::{
-    Error,
-    midnight::{K_SLOW, ParamsDir, Published},
-};
+use aureole_node::midnight::Mirror;
+use aureole_prover::midnight::{K_SLOW, ParamsDir, Published};
 use serde_json::{Value, json};
 
-use super::{fetch::download, served};
+use super::served;
 use crate::{commands::Context, print, progress, workbench::imported_dir};
 
 const TITLE: &str = "Midnight's trusted setup over BLS12-381";
@@ -29,8 +27,7 @@ pub(super) fn import(context: &Context, path: &Path, k: Option<u32>) -> anyhow::
 
 pub(super) async fn fetch(context: &Context, k: u32, mirror: Option<&str>) -> anyhow::Result<()> {
     let folder = imported_dir()?;
-    fs::create_dir_all(&folder)
-        .with_context(|| format!("could not create {}", folder.display()))?;
+    let mirror = mirror.map_or_else(Mirror::from_env, |it| Mirror(it.to_owned()));
     let dir = ParamsDir::within(&folder);
     let largest = Published::all()
         .find(|file| file.k == k)
@@ -39,19 +36,12 @@ pub(super) async fn fetch(context: &Context, k: u32, mirror: Option<&str>) -> an
         if dir.import(&dir.path(file), None).is_ok() {
             continue;
         }
-        let (mirror, name) = (mirror.unwrap_or(Published::SOURCE), file.name());
-        let (path, _lock) = download(context, mirror, &name, file.bytes()).await?;
-        let imported = match dir.import(&path, Some(file.k)) {
-            // After a full disk the download is still good.
-            Err(error @ Error::ParamsFile { .. }) => return Err(error.into()),
-            other => other.ok(),
-        };
-        fs::remove_file(&path).with_context(|| format!("could not remove {}", path.display()))?;
-        imported.with_context(|| {
-            format!(
-                "the download is not the published {name} and was removed; try another --mirror"
-            )
-        })?;
+        let bar = progress::bytes(context.output, file.bytes(), &file.name());
+        let show = |done, total| progress::set(&bar, (done, total));
+        let fetched = mirror.fetch_params(&folder, file.k, show).await;
+        bar.finish_and_clear();
+        fetched
+            .map_err(|error| anyhow!("{error}; run the command again, or give another --mirror"))?;
     }
     show(context, &dir, largest)
 }

@@ -8,6 +8,11 @@ use serde_json::{Value, json};
 
 use super::Midnight;
 
+const KEY_TAG: &[u8] = b"midnight:verifier-key[v6]:";
+
+/// In a verifying key: its chips, the number of its public inputs, and a version.
+const BYTES_BEFORE_K: usize = 22;
+
 /// The contents of a circuit's `.bzkir` and `.verifier` files.
 pub(super) struct Circuit {
     pub(super) zkir: Vec<u8>,
@@ -37,16 +42,25 @@ impl Circuit {
                           check that the client finds the contract's keys and ZKIR";
             Problem::new(codes::circuit::PARAMS_REQUIRED, detail)
         })?;
+        settings.node.fetch_circuit(&name).await;
         Ok(Self {
             zkir: read(settings, format!("{name}.bzkir")).await?,
             verifying_key: Some(read(settings, format!("{name}.verifier")).await?),
         })
     }
 
+    /// The k that the verifying key claims. The plugin checks it.
+    pub(super) fn k(&self) -> Option<u8> {
+        let key = self.verifying_key.as_ref()?.strip_prefix(KEY_TAG)?;
+        let length_bytes = 1_usize << (key.first()? & 3);
+        key.get(length_bytes + BYTES_BEFORE_K).copied()
+    }
+
     /// The plugin's parameters. A plugin for another version of ZKIR would be chosen here.
     pub(super) fn params(self) -> Result<Value, Problem> {
         if self.zkir.starts_with(b"midnight:ir-source[v3") {
-            let detail = "the circuit is in ZKIR 3, of ledger 9; this server proves ZKIR 2 only";
+            let detail = "the circuit is in ZKIR 3, and this server proves only ZKIR 2.0; its operator can name \
+                          one of Midnight's own servers in midnight.fallback";
             return Err(Problem::new(codes::circuit::PARAMS_INVALID, detail));
         }
         let mut params = json!({"zkir": STANDARD.encode(self.zkir)});

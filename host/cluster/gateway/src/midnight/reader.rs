@@ -1,15 +1,25 @@
 //! Reads the values of Midnight's encoding from a body as it streams. Errors never quote the body, which holds secrets.
 
+use std::{io, mem};
+
 use aureole_api::{Problem, codes::request};
 use axum::extract::Request;
 use bytes::Bytes;
-use futures::{StreamExt as _, stream::BoxStream};
+use futures::{
+    StreamExt as _, TryStreamExt as _,
+    stream::{self, BoxStream},
+};
+use tokio_util::task::task_tracker::TaskTrackerToken;
 
+use super::{
+    copy::BodyCopy,
+    fallback::FallbackBody,
+    work::{Work, stopping},
+};
 use crate::{
     body,
     budget::{Reservation, Weight},
     limits::MIDNIGHT_BODY_MAX,
-    shared::Shared,
 };
 
 /// Each method takes the name of the part that it reads, for errors.
@@ -22,25 +32,52 @@ pub(super) struct Reader {
     weight: Weight,
     /// Covers all bytes that were kept.
     pub(super) reservation: Reservation,
+    /// Only if there is a fallback server. A failure to copy matters only if the request needs that server.
+    copy: Option<Result<BodyCopy, Problem>>,
+    /// A stopping node waits for the request until this is dropped.
+    _running: TaskTrackerToken,
 }
 
 impl Reader {
-    pub(super) fn new(shared: &Shared, request: Request) -> Self {
+    /// Admits a request, unless the node is stopping.
+    pub(super) fn new(work: &Work, request: Request) -> Result<Self, Problem> {
+        let Work {
+            shared,
+            settings,
+            caller,
+        } = work;
+        let running = settings.requests.token();
+        if settings.requests.is_closed() {
+            return Err(stopping());
+        }
         let reservation = body::reservation_of(shared, request.extensions());
         let over = || too_large("the body", MIDNIGHT_BODY_MAX, "bytes");
         let chunks = body::chunks(shared, request.into_body(), MIDNIGHT_BODY_MAX as u64, over);
-        Self {
-            chunks: chunks.boxed(),
+        Ok(Self {
+            chunks: chunks.fuse().boxed(),
             chunk: Bytes::new(),
             kept: Vec::new(),
             weight: Weight::default(),
             reservation,
-        }
+            copy: settings
+                .fallback
+                .as_ref()
+                .map(|it| Ok(BodyCopy::new(shared, it, caller))),
+            _running: running,
+        })
+    }
+
+    /// The whole body again, with its unread rest. `None` without a fallback server, or if the body broke off.
+    pub(super) fn replay(&mut self) -> Option<Result<FallbackBody, Problem>> {
+        let read = self.copy.take()?.map(BodyCopy::replay);
+        let rest = mem::replace(&mut self.chunks, stream::empty().boxed());
+        let unread = stream::iter([Ok(mem::take(&mut self.chunk))]).chain(rest);
+        Some(read.map(|read| read.chain(unread.map_err(io::Error::other)).boxed()))
     }
 
     /// Returns the bytes that were read since the last call.
     pub(super) fn take(&mut self) -> Vec<u8> {
-        std::mem::take(&mut self.kept)
+        mem::take(&mut self.kept)
     }
 
     /// Makes the reservation cover further bytes.
@@ -52,7 +89,7 @@ impl Reader {
     async fn has_more(&mut self) -> Result<bool, Problem> {
         while self.chunk.is_empty() {
             match self.chunks.next().await {
-                Some(chunk) => self.chunk = chunk?,
+                Some(chunk) => self.chunk = chunk.inspect_err(|_| self.copy = None)?,
                 None => return Ok(false),
             }
         }
@@ -73,6 +110,11 @@ impl Reader {
         let start = self.kept.len();
         while self.kept.len() < start + count {
             let bytes = self.some(part, start + count - self.kept.len()).await?;
+            if let Some(Ok(copy)) = &mut self.copy
+                && let Err(problem) = copy.add(&bytes)
+            {
+                self.copy = Some(Err(problem));
+            }
             self.reserve(&bytes)?;
             self.kept.extend_from_slice(&bytes);
         }
@@ -126,11 +168,17 @@ impl Reader {
         Ok(self.exactly(part, length).await?.to_vec())
     }
 
-    /// As [`Self::string`], but drops each chunk as it arrives.
+    /// As [`Self::string`], but for the proving key, which never stays in memory.
     pub(super) async fn skip_string(&mut self, part: &str) -> Result<(), Problem> {
         let mut left = self.length(part, MIDNIGHT_BODY_MAX).await?;
         while left > 0 {
-            left -= self.some(part, left).await?.len();
+            let bytes = self.some(part, left).await?;
+            left -= bytes.len();
+            if let Some(Ok(copy)) = &mut self.copy
+                && let Err(problem) = copy.add_to_key(&bytes).await
+            {
+                self.copy = Some(Err(problem));
+            }
         }
         Ok(())
     }

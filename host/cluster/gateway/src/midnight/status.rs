@@ -1,17 +1,34 @@
-//! `/health` and `/ready`, with the fields of Midnight's server.
+//! The routes that describe the server, with the fields of Midnight's server.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::{
+    sync::Arc,
+    time::{SystemTime, UNIX_EPOCH},
+};
 
 use aureole_api::rest::Timestamp;
 use aureole_verbs::GetMe;
-use axum::{Json, http::StatusCode, response::IntoResponse as _};
+use axum::{Extension, Json, http::StatusCode, response::IntoResponse as _};
 use serde_json::{Value, json};
 
-use super::work::Work;
+use super::{Midnight, work::Work};
 use crate::answer::Answer;
 
 pub(super) async fn health() -> Json<Value> {
     Json(json!({"status": "ok", "timestamp": timestamp()}))
+}
+
+pub(super) async fn version(Extension(settings): Extension<Arc<Midnight>>) -> &'static str {
+    settings.node.version().await
+}
+
+/// With a fallback server, clients get all the versions that it proves.
+pub(super) async fn proof_versions(Extension(settings): Extension<Arc<Midnight>>) -> String {
+    if let Some(fallback) = &settings.fallback
+        && let Some(versions) = fallback.proof_versions().await
+    {
+        return versions;
+    }
+    r#"["V2"]"#.to_owned()
 }
 
 /// The jobs are the tenant's tasks, and the capacity is its quota; 0 means unlimited.
@@ -19,17 +36,30 @@ pub(super) async fn ready(work: Work) -> Answer {
     let usage = work.once(GetMe).await?.usage;
     let capacity = usage.quotas.live_tasks;
     let has_room = capacity.is_none_or(|capacity| usage.live_tasks < capacity);
-    let (code, status) = match has_room && *work.settings.registered.borrow() {
-        true => (StatusCode::OK, "ok"),
-        false => (StatusCode::SERVICE_UNAVAILABLE, "busy"),
+    let is_registered = *work.settings.registered.borrow();
+    let obstacle = if work.settings.requests.is_closed() {
+        Some("the server is stopping")
+    } else if !is_registered {
+        Some("the plugin zkir is being prepared")
+    } else if !has_room {
+        Some("the tenant is at its quota of unfinished tasks")
+    } else {
+        work.settings.node.obstacle().await
     };
-    let document = json!({
+    let (code, status) = match obstacle {
+        None => (StatusCode::OK, "ok"),
+        Some(_) => (StatusCode::SERVICE_UNAVAILABLE, "busy"),
+    };
+    let mut document = json!({
         "status": status,
         "jobsProcessing": usage.running,
         "jobsPending": usage.live_tasks.saturating_sub(usage.running),
         "jobCapacity": capacity.unwrap_or(0),
         "timestamp": timestamp(),
     });
+    if let Some(obstacle) = obstacle {
+        document["reason"] = obstacle.into();
+    }
     Ok((code, Json(document)).into_response())
 }
 

@@ -65,7 +65,7 @@ async fn preimage(reader: &mut Reader, tag: &str) -> Result<Preimage, Problem> {
     let part = "the preimage";
     if reader.byte(part).await? != V2 {
         return Err(malformed(
-            "the preimage has an unknown version; this server takes V2, as in ledger 8",
+            "the preimage has an unknown version; this server takes V2",
         ));
     }
     reader.take();

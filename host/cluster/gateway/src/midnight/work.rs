@@ -32,10 +32,11 @@ const PAUSE_FIRST: Duration = Duration::from_millis(25);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// One request's access to the platform.
+#[derive(Clone)]
 pub(super) struct Work {
     pub(super) shared: Shared,
     pub(super) settings: Arc<Midnight>,
-    caller: Caller,
+    pub(super) caller: Caller,
 }
 
 impl FromRequestParts<Shared> for Work {
@@ -68,7 +69,7 @@ impl Work {
         Ok(words.copied().map(u64::from_le_bytes).collect())
     }
 
-    /// Submits a task and returns its proof. Dropping the call cancels the task.
+    /// Submits a task and returns its proof. Dropping the call cancels the task, unless it is running.
     pub(super) async fn prove(
         self,
         params: Value,
@@ -123,6 +124,7 @@ impl Work {
         if proof
             .as_ref()
             .is_err_and(|problem| problem.task().is_none())
+            && !self.should_finish(task).await
         {
             let only_if = Condition::default();
             let cancel = self.retrying(CancelTask { task, only_if }, &self.shared.stopping);
@@ -131,6 +133,16 @@ impl Work {
             }
         }
         proof
+    }
+
+    /// Whether an abandoned task is left to run. Cancelling it would kill its prover, with the keys and tables that
+    /// other callers need.
+    async fn should_finish(&self, task: TaskId) -> bool {
+        if self.shared.stopping.is_cancelled() {
+            return false;
+        }
+        let now = self.once(GetTask::now(task)).await;
+        now.is_ok_and(|task| task.state == TaskState::Running)
     }
 
     /// Waits for a task's proof. A problem names the task if the task failed with it.
@@ -208,7 +220,7 @@ impl Work {
     }
 }
 
-fn stopping() -> Problem {
+pub(super) fn stopping() -> Problem {
     Problem::new(
         codes::node::STOPPING,
         "the server is stopping; send the request again",

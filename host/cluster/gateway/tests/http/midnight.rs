@@ -1,13 +1,18 @@
 //! The routes of Midnight's proof server.
 
-use std::path::Path;
+use std::{
+    path::Path,
+    sync::{Arc, Mutex},
+};
 
+use async_trait::async_trait;
 use aureole_client::rest::{Task, TaskState};
-use aureole_gateway::{Config, Midnight};
+use aureole_gateway::{Config, Midnight, MidnightNode};
 use aureole_verbs::{SubmitTask, Target};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 use tokio::{io::AsyncWriteExt as _, net::TcpStream, sync::watch};
+use tokio_util::task::TaskTracker;
 
 use crate::{
     house::{done, failed},
@@ -18,10 +23,35 @@ const PROVE: &[u8] =
     b"midnight:(proof-preimage-versioned,option(proving-data),option(fr-bls)):\x01";
 const CHECK: &[u8] = b"midnight:(proof-preimage-versioned,option(wrapped-ir)):\x01";
 
+/// A node that has all files, and notes the sizes of the parameters that it is asked for.
+#[derive(Debug, Default)]
+struct CompleteNode(Mutex<Vec<u8>>);
+
+#[async_trait]
+impl MidnightNode for CompleteNode {
+    async fn fetch_circuit(&self, _: &str) {}
+
+    async fn fetch_params(&self, k: u8) -> bool {
+        self.0.lock().unwrap().push(k);
+        true
+    }
+
+    async fn obstacle(&self) -> Option<&'static str> {
+        None
+    }
+
+    async fn version(&self) -> &'static str {
+        "9.0.2"
+    }
+}
+
 fn settings() -> Midnight {
     Midnight {
         plugin: "zkir".parse().unwrap(),
         registered: watch::channel(true).1,
+        node: Arc::new(CompleteNode::default()),
+        fallback: None,
+        requests: TaskTracker::new(),
         circuits_dir: Path::new(env!("CARGO_MANIFEST_DIR")).join("tests"),
         keep_proofs: false,
         origins: vec!["*".to_owned()],
@@ -216,7 +246,33 @@ async fn a_built_in_circuit_is_replaced_without_a_restart_and_an_unsatisfied_one
 }
 
 #[tokio::test]
-async fn a_task_is_cancelled_when_its_caller_hangs_up_or_its_gateway_stops() {
+async fn the_parameters_that_a_verifying_key_names_are_fetched_before_its_task() {
+    let node = Arc::new(CompleteNode::default());
+    let server = start(Midnight {
+        node: node.clone(),
+        ..settings()
+    })
+    .await;
+    let key = [
+        &b"midnight:verifier-key[v6]:\x01\x01"[..],
+        &[0; 22],
+        &[18],
+        &[0; 41],
+    ]
+    .concat();
+    let data = [&b""[..], &key, b"program"].map(string).concat();
+    let _stream = send(
+        &server,
+        &[PROVE, &preimage("vote"), &[1], &data, &[0]].concat(),
+        100,
+    )
+    .await;
+    end(&server, done).await;
+    assert_eq!(*node.0.lock().unwrap(), [18]);
+}
+
+#[tokio::test]
+async fn a_queued_task_is_cancelled_when_its_caller_hangs_up_or_its_gateway_stops() {
     for hangs_up in [true, false] {
         let server = start(settings()).await;
         let stream = send(&server, &request(b"", b""), 100).await;

@@ -3,10 +3,13 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use aureole_client::is_loopback;
 use aureole_ledger::TenantId;
 use serde::{Deserialize, Serialize};
+use url::Url;
 
-use super::{Config, ConfigError, NodeRole};
+use super::{Config, ConfigError, NodeRole, ServiceUrl};
+use crate::midnight::Mirror;
 
 /// The proof server for Midnight.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +29,15 @@ pub struct Midnight {
     /// The origins whose web pages may call, such as `https://app.example`. `SCHEME://*` allows all of a
     /// scheme, and `*`, the default, allows all.
     pub origins: Vec<String>,
+    /// Whether a gateway downloads missing built-in circuits, and a coordinator missing parameters. Default: only
+    /// in the single node of `aureole dev`.
+    pub fetch: Option<bool>,
+    /// Where they are downloaded from. Default: [`Mirror::from_env`].
+    pub mirror: Option<Mirror>,
+    /// One of Midnight's own proof servers. It gets the requests that this one cannot answer, with their secrets.
+    pub fallback: Option<ServiceUrl>,
+    /// How long a stopping node waits for the running requests, in milliseconds.
+    pub drain_ms: u64,
 }
 
 impl Default for Midnight {
@@ -37,6 +49,10 @@ impl Default for Midnight {
             circuits_dir: None,
             keep_proofs: false,
             origins: vec!["*".to_owned()],
+            fetch: None,
+            mirror: None,
+            fallback: None,
+            drain_ms: 30_000,
         }
     }
 }
@@ -52,6 +68,26 @@ impl Midnight {
 
 pub(super) fn validate(config: &Config) -> Result<(), ConfigError> {
     super::origins::validate("midnight.origins", &config.midnight.origins)?;
+    if config
+        .midnight
+        .fallback
+        .as_ref()
+        .is_some_and(|url| !is_server(&url.0))
+    {
+        return Err(ConfigError::Service {
+            key: "midnight.fallback",
+            reason: "write the server's URL without a query, such as http://127.0.0.1:6301"
+                .to_owned(),
+        });
+    }
+    if let (Some(url), Some(own)) = (&config.midnight.fallback, config.midnight.listen)
+        && is_listener(&url.0, own)
+    {
+        return Err(ConfigError::Service {
+            key: "midnight.fallback",
+            reason: "this is Aureole's own address; give Midnight's server another port".to_owned(),
+        });
+    }
     let reason = match config.midnight.is_on() {
         true if !cfg!(feature = "midnight") => {
             "this program was built without the cargo feature `midnight`; use a released package \
@@ -65,5 +101,19 @@ pub(super) fn validate(config: &Config) -> Result<(), ConfigError> {
     Err(ConfigError::Service {
         key: "midnight",
         reason: reason.to_owned(),
+    })
+}
+
+fn is_server(text: &str) -> bool {
+    Url::parse(text).is_ok_and(|url| matches!(url.scheme(), "http" | "https"))
+        && !text.contains(['?', '#'])
+}
+
+/// Both servers have the same port by default, and a request would then be passed on without end.
+fn is_listener(text: &str, own: SocketAddr) -> bool {
+    let is_local = own.ip().is_loopback() || own.ip().is_unspecified();
+    Url::parse(text).is_ok_and(|url| {
+        url.authority() == own.to_string()
+            || is_local && is_loopback(text) && url.port() == Some(own.port())
     })
 }

@@ -60,7 +60,7 @@ pub struct Cache {
 /// The address of a service. Its `Debug` form shows neither user nor password.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct ServiceUrl(String);
+pub struct ServiceUrl(pub(crate) String);
 
 /// A length of time, written such as "90d" or "12h".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -210,6 +210,12 @@ impl ServiceUrl {
                 reason: format!("the URL must begin with {}://", schemes.join(":// or ")),
             }),
         }
+    }
+}
+
+impl From<String> for ServiceUrl {
+    fn from(url: String) -> Self {
+        Self(url)
     }
 }
 

@@ -211,6 +211,8 @@ impl Member {
             config.plugins.signers()?,
             checker,
         );
+        #[cfg(feature = "midnight")]
+        desk.set_midnight_params(super::midnight::params_source(config));
         let mut background = vec![];
         background.extend(self.post(config, &desk, stop)?);
         let local = Local {

@@ -34,7 +34,12 @@ const OWNERS: [(&str, &[&str]); 30] = [
     ("axum", &["host/cluster/gateway", "tests"]),
     (
         "reqwest",
-        &["host/client", "host/cluster/oidc", "host/cluster/store"],
+        &[
+            "host/client",
+            "host/cluster/node",
+            "host/cluster/oidc",
+            "host/cluster/store",
+        ],
     ),
     ("oci-client", &["host/cli"]),
     ("jsonwebtoken", &["host/cluster/oidc"]),
