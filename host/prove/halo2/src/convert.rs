@@ -2,7 +2,11 @@
 //!
 //! The signatures are generic because stock's are. `keygen_pk` has tested that the curve is Vesta.
 
-use std::{any::TypeId, io, marker::PhantomData};
+use std::{
+    any::{Any, TypeId},
+    io,
+    marker::PhantomData,
+};
 
 use aureole_kernels::{Affine, Curve, Field, Integer, Vesta, integer_from_bytes};
 use ff::PrimeField;
@@ -31,7 +35,8 @@ pub(crate) fn integer(element: &impl PrimeField) -> Integer {
 }
 
 pub(crate) fn element<F: Field>(element: &impl PrimeField) -> F {
-    F::from_integer(integer(element))
+    let same = <dyn Any>::downcast_ref::<F>(element).copied();
+    same.unwrap_or_else(|| F::from_integer(integer(element)))
 }
 
 /// `None` for the point at infinity.
@@ -44,7 +49,10 @@ pub(crate) fn point(point: &impl CurveAffine) -> Option<Point> {
 }
 
 fn stock_element<F: PrimeField>(element: impl Field) -> io::Result<F> {
-    from_bytes(element.integer().map(u64::to_le_bytes).as_flattened())
+    match <dyn Any>::downcast_ref::<F>(&element) {
+        Some(same) => Ok(*same),
+        None => from_bytes(element.integer().map(u64::to_le_bytes).as_flattened()),
+    }
 }
 
 /// Reads 32 little-endian bytes.

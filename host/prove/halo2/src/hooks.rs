@@ -4,17 +4,23 @@
 //! Each function leaves the work to upstream's code, by `None` or an error with the reason, if it does not take it.
 
 mod convert;
+mod inputs;
 mod own;
 mod points;
 mod record;
+pub(crate) mod verifier;
 
-use std::{any::type_name, cell::Cell, fmt, sync::Arc};
+use std::{
+    any::type_name,
+    cell::Cell,
+    fmt,
+    sync::{Arc, OnceLock},
+};
 
 use aureole_ir::{self as ir, CheckedCircuit};
 use aureole_kernels::Vesta;
 use aureole_openings::Ipa;
 use aureole_plonk::{Budget, Generators};
-use rayon::prelude::*;
 
 use self::{own::OwnKey, record::Recorded};
 use crate::{
@@ -28,8 +34,15 @@ use crate::{
 /// Our part of one of upstream's keys, or the reason why upstream's prover gets the circuit.
 pub(crate) struct Part<T>(Result<Arc<T>, String>);
 
-/// A verifying key's gates, with their selectors. `configure` may make them in another order at its next call.
-pub(crate) type Gates = Part<ir::ConstraintSystem>;
+/// A verifying key's gates, and what its verifications share.
+#[derive(Clone, Default)]
+pub(crate) struct Gates<C: CurveAffine> {
+    /// For the prover, with their selectors. `configure` may make them in another order at its next call.
+    recorded: Part<ir::ConstraintSystem>,
+    /// For `--verifier`. The first verification makes them from upstream's own gates.
+    steps: Arc<OnceLock<verifier::Steps<C::Scalar>>>,
+    inputs: Arc<inputs::Table<C>>,
+}
 
 /// What upstream's `keygen_vk` computes from a circuit's layout.
 pub(crate) struct Layout<C> {
@@ -68,17 +81,21 @@ pub(crate) fn params<C: CurveAffine>(k: u32) -> Option<Params<C>> {
     })
 }
 
-pub(crate) fn gates<C: CurveAffine>(system: &ConstraintSystem<C::Scalar>) -> Gates {
-    Part(match convert::is_vesta::<C>() {
+pub(crate) fn gates<C: CurveAffine>(system: &ConstraintSystem<C::Scalar>) -> Gates<C> {
+    let recorded = Part(match convert::is_vesta::<C>() {
         true => record::system(system).map(Arc::new),
         false => Err("the curve is not Vesta".into()),
-    })
+    });
+    Gates {
+        recorded,
+        ..Gates::default()
+    }
 }
 
 /// The slow part of `keygen_vk`.
 pub(crate) fn layout<C: CurveAffine, W: Circuit<C::Scalar>>(
     params: &Params<C>,
-    gates: &Gates,
+    gates: &Gates<C>,
     circuit: &W,
     config: W::Config,
 ) -> Option<Layout<C>> {
@@ -104,7 +121,7 @@ pub(crate) fn layout<C: CurveAffine, W: Circuit<C::Scalar>>(
 /// `keygen_pk`.
 pub(crate) fn key<C: CurveAffine, W: Circuit<C::Scalar>>(
     params: &Params<C>,
-    gates: &Gates,
+    gates: &Gates<C>,
     circuit: &W,
     config: W::Config,
 ) -> Part<Key<C>> {
@@ -164,28 +181,13 @@ pub(crate) fn keep_regions(regions: Vec<RegionStart>) {
     PLANNED_REGIONS.set(Some(regions));
 }
 
-/// The verifier's multi-scalar multiplication. Only `aureole-patch --verifier` adds calls of it.
-pub(crate) fn multiexp<C: CurveAffine>(scalars: &[C::Scalar], bases: &[C]) -> Option<C::Curve> {
-    if !convert::is_vesta::<C>() {
-        return None;
-    }
-    let terms = scalars.par_iter().map(convert::integer).zip(bases);
-    let (scalars, points): (Vec<_>, Vec<_>) = terms
-        .filter(|(scalar, _)| *scalar != [0; 4])
-        .filter_map(|(scalar, base)| Some((scalar, convert::point(base)?)))
-        .unzip();
-    let sum = Ipa::multiexp(&points, &scalars);
-    let sum: C = convert::stock_point(sum.unwrap_or_default()).ok()?;
-    Some(sum.to_curve())
-}
-
 fn recorded<C: CurveAffine, W: Circuit<C::Scalar>>(
     params: &Params<C>,
-    gates: &Gates,
+    gates: &Gates<C>,
     circuit: &W,
     config: W::Config,
 ) -> Result<(Recorded, CheckedCircuit), String> {
-    let system = ir::ConstraintSystem::clone(&*gates.0.clone()?);
+    let system = ir::ConstraintSystem::clone(&*gates.recorded.0.clone()?);
     Recorded::new(system, circuit, config, params.k)
 }
 
@@ -228,5 +230,11 @@ impl<T> fmt::Debug for Part<T> {
             Ok(_) => f.write_str("aureole"),
             Err(reason) => write!(f, "stock ({reason})"),
         }
+    }
+}
+
+impl<C: CurveAffine> fmt::Debug for Gates<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.recorded.fmt(f)
     }
 }

@@ -34,7 +34,7 @@ fn computed(k: u32) -> Option<Vec<convert::Point>> {
             message,
         )))
     };
-    let indices = (0..1 << k).into_par_iter().map(u32::to_le_bytes);
+    let indices = (0..1_u32 << k).into_par_iter().map(u32::to_le_bytes);
     let mut points: Vec<_> = indices
         .map(|[a, b, c, d]| hash(&[0, a, b, c, d]))
         .collect::<Option<_>>()?;

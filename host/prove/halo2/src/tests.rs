@@ -187,3 +187,25 @@ fn parameters_are_stocks_over_both_curves() {
     compare::<EpAffine>(2);
     assert!([3, 11].iter().all(|k| points::of::<EqAffine>(*k).is_some()));
 }
+
+#[test]
+fn the_points_that_a_batch_finds_together_are_those_that_stock_reads() {
+    use pasta_curves::{
+        Fq,
+        group::{GroupEncoding as _, ff::PrimeField as _},
+    };
+
+    for count in [0, 1, 8, 2500] {
+        let xs = Vec::from_iter((0..count).map(|x| -Fq::from(x)));
+        let points = aureole_openings::Ipa::points_at(&xs);
+        assert_eq!(points.len(), xs.len());
+        for (x, ours) in xs.iter().zip(points) {
+            // With the sign, zero does not stand for the point at infinity.
+            let mut bytes = x.to_repr();
+            bytes[31] |= 0x80;
+            let stock = Option::<EqAffine>::from(EqAffine::from_bytes(&bytes));
+            let ours = ours.map(|it| EqAffine::from_xy(it.x, it.y).unwrap());
+            assert!(ours == stock || ours.map(|it| -it) == stock, "{x:?}");
+        }
+    }
+}

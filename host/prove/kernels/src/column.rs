@@ -5,7 +5,9 @@ mod scan;
 use std::fmt;
 
 use crate::{
-    Arithmetic, Field, Integer, Wiped, jobs,
+    Arithmetic, Field, Integer, Wiped,
+    field::{bit_length, bits_from},
+    jobs,
     lanes::{LANES, Lanes, Vector, each_lane},
     wiped,
 };
@@ -146,6 +148,34 @@ impl<F: Field> Column<F> {
                 lanes.mul_assign(product, other);
             }
         });
+    }
+
+    /// Each row to a power. The time depends on the exponent.
+    #[must_use]
+    pub fn power(&self, exponent: &Integer) -> Self {
+        let (lanes, one) = (self.lanes, self.lanes.splat(F::ONE));
+        let places = (0..bit_length(exponent)).step_by(4).rev();
+        let digits = Vec::from_iter(places.map(|bit| bits_from(exponent, bit) as usize % 16));
+        let (first, rest) = digits.split_first().unwrap_or((&0, &[]));
+        let largest = *digits.iter().max().unwrap_or(&0);
+        Self::tabulate(lanes, self.rows(), |index| {
+            let mut small = [one; 16];
+            for digit in 0..largest {
+                small[digit + 1] = small[digit];
+                lanes.mul_assign(&mut small[digit + 1], &self.vectors[index]);
+            }
+            let (mut power, mut square) = (small[*first], one);
+            for digit in rest {
+                for _ in 0..2 {
+                    lanes.square(&mut square, &power);
+                    lanes.square(&mut power, &square);
+                }
+                if *digit > 0 {
+                    lanes.mul_assign(&mut power, &small[*digit]);
+                }
+            }
+            power
+        })
     }
 
     /// Each row less the next one. The last row stays. Where a value repeats, its steps are zero.

@@ -176,7 +176,7 @@ pub(crate) fn ours(
         anyhow::Ok((fields, package))
     };
     let (mut pasta, package) = theirs("pasta_curves")?;
-    let mut kernels = format!("rayon = \"1.7\"\npasta_curves = {pasta}\n");
+    let mut kernels = format!("rayon = \"1.5\"\npasta_curves = {pasta}\n");
     let (field, scheme) = match name {
         "halo2-axiom" => {
             kernels += &format!("halo2curves-axiom = {}\n", theirs("halo2curves-axiom")?.0);
@@ -193,7 +193,7 @@ pub(crate) fn ours(
     let rest = [
         IR_DEPENDENCIES.to_owned(),
         kernels + &on(field),
-        format!("{below}rayon = \"1.7\"\n"),
+        format!("{below}rayon = \"1.5\"\n"),
         format!("{below}aureole-plonk.path = \"../plonk\"\n{}", on(scheme)),
     ];
     // A lock file may have two halo2s. It tells their copies of our crates apart by what follows the plus.

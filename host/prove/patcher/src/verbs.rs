@@ -73,20 +73,30 @@ fn write(root: &Path, mut record: Record, force: bool) -> Result<String> {
         resolved => (resolved?, ""),
     };
     is_used(root, &graph, &record)?;
-    let added = added(
-        &lock.packages(),
-        &Document::read(&root.join("Cargo.lock"))?.packages(),
-    )?;
+    let locked = Document::read(&root.join("Cargo.lock"))?.packages();
+    let added = added(&lock.packages(), &locked)?;
+    let warning = match locked.iter().any(needs_threads) {
+        true => {
+            "Your rayon-core is older than 1.11, and panics where there are no threads. \
+                 If you build for WebAssembly, run `cargo update rayon-core`.\n"
+        }
+        false => "",
+    };
     let names = record
         .crates
         .iter()
         .map(|it| format!("{} {}", it.name, it.version));
     Ok(format!(
         "{}\nPatched {}. Commit {FOLDER}/, Cargo.toml and Cargo.lock.\n\
-         No version in Cargo.lock changed. It gained only Aureole's crates{added}.\n{advice}",
+         No version in Cargo.lock changed. It gained only Aureole's crates{added}.\n{warning}{advice}",
         plan.diff,
         names.collect::<Vec<_>>().join(" and ")
     ))
+}
+
+/// The prover calls rayon even without halo2's feature `multicore`. Newer releases fall back to the caller's thread.
+fn needs_threads([name, version, _]: &Locked) -> bool {
+    name == "rayon-core" && (version.starts_with("1.9.") || version.starts_with("1.10."))
 }
 
 /// Lists the crates of others that the lock file gained, each after a comma. Fails if one took another's place.

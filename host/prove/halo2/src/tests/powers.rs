@@ -65,6 +65,12 @@ impl<F: PrimeField, P: FloorPlanner> Circuit<F> for Powers<P> {
                 )]
             });
         }
+        // With this gate, the circuit has every kind of expression.
+        meta.create_gate("0, 27 or -0x7f81", |meta| {
+            let public = meta.query_instance(public, Rotation::cur());
+            let large = public.clone() + Expression::Constant(F::from(0x7f81));
+            [public.clone() * large * (public * F::from(2) - Expression::Constant(F::from(54)))]
+        });
         (columns, public, table)
     }
 

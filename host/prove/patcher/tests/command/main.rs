@@ -199,7 +199,7 @@ fn the_curves_assembly_is_turned_on_for_arm_and_never_for_x86() {
 
 #[test]
 fn a_run_that_cargo_refuses_halfway_changes_nothing() {
-    let wallet = Workspace::new("halo2_proofs = '0.3'\nrayon = '=1.6.1'");
+    let wallet = Workspace::new("halo2_proofs = '0.3'\nrayon = '=1.4.1'");
     let before = wallet.files();
     let error = wallet.patch(&[]).unwrap_err();
     assert!(
@@ -207,4 +207,15 @@ fn a_run_that_cargo_refuses_halfway_changes_nothing() {
         "{error}"
     );
     assert_eq!(wallet.files(), before);
+}
+
+#[test]
+fn an_old_rayon_stays_and_the_user_hears_that_it_needs_threads() {
+    let wallet = Workspace::new("halo2_proofs = '0.3'\nrayon = '=1.6.1'");
+    for (core, is_warned) in [("1.10.2", true), ("1.11.0", false)] {
+        wallet.lock("rayon-core", core);
+        let printed = wallet.patch(&[]).unwrap();
+        assert_eq!(printed.contains("WebAssembly"), is_warned, "{printed}");
+        assert!(wallet.packages().contains(&"rayon 1.6.1".into()));
+    }
 }

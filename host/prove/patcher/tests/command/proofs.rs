@@ -27,6 +27,11 @@ fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
         "src/circuit.rs",
         include_str!("../../../halo2/src/tests/powers.rs"),
     );
+    let mut multiples = include_str!("multiples.rs").to_owned();
+    if gadgets < "0.5" {
+        multiples = multiples.replace(", CircuitVersion::AnchoredBase", "");
+    }
+    wallet.write("src/multiples.rs", &multiples);
     let stock = wallet.cargo(&["run", "--locked"]);
     wallet.patch(&["--verifier"]).unwrap();
     if !locked.is_empty() {
@@ -45,7 +50,8 @@ fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
 fn the_oldest_crates_that_we_ask_for_give_upstreams_keys_and_proofs() {
     let oldest = [
         ("pasta_curves", "0.5.0"),
-        ("rayon", "1.7.0"),
+        ("rayon", "1.5.0"),
+        ("rayon-core", "1.9.0"),
         ("sha2", "0.10.1"),
         ("thiserror", "1.0.40"),
     ];
@@ -53,11 +59,16 @@ fn the_oldest_crates_that_we_ask_for_give_upstreams_keys_and_proofs() {
 }
 
 #[test]
-fn each_later_release_gives_its_own_keys_and_proofs() {
+fn each_release_in_between_gives_its_own_keys_and_proofs() {
     for (patch, gadgets) in (1..).zip(["0.3.1", "0.4.0", "0.5.0", "0.5.0", "0.5.0"]) {
         compare(&format!("0.3.{patch}"), gadgets, &[]);
     }
-    for patch in 0..=2 {
+    for patch in 0..=1 {
         compare(&format!("0.4.{patch}"), "0.6.0", &[]);
     }
+}
+
+#[test]
+fn the_newest_release_gives_its_own_keys_and_proofs() {
+    compare("0.4.2", "0.6.0", &[]);
 }
