@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Judges the libraries and patches by the unchanged code of others. README.md describes each step.
 #
-#   tests/library/judge.sh FOLDER small|bench|wallet|suites|packages
+#   tests/library/judge.sh FOLDER small|bench|wallet|wasm|suites|packages
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 mkdir -p "${1:?name a folder to build in, and then a step}"
@@ -141,6 +141,13 @@ step_wallet() {
     build_wallets
     time_wallets
     wallet_table
+}
+
+step_wasm() {
+    # shellcheck source=tests/library/wallet.sh
+    . "$root/tests/library/wallet.sh"
+    build_modules
+    time_modules
 }
 
 step_suites() {

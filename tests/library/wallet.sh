@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# Times an unchanged `orchard` with the patch, by turns with `zakura-orchard` and its backend `sensei`.
+# Times an unchanged `orchard` with the patch, by turns with `zakura-orchard` and its backend `sensei`, or in
+# WebAssembly with the unpatched `orchard`.
 : "${root:?}" "${work:?}"
 rounds=${ROUNDS:-5}
 
@@ -75,4 +76,30 @@ wallet_table() {
             row("peak memory, MiB", "fastest", "sensei", "prove", "peak")
             row("key and first proof, beside unpatched `orchard`, s", "fastest", "stock", "once", "cold")
         }' "$work/wallets/times"
+}
+
+build_modules() {
+    hash node || { echo "this bench needs Node.js 20 or later" >&2; exit 1; }
+    rm -rf "$work/modules" && mkdir "$work/modules" && cd "$work/modules" || return
+    cp -Rp "$root"/tests/library/{wallet,measure} . && cd wallet || return
+    rustup target add wasm32-wasip1
+    for side in stock patched; do
+        [[ $side == stock ]] || aureole_patch
+        cargo build --release --target wasm32-wasip1
+        cp "$CARGO_TARGET_DIR/wasm32-wasip1/release/wallet.wasm" "../$side.wasm"
+    done
+}
+
+# A round takes minutes. The target has no threads, and the module can read only clock time.
+time_modules() {
+    cd "$work/modules" && rm -f ./*.log || return
+    for _ in $(seq "${ROUNDS:-1}"); do
+        for side in patched stock; do
+            node "$root/tests/library/wasi.mjs" $side.wasm $side warm >$side.proofs 2>>$side.log || { tail $side.log >&2; exit 1; }
+        done
+        grep -q ^same stock.proofs
+        cmp stock.proofs patched.proofs
+    done
+    echo '| call | seconds, patched / stock | ratio |'
+    table wasm32 patched.log stock.log | sed -E 's/([^|]*[|]){2}$//'
 }

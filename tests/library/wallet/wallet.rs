@@ -1,4 +1,6 @@
 //! Times what a wallet does: a key and a proof, later proofs, and with the argument `verify`, verification.
+//!
+//! With the argument `once` it ends after the first proof, and with `warm` after the first one that has tables.
 
 use orchard::{
     Anchor, Bundle,
@@ -41,6 +43,7 @@ pub fn run(
         bundles.push(bundle("second proof", 2, &key, rng));
         let later: &[u32] = match measure::has_argument("verify") {
             true => &[2; 14],
+            false if measure::has_argument("warm") => &[2],
             false => &[2, 2, 8],
         };
         let mut prove = |actions| bundle(&format!("{actions} actions"), actions, &key, rng);
