@@ -6,9 +6,7 @@
 //! The leader refuses a proof that another task has, so workers use numbered copies of one recorded proof. That
 //! proof is verified once, and the leader's verifier repeats the verdict for its copies.
 
-#[path = "fleet/tally.rs"]
 mod tally;
-#[path = "fleet/workers.rs"]
 pub(crate) mod workers;
 
 use std::process;

@@ -2,7 +2,6 @@
 #![cfg(feature = "services")]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-#[path = "stores/providers.rs"]
 mod providers;
 
 use std::io::Cursor;

@@ -5,23 +5,14 @@
 //! `ratio` is the main figure; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
-#[path = "bench/cold_start.rs"]
 mod cold_start;
-#[path = "bench/delegation.rs"]
 mod delegation;
-#[path = "bench/figures.rs"]
 mod figures;
-#[path = "bench/keys.rs"]
 mod keys;
-#[path = "bench/memory.rs"]
 mod memory;
-#[path = "bench/midnight.rs"]
 mod midnight;
-#[path = "bench/overhead.rs"]
 mod overhead;
-#[path = "bench/peer.rs"]
 mod peer;
-#[path = "bench/throughput.rs"]
 mod throughput;
 
 use anyhow::{Context as _, bail, ensure};

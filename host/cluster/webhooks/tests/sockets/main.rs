@@ -8,11 +8,7 @@
     reason = "a test that cannot go on should stop"
 )]
 
-#[path = "sockets/attempts.rs"]
 mod attempts;
-#[path = "sockets/courier.rs"]
 mod courier;
-#[path = "sockets/kit.rs"]
 mod kit;
-#[path = "sockets/tls.rs"]
 mod tls;

@@ -3,13 +3,9 @@
 //! `control_plane fleet WORKERS TASKS SECONDS [PROOF_MS]` measures them with many workers that come and go.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
-#[path = "control_plane/fleet.rs"]
 mod fleet;
-#[path = "control_plane/group.rs"]
 mod group;
-#[path = "control_plane/queue.rs"]
 mod queue;
-#[path = "control_plane/replay.rs"]
 mod replay;
 
 use std::sync::Arc;

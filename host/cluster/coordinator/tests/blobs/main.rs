@@ -8,21 +8,12 @@
     reason = "a test fails by panicking"
 )]
 
-#[path = "blobs/archived.rs"]
 mod archived;
-#[path = "blobs/collect.rs"]
 mod collect;
-#[path = "blobs/keys.rs"]
 mod keys;
-#[path = "blobs/log.rs"]
 mod log;
-#[path = "blobs/puts.rs"]
 mod puts;
-#[path = "blobs/references.rs"]
 mod references;
-#[path = "blobs/repair.rs"]
 mod repair;
-#[path = "blobs/town.rs"]
 mod town;
-#[path = "blobs/wire.rs"]
 mod wire;

@@ -1,0 +1,42 @@
+//! The ledger through its public API: scenarios, refusals, plans and invariants.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::indexing_slicing,
+    clippy::result_large_err,
+    reason = "a test fails by panicking"
+)]
+
+mod abilities;
+mod attempts;
+mod backlog;
+mod bills;
+mod charges;
+mod circuits;
+mod claims;
+mod codec;
+mod deadlines;
+mod explain;
+mod failed_work;
+mod ids;
+mod invariants;
+mod kit;
+mod log;
+mod long;
+mod outages;
+mod outgrown;
+mod plan;
+mod plugins;
+mod retries;
+mod room;
+mod schedule;
+mod spares;
+mod steady;
+mod tasks;
+mod tenants;
+mod trail;
+mod trust;
+mod verifying_keys;
+mod webhooks;
