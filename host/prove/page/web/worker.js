@@ -42,7 +42,7 @@
   let instance;
   /** @type {Bytes[]} The private input, while it is in use. */
   let input = [];
-  /** @type {Bytes[]} The message of the plugin's panic. It could show an input, so it is kept only if there is none. */
+  /** @type {Bytes[]} The message of the plugin's panic. It could show private values, so only calls without an input keep it. */
   let panic = [];
   /** @type {Bytes[]} The verifying key's digest and bytes. */
   let key = [];

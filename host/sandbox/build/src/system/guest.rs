@@ -38,7 +38,7 @@ unsafe extern "C" {
 
 #[link(wasm_import_module = "plugin")]
 unsafe extern "C" {
-    /// The source that the plugin has registered with getrandom 0.2. It fails if there is none.
+    /// The source that the plugin has registered with getrandom 0.2. The call fails without such a source.
     #[link_name = "__getrandom_custom"]
     fn own_random(bytes: *mut u8, length: usize) -> u32;
 }
