@@ -101,10 +101,7 @@ impl<F: Field> Column<F> {
     pub fn combination(terms: &[(F, &Self)]) -> Self {
         let lanes = terms[0].1.lanes;
         let mut sum = Self::zeros(lanes.arithmetic, terms[0].1.rows());
-        let weights: Vec<Vector> = terms
-            .iter()
-            .map(|(weight, _)| lanes.splat(*weight))
-            .collect();
+        let weights = Vec::from_iter(terms.iter().map(|(weight, _)| lanes.multiplier(*weight)));
         sum.change((JOB / terms.len()).max(JOB / 16), &|start, sums| {
             let mut product = Vector::default();
             for (terms, weights) in terms.chunks(2).zip(weights.chunks(2)) {
@@ -112,7 +109,7 @@ impl<F: Field> Column<F> {
                     let first = &terms[0].1.vectors[index];
                     match terms.get(1) {
                         Some((_, second)) => {
-                            lanes.mul_pair(
+                            lanes.scale_pair(
                                 &mut product,
                                 first,
                                 &weights[0],
@@ -121,7 +118,7 @@ impl<F: Field> Column<F> {
                             );
                         }
                         None if terms[0].0 == F::ONE => product = *first,
-                        None => lanes.mul(&mut product, first, &weights[0]),
+                        None => lanes.scale(&mut product, first, &weights[0]),
                     }
                     lanes.add_assign(sum, &product);
                 }
@@ -316,11 +313,11 @@ impl<F: Field> Column<F> {
     /// Horner's rule in x^8, two vectors a step.
     fn evaluate_part(&self, vectors: &[Vector], x: F) -> F {
         let (lanes, step) = (self.lanes, x.power(LANES));
-        let (one_step, two_steps) = (lanes.splat(step), lanes.splat(step.squared()));
+        let (one_step, two_steps) = (lanes.multiplier(step), lanes.multiplier(step.squared()));
         let (pairs, last) = vectors.as_chunks();
         let (mut sum, mut product) = (last.first().copied().unwrap_or_default(), Vector::default());
         for [low, high] in pairs.iter().rev() {
-            lanes.mul_pair(&mut product, &sum, &two_steps, high, &one_step);
+            lanes.scale_pair(&mut product, &sum, &two_steps, high, &one_step);
             lanes.add(&mut sum, &product, low);
         }
         lanes

@@ -17,12 +17,12 @@ const RUNS: usize = 200;
 
 static IS_COUNTING: AtomicBool = AtomicBool::new(false);
 
-/// Products, squares, and sums of two products, each of a whole vector.
-static COUNTS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
+/// Products, squares, sums of two products, and products and such sums with constants, each of a whole vector.
+static COUNTS: [AtomicU64; 5] = [const { AtomicU64::new(0) }; 5];
 
 /// The multiplications in vectors that a piece of work took.
 #[derive(Clone, Copy, Debug)]
-pub struct Multiplications([u64; 3]);
+pub struct Multiplications([u64; 5]);
 
 #[inline(always)]
 pub(crate) fn note(operation: &str) {
@@ -30,6 +30,8 @@ pub(crate) fn note(operation: &str) {
         "mul" | "mul_assign" => 0,
         "square" => 1,
         "mul_pair" => 2,
+        "scale" | "scale_assign" => 3,
+        "scale_pair" => 4,
         _ => return,
     };
     if IS_COUNTING.load(Relaxed) {
@@ -52,8 +54,8 @@ impl Multiplications {
     /// Of single field elements.
     #[must_use]
     pub fn total(self) -> u64 {
-        let [products, squares, pairs] = self.0;
-        (products + squares + 2 * pairs) * LANES as u64
+        let [products, squares, pairs, scaled, scaled_pairs] = self.0;
+        (products + squares + scaled + 2 * (pairs + scaled_pairs)) * LANES as u64
     }
 
     /// Their time on one thread that does nothing else, with all operands in its cache.
@@ -61,6 +63,7 @@ impl Multiplications {
     pub fn least_seconds<F: Field>(self) -> f64 {
         let lanes = Lanes::<F>::new(Arithmetic::fastest());
         let a = lanes.geometric(F::ONE + F::ONE, -F::ONE - F::ONE);
+        let m = lanes.multiplier(F::ONE + F::ONE);
         let best = |operation: &dyn Fn(&mut Vector, &Vector)| {
             let run = |_| {
                 let (mut out, start) = (Vector::default(), Instant::now());
@@ -73,6 +76,8 @@ impl Multiplications {
             best(&|out, a| lanes.mul(out, a, a)),
             best(&|out, a| lanes.square(out, a)),
             best(&|out, a| lanes.mul_pair(out, a, a, a, a)),
+            best(&|out, a| lanes.scale(out, a, &m)),
+            best(&|out, a| lanes.scale_pair(out, a, &m, a, &m)),
         ];
         let times = each.iter().zip(self.0);
         times.map(|(each, count)| each * count as f64).sum()

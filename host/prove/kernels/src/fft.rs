@@ -10,7 +10,7 @@ use crate::{
     Arithmetic, Column, Field, ScalarField,
     column::JOB,
     jobs,
-    lanes::{LANES, Lanes, Packed, Vector},
+    lanes::{LANES, Lanes, Multiplier, Packed, Vector},
     powers,
 };
 
@@ -19,6 +19,9 @@ const ROWS_MIN: usize = LANES * LANES;
 
 /// The most blocks that one step of the second pass joins. A job takes a few vectors of each, and they stay in the cache.
 const BLOCKS_MAX: usize = 64;
+
+/// The most twiddles of a direction that are prepared. They take 352 KiB, and serve all levels up to k = 14.
+const PREPARED_MAX: usize = 1024;
 
 /// The 2^k-th roots of unity, with the twiddles of both directions.
 pub struct Domain<F> {
@@ -39,11 +42,19 @@ struct Twiddles<F> {
     lanes: Lanes<F>,
     root: F,
     /// The first four powers of the eighth root.
-    eighths: [Vector; 4],
+    eighths: [Multiplier; 4],
     /// Powers of the m-th root, in bit-reversed order.
     reversed: Vec<Packed>,
-    /// The first of those in every lane. Small transforms need no others.
-    unpacked: Vec<Vector>,
+    /// The first of those. The last levels of a transform need no others.
+    prepared: Vec<Multiplier>,
+}
+
+/// What the differences of a block's butterflies are multiplied by.
+#[derive(Clone, Copy)]
+enum Twiddle<'a> {
+    One,
+    Prepared(&'a Multiplier),
+    Plain(&'a Vector),
 }
 
 /// The factors of the first pass, for a transform that multiplies input i by `scale * shift^i`.
@@ -51,7 +62,7 @@ struct Weights<F> {
     scale: F,
     shift: F,
     /// `shift^(m s)` for each eighth s of the input.
-    before: [Vector; LANES],
+    before: [Multiplier; LANES],
     /// `scale * (shift * root^l)^i` for result l of transform i.
     after: Vec<Column<F>>,
 }
@@ -174,7 +185,7 @@ impl<F: Field> Weights<F> {
         Self {
             scale,
             shift,
-            before: from_fn(|eighth| lanes.splat(shift.power(m * eighth))),
+            before: from_fn(|eighth| lanes.multiplier(shift.power(m * eighth))),
             after: jobs::map(0..LANES, |l| {
                 Column::geometric(lanes.arithmetic, m, scale, shift * twiddles.root.power(l))
             }),
@@ -200,22 +211,21 @@ impl<F: Field> Twiddles<F> {
             F::ONE,
             root.power(LANES),
         );
+        let prepared = jobs::tabulate(count.min(PREPARED_MAX), JOB, |index| {
+            lanes.multiplier(powers.get(reversed(index, count)))
+        });
         let powers: Vec<Packed> = powers
             .vectors
             .iter()
             .flat_map(|vector| lanes.pack(vector))
             .collect();
         let reversed = Vec::from_iter((0..count).map(|index| powers[reversed(index, count)]));
-        let mut unpacked = vec![Vector::default(); count.min(JOB / 2)];
-        for (vector, power) in unpacked.iter_mut().zip(&reversed) {
-            lanes.unpack(vector, [power; LANES]);
-        }
         Self {
             lanes,
             root,
-            eighths: from_fn(|power| lanes.splat(root.power(rows / LANES * power))),
+            eighths: from_fn(|power| lanes.multiplier(root.power(rows / LANES * power))),
             reversed,
-            unpacked,
+            prepared,
         }
     }
 
@@ -271,15 +281,16 @@ impl<F: Field> Twiddles<F> {
             if eighth == 0 || weights.shift == F::ONE {
                 *to = *from;
             } else {
-                lanes.mul(to, from, before);
+                lanes.scale(to, from, before);
             }
         }
         for size in [2, 4, 8] {
             for (block, vectors) in out.chunks_mut(size).enumerate() {
-                self.butterflies(
-                    vectors.split_at_mut(size / 2),
-                    (block > 0).then(|| &self.eighths[reversed(block, 4)]),
-                );
+                let twiddle = match block {
+                    0 => Twiddle::One,
+                    _ => Twiddle::Prepared(&self.eighths[reversed(block, 4)]),
+                };
+                self.butterflies(vectors.split_at_mut(size / 2), twiddle);
             }
         }
         for (result, after) in out.iter_mut().zip(&weights.after) {
@@ -326,27 +337,36 @@ impl<F: Field> Twiddles<F> {
         }
     }
 
-    /// `None` stands for one.
     #[inline(always)]
-    fn twiddle<'a>(&'a self, block: usize, scratch: &'a mut Vector) -> Option<&'a Vector> {
-        if let Some(twiddle) = self.unpacked.get(block) {
-            return (block > 0).then_some(twiddle);
+    fn twiddle<'a>(&'a self, block: usize, scratch: &'a mut Vector) -> Twiddle<'a> {
+        match self.prepared.get(block) {
+            Some(_) if block == 0 => Twiddle::One,
+            Some(prepared) => Twiddle::Prepared(prepared),
+            None => {
+                self.lanes.unpack(scratch, [&self.reversed[block]; LANES]);
+                Twiddle::Plain(scratch)
+            }
         }
-        self.lanes.unpack(scratch, [&self.reversed[block]; LANES]);
-        Some(scratch)
     }
 
     /// Gentleman and Sande's butterfly on the two halves: `(a + b, (a - b) * twiddle)`.
-    fn butterflies(&self, (low, high): (&mut [Vector], &mut [Vector]), twiddle: Option<&Vector>) {
+    fn butterflies(&self, (low, high): (&mut [Vector], &mut [Vector]), twiddle: Twiddle<'_>) {
         let lanes = self.lanes;
         for (a, b) in low.iter_mut().zip(high) {
-            if let Some(twiddle) = twiddle {
-                lanes.butterfly(a, b);
-                lanes.mul_assign(b, twiddle);
-            } else {
-                let old = *a;
-                lanes.add_assign(a, b);
-                lanes.sub_from(b, &old);
+            match twiddle {
+                Twiddle::One => {
+                    let old = *a;
+                    lanes.add_assign(a, b);
+                    lanes.sub_from(b, &old);
+                }
+                Twiddle::Prepared(twiddle) => {
+                    lanes.butterfly(a, b);
+                    lanes.scale_assign(b, twiddle);
+                }
+                Twiddle::Plain(twiddle) => {
+                    lanes.butterfly(a, b);
+                    lanes.mul_assign(b, twiddle);
+                }
             }
         }
     }

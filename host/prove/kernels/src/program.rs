@@ -15,7 +15,7 @@ pub use self::{
 };
 use crate::{
     Column, Field, Wiped, jobs,
-    lanes::{LANES, Lanes, Vector},
+    lanes::{LANES, Lanes, Multiplier, Vector},
 };
 
 /// Vectors that an instruction works on before the next one is read.
@@ -73,6 +73,8 @@ struct Machine<'a, F> {
     lanes: Lanes<F>,
     columns: &'a [&'a [Vector]],
     constants: &'a [Vector],
+    /// The same constants, for products.
+    multipliers: &'a [Multiplier],
     registers: Vec<Wiped<Vector>>,
     /// The first vector of the batch.
     at: usize,
@@ -151,11 +153,10 @@ impl<F: Field> Program<F> {
         for expression in &self.uniform {
             values.push(expression.uniform_value(&values, parameters));
         }
-        let constants: Vec<Vector> = self
-            .constants
-            .iter()
-            .map(|index| lanes.splat(values[*index]))
-            .collect();
+        let constants = self.constants.iter().map(|index| values[*index]);
+        let (constants, multipliers): (Vec<_>, Vec<_>) = constants
+            .map(|value| (lanes.splat(value), lanes.multiplier(value)))
+            .unzip();
 
         let batch = BATCH.min(length);
         let least = JOB_OPERATIONS_MIN.div_ceil(self.instructions.len().max(1));
@@ -166,6 +167,7 @@ impl<F: Field> Program<F> {
                 lanes,
                 columns: &columns,
                 constants: &constants,
+                multipliers: &multipliers,
                 registers: vec![Wiped(vec![Vector::default(); batch]); self.registers],
                 at: 0,
             };
@@ -218,6 +220,17 @@ impl<F: Field> Machine<'_, F> {
         Source { vectors, step }
     }
 
+    /// The operands of a product, if one of them is a constant.
+    #[inline(always)]
+    fn scaling(&self, operands: [Operand; 2]) -> Option<(Source<'_>, &Multiplier)> {
+        match operands {
+            [Operand::Constant(constant), a] | [a, Operand::Constant(constant)] => {
+                Some((self.read(a), &self.multipliers[constant as usize]))
+            }
+            _ => None,
+        }
+    }
+
     #[inline(always)]
     fn binary(
         &self,
@@ -248,16 +261,29 @@ impl<F: Field> Machine<'_, F> {
             Operation::Sub(both) => self.binary(&mut results, both, Lanes::sub),
             Operation::AddFactor(both) => self.binary(&mut results, both, Lanes::add_factor),
             Operation::SubFactor(both) => self.binary(&mut results, both, Lanes::sub_factor),
-            Operation::Mul(both) => self.binary(&mut results, both, Lanes::mul),
+            Operation::Mul(both) => match self.scaling(both) {
+                Some((a, m)) => {
+                    for (index, out) in results.iter_mut().enumerate() {
+                        lanes.scale(out, a.at(index), m);
+                    }
+                }
+                None => self.binary(&mut results, both, Lanes::mul),
+            },
             Operation::Square(a) => {
                 self.binary(&mut results, [a, a], |lanes, out, a, _| {
                     lanes.square(out, a)
                 });
             }
             Operation::MulPair([a, b, c, d]) => {
-                let [a, b, c, d] = [self.read(a), self.read(b), self.read(c), self.read(d)];
-                for (index, out) in results.iter_mut().enumerate() {
-                    lanes.mul_pair(out, a.at(index), b.at(index), c.at(index), d.at(index));
+                if let Some(((a, m), (c, n))) = self.scaling([a, b]).zip(self.scaling([c, d])) {
+                    for (index, out) in results.iter_mut().enumerate() {
+                        lanes.scale_pair(out, a.at(index), m, c.at(index), n);
+                    }
+                } else {
+                    let [a, b, c, d] = [self.read(a), self.read(b), self.read(c), self.read(d)];
+                    for (index, out) in results.iter_mut().enumerate() {
+                        lanes.mul_pair(out, a.at(index), b.at(index), c.at(index), d.at(index));
+                    }
                 }
             }
         }

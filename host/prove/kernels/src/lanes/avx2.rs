@@ -9,10 +9,11 @@ use std::{
 };
 
 use super::{
-    LANES, VectorOf, each_lane,
+    LANES, Multiplier, Vector, VectorOf, each_lane,
     limbs::{LIMBS_MAX, Limbs, Number, conversions, products, unrolled},
+    multiplier::{LIMBS, STEPS, scalings},
 };
-use crate::Coordinate;
+use crate::{Coordinate, Field};
 
 /// An expression for each limb.
 macro_rules! limbs {
@@ -400,4 +401,68 @@ impl<F: Coordinate> Avx2<F> {
     }
 
     conversions!(#[target_feature(enable = "avx2")]);
+}
+
+impl<F: Field> Avx2<F> {
+    /// Multiplies by [prepared constants](super::multiplier), column by column. The even and the odd lanes share each
+    /// limb of a constant.
+    #[target_feature(enable = "avx2")]
+    #[inline(never)]
+    #[allow(unused_assignments, reason = "the last column's carry is not read")]
+    fn scaled<const PAIR: bool>(
+        out: &mut Vector,
+        a: Option<&Vector>,
+        m: &Multiplier,
+        c: &Vector,
+        n: &Multiplier,
+    ) {
+        let (a, zero) = (*a.unwrap_or(out), _mm256_setzero_si256());
+        let odd_a = limbs!(i => _mm256_srli_epi64::<32>(a[i]));
+        let odd_c = if PAIR {
+            &limbs!(i => _mm256_srli_epi64::<32>(c[i]))
+        } else {
+            &odd_a
+        };
+        let (a, c) = ([in_memory(&a), in_memory(&odd_a)], [c, in_memory(odd_c)]);
+        let (modulus, bits) = (in_memory(&Self::MODULUS), by(Self::BITS));
+        let mask = _mm256_set1_epi64x(Limbs::<F>::MASK.into());
+        let (mut digits, mut carries) = ([[zero; STEPS]; 2], [zero; 2]);
+        unrolled!(column in [0 1 2 3 4 5 6 7 8 9 10] {
+            // As in a product, the columns from the last step on hold p / 2, which centres the result.
+            let mut sums = [match column {
+                0 => modulus.start[0],
+                1..=LIMBS => modulus.start[Self::LAST + column - 1],
+                _ => zero,
+            }; 2];
+            unrolled!(i in [0 1 2 3 4 5 6 7 8] {
+                if column < LIMBS {
+                    let limb = in_register(_mm256_set1_epi32(m.limb(i, column)));
+                    unrolled!(half in [0 1] { sums[half] = plus_product(sums[half], a[half][i], limb); });
+                }
+                if column < LIMBS && PAIR {
+                    let limb = in_register(_mm256_set1_epi32(n.limb(i, column)));
+                    unrolled!(half in [0 1] { sums[half] = plus_product(sums[half], c[half][i], limb); });
+                }
+            });
+            unrolled!(half in [0 1] {
+                let mut sum = _mm256_add_epi64(sums[half], carries[half]);
+                unrolled!(step in [0 1] {
+                    if step == column {
+                        let low = if Self::PRIME[0] == 1 { sum } else { _mm256_mul_epu32(sum, modulus.inverse) };
+                        digits[half][step] = _mm256_and_si256(low, mask);
+                    }
+                    let j = column.wrapping_sub(step);
+                    if j < LIMBS && Self::PRIME[j] > i32::from(j == 0) {
+                        sum = _mm256_sub_epi64(sum, _mm256_mul_epu32(digits[half][step], modulus.limbs[j]));
+                    }
+                });
+                (sums[half], carries[half]) = (sum, _mm256_srl_epi64(sum, bits));
+            });
+            if let Some(i) = column.checked_sub(STEPS) {
+                out[i] = Self::kept(i, _mm256_blend_epi32::<0xaa>(sums[0], _mm256_slli_epi64::<32>(sums[1])));
+            }
+        });
+    }
+
+    scalings!(#[target_feature(enable = "avx2")]);
 }

@@ -15,11 +15,12 @@ use std::{
 };
 
 use super::{
-    VectorOf,
+    Multiplier, Vector, VectorOf,
     avx2::{Avx2, by, in_memory},
     limbs::{LIMBS_MAX, Limbs, Number, products, unrolled},
+    multiplier::{LIMBS, STEPS, scalings},
 };
-use crate::Coordinate;
+use crate::{Coordinate, Field};
 
 pub(super) struct Avx512<F>(PhantomData<F>);
 
@@ -108,7 +109,13 @@ impl<F: Coordinate> Avx512<F> {
         unrolled!(j below Self::LAST, {
             columns[j + 1] = _mm512_add_epi64(columns[j + 1], _mm512_sra_epi64(columns[j], by(bits)));
         });
-        // Two limbs at a time are narrowed, and cut to the bits that were not carried.
+        Self::narrow(out, &columns);
+    }
+
+    /// Narrows two limbs at a time, and cuts them to the bits that were not carried.
+    #[target_feature(enable = "avx512f")]
+    #[inline]
+    fn narrow(out: &mut VectorOf<F>, columns: &[__m512i; LIMBS_MAX + 1]) {
         let low_halves =
             _mm512_setr_epi32(0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24, 26, 28, 30);
         let kept = Limbs::<F>::kept;
@@ -123,4 +130,63 @@ impl<F: Coordinate> Avx512<F> {
     }
 
     products!(#[target_feature(enable = "avx512f")]);
+}
+
+impl<F: Field> Avx512<F> {
+    /// Multiplies by [prepared constants](super::multiplier), column by column.
+    #[target_feature(enable = "avx512f")]
+    #[inline(never)]
+    #[allow(unused_assignments, reason = "the last column's carry is not read")]
+    fn scaled<const PAIR: bool>(
+        out: &mut Vector,
+        a: Option<&Vector>,
+        m: &Multiplier,
+        c: &Vector,
+        n: &Multiplier,
+    ) {
+        let (zero, bits, narrow_a) = (_mm512_setzero_si512(), Limbs::<F>::BITS, a.unwrap_or(out));
+        let [mut a, mut wide_c] = [[zero; LIMBS]; 2];
+        unrolled!(i in [0 1 2 3 4 5 6 7 8] {
+            a[i] = wide(narrow_a[i]);
+            if PAIR {
+                wide_c[i] = wide(c[i]);
+            }
+        });
+        let modulus = in_memory(&Avx2::<F>::MODULUS);
+        let mask = _mm512_set1_epi64(Limbs::<F>::MASK.into());
+        let (mut limbs, mut digits, mut carry) = ([zero; LIMBS_MAX + 1], [zero; STEPS], zero);
+        unrolled!(column in [0 1 2 3 4 5 6 7 8 9 10] {
+            // The columns from the last step on begin with p / 2, which centres the result.
+            let mut sum = match column {
+                1..=LIMBS => _mm512_set1_epi64(i64::from(Self::PRIME[column - 1]) << (bits - 1)),
+                _ => zero,
+            };
+            unrolled!(i in [0 1 2 3 4 5 6 7 8] {
+                if column < LIMBS {
+                    sum = plus_product(sum, a[i], in_register(_mm512_set1_epi32(m.limb(i, column))));
+                }
+                if column < LIMBS && PAIR {
+                    sum = plus_product(sum, wide_c[i], in_register(_mm512_set1_epi32(n.limb(i, column))));
+                }
+            });
+            sum = _mm512_add_epi64(sum, carry);
+            unrolled!(step in [0 1] {
+                if step == column {
+                    let low = if Self::PRIME[0] == 1 { sum } else { _mm512_mul_epu32(sum, spread(&modulus.inverse)) };
+                    digits[step] = _mm512_and_si512(low, mask);
+                }
+                let j = column.wrapping_sub(step);
+                if j < LIMBS && Self::PRIME[j] > i32::from(j == 0) {
+                    sum = _mm512_sub_epi64(sum, _mm512_mul_epu32(digits[step], spread(&modulus.limbs[j])));
+                }
+            });
+            carry = _mm512_sra_epi64(sum, by(bits));
+            if let Some(i) = column.checked_sub(STEPS) {
+                limbs[i] = sum;
+            }
+        });
+        Self::narrow(out, &limbs);
+    }
+
+    scalings!(#[target_feature(enable = "avx512f")]);
 }

@@ -11,11 +11,12 @@ use std::{hint::black_box, marker::PhantomData};
 
 use self::steps::{Sum, WIDTH};
 use super::{
-    LANES, VectorOf, each_lane,
+    LANES, Multiplier, Vector, VectorOf, each_lane,
     limbs::{LIMBS_MAX, Limbs, Number, conversions, products, unrolled},
+    multiplier::{LIMBS, STEPS, scalings},
     width::Rows as _,
 };
-use crate::Coordinate;
+use crate::{Coordinate, Field};
 
 pub(super) struct Portable<F>(PhantomData<F>);
 
@@ -24,6 +25,14 @@ impl<F: Coordinate> Portable<F> {
     const LAST: usize = Self::LIMBS - 1;
     const BITS: usize = Limbs::<F>::BITS;
     const PRIME: Number = Limbs::<F>::PRIME;
+
+    /// The limbs of -p.
+    #[inline(always)]
+    fn negated() -> Number {
+        let mut negated = Self::PRIME;
+        unrolled!(i below Self::LIMBS, { negated[i] = -negated[i]; });
+        steps::constants(negated)
+    }
 
     /// Montgomery's multiplication, column by column. The digits of the reduction are signed, which centres the result
     /// within 0.6 p of zero.
@@ -35,9 +44,7 @@ impl<F: Coordinate> Portable<F> {
         c: &VectorOf<F>,
         d: &VectorOf<F>,
     ) {
-        let (mut negated, mut sink) = (Self::PRIME, Sum::zero());
-        unrolled!(i below Self::LIMBS, { negated[i] = -negated[i]; });
-        let negated = steps::constants(negated);
+        let (negated, mut sink) = (Self::negated(), Sum::zero());
         // If the prime's first limb is one, a digit is the column's low bits, and a rounded carry takes it away.
         let is_rounded = Self::PRIME[0] == 1;
         for group in 0..LANES / WIDTH {
@@ -240,4 +247,60 @@ impl<F: Coordinate> Portable<F> {
     }
 
     conversions!();
+}
+
+impl<F: Field> Portable<F> {
+    /// Multiplies by [prepared constants](super::multiplier). The digits and the carries are those of a product.
+    #[inline(never)]
+    #[allow(
+        unused_assignments,
+        reason = "the last column has the branch of the first too"
+    )]
+    fn scaled<const PAIR: bool>(
+        out: &mut Vector,
+        a: Option<&Vector>,
+        m: &Multiplier,
+        c: &Vector,
+        n: &Multiplier,
+    ) {
+        let (negated, mut sink, is_rounded) = (Self::negated(), Sum::zero(), Self::PRIME[0] == 1);
+        for group in 0..LANES / WIDTH {
+            let (lane, mut below) = (WIDTH * group, Sum::zero());
+            let [mut x, mut z, mut digits] = [[steps::splat(0); LIMBS]; 3];
+            unrolled!(i in [0 1 2 3 4 5 6 7 8] {
+                x[i] = steps::load(a.unwrap_or(out).row(i), lane);
+                z[i] = steps::load(c.row(i), lane);
+            });
+            unrolled!(column in [0 1 2 3 4 5 6 7 8 9 10] {
+                let mut sum = Sum::zero();
+                unrolled!(i in [0 1 2 3 4 5 6 7 8] {
+                    if column < LIMBS {
+                        sum = sum.plus_product(x[i], steps::splat(m.limb(i, column)));
+                    }
+                    if column < LIMBS && PAIR {
+                        sum = sum.plus_product(z[i], steps::splat(n.limb(i, column)));
+                    }
+                });
+                sum = sum.finished(&mut sink);
+                unrolled!(step in [0 1] {
+                    let j = column.wrapping_sub(step);
+                    if 0 < j && j < LIMBS && Self::PRIME[j] != 0 {
+                        sum = sum.plus_product(digits[step], steps::splat(negated[j]));
+                    }
+                });
+                below = sum.plus_carry(below, Self::BITS, is_rounded && column <= STEPS);
+                if let Some(i) = column.checked_sub(STEPS) {
+                    below.store(Limbs::<F>::kept(i), out.row_mut(i), lane);
+                } else {
+                    let digit = below.digit(Limbs::<F>::INVERSE, Self::BITS);
+                    digits[column % STEPS] = digit;
+                    if !is_rounded {
+                        below = below.plus_product(digit, steps::splat(negated[0]));
+                    }
+                }
+            });
+        }
+    }
+
+    scalings!();
 }

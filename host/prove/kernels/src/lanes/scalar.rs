@@ -5,10 +5,29 @@
 
 use std::marker::PhantomData;
 
-use super::{LANES, VectorOf, Words, each_lane, limbs::products, words::Word};
-use crate::Coordinate;
+use super::{
+    LANES, Multiplier, Vector, VectorOf, Words, each_lane, limbs::products, multiplier::scalings,
+    words::Word,
+};
+use crate::{Coordinate, Field};
 
 pub(super) struct Scalar<F>(PhantomData<F>);
+
+impl<F: Field> Scalar<F> {
+    /// Words gain too little from a prepared constant, so this is an ordinary product.
+    #[inline(always)]
+    fn scaled<const PAIR: bool>(
+        out: &mut Vector,
+        a: Option<&Vector>,
+        m: &Multiplier,
+        c: &Vector,
+        n: &Multiplier,
+    ) {
+        Self::product::<false, PAIR>(out, a, &m.first, c, &n.first);
+    }
+
+    scalings!();
+}
 
 impl<F: Coordinate> Scalar<F> {
     const USES_LIBRARY: bool = !Word::<F>::CAN_MULTIPLY;
