@@ -48,7 +48,8 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
         // It has halo2-axiom's parameters and verifying key only while it makes its own key.
         ProverKind::Aureole => {
             let making = sum(&[stock_params, verifying_key_bytes(shape), PROCESS_BYTES]);
-            memory.prove_bytes = memory.prove_bytes.max(making);
+            let planned = sum(&[memory.prove_bytes, Footprint::plan_bytes(shape, witnesses)]);
+            memory.prove_bytes = planned.max(making);
             1
         }
         // halo2-axiom keeps more of each lookup and of each coset, and has the quotient on the extended domain.

@@ -32,7 +32,9 @@ pub(crate) fn cost(shape: &Shape, witnesses: u32, prover: ProverKind) -> Cost {
             Estimate {
                 params_bytes: 2 * POINT * rows,
                 key_bytes: footprint.key_bytes,
-                prove_bytes: footprint.proof_bytes + passing,
+                prove_bytes: footprint.proof_bytes
+                    + Footprint::plan_bytes(shape, witnesses)
+                    + passing,
             },
             1,
         ),

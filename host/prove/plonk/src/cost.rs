@@ -68,9 +68,8 @@ impl Footprint {
         ((6 * (254 / u64::from(k.max(1)) + 2)) << k) / UNIT
     }
 
-    /// What a proof takes beside [`Footprint::proof_bytes`], unless its scheme has [small
-    /// tables](crate::Scheme::SMALL_TABLES): further witnesses on a coset, the remainders of constraints and
-    /// expressions of a low degree, and the programs for those.
+    /// What a proof takes beside [`Footprint::proof_bytes`]: further witnesses on a coset, the remainders of
+    /// constraints and expressions of a low degree, and the programs for those.
     #[must_use]
     pub fn plan_bytes(shape: &Shape, witnesses: u32) -> u64 {
         let Some(room) = Room::of(shape) else {

@@ -36,8 +36,8 @@ pub trait Scheme: Sized + 'static {
     /// - The quotient's pieces have n - 1 coefficients, and a random one.
     const MIDNIGHT_ROUNDS: bool = false;
 
-    /// Whether a key has no values on cosets among its tables, and at most ten copies of the generators, and
-    /// whether a proof evaluates all constraints on every coset. A proof then takes more time and less memory.
+    /// Whether a key has no values on cosets among its tables, and at most ten copies of the generators. A proof
+    /// then takes more time and less memory.
     const SMALL_TABLES: bool = false;
 
     /// Proves the evaluations that the transcript has.

@@ -33,6 +33,9 @@ const SPARED_TERMS_MIN: usize = 256;
 /// The most points whose scalars are split into halves. That takes two copies of the points, and gains less for more.
 const HALVED_POINTS_MAX: usize = 3000;
 
+/// The same for coordinates of 381 bits. Their additions take twice as long, so the copies still pay.
+const WIDE_HALVED_POINTS_MAX: usize = 1 << 14;
+
 /// How many signed digits a magnitude of so many bits has.
 pub(super) fn windows(bits: usize, window_bits: usize) -> usize {
     bits / window_bits + 1
@@ -128,7 +131,11 @@ impl<C: Curve> Bases<C> {
             return Jacobian::default();
         };
         let has_long_terms = at_least[3 * HALF_BITS / 2] > self.count / 16;
-        if self.table.is_none() && self.count <= HALVED_POINTS_MAX && has_long_terms {
+        let halved_max = match size_of::<C::Base>() > size_of::<Integer>() {
+            true => WIDE_HALVED_POINTS_MAX,
+            false => HALVED_POINTS_MAX,
+        };
+        if self.table.is_none() && self.count <= halved_max && has_long_terms {
             let (bases, lists) = self.halved(lists);
             return bases.sum_terms(lists);
         }
