@@ -16,5 +16,7 @@ for argument do
     esac
     set -- "$@" "$argument"
 done
+# Cargo hides the warnings of a crate from a registry, but not those of our copy of halo2_proofs.
+[ "$CARGO_PKG_NAME" = halo2_proofs ] && set -- "$@" --cap-lints=allow
 # Upstream halo2 has threads in WebAssembly only with a nightly compiler. Our prover has them regardless.
 exec "${0%/*}/../../sandbox/build/src/without-threads.sh" "$@"

@@ -59,6 +59,15 @@ impl VerifyingKeys {
     pub fn new(circuit: &CheckedCircuit, params: Arc<Params<EqAffine>>) -> Result<Self, Error> {
         let description = Arc::new(Description::new(circuit.circuit())?);
         let key = verifying_key(circuit, &description, &params)?;
+        Self::of(circuit, params, key)
+    }
+
+    /// `key` is the circuit's.
+    pub(crate) fn of(
+        circuit: &CheckedCircuit,
+        params: Arc<Params<EqAffine>>,
+        key: VerifyingKey<EqAffine>,
+    ) -> Result<Self, Error> {
         let facts = facts(circuit, format_args!("{:?}", key.pinned()))?;
         Ok(Self { params, key, facts })
     }

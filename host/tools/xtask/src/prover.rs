@@ -1,10 +1,12 @@
 //! `cargo xtask prover`: builds the modules of the prover for browsers and Node, and compresses each with zlib.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use anyhow::Context as _;
 use aureole_servers::Need;
+use serde_json::json;
 
 use crate::{shell, tools, wasm};
 
@@ -16,7 +18,13 @@ pub(crate) const FOLDER: &str = "host/prove/page/web";
 /// Makes cargo build the modules, which no other build can link.
 pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/modules";
 
-const RUSTFLAGS: [&str; 3] = [
+/// Makes our constructors a module of upstream's file `src/plonk/permutation.rs`, where they see its private fields.
+const MOUNT: &str =
+    "\n#[path = \"../../../../host/prove/wasm/src/constructors.rs\"]\nmod constructors;\n";
+
+const RUSTFLAGS: [&str; 4] = [
+    // Tells `aureole-ipa` that `halo2_proofs` has them.
+    "--cfg=halo2_constructors",
     // `worker.js` makes each module's memory with this maximum.
     "-Clink-arg=--max-memory=2147483648",
     // Otherwise each index of a function takes five bytes.
@@ -30,6 +38,9 @@ pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
     tools::install(&[Need::Zig]);
     shell::step("building the prover as WebAssembly");
     let mut cargo = wasm::cargo(workspace, TARGET, "prover", &RUSTFLAGS)?;
+    // Unlike a `[patch]`, such an override leaves the lock file as it is.
+    let paths = json!([halo2_with_constructors(workspace)?]);
+    cargo.args(["--config", &format!("paths={paths}")]);
     cargo.env("RUSTC_WRAPPER", workspace.join("host/prove/wasm/rustc.sh"));
     // Midnight's curve is written in C. Zig has a pinned clang, so every machine gets the same bytes.
     cargo.env("ZIG_PYTHON", Need::Zig.require()?);
@@ -51,6 +62,28 @@ pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
     // An npm package cannot have links. git stores the two equal files once.
     let zkir = fs::read(workspace.join(crate::binaries::ZKIR_FILE))?;
     wasm::commit(workspace, &format!("{FOLDER}/zkir.wasm"), &zkir, check)
+}
+
+/// Copies the lock file's `halo2_proofs` below `target` and mounts the constructors, unless that was done before.
+fn halo2_with_constructors(workspace: &Path) -> anyhow::Result<PathBuf> {
+    let metadata = shell::metadata(workspace, &["--locked"])?;
+    let mut packages = metadata["packages"].as_array().into_iter().flatten();
+    let package = packages.find(|package| package["name"] == "halo2_proofs");
+    let manifest = package.and_then(|package| package["manifest_path"].as_str());
+    let source = manifest.and_then(|manifest| Path::new(manifest).parent());
+    let source = source.context("the lock file has no halo2_proofs")?;
+    let target = workspace.join("target");
+    let copy = target.join(source.file_name().unwrap_or_default());
+    if !copy.exists() {
+        fs::create_dir_all(&target)?;
+        let unfinished = tempfile::tempdir_in(&target)?;
+        let crate_folder = unfinished.path().join("crate");
+        shell::run(Command::new("cp").arg("-R").args([source, &crate_folder]))?;
+        let file = crate_folder.join("src/plonk/permutation.rs");
+        fs::write(&file, fs::read_to_string(&file)? + MOUNT)?;
+        fs::rename(crate_folder, &copy)?;
+    }
+    Ok(copy)
 }
 
 /// Shrinks a module with Binaryen, and compresses it with Zopfli. Each saves a twentieth of the download.

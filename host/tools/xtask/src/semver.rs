@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
-use serde_json::Value;
 
 use crate::shell;
 
@@ -124,9 +123,7 @@ fn document(workspace: &Path, sources: &Path, out: &Path) -> anyhow::Result<()> 
 
 /// The names of the libraries that a user's program can depend on.
 fn public_crates(sources: &Path) -> anyhow::Result<Vec<String>> {
-    let mut metadata = shell::cargo(sources);
-    metadata.args(["metadata", "--no-deps", "--format-version=1"]);
-    let metadata: Value = serde_json::from_str(&shell::output(&mut metadata)?)?;
+    let metadata = shell::metadata(sources, &["--no-deps"])?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let targets = packages.flat_map(|package| package["targets"].as_array().into_iter().flatten());
     let public = targets.filter_map(|target| {

@@ -20,6 +20,13 @@ pub(crate) fn cargo(workspace: &Path) -> Command {
     command
 }
 
+/// What `cargo metadata` says of the workspace, with these further flags.
+pub(crate) fn metadata(workspace: &Path, flags: &[&str]) -> anyhow::Result<serde_json::Value> {
+    let mut cargo = cargo(workspace);
+    let json = output(cargo.args(["metadata", "--format-version=1"]).args(flags))?;
+    Ok(serde_json::from_str(&json)?)
+}
+
 /// Prints a heading for what comes next.
 pub(crate) fn step(what: &str) {
     eprintln!("\n==> {what}");

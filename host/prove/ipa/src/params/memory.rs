@@ -1,6 +1,6 @@
 //! Public parameters for a verifier or a prover that has no disk.
 
-use std::{io, sync::Arc};
+use std::io;
 
 use aureole_ir::CheckedCircuit;
 use aureole_kernels::Arithmetic;
@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::digests::{K_MIN, pinned_digest};
 use super::{at, points, same};
-use crate::{Error, KeyPair, VerifyingKeys, limits::K_MAX, rebuild::guard};
+use crate::{Error, KeyPair, limits::K_MAX, rebuild::guard};
 
 /// The public parameters for circuits of one size.
 pub type PastaParams = Params<EqAffine>;
@@ -27,26 +27,21 @@ pub fn params_in_memory(k: u32, file: &[u8]) -> Result<PastaParams, Error> {
 /// The keys of a circuit, and the file of its parameters: `file` if it has their known digest, or else a computed one.
 ///
 /// # Errors
-/// As [`params_in_memory`] and [`VerifyingKeys::new`].
+/// As [`params_in_memory`] and [`VerifyingKeys::new`](crate::VerifyingKeys::new).
 pub fn keys_in_memory(
     circuit: &CheckedCircuit,
     file: &[u8],
     table_bytes: u64,
 ) -> Result<(KeyPair, Vec<u8>), Error> {
     let (file, ordinates) = checked(circuit.shape().k, file)?;
-    let read = || {
-        let generators = points::read(Arithmetic::fastest(), &file, &ordinates);
-        Ok((
-            Params::read(&mut &*file)?,
-            generators.ok_or(io::ErrorKind::InvalidData)?.0,
-        ))
-    };
-    let (params, generators) = read().map_err(at("read", "memory".as_ref()))?;
-    let verifying = VerifyingKeys::new(circuit, Arc::new(params))?;
-    Ok((
-        KeyPair::new(circuit, verifying, generators, table_bytes),
-        file,
-    ))
+    let read = points::decode(&file, &ordinates).and_then(|points| {
+        let generators = points::generators(Arithmetic::fastest(), &points)?;
+        Some((points, generators))
+    });
+    let read = read.ok_or_else(|| io::Error::from(io::ErrorKind::InvalidData));
+    let (points, generators) = read.map_err(at("read", "memory".as_ref()))?;
+    let keys = KeyPair::new(circuit, (&file, &points), generators, table_bytes)?;
+    Ok((keys, file))
 }
 
 /// The right file for k. If it had to be computed, the y coordinates of its points come with it.

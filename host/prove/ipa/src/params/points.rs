@@ -3,6 +3,7 @@
 //! The file has k, the generators for coefficients, those for values, W and U, as `Params::write` writes them.
 
 use aureole_kernels::{Affine, Arithmetic, Field, Vesta, lagrange_basis};
+use aureole_openings::Ipa;
 use aureole_plonk::Generators;
 use ff::PrimeField as _;
 use group::GroupEncoding as _;
@@ -66,46 +67,70 @@ fn coordinates(point: &EqAffine) -> Option<Affine<Fq>> {
 }
 
 /// Reads a file's points, and returns them with all their y coordinates, 32 bytes each.
-///
-/// A compressed point costs a square root, unless `ordinates` has its y coordinate. A wrong one is noticed.
 pub(super) fn read(
     arithmetic: Arithmetic,
     file: &[u8],
     ordinates: &[u8],
 ) -> Option<(Generators<Vesta>, Vec<u8>)> {
+    let points = decode(file, ordinates)?;
+    let ordinates = points.iter().flat_map(|point| point.y.to_repr());
+    Some((generators(arithmetic, &points)?, ordinates.collect()))
+}
+
+/// A file's points, in its order.
+///
+/// A compressed point costs a square root, unless `ordinates` has its y coordinate. A wrong one is noticed.
+pub(super) fn decode(file: &[u8], ordinates: &[u8]) -> Option<Vec<Affine<Fq>>> {
     let (encoded, ordinates) = (file.get(4..)?.as_chunks().0, ordinates.as_chunks().0);
-    let points = encoded
-        .par_iter()
-        .with_min_len(JOB)
-        .enumerate()
-        .map(|(index, encoded)| {
-            let known = ordinates
-                .get(index)
-                .and_then(|ordinate| with_ordinate(*encoded, ordinate));
-            known.or_else(|| coordinates(&EqAffine::from_bytes(encoded).into_option()?))
-        });
-    let points: Vec<Affine<Fq>> = points.collect::<Option<_>>()?;
+    let mut points = vec![Affine::default(); encoded.len()];
+    let jobs = points.par_chunks_mut(JOB).zip(encoded.par_chunks(JOB));
+    jobs.enumerate().try_for_each(|(job, (points, encoded))| {
+        let given = ordinates.iter().skip(job * JOB);
+        let known = given.zip(encoded).map(|(y, it)| with_ordinate(*it, y));
+        let known = known.collect::<Option<Vec<_>>>();
+        let all = known.filter(|it| it.len() == points.len());
+        points.copy_from_slice(&all.or_else(|| decompress(encoded))?);
+        Some(())
+    })?;
+    Some(points)
+}
+
+/// The points of a file, as the prover takes them.
+pub(super) fn generators(
+    arithmetic: Arithmetic,
+    points: &[Affine<Fq>],
+) -> Option<Generators<Vesta>> {
     let (rows, further) = points.split_last_chunk::<2>()?;
     let (for_coefficients, for_values) = rows.split_at(rows.len() / 2);
-    let generators = Generators::new(
+    Some(Generators::new(
         arithmetic,
         &[for_coefficients, further].concat(),
         &[for_values, further].concat(),
-    );
-    Some((
-        generators,
-        points.iter().flat_map(|point| point.y.to_repr()).collect(),
     ))
 }
 
-/// The point of an encoding, if this is its y coordinate: on the curve, and of the parity in the highest bit.
-fn with_ordinate(mut encoded: [u8; 32], ordinate: &[u8; 32]) -> Option<Affine<Fq>> {
-    let is_odd = encoded[31] >> 7;
+/// Takes eight square roots at a time, and checks each as a stored one.
+fn decompress(encoded: &[[u8; 32]]) -> Option<Vec<Affine<Fq>>> {
+    let xs: Option<Vec<_>> = encoded.iter().copied().map(abscissa).collect();
+    let points = Ipa::points_at(&xs?).into_iter().zip(encoded);
+    let with_sign = |(point, encoded): (Option<Affine<Fq>>, &[u8; 32])| {
+        let both = [point?.y, -point?.y].map(|y| y.to_repr());
+        both.iter().find_map(|y| with_ordinate(*encoded, y))
+    };
+    points.map(with_sign).collect()
+}
+
+/// The x coordinate of an encoding. The highest bit is the parity of y.
+fn abscissa(mut encoded: [u8; 32]) -> Option<Fq> {
     encoded[31] &= 0x7f;
-    let (x, y) = (
-        Fq::from_repr(encoded).into_option()?,
-        Fq::from_repr(*ordinate).into_option()?,
-    );
-    (ordinate[0] & 1 == is_odd && y.squared() == x.squared() * x + EqAffine::b())
-        .then_some(Affine { x, y })
+    Fq::from_repr(encoded).into_option()
+}
+
+/// The point of an encoding, if this is its y coordinate: on the curve, and of the parity in the highest bit.
+fn with_ordinate(encoded: [u8; 32], ordinate: &[u8; 32]) -> Option<Affine<Fq>> {
+    if ordinate[0] & 1 != encoded[31] >> 7 {
+        return None;
+    }
+    let (x, y) = (abscissa(encoded)?, Fq::from_repr(*ordinate).into_option()?);
+    (y.squared() == x.squared() * x + EqAffine::b()).then_some(Affine { x, y })
 }

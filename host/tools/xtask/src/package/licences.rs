@@ -28,10 +28,7 @@ const PROGRAM: &str = "aureole-cli";
 /// # Errors
 /// If cargo does not know the libraries, or a text cannot be read.
 pub(super) fn gather(workspace: &Path, target: &str) -> anyhow::Result<String> {
-    let mut cargo = shell::cargo(workspace);
-    cargo.args(["metadata", "--locked", "--format-version", "1"]);
-    cargo.args(["--filter-platform", target]);
-    let metadata: Value = serde_json::from_str(&shell::output(&mut cargo)?)?;
+    let metadata = shell::metadata(workspace, &["--locked", "--filter-platform", target])?;
     let mut texts: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let mut every = String::from(
         "This program contains the following libraries. Their licences follow, each below the libraries that it \

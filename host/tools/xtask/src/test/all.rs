@@ -63,9 +63,7 @@ pub(super) fn run(
     cargo_test: impl Fn() -> Command,
     examples: &Command,
 ) -> anyhow::Result<()> {
-    let mut metadata = shell::cargo(workspace);
-    metadata.args(["metadata", "--no-deps", "--format-version", "1"]);
-    let mut others = other_targets(&serde_json::from_str(&shell::output(&mut metadata)?)?)?;
+    let mut others = other_targets(&shell::metadata(workspace, &["--no-deps"])?)?;
     let runs = |name: &str| !(without_long && super::long::has_program(name));
     others.retain(|target| target.strip_prefix("--test=").is_none_or(runs));
     let programs = |names: &[&str]| {
