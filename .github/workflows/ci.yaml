@@ -78,8 +78,8 @@ jobs:
           persist-credentials: false
       - name: Check
         run: |
-          cargo check --locked --manifest-path tests/peers/Cargo.toml
-          cargo check --locked --manifest-path tests/large/Cargo.toml
+          cargo check --locked --manifest-path tests/bench/peers/Cargo.toml
+          cargo check --locked --manifest-path tests/bench/large/Cargo.toml
           cargo check --locked --manifest-path tests/midnight/Cargo.toml
           cargo check --locked --manifest-path tests/fuzz/libfuzzer/Cargo.toml --features prover
 

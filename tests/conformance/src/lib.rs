@@ -5,7 +5,7 @@
 //! - [`fixtures`] is the fixtures' component, compiled and loaded as a node loads it.
 //!
 //! `tests/conformance` compares the two for each fixture, `tests/random` for circuits that it
-//! makes up, and `src/bin/witness` is a bench.
+//! makes up, and `tests/bench/node/witness.rs` is a bench.
 
 mod native;
 mod place;

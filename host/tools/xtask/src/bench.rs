@@ -1,6 +1,6 @@
 //! `cargo xtask bench [NAME]`: benchmarks, mostly as ratios of two things measured in the same run.
 //!
-//! The benches are binaries of the packages in `tests/`, built in release mode. Each prints its
+//! The benches are the programs in `tests/bench`, built in release mode. Each prints its
 //! results for people, then one JSON object as its last line. Without a name, all benches run one
 //! after the other, and their figures are written to a page.
 //! `prove` is a workspace of its own, because it builds the peers. Its page also has the prover's targets.
@@ -250,7 +250,7 @@ fn build_peers(workspace: &Path) -> anyhow::Result<()> {
         "build",
         "--release",
         "--manifest-path",
-        "tests/peers/Cargo.toml",
+        "tests/bench/peers/Cargo.toml",
     ]);
     shell::run(cargo.args(["--target-dir", PEERS_TARGET]))
 }

@@ -26,7 +26,7 @@ const FOR_LONG: [Need; 4] = [
     Need::Schemathesis,
 ];
 
-/// Makes cargo build the benches and the other programs of `tests/src/bin`, which no test starts.
+/// Makes cargo build the benches of `tests/bench/node` and the programs of `tests/src/bin`, which no test starts.
 pub(crate) const PROGRAMS: &str = "--features=aureole-tests/programs";
 
 /// What to run.

@@ -288,7 +288,10 @@ fn rooms(files: &[String]) -> Vec<String> {
     files
         .iter()
         .filter_map(|file| file.strip_suffix("/Cargo.toml"))
-        .filter(|room| room.split('/').count() <= 2 + usize::from(room.starts_with("host/")))
+        .filter(|room| {
+            let is_grouped = room.starts_with("host/") || room.starts_with("tests/bench/");
+            room.split('/').count() <= 2 + usize::from(is_grouped)
+        })
         .map(str::to_owned)
         .collect()
 }

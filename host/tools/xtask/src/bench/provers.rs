@@ -1,4 +1,4 @@
-//! Writes the page that compares our prover with its peers, from the result of `tests/peers`.
+//! Writes the page that compares our prover with its peers, from the result of `tests/bench/peers`.
 
 use std::fmt::Write as _;
 use std::fs;

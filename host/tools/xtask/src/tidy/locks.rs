@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::shell;
 
 /// This plugin depends on a copy of the SDK that `aureole plugin build` writes.
-const WITHOUT_SDK: &str = "tests/voting/plugin/Cargo.lock";
+const WITHOUT_SDK: &str = "tests/bench/voting/plugin/Cargo.lock";
 
 /// Names each lock file that cargo would have to change.
 pub(super) fn check(workspace: &Path, files: &[String]) -> Vec<String> {

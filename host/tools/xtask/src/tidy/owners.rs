@@ -25,7 +25,7 @@ const OWNERS: [(&str, &[&str]); 30] = [
     ("midnight-zkir", &["plugins/zkir", "tests/midnight"]),
     ("halo2-axiom", &["host/prove/kzg", "host/prove/halo2-axiom"]),
     ("halo2-wrapped", &["plugins/axiom"]),
-    ("snark-verifier", &["host/prove/kzg", "tests/large"]),
+    ("snark-verifier", &["host/prove/kzg", "tests/bench/large"]),
     ("openraft", &["host/cluster/coordinator"]),
     ("sqlx", &["host/cluster/store"]),
     ("redis", &["host/cluster/store"]),
@@ -50,7 +50,12 @@ const OWNERS: [(&str, &[&str]); 30] = [
     ("chacha20poly1305", &["host/cluster/store"]),
     (
         "mimalloc",
-        &["host/cli", "tests", "tests/peers", "tests/voting"],
+        &[
+            "host/cli",
+            "tests",
+            "tests/bench/peers",
+            "tests/bench/voting",
+        ],
     ),
     ("prometheus", &["host/cluster/telemetry"]),
     ("opentelemetry_sdk", &["host/cluster/telemetry"]),

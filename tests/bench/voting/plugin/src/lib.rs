@@ -1,6 +1,6 @@
 //! Plugin `delegation`: the circuit of the unchanged crate, with the one note that the bench proves.
 
-#[path = "../../../library/voting/note.rs"]
+#[path = "../../../../library/voting/note.rs"]
 mod note;
 
 use aureole_sdk::{Fp, K, Plugin, Problem, PublicInput};

@@ -15,11 +15,11 @@ use crate::figures::{median, rounded, seconds};
 const PROOFS: u32 = 3;
 
 pub(crate) async fn run(rounds: u32) -> anyhow::Result<Value> {
-    let component = build_plugin("voting/plugin")?;
+    let component = build_plugin("bench/voting/plugin")?;
     // The crate asks for a newer Rust than it needs.
     let mut peer = Command::new(env!("CARGO"))
         .args(["run", "--release", "--locked", "--ignore-rust-version"])
-        .arg("--manifest-path=tests/voting/Cargo.toml")
+        .arg("--manifest-path=tests/bench/voting/Cargo.toml")
         .arg("--target-dir=target/voting")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

@@ -14,19 +14,19 @@ extern crate self as aureole_poseidon;
 pub mod author;
 pub mod sha256;
 
-#[path = "../../../../host/prove/ipa/src"]
+#[path = "../../../../../host/prove/ipa/src"]
 mod product {
     pub(crate) mod rebuild;
 }
 
-#[path = "../../../../plugins/sdk/src"]
+#[path = "../../../../../plugins/sdk/src"]
 mod sdk {
     pub(crate) mod phases;
     pub(crate) mod record;
     pub(crate) mod wrapper;
 }
 
-#[path = "../../../../plugins/merkle/src"]
+#[path = "../../../../../plugins/merkle/src"]
 mod merkle {
     pub(crate) mod circuit;
     pub(crate) mod limits;

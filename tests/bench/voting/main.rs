@@ -1,7 +1,7 @@
 //! The other side of the bench `delegation`. For an empty line, this program makes a proof. For a proof in hex, it runs
 //! the crate's verifier. It prints an empty line after each success.
 
-#[path = "../library/voting/note.rs"]
+#[path = "../../library/voting/note.rs"]
 mod note;
 
 use std::io::stdin;

@@ -3,7 +3,7 @@
 //! Both sides make the public parameters. The node also records the circuit in a sandbox, and makes the verifying key
 //! twice: the leader with stock halo2, and the worker with our prover.
 
-#[path = "../../../large/pasta/src/lib.rs"]
+#[path = "../../large/pasta/src/lib.rs"]
 #[allow(unreachable_pub, reason = "it is a crate of its own too")]
 mod cubes;
 
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use crate::figures::rounded;
 
 pub(crate) async fn run(k: u32) -> anyhow::Result<Value> {
-    let (component, params) = (build_plugin("large/pasta")?, json!({"k": k}));
+    let (component, params) = (build_plugin("bench/large/pasta")?, json!({"k": k}));
     let node = Node::start_with(Options {
         own_params: true,
         ..Options::as_by_default()
