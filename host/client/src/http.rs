@@ -24,6 +24,10 @@ pub(crate) const ANSWER_MAX: u64 = 2 * 1024 * 1024 * 1024;
 /// The time for establishing a connection.
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
+/// How long an unused connection is kept. Load balancers close theirs after 60 s and a node after 75 s, and a request
+/// that meets such a close gets no answer.
+const IDLE_MAX: Duration = Duration::from_secs(50);
+
 /// The default time that a node may be silent, in addition to any wait.
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -82,6 +86,7 @@ impl Http {
         url.set_path(&prefix);
         let builder = reqwest::Client::builder()
             .connect_timeout(CONNECT_MAX)
+            .pool_idle_timeout(IDLE_MAX)
             .tls_backend_preconfigured(tls(url.scheme() == "https", authorities)?)
             .redirect(reqwest::redirect::Policy::none())
             .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));

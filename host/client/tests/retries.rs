@@ -254,3 +254,36 @@ fn a_key_that_no_header_holds_is_refused_and_a_good_one_is_not_shown() {
     let client = builder.build().unwrap();
     assert!(!format!("{client:?}").contains("aur_secret"));
 }
+
+#[tokio::test]
+async fn an_unused_connection_is_given_up_before_a_node_or_a_load_balancer_closes_it() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let base = format!("http://{}", listener.local_addr().unwrap());
+    // Each connection answers with its own number as the task's priority.
+    tokio::spawn(async move {
+        for number in 1.. {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let kept = task("queued").replace("connection: close\r\n", "");
+            let answer = kept.replace("\"priority\":5", &format!("\"priority\":{number}"));
+            tokio::spawn(async move {
+                let mut head = Vec::new();
+                while stream.read_buf(&mut head).await.is_ok_and(|read| read > 0) {
+                    if head.ends_with(b"\r\n\r\n") {
+                        head.clear();
+                        stream.write_all(answer.as_bytes()).await.unwrap();
+                    }
+                }
+            });
+        }
+    });
+    let client = client(&base);
+    for (unused_seconds, connection) in [(0, 1), (10, 1), (59, 2)] {
+        tokio::time::pause();
+        tokio::time::advance(Duration::from_secs(unused_seconds)).await;
+        tokio::time::resume();
+        assert_eq!(
+            client.task(TASK, Duration::ZERO).await.unwrap().priority,
+            connection
+        );
+    }
+}
