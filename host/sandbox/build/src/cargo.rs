@@ -4,6 +4,8 @@ use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Command, Output};
 
+use cargo_metadata::Metadata;
+
 use crate::error::Error;
 
 /// What a build may not see of its caller: flags, wrappers, profiles, another toolchain, and what
@@ -83,10 +85,7 @@ pub(crate) fn asked(command: &mut Command, program: &'static str) -> Result<Stri
 }
 
 /// Runs `cargo metadata` with these arguments.
-pub(crate) fn metadata(
-    cargo: &mut Command,
-    arguments: &[&str],
-) -> Result<serde_json::Value, Error> {
+pub(crate) fn metadata(cargo: &mut Command, arguments: &[&str]) -> Result<Metadata, Error> {
     cargo
         .args(["metadata", "--format-version=1"])
         .args(arguments);

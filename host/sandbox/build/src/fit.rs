@@ -7,12 +7,13 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::{fs, io};
 
-use serde_json::Value;
+use cargo_metadata::Metadata;
 
 use crate::cargo::metadata;
 use crate::error::Error;
 use crate::files::{self, Saved, failed, update};
 use crate::fork::{self, Halo2, series};
+use crate::graph::dependencies;
 use crate::workspace::{Package, Workspace};
 
 /// Stands between a new line and the one that it replaces.
@@ -25,16 +26,17 @@ impl Workspace {
     /// When cargo cannot resolve the dependencies, [`Error::WhichHalo2`] or [`Error::OldHalo2`].
     pub fn halo2(&self, package: &Package) -> Result<Option<Halo2>, Error> {
         let wanted = package.halo2.as_deref().filter(|wanted| *wanted != "auto");
-        fork::find(&self.graph(package)?, &package.id, wanted)
+        let graph = self.graph(package)?;
+        fork::find(&graph, dependencies(&graph, &package.id), wanted)
     }
 
     /// The output of `cargo metadata` for a plugin, with its dependencies.
-    pub(crate) fn graph(&self, package: &Package) -> Result<Value, Error> {
+    pub(crate) fn graph(&self, package: &Package) -> Result<Metadata, Error> {
         Ok(self.graph_and_lock(package)?.0)
     }
 
     /// The same, and the lock file that cargo would write for it.
-    pub(crate) fn graph_and_lock(&self, package: &Package) -> Result<(Value, String), Error> {
+    pub(crate) fn graph_and_lock(&self, package: &Package) -> Result<(Metadata, String), Error> {
         // In a fresh clone the SDK does not match the lock file yet, and cargo would rewrite that.
         let lock = Saved::new(self.root().join("Cargo.lock"))?;
         let arguments = [

@@ -1,16 +1,14 @@
 //! Finds the halo2 that a plugin's circuit is written for, in the output of `cargo metadata`.
 
 use std::collections::HashSet;
-use std::path::Path;
 
-use serde_json::{Value, json};
+use cargo_metadata::{Metadata, Package};
+use serde_json::json;
 
 use crate::error::Error;
+use crate::graph::{dependencies, folder, source};
 
 pub(crate) const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
-
-/// The target of the dependencies that the build adds to a plugin, only to turn on their features.
-pub(crate) const EVERY_TARGET: &str = "cfg(all())";
 
 /// The SDK's crates. Their halo2 says nothing about the author's.
 pub(crate) const SDK: [&str; 6] = [
@@ -57,24 +55,24 @@ impl Halo2 {
     }
 }
 
-/// The halo2 that is nearest to the plugin, or the one whose `NAME@VERSION` begins with `wanted`.
-pub(crate) fn find(
-    metadata: &Value,
-    plugin: &str,
+/// The halo2 that is nearest to a plugin with the dependencies `level`, or the one whose `NAME@VERSION` begins with
+/// `wanted`.
+pub(crate) fn find<'a>(
+    metadata: &'a Metadata,
+    mut level: Vec<(&'a str, &'a Package)>,
     wanted: Option<&str>,
 ) -> Result<Option<Halo2>, Error> {
     let mut found = Vec::new();
     let mut seen = HashSet::new();
-    let mut level = dependencies(metadata, plugin);
     let mut depth = 0;
     while !level.is_empty() {
         for (through, package) in std::mem::take(&mut level) {
-            let id = text(&package["id"]);
+            let id = &package.id.repr;
             if let Some(halo2) = read(metadata, package, through) {
                 // Every new plugin depends on the SDK's halo2_proofs, so that comes last.
                 let of_template = depth == 0 && halo2.family == Family::Zcash && halo2.is_default();
                 found.push((if of_template { usize::MAX } else { depth }, halo2));
-            } else if !SDK.contains(&text(&package["name"])) && seen.insert(id) {
+            } else if !SDK.contains(&package.name.as_str()) && seen.insert(id) {
                 level.extend(
                     dependencies(metadata, id)
                         .into_iter()
@@ -127,19 +125,19 @@ fn supported_instead(halo2: &Halo2) -> Option<&'static str> {
 }
 
 /// The package as a halo2, if it is one. PSE's has the name of Zcash's, and other curves.
-fn read(metadata: &Value, package: &Value, through: &str) -> Option<Halo2> {
-    let name = text(&package["name"]);
+fn read(metadata: &Metadata, package: &Package, through: &str) -> Option<Halo2> {
+    let name = package.name.as_str();
     if !FORKS.contains(&name) {
         return None;
     }
-    let own = dependencies(metadata, text(&package["id"]));
+    let own = dependencies(metadata, &package.id.repr);
     let uses = |library| {
         own.iter()
             .find(|(name, _)| *name == library)
             .map(|(_, package)| *package)
     };
-    let is_published =
-        |wanted| series(text(&package["version"])) == wanted && package["source"] == CRATES_IO;
+    let version = package.version.to_string();
+    let is_published = |wanted| series(&version) == wanted && source(package) == CRATES_IO;
     let (family, replacements) = if name == "halo2-axiom" {
         let wrapped = ("halo2-wrapped", dependency(package, &["circuit-params"]));
         (
@@ -155,7 +153,7 @@ fn read(metadata: &Value, package: &Value, through: &str) -> Option<Halo2> {
         (Family::Zcash, Vec::new())
     } else {
         let (curves, ff) = (uses("pasta_curves")?, uses("ff")?);
-        let features = match (series(text(&ff["version"])), text(&curves["name"])) {
+        let features = match (series(&ff.version.to_string()), curves.name.as_str()) {
             ("0.13", _) => json!(["ff-13", "no-vartime"]),
             (_, "pasta_curves") => json!([]),
             _ => json!(["no-vartime"]),
@@ -172,45 +170,25 @@ fn read(metadata: &Value, package: &Value, through: &str) -> Option<Halo2> {
         (Family::Zcash, replacements)
     };
     Some(Halo2 {
-        name: format!("{name}@{}", text(&package["version"])),
+        name: format!("{name}@{version}"),
         family,
         through: through.to_owned(),
         replacements,
     })
 }
 
-/// The libraries that a package links, each with the name that its code uses.
-pub(crate) fn dependencies<'a>(metadata: &'a Value, id: &str) -> Vec<(&'a str, &'a Value)> {
-    list(&metadata["resolve"]["nodes"])
-        .filter(|node| node["id"] == id)
-        .flat_map(|node| list(&node["deps"]))
-        .filter(|edge| {
-            list(&edge["dep_kinds"])
-                .any(|kind| kind["kind"].is_null() && kind["target"] != EVERY_TARGET)
-        })
-        .filter_map(|edge| {
-            let package =
-                list(&metadata["packages"]).find(|package| package["id"] == edge["pkg"])?;
-            Some((text(&edge["name"]), package))
-        })
-        .collect()
-}
-
 /// A TOML value that cargo resolves to this very package. JSON's strings and lists are TOML's too.
-pub(crate) fn dependency(package: &Value, features: &[&str]) -> String {
-    let source = text(&package["source"]);
+pub(crate) fn dependency(package: &Package, features: &[&str]) -> String {
+    let source = source(package);
     let place = if source.is_empty() {
-        format!(
-            "path = {}",
-            json!(Path::new(text(&package["manifest_path"])).parent())
-        )
+        format!("path = {}", json!(folder(package)))
     } else if let Some(git) = source.strip_prefix("git+") {
         let keys = git_keys(git).map(|(key, value)| format!("{key} = {}", json!(value)));
         Vec::from_iter(keys).join(", ")
     } else {
-        format!("version = {}", json!(series(text(&package["version"]))))
+        format!("version = {}", json!(series(&package.version.to_string())))
     };
-    let (name, features) = (&package["name"], json!(features));
+    let (name, features) = (json!(package.name), json!(features));
     format!("{{ package = {name}, {place}, default-features = false, features = {features} }}")
 }
 
@@ -247,14 +225,6 @@ pub(crate) fn unescaped(name: &str) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-pub(crate) fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-pub(crate) fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
-}
-
 #[cfg(test)]
 mod tests {
     //! Tests of the choice. `tests/forks` builds and proves with the real forks.
@@ -264,6 +234,16 @@ mod tests {
 
     const STOCK: &str = "halo2_proofs@0.4.2";
     const OLDER: &str = "halo2_proofs@0.3.5";
+
+    /// The package `NAME@VERSION`.
+    fn package(id: &str, source: Option<&str>) -> Package {
+        let (name, version) = id.split_once('@').unwrap();
+        serde_json::from_value(json!({
+            "id": id, "name": name, "version": version, "source": source,
+            "manifest_path": "/h/Cargo.toml", "dependencies": [], "targets": [], "features": {},
+        }))
+        .unwrap()
+    }
 
     /// The halo2 of a plugin with these dependencies.
     fn chosen(direct: &[&str], wanted: Option<&str>) -> Result<String, String> {
@@ -284,15 +264,17 @@ mod tests {
             (curves[0], &[]),
             (curves[1], &[]),
         ];
-        let packages = graph.map(|(id, edges)| {
-            let edge =
-                |id: &&str| json!({"pkg": id, "name": id.split('@').next(), "dep_kinds": [{}]});
-            let edges: Vec<_> = edges.iter().map(edge).collect();
-            let (name, version) = id.split_once('@').unwrap();
-            json!({"id": id, "name": name, "version": version, "source": CRATES_IO, "deps": edges})
+        let edge = |id: &&str| json!({"pkg": id, "name": id.split('@').next(), "dep_kinds": [{"kind": null}]});
+        let nodes = graph.map(|(id, edges)| {
+            json!({"id": id, "deps": Vec::from_iter(edges.iter().map(edge)), "dependencies": edges})
         });
-        let metadata = json!({"packages": packages, "resolve": {"nodes": packages}});
-        let found = find(&metadata, "plugin@1.0.0", wanted).map_err(|error| error.to_string())?;
+        let metadata = serde_json::from_value(json!({
+            "packages": graph.map(|(id, _)| package(id, Some(CRATES_IO))), "resolve": {"nodes": nodes},
+            "workspace_members": [], "workspace_root": "/", "target_directory": "/", "version": 1,
+        }))
+        .unwrap();
+        let direct = dependencies(&metadata, "plugin@1.0.0");
+        let found = find(&metadata, direct, wanted).map_err(|error| error.to_string())?;
         Ok(found.unwrap().name)
     }
 
@@ -347,17 +329,16 @@ mod tests {
             (CRATES_IO, "0.3.5+spec-1", r#"version = "0.3","#),
             (CRATES_IO, "2.2.0", r#"version = "2","#),
             (CRATES_IO, "5.0.0-rc.1", r#"version = "5.0.0-rc.1","#),
-            ("git+file:///h#1f", "", r#"git = "file:///h", default"#),
+            ("git+file:///h#1f", "1.0.0", r#"git = "file:///h", default"#),
             (
                 "git+file:///h?branch=a%2Fb#1f",
-                "",
+                "1.0.0",
                 r#"/h", branch = "a/b","#,
             ),
-            ("", "", r#"path = "/h","#),
+            ("", "1.0.0", r#"path = "/h","#),
         ] {
-            let package =
-                json!({"source": source, "version": version, "manifest_path": "/h/Cargo.toml"});
-            let written = dependency(&package, &[]);
+            let source = Some(source).filter(|source| !source.is_empty());
+            let written = dependency(&package(&format!("halo2@{version}"), source), &[]);
             assert!(written.contains(place), "{written}");
         }
     }

@@ -23,6 +23,7 @@ mod files;
 mod fit;
 mod flags;
 mod fork;
+mod graph;
 mod limits;
 mod outside;
 mod planner;

@@ -5,14 +5,13 @@
 //! these packages names that are the same on every machine.
 
 use std::collections::HashSet;
-use std::path::Path;
 
-use serde_json::Value;
+use cargo_metadata::{DependencyKind, Metadata, NodeDep, Package};
 use sha2::{Digest as _, Sha256};
 
 use crate::error::Error;
 use crate::flags::cargo_home;
-use crate::fork::{list, text};
+use crate::graph::{folder, nodes};
 
 /// A package whose compiled code would depend on a folder of this machine.
 #[derive(Clone, Debug)]
@@ -24,43 +23,36 @@ pub(crate) struct Outside {
 }
 
 /// Finds these packages in the output of `cargo metadata`.
-pub(crate) fn find(graph: &Value) -> Result<Vec<Outside>, Error> {
-    let (root, home) = (Path::new(text(&graph["workspace_root"])), cargo_home()?);
+pub(crate) fn find(graph: &Metadata) -> Result<Vec<Outside>, Error> {
+    let home = cargo_home()?;
     // A package with a source is outside cargo's home if it is vendored.
-    let is_outside = |package: &&Value| {
-        let usual = if package["source"].is_null() {
-            root
-        } else {
-            &home
-        };
-        !Path::new(text(&package["manifest_path"])).starts_with(usual)
+    let is_outside = |package: &&Package| match package.source {
+        None => !package.manifest_path.starts_with(&graph.workspace_root),
+        Some(_) => !package.manifest_path.starts_with(&home),
     };
-    let outside = list(&graph["packages"]).filter(is_outside);
-    let mut next: Vec<&str> = outside.map(|package| text(&package["id"])).collect();
+    let outside = graph.packages.iter().filter(is_outside);
+    let mut next: Vec<_> = outside.map(|package| &package.id).collect();
     let mut found = HashSet::new();
     while let Some(id) = next.pop() {
-        let is_compiled_in = |edge: &Value| {
-            edge["pkg"] == id && list(&edge["dep_kinds"]).any(|kind| kind["kind"] != "dev")
+        let is_compiled_in = |edge: &NodeDep| {
+            let mut kinds = edge.dep_kinds.iter();
+            edge.pkg == *id && kinds.any(|it| it.kind != DependencyKind::Development)
         };
         if found.insert(id) {
-            let dependents = list(&graph["resolve"]["nodes"])
-                .filter(|node| list(&node["deps"]).any(is_compiled_in));
-            next.extend(dependents.map(|node| text(&node["id"])));
+            let dependents = nodes(graph).filter(|node| node.deps.iter().any(is_compiled_in));
+            next.extend(dependents.map(|node| &node.id));
         }
     }
-    let packages = list(&graph["packages"]).filter(|package| found.contains(text(&package["id"])));
+    let packages = graph.packages.iter().filter(|it| found.contains(&it.id));
     let packages = packages.map(|package| {
-        let (name, version) = (text(&package["name"]), text(&package["version"]));
+        let Package { name, version, .. } = package;
         // Two sources can have a package of one name and version.
-        let source = package["source"]
-            .as_str()
-            .map(|source| format!("-{:.8}", hex::encode(Sha256::digest(source))));
+        let source = package.source.as_ref();
+        let source = source.map(|it| format!("-{:.8}", hex::encode(Sha256::digest(&it.repr))));
         Outside {
-            name: name.to_owned(),
-            id: text(&package["id"]).to_owned(),
-            folder: text(&package["manifest_path"])
-                .trim_end_matches("/Cargo.toml")
-                .to_owned(),
+            name: name.to_string(),
+            id: package.id.to_string(),
+            folder: folder(package).display().to_string(),
             stable_name: format!("{name}-{version}{}", source.unwrap_or_default()),
         }
     });

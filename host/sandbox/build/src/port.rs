@@ -21,8 +21,9 @@ mod tree;
 mod update;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
+use cargo_metadata::{Dependency, DependencyKind};
 use serde_json::Value;
 
 pub use self::original::Original;
@@ -31,11 +32,11 @@ use self::tree::Tree;
 use self::update::Update;
 use crate::error::Error;
 use crate::files::Saved;
-use crate::fork::{EVERY_TARGET, Halo2, SDK, list, text};
+use crate::fork::{Halo2, SDK};
 use crate::limits::STACK_MIB_MAX;
 use crate::system::Variables;
 use crate::workspace::{Locked, Package, Workspace};
-use crate::{fit, outside};
+use crate::{fit, graph, outside};
 
 /// What [`Workspace::prepare`] found and did.
 #[derive(Clone, Debug, Default)]
@@ -72,10 +73,10 @@ struct Ported {
 
 impl Ported {
     /// `dependency` is the entry for the crate in the plugin's metadata.
-    fn new(dependency: &Value, original: Original, target: &str) -> Result<Self, Error> {
-        let declined = match dependency["uses_default_features"].as_bool() {
-            Some(false) => original.alone(target)?,
-            _ => Tree::default(),
+    fn new(dependency: &Dependency, original: Original, target: &str) -> Result<Self, Error> {
+        let declined = match dependency.uses_default_features {
+            true => Tree::default(),
+            false => original.alone(target)?,
         };
         Ok(Self {
             resolved: original.resolve(target)?,
@@ -99,21 +100,20 @@ impl Workspace {
         sdk: &Path,
         locked: Locked,
     ) -> Result<Prepared, Error> {
-        let listed = list(&self.member(package)["metadata"]["aureole"]["may-differ"]);
-        let may_differ: Vec<String> = listed.map(|entry| text(entry).to_owned()).collect();
-        self.stack_bytes = stack_bytes(&self.member(package)["metadata"]["aureole"]["stack-mib"])?;
-        self.has_system = has_system(&self.member(package)["metadata"]["aureole"]["system"])?;
+        let may_differ = texts(self.setting(package, "may-differ"));
+        self.stack_bytes = stack_bytes(self.setting(package, "stack-mib"))?;
+        self.has_system = has_system(self.setting(package, "system"))?;
         let dependencies = self.ported_dependencies(package);
         let _alone = self.lock()?;
         if !dependencies.is_empty() {
             fit::admit_ported(sdk, self.root())?;
         }
         let mut crates = Vec::new();
-        for dependency in &dependencies {
-            if may_differ.iter().any(|name| dependency["name"] == *name) {
+        for (dependency, folder) in &dependencies {
+            if may_differ.contains(&dependency.name) {
                 continue;
             }
-            let original = Original::open(Path::new(text(&dependency["path"])), &package.folder)?;
+            let original = Original::open(folder, &package.folder)?;
             crates.push(Ported::new(dependency, original, self.target())?);
         }
         let fetched = self.fetched_crates(package, |name| {
@@ -145,36 +145,36 @@ impl Workspace {
         Ok(prepared)
     }
 
-    fn member(&self, package: &Package) -> &Value {
-        let mut members = list(&self.metadata["packages"]);
-        members
-            .find(|member| member["id"] == package.id)
-            .unwrap_or(&Value::Null)
+    fn member(&self, package: &Package) -> Option<&cargo_metadata::Package> {
+        let mut members = self.metadata.packages.iter();
+        members.find(|member| member.id.repr == package.id)
+    }
+
+    /// An entry of a plugin's `[package.metadata.aureole]`, or null.
+    fn setting(&self, package: &Package, name: &str) -> &Value {
+        let member = self.member(package);
+        member.map_or(&Value::Null, |member| &member.metadata["aureole"][name])
     }
 
     /// The dependencies on ported crates in folders: the plugin's, and those of its own workspace's members that it uses.
-    fn ported_dependencies(&self, package: &Package) -> Vec<Value> {
+    fn ported_dependencies(&self, package: &Package) -> Vec<(Dependency, PathBuf)> {
+        let members = || self.metadata.packages.iter();
         // The first-party plugins share a workspace with the SDK, and port nothing.
-        let has_sdk = list(&self.metadata["packages"]).any(|it| it["name"] == "aureole-sdk");
+        let has_sdk = members().any(|member| member.name == "aureole-sdk");
         let has_joined = package.folder != self.root() && !has_sdk;
         let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
-        let mut next = vec![self.member(package)];
+        let mut next = Vec::from_iter(self.member(package));
         while let Some(member) = next.pop() {
-            for dependency in list(&member["dependencies"]) {
-                let Some(folder) = dependency["path"].as_str() else {
+            for dependency in member.dependencies.iter().filter(|it| is_built(it)) {
+                let Some(folder) = &dependency.path else {
                     continue;
                 };
-                if !is_built(dependency)
-                    || SDK.contains(&text(&dependency["name"]))
-                    || !seen.insert(folder)
-                {
+                if SDK.contains(&&*dependency.name) || !seen.insert(folder) {
                     continue;
                 }
-                let manifest = Path::new(folder).join("Cargo.toml");
-                let mut members = list(&self.metadata["packages"]);
-                match members.find(|member| Path::new(text(&member["manifest_path"])) == manifest) {
+                match members().find(|member| graph::folder(member) == folder) {
                     Some(member) if !has_joined => next.push(member),
-                    _ => found.push(dependency.clone()),
+                    _ => found.push((dependency.clone(), folder.into())),
                 }
             }
         }
@@ -183,8 +183,16 @@ impl Workspace {
 }
 
 /// Whether the author wrote this dependency for the plugin itself, not for its tests.
-fn is_built(dependency: &Value) -> bool {
-    dependency["kind"] != "dev" && dependency["target"] != EVERY_TARGET
+fn is_built(dependency: &Dependency) -> bool {
+    dependency.kind != DependencyKind::Development && !graph::is_added(dependency.target.as_ref())
+}
+
+/// The entries of a setting that is a list. One that is not a string becomes empty, and so names nothing.
+fn texts(setting: &Value) -> Vec<String> {
+    let entries = setting.as_array().into_iter().flatten();
+    entries
+        .map(|entry| entry.as_str().unwrap_or_default().to_owned())
+        .collect()
 }
 
 fn has_system(setting: &Value) -> Result<bool, Error> {

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use serde_json::Value;
+use cargo_metadata::{CrateType, Metadata};
 use sha2::{Digest as _, Sha256};
 
 use crate::cargo::{metadata, shown, tool};
@@ -14,21 +14,17 @@ use crate::flags::{profile, rustflags};
 use crate::outside::{self, Outside};
 use crate::port::Carried;
 use crate::target::{self, TARGET};
-use crate::{files, system, threads};
+use crate::{files, graph, system, threads};
 
 /// A folder that cargo builds, with the plugins in it.
 #[derive(Clone, Debug)]
 pub struct Workspace {
     folder: PathBuf,
-    /// The folder of the workspace's manifest.
-    root: PathBuf,
     target_dir: PathBuf,
     components_dir: PathBuf,
     plugins: Vec<Package>,
-    /// All its packages.
-    members: Vec<Member>,
     /// The output of `cargo metadata` without dependencies.
-    pub(crate) metadata: Value,
+    pub(crate) metadata: Metadata,
     /// Set by [`Self::prepare`] for a plugin with a ported crate.
     pub(crate) carried: Option<Carried>,
     /// Set by [`Self::prepare`].
@@ -37,13 +33,6 @@ pub struct Workspace {
     pub(crate) stack_bytes: Option<u64>,
     /// Set by [`Self::prepare`] for a plugin with `system = true`.
     pub(crate) has_system: bool,
-}
-
-/// A package of the workspace, plugin or not.
-#[derive(Clone, Debug)]
-struct Member {
-    name: String,
-    id: String,
 }
 
 /// A package that is a plugin: it has a library of type `cdylib`.
@@ -94,38 +83,16 @@ impl Workspace {
     /// [`Error::Start`], or cargo's own words on the manifest in [`Error::Failed`].
     pub fn open(folder: &Path) -> Result<Self, Error> {
         let metadata = metadata(&mut tool("cargo", folder), &["--no-deps"])?;
-        let malformed = |detail: &str| Error::Answer {
-            command: "cargo metadata",
-            detail: detail.to_owned(),
-        };
-        let target = metadata["target_directory"]
-            .as_str()
-            .ok_or_else(|| malformed("it has no `target_directory`"))?;
-        let root = metadata["workspace_root"]
-            .as_str()
-            .ok_or_else(|| malformed("it has no `workspace_root`"))?;
-        let packages = metadata["packages"]
-            .as_array()
-            .ok_or_else(|| malformed("it has no `packages`"))?;
-        let members = packages.iter().filter_map(|package| {
-            Some(Member {
-                name: package["name"].as_str()?.to_owned(),
-                id: package["id"].as_str()?.to_owned(),
-            })
-        });
-        let members = members.collect();
-        let mut plugins: Vec<Package> = packages.iter().filter_map(Package::read).collect();
+        let mut plugins: Vec<_> = metadata.packages.iter().filter_map(Package::read).collect();
         plugins.sort_by(|left, right| left.name.cmp(&right.name));
         // A folder of its own: a guest's features and profile never meet those of the host, and
         // no lock is shared with a running `cargo test`.
-        let target_dir = Path::new(target).join("guest");
+        let target_dir = metadata.target_directory.join("guest").into();
         Ok(Self {
             folder: folder.to_owned(),
-            root: PathBuf::from(root),
             target_dir,
-            components_dir: Path::new(target).join("plugin"),
+            components_dir: metadata.target_directory.join("plugin").into(),
             plugins,
-            members,
             metadata,
             carried: None,
             outside: Vec::new(),
@@ -161,7 +128,7 @@ impl Workspace {
     /// The folder of the workspace's manifest.
     #[must_use]
     pub fn root(&self) -> &Path {
-        &self.root
+        self.metadata.workspace_root.as_std_path()
     }
 
     /// Builds into this folder instead of `guest` below cargo's target folder. The components do
@@ -285,22 +252,15 @@ impl Workspace {
         unseen: &str,
         locked: Locked,
     ) -> Result<(), Error> {
-        let root = [self.root.as_os_str().as_encoded_bytes(), unseen.as_bytes()].concat();
-        let stamp = |member: &Member| {
-            let file = format!(".{}.built-from", member.name);
-            target_dir.join(file)
-        };
-        let here = |path: &PathBuf| fs::read(path).is_ok_and(|last| last == root);
-        let outside = self.outside.iter().map(|package| Member {
-            name: format!("{}.outside", package.name),
-            id: package.id.clone(),
-        });
-        let foreign: Vec<Member> = self
-            .members
-            .iter()
-            .cloned()
+        let root = format!("{}{unseen}", self.metadata.workspace_root);
+        let stamp = |name: &str, kind| target_dir.join(format!(".{name}{kind}.built-from"));
+        let members = self.metadata.packages.iter();
+        let members = members.map(|it| (&it.id.repr, stamp(&it.name, "")));
+        let outside = self.outside.iter();
+        let outside = outside.map(|it| (&it.id, stamp(&it.name, ".outside")));
+        let foreign: Vec<_> = members
             .chain(outside)
-            .filter(|member| !here(&stamp(member)))
+            .filter(|(_, stamp)| !fs::read(stamp).is_ok_and(|last| last == root.as_bytes()))
             .collect();
         if foreign.is_empty() {
             return Ok(());
@@ -313,12 +273,11 @@ impl Workspace {
         if locked == Locked::Yes {
             cargo.arg("--locked");
         }
-        for member in &foreign {
-            cargo.args(["--package", &member.id]);
+        for (id, _) in &foreign {
+            cargo.args(["--package", id]);
         }
         shown(&mut cargo, "cargo")?;
-        for member in foreign {
-            let path = stamp(&member);
+        for (_, path) in foreign {
             fs::create_dir_all(target_dir)
                 .and_then(|()| fs::write(&path, &root))
                 .map_err(|error| files::failed(&path, "written", error))?;
@@ -373,23 +332,19 @@ impl Package {
     }
 
     /// A package of cargo's metadata, if it is a plugin.
-    fn read(package: &Value) -> Option<Self> {
-        let is_plugin = |target: &&Value| {
-            let types = target["crate_types"].as_array();
-            types.is_some_and(|types| types.iter().any(|kind| kind == "cdylib"))
-        };
-        let library = package["targets"].as_array()?.iter().find(is_plugin)?;
-        let manifest = Path::new(package["manifest_path"].as_str()?);
+    fn read(package: &cargo_metadata::Package) -> Option<Self> {
+        let mut targets = package.targets.iter();
+        let library = targets.find(|it| it.crate_types.contains(&CrateType::CDyLib))?;
         Some(Self {
-            name: package["name"].as_str()?.to_owned(),
-            version: package["version"].as_str()?.to_owned(),
-            folder: manifest.parent()?.to_owned(),
-            library: library["name"].as_str()?.replace('-', "_"),
-            id: package["id"].as_str()?.to_owned(),
-            halo2: package["metadata"]["aureole"]["halo2"]
+            name: package.name.to_string(),
+            version: package.version.to_string(),
+            folder: graph::folder(package).to_owned(),
+            library: library.name.replace('-', "_"),
+            id: package.id.to_string(),
+            halo2: package.metadata["aureole"]["halo2"]
                 .as_str()
                 .map(str::to_owned),
-            evm: match package["features"].get(EVM) {
+            evm: match package.features.get(EVM) {
                 Some(_) => Evm::Off,
                 None => Evm::Missing,
             },

@@ -6,12 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use serde_json::Value;
+use cargo_metadata::{Metadata, Package};
 use toml::Table;
 
 use super::settings::{Settings, entries};
 use super::tree::Unit;
-use crate::fork::{self, CRATES_IO, EVERY_TARGET, list, series, text};
+use crate::fork::{self, CRATES_IO, series};
+use crate::graph::{self, EVERY_TARGET, source};
 
 /// Features that choose a processor or an allocator, or draw a circuit. They do not compile for the sandbox.
 const NATIVE_ONLY: [&str; 7] = [
@@ -69,15 +70,15 @@ impl Features {
     /// The dependencies that turn them on, for a plugin with this manifest and this output of `cargo metadata`.
     pub(super) fn dependencies(
         &self,
-        graph: &Value,
+        graph: &Metadata,
         plugin: &str,
         manifest: &Table,
         folder: &Path,
     ) -> Settings {
         let mut settings = Settings::new();
         for (unit, features) in &self.0 {
-            let packages = list(&graph["packages"]).filter(|package| {
-                package["name"] == unit.name && package["version"] == unit.version
+            let packages = graph.packages.iter().filter(|package| {
+                package.name == unit.name && package.version.to_string() == unit.version
             });
             let Some(package) = packages.max_by_key(|package| is_at(package, &unit.place)) else {
                 continue;
@@ -101,41 +102,36 @@ impl Features {
 }
 
 /// Whether `cargo tree` shows this package with this place.
-fn is_at(package: &Value, place: &str) -> bool {
-    let source = text(&package["source"]);
+fn is_at(package: &Package, place: &str) -> bool {
+    let source = source(package);
     let place = place.trim_matches(['(', ')']);
     match source.strip_prefix("git+") {
         Some(git) => !place.is_empty() && git.starts_with(place),
-        None if source.is_empty() => {
-            Path::new(text(&package["manifest_path"])).parent() == Some(Path::new(place))
-        }
+        None if source.is_empty() => graph::folder(package) == Path::new(place),
         None => (source == CRATES_IO) == place.is_empty(),
     }
 }
 
 /// The plugin's own dependency on a package. Cargo refuses a second one with another name or source.
 fn declared(
-    graph: &Value,
+    graph: &Metadata,
     plugin: &str,
     manifest: &Table,
-    package: &Value,
+    package: &Package,
     folder: &Path,
 ) -> Option<(String, Table)> {
-    let node = list(&graph["resolve"]["nodes"]).find(|node| node["id"] == plugin)?;
-    let edge = list(&node["deps"]).find(|edge| edge["pkg"] == package["id"])?;
+    let mut edges = graph::edges(graph, plugin).iter();
+    let edge = edges.find(|edge| edge.pkg == package.id)?;
     let sections = ["dependencies", "build-dependencies", "dev-dependencies"];
     let all = sections
         .iter()
         .flat_map(|section| entries(manifest, &[section]));
     let (key, value) = all
         .filter(|(key, value)| {
-            package["name"]
-                == value
-                    .get("package")
-                    .and_then(toml::Value::as_str)
-                    .unwrap_or(key)
+            let renamed = value.get("package").and_then(toml::Value::as_str);
+            package.name == renamed.unwrap_or(key)
         })
-        .max_by_key(|(key, _)| edge["name"] == key.replace('-', "_"))?;
+        .max_by_key(|(key, _)| edge.name == key.replace('-', "_"))?;
     let table = value.as_table().cloned();
     let mut table =
         table.unwrap_or_else(|| Table::from_iter([("version".to_owned(), value.clone())]));
@@ -149,8 +145,8 @@ fn declared(
 }
 
 /// A dependency on a package, under a name that no other package has and that the plugin's code does not use.
-fn new(package: &Value) -> (String, Table) {
-    let source = text(&package["source"]);
+fn new(package: &Package) -> (String, Table) {
+    let source = source(package);
     let line = format!("dependency = {}", fork::dependency(package, &[]));
     let file: Table = line.parse().unwrap_or_default();
     let mut table: Table = entries(&file, &["dependency"])
@@ -169,9 +165,6 @@ fn new(package: &Value) -> (String, Table) {
         );
         "-private"
     };
-    let version = series(text(&package["version"])).replace(['.', '+'], "-");
-    (
-        format!("{}-v{version}{kind}", text(&package["name"])),
-        table,
-    )
+    let version = series(&package.version.to_string()).replace(['.', '+'], "-");
+    (format!("{}-v{version}{kind}", package.name), table)
 }

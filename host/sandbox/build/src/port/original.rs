@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use serde_json::{Value, json};
+use cargo_metadata::{Package, Target};
 use toml::Table;
 
 use super::config::{self, Config};
@@ -14,7 +14,8 @@ use super::tree::{Tree, Unit};
 use crate::cargo::{asked, metadata, tool};
 use crate::error::Error;
 use crate::files::{self, Saved};
-use crate::fork::{self, Halo2, list, text};
+use crate::fork::{self, Halo2};
+use crate::graph;
 use crate::target::TARGET;
 
 /// The crate that has a plugin's circuit.
@@ -36,7 +37,7 @@ pub struct Original {
     pub(super) rustflags: Vec<String>,
     members: Vec<String>,
     /// Its package, as `cargo metadata` describes it.
-    package: Value,
+    package: Package,
     /// The plugin's toolchain. The crate's own may not be installed.
     sysroot: String,
     /// The plugin's lock file.
@@ -72,59 +73,45 @@ impl Original {
             &mut cargo,
             &["--no-deps", "--manifest-path", &manifest.to_string_lossy()],
         )?;
-        let members = list(&workspace["packages"]);
-        let members: Vec<String> = members
-            .map(|package| text(&package["name"]).to_owned())
-            .collect();
-        let mut packages = list(&workspace["packages"]);
-        let Some(package) =
-            packages.find(|package| Path::new(text(&package["manifest_path"])) == manifest)
-        else {
-            let folders = list(&workspace["packages"])
-                .filter_map(|package| Path::new(text(&package["manifest_path"])).parent());
+        let members = || workspace.packages.iter();
+        let Some(package) = members().find(|member| member.manifest_path == manifest) else {
+            let relative = |member| settings::relative(graph::folder(member), folder);
             return Err(Error::NoCrate {
                 folder: folder.to_owned(),
-                members: folders
-                    .map(|member| settings::relative(member, folder))
-                    .collect(),
+                members: members().map(relative).collect(),
             });
         };
-        let root = PathBuf::from(text(&workspace["workspace_root"]));
+        let root = PathBuf::from(&workspace.workspace_root);
         let mut configs = config::around(folder)?;
         // A crate below the plugin's folder would get back what was copied from it.
         configs.retain(|config| config.scope != plugin);
-        let mut packages = list(&workspace["packages"]);
-        let member =
-            packages.find(|it| Path::new(text(&it["manifest_path"])).parent() == Some(plugin));
+        let member = members().find(|member| graph::folder(member) == plugin);
         Ok(Self {
-            name: text(&package["name"]).to_owned(),
+            name: package.name.to_string(),
             path: settings::relative(folder, plugin),
-            version: text(&package["version"]).to_owned(),
+            version: package.version.to_string(),
             folder: folder.to_owned(),
             manifest: files::table(&root.join("Cargo.toml"))?,
             root,
             rustflags: config::rustflags(&configs, plugin)?,
             configs,
-            members,
+            members: members().map(|member| member.name.to_string()).collect(),
             package: package.clone(),
             sysroot,
             plugins_lock: plugin.join("Cargo.lock"),
-            plugin: member.map(|package| text(&package["name"]).to_owned()),
+            plugin: member.map(|member| member.name.to_string()),
             fetched: None,
         })
     }
 
     /// Reads cargo's copy of a package of `cargo metadata`.
     pub(super) fn fetched(
-        package: &Value,
+        package: &Package,
         checksum: Option<String>,
         plugin: &Path,
     ) -> Result<Self, Error> {
-        let folder = Path::new(text(&package["manifest_path"]).trim_end_matches("/Cargo.toml"));
-        let (name, source) = (
-            text(&package["name"]).to_owned(),
-            text(&package["source"]).to_owned(),
-        );
+        let folder = graph::folder(package);
+        let (name, source) = (package.name.to_string(), graph::source(package).to_owned());
         if source.is_empty() {
             // A patch has put a folder in its place.
             return Self::open(folder, plugin);
@@ -134,7 +121,7 @@ impl Original {
             return Ok(Self {
                 name,
                 path: settings::relative(folder, plugin),
-                version: text(&package["version"]).to_owned(),
+                version: package.version.to_string(),
                 folder: folder.to_owned(),
                 root: folder.to_owned(),
                 manifest: Table::new(),
@@ -185,21 +172,21 @@ impl Original {
     /// # Errors
     /// When cargo cannot resolve the workspace, or the halo2 is ambiguous or does not fit.
     pub fn halo2(&self) -> Result<Option<Halo2>, Error> {
-        let mut graph = self.ask(|mut cargo, arguments| {
+        let graph = self.ask(|mut cargo, arguments| {
             metadata(
                 &mut cargo,
                 &[arguments, &["--filter-platform", TARGET]].concat(),
             )
         })?;
         let is_library =
-            |target: &&Value| list(&target["kind"]).any(|kind| text(kind).ends_with("lib"));
-        let library = list(&self.package["targets"]).find(is_library);
-        let library = library.map_or(&*self.name, |target| text(&target["name"]));
-        let edge = json!({"name": library.replace('-', "_"), "pkg": self.package["id"], "dep_kinds": [{}]});
-        if let Some(nodes) = graph["resolve"]["nodes"].as_array_mut() {
-            nodes.push(json!({"id": "plugin", "deps": [edge]}));
-        }
-        fork::find(&graph, "plugin", None)
+            |it: &&Target| it.kind.iter().any(|kind| kind.to_string().ends_with("lib"));
+        let library = self.package.targets.iter().find(is_library);
+        let library = library.map_or(&self.name, |target| &target.name);
+        fork::find(
+            &graph,
+            vec![(&library.replace('-', "_"), &self.package)],
+            None,
+        )
     }
 
     pub(super) fn lock_path(&self) -> PathBuf {
@@ -238,7 +225,7 @@ impl Original {
         if self.is_published() {
             return Ok(Tree::default());
         }
-        let id = text(&self.package["id"]);
+        let id = &self.package.id.repr;
         self.ask(|cargo, arguments| {
             Tree::ask(cargo, target, &[arguments, &["--package", id]].concat())
         })

@@ -12,7 +12,7 @@ use super::tree::Tree;
 use super::{Carried, Ported, Prepared, config};
 use crate::error::Error;
 use crate::files::{self, Saved};
-use crate::fork::EVERY_TARGET;
+use crate::graph::EVERY_TARGET;
 use crate::workspace::{Locked, Package, Workspace};
 
 /// Cargo holds on to every locked version, and fails at a conflict. If the lock file lacks a dependency of a crate in a
