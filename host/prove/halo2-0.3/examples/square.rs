@@ -24,7 +24,11 @@ impl Circuit<Fp> for Square {
     }
 
     fn configure(meta: &mut ConstraintSystem<Fp>) -> Self::Config {
-        let (advice, public, on) = (meta.advice_column(), meta.instance_column(), meta.selector());
+        let (advice, public, on) = (
+            meta.advice_column(),
+            meta.instance_column(),
+            meta.selector(),
+        );
         meta.enable_equality(advice);
         meta.enable_equality(public);
         meta.create_gate("square", |meta| {
@@ -35,14 +39,21 @@ impl Circuit<Fp> for Square {
         (advice, public, on)
     }
 
-    fn synthesize(&self, config: Self::Config, mut layouter: impl Layouter<Fp>) -> Result<(), Error> {
+    fn synthesize(
+        &self,
+        config: Self::Config,
+        mut layouter: impl Layouter<Fp>,
+    ) -> Result<(), Error> {
         let (advice, public, on) = config;
-        layouter.assign_region(|| "square", |mut region| {
-            on.enable(&mut region, 0)?;
-            region.assign_advice(|| "root", advice, 0, || self.0)?;
-            region.assign_advice_from_instance(|| "square", public, 0, advice, 1)?;
-            Ok(())
-        })
+        layouter.assign_region(
+            || "square",
+            |mut region| {
+                on.enable(&mut region, 0)?;
+                region.assign_advice(|| "root", advice, 0, || self.0)?;
+                region.assign_advice_from_instance(|| "square", public, 0, advice, 1)?;
+                Ok(())
+            },
+        )
     }
 }
 
@@ -55,10 +66,23 @@ fn main() -> Result<(), Error> {
     let circuit = Square(Value::known(Fp::from(3)));
     let public: &[&[&[Fp]]] = &[&[&[Fp::from(9)]]];
     let mut transcript = Blake2bWrite::<_, _, Challenge255<_>>::init(Vec::new());
-    create_proof(&params, &key, &[circuit], public, rand::thread_rng(), &mut transcript)?;
+    create_proof(
+        &params,
+        &key,
+        &[circuit],
+        public,
+        rand::thread_rng(),
+        &mut transcript,
+    )?;
     let proof = transcript.finalize();
 
     // This is upstream's verifier.
     let mut transcript = Blake2bRead::<_, _, Challenge255<_>>::init(&proof[..]);
-    verify_proof(&params, key.get_vk(), SingleVerifier::new(&params), public, &mut transcript)
+    verify_proof(
+        &params,
+        key.get_vk(),
+        SingleVerifier::new(&params),
+        public,
+        &mut transcript,
+    )
 }
