@@ -48,6 +48,8 @@ pub enum Need {
     Zig,
     /// Foundry's `forge` and `anvil`, with solc and viem.
     Foundry,
+    /// qemu and a linker for 64-bit Arm, to run the prover's code for that processor.
+    Arm,
     /// Network namespaces, to cut links.
     Namespaces,
     /// The right to mount a file system.
@@ -63,7 +65,7 @@ impl Need {
     pub const GOPATH: &str = "/usr/share/gocode";
 
     /// All of them. Each comes after those that its installation uses.
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 18] = [
         Self::Postgres,
         Self::Redis,
         Self::Minio,
@@ -78,6 +80,7 @@ impl Need {
         Self::Go,
         Self::Zig,
         Self::Foundry,
+        Self::Arm,
         Self::Namespaces,
         Self::Mount,
         Self::Container,
@@ -101,13 +104,14 @@ impl Need {
             Self::Go => "Go with validator.v2",
             Self::Zig => "Zig's C compiler",
             Self::Foundry => "Foundry with viem",
+            Self::Arm => "qemu with a linker for Arm",
             Self::Namespaces => "network namespaces",
             Self::Mount => "the right to mount",
             Self::Container => "a Debian container",
         }
     }
 
-    /// Debian's package that it needs, if any.
+    /// Debian's packages that it needs, if any, separated by spaces.
     #[must_use]
     pub fn package(self) -> Option<&'static str> {
         match self {
@@ -122,6 +126,7 @@ impl Need {
             Self::Go => Some("golang-gopkg-validator.v2-dev"),
             Self::OpenSsl => Some("openssl"),
             Self::Browser => Some("chromium"),
+            Self::Arm => Some("qemu-user gcc-aarch64-linux-gnu libc6-dev-arm64-cross"),
             Self::Namespaces => Some("iproute2"),
             Self::Mount => None,
             Self::Container => Some("systemd-container"),
@@ -179,6 +184,7 @@ impl Need {
             Self::Go => Some(self.folder().join("bin/go")),
             Self::Zig => Some(self.folder().join("bin/python")),
             Self::Foundry => Some(crate::foundry::program("forge")),
+            Self::Arm => on_path("qemu-aarch64"),
             Self::Namespaces => on_path("ip"),
             Self::Mount => on_path("mount"),
             Self::Container => on_path("systemd-nspawn"),
@@ -217,6 +223,7 @@ impl Need {
                 .join("src/gopkg.in/validator.v2")
                 .is_dir(),
             Self::Zig => succeeds(program, &["-m", "ziglang", "version"]),
+            Self::Arm => on_path("aarch64-linux-gnu-gcc").is_some(),
             Self::Namespaces => may_unshare("--net"),
             Self::Mount => may_unshare("--mount"),
             Self::Container => on_path("dpkg-deb").is_some() && may_unshare("--mount"),

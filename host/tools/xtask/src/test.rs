@@ -19,7 +19,8 @@ use runner::Runner;
 const THREADS: &str = "RUST_TEST_THREADS";
 
 /// What only the long tests need.
-const FOR_LONG: [Need; 4] = [
+const FOR_LONG: [Need; 5] = [
+    Need::Arm,
     Need::Container,
     Need::Generator,
     Need::Go,

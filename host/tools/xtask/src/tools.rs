@@ -129,7 +129,7 @@ fn may_use_apt() -> bool {
     user.is_ok_and(|id| id.stdout == b"0\n") && Path::new("/usr/bin/apt-get").is_file()
 }
 
-fn apt(package: &str) -> anyhow::Result<()> {
+fn apt(packages: &str) -> anyhow::Result<()> {
     static UPDATE: Once = Once::new();
     let apt = |arguments: &[&str]| {
         let mut command = Command::new("apt-get");
@@ -143,7 +143,10 @@ fn apt(package: &str) -> anyhow::Result<()> {
             eprintln!("{error:#}");
         }
     });
-    apt(&["install", "--yes", "--no-install-recommends", package])
+    let install = ["install", "--yes", "--no-install-recommends"];
+    apt(&Vec::from_iter(
+        install.into_iter().chain(packages.split(' ')),
+    ))
 }
 
 /// Makes a Python environment with these packages, unless the folder has them.
