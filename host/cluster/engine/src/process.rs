@@ -69,6 +69,9 @@ const DEGREE_MAX: [(&str, &str); 1] = [("MAX_DEGREE", "129")];
 /// during later allocations, so an idle child would keep the gigabytes that a large circuit has passed through.
 const LARGE_BLOCKS: [(&str, &str); 1] = [("MIMALLOC_ARENA_MAX_OBJECT_SIZE", "64MiB")];
 
+/// The one variable that a child inherits. It names the vector instructions that a prover uses.
+const ARITHMETIC: &str = "AUREOLE_ARITHMETIC";
+
 /// The operation of a child that has not set itself up yet, in errors.
 pub(crate) const START: &str = "its start";
 
@@ -123,6 +126,7 @@ impl Process {
             .env_clear()
             .envs(DEGREE_MAX)
             .envs(LARGE_BLOCKS)
+            .envs(std::env::var_os(ARITHMETIC).map(|name| (ARITHMETIC, name)))
             // Ctrl-C at a terminal goes to the whole process group, but only the node decides when
             // to drain.
             .process_group(0)
