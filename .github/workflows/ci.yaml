@@ -30,8 +30,6 @@ jobs:
         run: cargo install --locked --version 0.5.2 mdbook
       - name: Install MinIO
         run: '"$CONDA/bin/conda" create --yes --override-channels --channel conda-forge --prefix target/tools/minio minio-server'
-      - name: Install the tools for Arm
-        run: sudo apt-get update && sudo apt-get install --yes qemu-user gcc-aarch64-linux-gnu
       # As root, because a skipped test fails the run, and some tests cut links and mount disks.
       - name: Lint and test
         run: sudo --preserve-env env PATH="$PATH" HOME="$HOME" .ci/run --all
