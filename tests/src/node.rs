@@ -48,8 +48,8 @@ pub struct Options {
     pub first_key: bool,
     /// Whether its callers may ask as often as they like. Only with the testkit's key.
     pub unlimited: bool,
-    /// How many files and connections it may have open; as many as the test itself unless given.
-    pub descriptors: Option<u32>,
+    /// A command that sets something up and then becomes the node, such as `env NAME=VALUE`. It may be empty.
+    pub through: Vec<String>,
     /// Whether it has a folder of public parameters of its own, below its data, in place of the one that all
     /// share.
     pub own_params: bool,
@@ -85,7 +85,7 @@ impl Default for Options {
             log: "warn",
             first_key: false,
             unlimited: false,
-            descriptors: None,
+            through: Vec::new(),
             own_params: false,
             first_party: false,
             unsafe_setup: false,
@@ -407,7 +407,7 @@ fn spawn(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<Child
     let no_plugins = if options.first_party { "false" } else { "true" };
     // Stories make tasks wait behind one that runs, on any number of cores.
     let one_slot = !options.config.contains("slots =");
-    program(options.descriptors)?
+    program(&options.through)?
         .env("AUREOLE_NO_PLUGINS", no_plugins)
         .args([
             "dev",
@@ -434,16 +434,13 @@ fn spawn(folder: &Path, listen: &str, options: &Options) -> anyhow::Result<Child
         .context("could not start the node")
 }
 
-/// The node's program, which a shell gives its limit of open files and becomes.
-fn program(descriptors: Option<u32>) -> anyhow::Result<Command> {
-    let Some(descriptors) = descriptors else {
+fn program(through: &[String]) -> anyhow::Result<Command> {
+    let Some((first, arguments)) = through.split_first() else {
         return Ok(Command::new(binary()?));
     };
-    let mut shell = Command::new("sh");
-    let limited = "ulimit -n \"$0\" && exec \"$@\"";
-    shell.args(["-c", limited, &descriptors.to_string()]);
-    shell.arg(binary()?);
-    Ok(shell)
+    let mut command = Command::new(first);
+    command.args(arguments).arg(binary()?);
+    Ok(command)
 }
 
 /// Reads the line that says where the node answers.

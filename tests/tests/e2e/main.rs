@@ -53,6 +53,7 @@ mod services;
 mod shutdown;
 mod stored_key;
 mod strangers;
+mod surroundings;
 mod tenants;
 mod together;
 mod tokens;

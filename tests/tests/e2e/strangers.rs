@@ -20,7 +20,7 @@ const WHILE_THEY_HOLD: Duration = Duration::from_secs(8);
 #[tokio::test]
 async fn strangers_who_take_every_connection_leave_the_node_its_files() -> anyhow::Result<()> {
     let options = Options {
-        descriptors: Some(DESCRIPTORS),
+        through: vec!["prlimit".into(), format!("--nofile={DESCRIPTORS}")],
         ..Options::default()
     };
     let node = Node::start_with(options)?.having(&["preimage"]).await?;

@@ -1,0 +1,73 @@
+//! A node and the machine around it: the environment variables that its children get, and a DNS server that hangs.
+
+use std::fs;
+use std::net::{Ipv4Addr, UdpSocket};
+use std::time::Duration;
+
+use aureole_servers::Need;
+use aureole_tests::{Node, Options, eventually, preimage_input};
+
+/// Becomes its arguments, with the files of a folder in place of those that say how names are looked up.
+const WITH_FILES: &str = r#"for file in resolv.conf nsswitch.conf; do
+    mount --bind "$0/$file" "/etc/$file" || exit
+done
+exec "$@""#;
+
+/// A node that has made a proof.
+async fn proving(config: &str, through: &[&str]) -> anyhow::Result<Node> {
+    let node = Node::start_with(Options {
+        config: config.to_owned(),
+        through: through.iter().map(ToString::to_string).collect(),
+        ..Options::default()
+    })?;
+    let node = node.having(&["preimage"]).await?;
+    let client = node.client()?;
+    let task = client.submit_to("preimage", &preimage_input(1)).await?;
+    node.done(&task.id).await?;
+    Ok(node)
+}
+
+#[tokio::test]
+async fn a_prover_inherits_the_arithmetic_and_no_credential() -> anyhow::Result<()> {
+    let through = ["env", "AUREOLE_ARITHMETIC=scalar", "PGPASSWORD=secret"];
+    let node = proving("", &through).await?;
+    let mut provers = node.children()?;
+    provers.retain(|child| child.command.contains("child prover"));
+    assert!(!provers.is_empty());
+    for prover in provers {
+        let variables = fs::read_to_string(format!("/proc/{}/environ", prover.id))?;
+        assert!(variables.contains("AUREOLE_ARITHMETIC=scalar\0"));
+        assert!(!variables.contains("secret"));
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_node_whose_dns_server_never_answers_proves_names_what_is_down_and_stops()
+-> anyhow::Result<()> {
+    Need::Mount.require()?;
+    // A resolver asks port 53 only, so the server takes an address of loopback that nothing else has.
+    let [_, high, middle, low] = std::process::id().to_be_bytes();
+    let address = Ipv4Addr::new(127, 128 | high, middle, low);
+    let server = UdpSocket::bind((address, 53))?;
+    let folder = tempfile::tempdir()?;
+    // Each lookup hangs for 150 s.
+    let resolver = format!("nameserver {address}\noptions timeout:30 attempts:5\n");
+    fs::write(folder.path().join("resolv.conf"), resolver)?;
+    fs::write(folder.path().join("nsswitch.conf"), "hosts: dns\n")?;
+
+    let config = "[archive]\nurl = \"postgres://aureole@archive.test/aureole\"\n\
+                  [cache]\nurl = \"redis://cache.test\"";
+    let files = folder.path().to_string_lossy();
+    let through = ["unshare", "--mount", "sh", "-c", WITH_FILES, &files];
+    let mut node = proving(config, &through).await?;
+    eventually("failed checks of both services", || async {
+        let health = node.client()?.ready().await?;
+        let fails = |name| health.checks.iter().any(|it| it.name == name && !it.ok);
+        Ok((health.ready && fails("archive") && fails("cache")).then_some(()))
+    })
+    .await?;
+    server.set_nonblocking(true)?;
+    assert!(server.recv(&mut [0; 512]).is_ok(), "no name was looked up");
+    node.stop(Duration::from_secs(60))
+}
