@@ -22,6 +22,22 @@ const UNLINTED: &str = ".ci/unlinted.txt";
 /// The clients, whose own configuration files say what is checked.
 const CLIENTS: &str = "host/client";
 
+const DENY: [&str; 3] = ["--", "--deny", "warnings"];
+
+/// The crates that users compile or run but the workspace leaves out, each with its arguments for clippy. The crates in
+/// `host/prove/patch` have the sources of the libraries, so they need no run of their own.
+const OUTSIDE: [(&str, &[&str]); 2] = [
+    ("host/prove/halo2-0.3/Cargo.toml", &["--all-targets"]),
+    // The setting replaces the build script of blst, which needs a C compiler for WebAssembly.
+    (
+        "plugins/zkir/Cargo.toml",
+        &[
+            "--target=wasm32-unknown-unknown",
+            "--config=target.wasm32-unknown-unknown.blst.rustc-link-lib=[]",
+        ],
+    ),
+];
+
 /// Which lints to run.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -56,11 +72,21 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         crate::test::PROGRAMS,
         crate::prover::MODULES,
     ]);
-    shell::run_beside(clippy.args(["--", "--deny", "warnings"]), lint_scripts)
+    shell::run_beside(clippy.args(DENY), lint_scripts)?;
+    for (manifest, arguments) in OUTSIDE {
+        let mut clippy = shell::cargo(workspace);
+        clippy.args(["clippy", "--locked", "--target-dir=target"]);
+        clippy.args(["--manifest-path", manifest]);
+        shell::run(clippy.args(arguments).args(DENY))?;
+    }
+    Ok(())
 }
 
 pub(crate) fn format(workspace: &Path) -> anyhow::Result<()> {
     shell::step("checking Rust's format");
+    for (manifest, _) in OUTSIDE {
+        shell::run(shell::cargo(workspace).args(["fmt", "--check", "--manifest-path", manifest]))?;
+    }
     shell::run(shell::cargo(workspace).args(["fmt", "--all", "--check"]))
 }
 
