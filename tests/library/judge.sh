@@ -129,10 +129,29 @@ step_bench() {
     whole_workspaces
     install_solc
     for side in patched stock; do build $side --release; done
-    echo '| call | seconds, patched / stock | ratio | of processor time | peak so far, MiB |'
-    # Three rounds of the others would add twenty minutes.
-    by_turns "${programs[0]}" 3
-    for program in "${programs[@]:1}"; do by_turns "$program" 1; done
+    printf '%s\n' '| call | seconds | ratio | ratio of processor time | peak memory so far, MiB |' '|---|---:|---:|---:|---:|'
+    {
+        # Three rounds of the others would add twenty minutes.
+        by_turns "${programs[0]}" 3
+        for program in "${programs[@]:1}"; do by_turns "$program" 1; done
+    } | with_highest
+}
+
+# Passes on the rows of `table`, and adds a line of JSON with the highest ratio of each kind of call.
+with_highest() {
+    awk -F' [|] ' '
+        {
+            print; ratio = substr($3, 3) + 0
+            kind = /key and first/ ? "first" : /: key / ? "key" : / orchard/ ? "orchard" : / snark/ ? "bn254" : "pasta"
+            if (ratio > most[kind]) most[kind] = ratio
+        }
+        /halo2-ecc, key/ { most["ecdsa"] = ratio }
+        /: halo2-base [|]/ { split($5, peak, "/"); most["peak"] = peak[1] / peak[2] }
+        END {
+            printf "{\"bench\":\"library\""
+            for (kind in most) printf ",\"%s\":%.3f", kind, most[kind]
+            print "}"
+        }'
 }
 
 step_wallet() {

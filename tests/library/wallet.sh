@@ -23,15 +23,18 @@ turn() {
     sed -n "s/^measured/$1 $2 $3 ${4:-prove}/p" log >>times
 }
 
-# `fastest` is no arithmetic's name, so it leaves the choice to the prover.
-arithmetics=(fastest scalar)
-! grep -qw avx512f /proc/cpuinfo || arithmetics=(fastest avx2 scalar)
+# The vector instructions of this processor, the widest first, and then none.
+arithmetics=()
+for flag in avx512f:avx512 avx2:avx2 asimd:neon; do
+    ! grep -qw "${flag%:*}" /proc/cpuinfo || arithmetics+=("${flag#*:}")
+done
+arithmetics+=(scalar)
 
 time_wallets() {
     cd "$work/wallets" && rm -f times || return
     for threads in 1 2; do
         turn stock $threads - once
-        turn patched $threads fastest once
+        turn patched $threads "${arithmetics[0]}" once
         cmp stock.proofs patched.proofs
         for _ in $(seq "$rounds"); do
             turn sensei $threads -
@@ -39,21 +42,23 @@ time_wallets() {
         done
         for _ in 1 2; do
             turn sensei $threads - verify
-            turn patched $threads fastest verify
+            turn patched $threads "${arithmetics[0]}" verify
         done
     done
 }
 
 # Each figure is the least of its runs: processor time on one thread, and clock time on two.
+# The last line has the highest ratio of the rows with each key.
 wallet_table() {
     awk -F'\t' -v arithmetics="${arithmetics[*]}" '
         function least(call, value) { if (!(($1, call) in best) || value < best[$1, call]) best[$1, call] = value }
-        function row(name, arithmetic, peer, mode, call,    threads, ours, theirs) {
-            printf "| %s | %s |", name, arithmetic
+        function row(key, name, arithmetic, peer, mode, call,    threads, ours, theirs) {
+            printf "| %s | `%s` |", name, arithmetic
             for (threads = 1; threads <= 2; threads++) {
                 ours = best["patched " threads " " arithmetic " " mode, call]
                 theirs = best[peer " " threads " - " mode, call]
                 printf " %.3g / %.3g | **%.2f** |", ours, theirs, ours / theirs
+                if (ours / theirs > most[key]) most[key] = ours / theirs
             }
             print ""
         }
@@ -65,16 +70,20 @@ wallet_table() {
             if ($2 == "8 actions") least("peak", $5)
         }
         END {
-            print "| patched / peer | our arithmetic | one thread | ratio | two threads | ratio |"
+            print "| work | our arithmetic | one thread | ratio | two threads | ratio |\n|---|---|---:|---:|---:|---:|"
             for (index_ = 1; index_ <= split(arithmetics, names, " "); index_++) {
-                row("key and first proof of 2 actions, s", names[index_], "sensei", "prove", "cold")
-                row("a later proof of 2 actions, s", names[index_], "sensei", "prove", "2 actions")
-                row("a later proof of 8 actions, s", names[index_], "sensei", "prove", "8 actions")
+                name = names[index_]
+                row("cold_" name, "key and first proof of 2 actions, s", name, "sensei", "prove", "cold")
+                row("warm_" name, "a later proof of 2 actions, s", name, "sensei", "prove", "2 actions")
+                row("warm_" name, "a later proof of 8 actions, s", name, "sensei", "prove", "8 actions")
             }
-            row("verification of one proof, s", "fastest", "sensei", "verify", "verification")
-            row("validation of a batch of 16 bundles, s", "fastest", "sensei", "verify", "batch")
-            row("peak memory, MiB", "fastest", "sensei", "prove", "peak")
-            row("key and first proof, beside unpatched `orchard`, s", "fastest", "stock", "once", "cold")
+            row("verification", "verification of one proof, s", names[1], "sensei", "verify", "verification")
+            row("batch", "validation of a batch of 16 bundles, s", names[1], "sensei", "verify", "batch")
+            row("peak", "peak memory, MiB", names[1], "sensei", "prove", "peak")
+            row("stock", "key and first proof, beside unpatched `orchard`, s", names[1], "stock", "once", "cold")
+            printf "{\"bench\":\"wallet\""
+            for (key in most) printf ",\"%s\":%.3f", key, most[key]
+            print "}"
         }' "$work/wallets/times"
 }
 
@@ -95,11 +104,13 @@ time_modules() {
     cd "$work/modules" && rm -f ./*.log || return
     for _ in $(seq "${ROUNDS:-1}"); do
         for side in patched stock; do
-            node "$root/tests/library/wasi.mjs" $side.wasm $side warm >$side.proofs 2>>$side.log || { tail $side.log >&2; exit 1; }
+            # With fast calls of WASI, Node 20 can crash while it collects garbage.
+            node --no-turbo-fast-api-calls "$root/tests/library/wasi.mjs" $side.wasm $side warm >$side.proofs 2>>$side.log || { tail $side.log >&2; exit 1; }
         done
         grep -q ^same stock.proofs
         cmp stock.proofs patched.proofs
     done
-    echo '| call | seconds, patched / stock | ratio |'
-    table wasm32 patched.log stock.log | sed -E 's/([^|]*[|]){2}$//'
+    printf '%s\n' '| call | seconds, with the patch / without | ratio |' '|---|---:|---:|'
+    table 'orchard 0.16' patched.log stock.log | sed -E 's/([^|]*[|]){2}$//' |
+        awk -F'[*]' '{ print } /: 2 actions [|]/ { warm = $3 } END { print "{\"bench\":\"wasm\",\"warm\":" warm "}" }'
 }

@@ -38,7 +38,7 @@ function measure(name, engine, threads, proofs) {
     copyFileSync(bundled(name), `${name}.wasm`);
     Object.assign(job, { digest: digestOf(bundled(name)), input: example(name) });
   }
-  execFileSync("taskset", ["--cpu-list", `0-${threads - 1}`, process.execPath, process.argv[1], JSON.stringify(job)], { stdio: "inherit" });
+  execFileSync("taskset", ["--cpu-list", `0-${threads - 1}`, process.execPath, process.argv[1], JSON.stringify(job)], { stdio: ["ignore", 2, 2] });
   const { seconds, ...figures } = JSON.parse(readFileSync("result.json"));
   Object.assign(figures, { first_s: seconds[0] }, proofs > 1 && { warm_s: Math.min(...seconds.slice(1)) });
   const row = `${name}, ${engine}, ${threads}`;
@@ -46,16 +46,38 @@ function measure(name, engine, threads, proofs) {
   for (const [figure, value] of Object.entries(figures)) least[row][figure] = Math.min(least[row][figure] ?? Infinity, +value.toFixed(3));
 }
 
-const members = existsSync("setup") ? ["member", "member-evm"] : ["member"];
-for (const engine of ["node", "chromium"]) {
+const TITLES = {
+  member: "`member` at depth 20",
+  "member-evm": "`member-evm` at depth 20",
+  semaphore: "Semaphore 4.14.2 at depth 20",
+  midnight: "Midnight's output, by our package",
+  "zkir-v2": "the same by `zkir-v2` 2.1.0",
+};
+const [ENGINES, PEERS] = [["chromium", "node"], ["semaphore", "zkir-v2"]];
+const needs = { "member-evm": "setup", midnight: "midnight", "zkir-v2": "midnight" };
+const names = Object.keys(TITLES).filter((name) => existsSync(needs[name] ?? "."));
+const cases = names.flatMap((name) => (PEERS.includes(name) ? [1] : [1, 2]).map((threads) => [name, threads]));
+for (const engine of ENGINES) {
   for (let round = 0; round < 3; round++) {
-    for (const name of [...members, "semaphore"]) measure(name, engine, 1, 4);
-    for (const name of members) measure(name, engine, 2, 4);
-  }
-  if (existsSync("midnight")) {
-    for (const name of ["midnight", "zkir-v2"]) measure(name, engine, 1, 1);
-    measure("midnight", engine, 2, 1);
+    for (const [name, threads] of cases) measure(name, engine, threads, needs[name] === "midnight" ? 1 : 4);
   }
 }
-console.table(least);
-console.log(JSON.stringify({ bench: "browser", ...least }));
+
+const inBoth = (name, threads, figure) => ENGINES.map((engine) => least[`${name}, ${engine}, ${threads}`]?.[figure]);
+console.log("| prover | threads | first proof | warm proof | download, MB | peak memory in Node, MiB |\n|---|---:|---|---|---:|---:|");
+for (const [name, threads] of cases) {
+  const shown = (figure) => inBoth(name, threads, figure).flatMap((value) => value?.toPrecision(3) ?? []).join("; ") || "–";
+  console.log(`| ${[TITLES[name], threads, ...["first_s", "warm_s", "download_mb", "peak_mib"].map(shown)].join(" | ")} |`);
+}
+/** The higher of both engines' ratios on one thread. JSON has null for a row that was not measured. */
+const ratio = (ours, peer, figure) => Math.max(...inBoth(ours, 1, figure).map((value, at) => value / inBoth(peer, 1, figure)[at]));
+console.log(
+  JSON.stringify({
+    bench: "browser",
+    first: ratio("member", "semaphore", "first_s"),
+    warm: ratio("member", "semaphore", "warm_s"),
+    evm: ratio("member-evm", "semaphore", "warm_s"),
+    download_mb: inBoth("member", 1, "download_mb")[0],
+    midnight: ratio("midnight", "zkir-v2", "first_s"),
+  }),
+);

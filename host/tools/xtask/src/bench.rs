@@ -1,17 +1,18 @@
 //! `cargo xtask bench [NAME]`: benchmarks, mostly as ratios of two things measured in the same run.
 //!
-//! The benches are the programs in `tests/bench`, built in release mode. Each prints its
+//! The benches are the programs in `tests/bench` and `tests/library`, built in release mode. Each prints its
 //! results for people, then one JSON object as its last line. Without a name, all benches run one
-//! after the other, and their figures are written to a page.
-//! `prove` is a workspace of its own, because it builds the peers. Its page also has the prover's targets.
+//! after the other, and their figures are written to the manual.
+//! `prove` is a workspace of its own, because it builds the peers.
 
 mod browser;
 mod page;
 mod provers;
 mod stamp;
+mod tables;
 
 use std::io::{BufRead as _, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -19,7 +20,7 @@ use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use serde_json::Value;
 
-use self::{page::promises::PROMISES, stamp::Stamp};
+use self::{page::promises::PROMISES, stamp::Stamp, tables::Table};
 use crate::{shell, test};
 
 /// Which benches to run.
@@ -28,9 +29,12 @@ pub(crate) struct Options {
     /// The bench to run [default: all, written to the pages in `docs/`]
     #[command(subcommand)]
     verb: Option<Verb>,
-    /// Run fewer rounds of all benches, for at most five minutes after building, and write no page
+    /// Run fewer rounds of the platform's benches, for at most five minutes after building, and write no page
     #[arg(long, conflicts_with = "verb")]
     quick: bool,
+    /// The default ceremony's file for 2^11 rows, without which `browser` leaves out `member-evm`
+    #[arg(long, value_name = "FILE", global = true)]
+    setup: Option<PathBuf>,
 }
 
 #[derive(Clone, Debug, Subcommand)]
@@ -42,12 +46,8 @@ enum Verb {
         /// Measure only these circuits, and write no page
         cases: Vec<String>,
     },
-    /// Time, memory and download of a proof in Chromium and Node, compared with Semaphore and Midnight's package
-    Browser(browser::Options),
-    /// Time and memory of published crates with the patch, compared with the same crates without it
-    Library,
-    /// Time and memory of `orchard` with the patch, compared with its fastest peer; also on Arm
-    Wallet,
+    #[command(flatten)]
+    Table(Table),
     #[command(flatten)]
     One(Bench),
 }
@@ -96,15 +96,6 @@ enum Bench {
         /// Proofs on each side
         #[arg(long, default_value_t = 3)]
         proofs: u32,
-    },
-    /// Time and memory of Midnight's built-in circuits through a node, compared with Midnight's prover
-    Midnight {
-        /// Warm requests for each circuit on each side
-        #[arg(long, default_value_t = 3)]
-        rounds: u32,
-        /// Measure only these circuits. `contract` has 2^18 rows, and runs only if it is named
-        #[arg(value_parser = ["zswap-output", "zswap-sign", "dust-spend", "zswap-spend", "contract"])]
-        circuits: Vec<String>,
     },
     /// Number of cores that can prove for a coordinator, measured with workers that return recorded
     /// proofs
@@ -181,16 +172,22 @@ struct Program {
 
 /// Builds in release and measures.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+    let setup = options.setup.as_ref().map(|file| {
+        std::fs::canonicalize(file).with_context(|| format!("could not find {}", file.display()))
+    });
+    let setup = setup.transpose()?;
+    let setup = setup.as_deref();
     let benches = match &options.verb {
         Some(Verb::Page) => return page::write(workspace),
-        Some(Verb::Browser(files)) => return browser::run(workspace, files),
         Some(Verb::Prove { cases }) => return prove(workspace, cases),
-        Some(Verb::Library) => return judge(workspace, "bench"),
-        Some(Verb::Wallet) => return judge(workspace, "wallet"),
+        Some(Verb::Table(table)) => return table.run(workspace, setup),
         Some(Verb::One(bench)) => vec![bench.clone()],
         None => all(options.quick),
     };
+    build_peers(workspace)?;
     build(workspace)?;
+    let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
+    shell::run(plugins.arg("benches").current_dir(workspace))?;
     let (stamp, begun) = (Stamp::now(workspace), Instant::now());
     let mut lines = Vec::new();
     for bench in &benches {
@@ -205,6 +202,9 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     } else if options.verb.is_none() {
         prove(workspace, &[])?;
         page::write(workspace)?;
+        for table in Table::all() {
+            table.run(workspace, setup)?;
+        }
     }
     let took = begun.elapsed();
     println!("measured in {:.0} s", took.as_secs_f64());
@@ -216,9 +216,8 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The benches of the pages. `neighbour` is not among them: it times 33 attacks, which
-/// takes minutes, and its figures are in `docs/bench-methods.md`. Nor is `fleet`, whose figures are
-/// in `docs/operating/size.md`, or `midnight`, whose figures are in `docs/midnight.md`.
+/// The benches of the platform's page and of the prover's summary. `neighbour` and `fleet` are tests of load, whose
+/// figures are in `docs/bench-methods.md` and `docs/operating/size.md`.
 fn all(quick: bool) -> Vec<Bench> {
     let of = |full, few| if quick { few } else { full };
     let mut benches = vec![
@@ -255,17 +254,14 @@ fn build_peers(workspace: &Path) -> anyhow::Result<()> {
     shell::run(cargo.args(["--target-dir", PEERS_TARGET]))
 }
 
-/// Runs a step of the script that builds the crates of others.
-fn judge(workspace: &Path, step: &str) -> anyhow::Result<()> {
-    let mut judge = Command::new(workspace.join("tests/library/judge.sh"));
-    shell::run(judge.arg(workspace.join("target/library")).arg(step))
-}
-
 /// Compares our prover with its peers.
 fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
     build_peers(workspace)?;
     let stamp = Stamp::now(workspace);
-    let line = stamp.on(last_line(workspace, &workspace.join(PEERS), cases)?)?;
+    let line = stamp.on(last_line(
+        workspace,
+        Command::new(workspace.join(PEERS)).args(cases),
+    )?)?;
     if cases.is_empty() {
         provers::write(workspace, &line)?;
         page::keep(workspace, &provers::with_summary(line))?;
@@ -274,7 +270,6 @@ fn prove(workspace: &Path, cases: &[String]) -> anyhow::Result<()> {
 }
 
 fn build(workspace: &Path) -> anyhow::Result<()> {
-    build_peers(workspace)?;
     shell::step("building the node and the benches in release");
     // One set of packages for all: another set could have other features, and be built anew.
     let mut cargo = shell::cargo(workspace);
@@ -282,9 +277,7 @@ fn build(workspace: &Path) -> anyhow::Result<()> {
     for package in ["build", "cli", "tests", "conformance"] {
         cargo.args(["-p", &format!("aureole-{package}")]);
     }
-    shell::run(&mut cargo)?;
-    let mut plugins = Command::new(workspace.join("target/release/aureole-build"));
-    shell::run(plugins.arg("benches").current_dir(workspace))
+    shell::run(&mut cargo)
 }
 
 /// Runs one bench, and returns its figures.
@@ -296,34 +289,34 @@ fn measure(workspace: &Path, bench: &Bench, quick: bool) -> anyhow::Result<Value
     if quick && bench.knows_quick() {
         arguments.push(QUICK.to_owned());
     }
-    last_line(
-        workspace,
-        &workspace.join("target/release").join(binary),
-        &arguments,
-    )
+    let program = workspace.join("target/release").join(binary);
+    last_line(workspace, Command::new(program).args(arguments))
 }
 
-/// Runs a program with its output shown; returns its last line.
-fn last_line(workspace: &Path, program: &Path, arguments: &[String]) -> anyhow::Result<Value> {
-    let binary = program.file_name().unwrap_or_default().display();
-    shell::step(&format!("measuring: {binary} {}", arguments.join(" ")));
-    let mut child = Command::new(program)
-        .args(arguments)
-        .env("AUREOLE_PEERS", workspace.join(PEERS))
-        .current_dir(workspace)
-        .stdout(Stdio::piped())
-        .spawn()
-        .with_context(|| format!("could not start `{binary}`"))?;
+/// Runs a program in the workspace, and returns its last line.
+fn last_line(workspace: &Path, program: &mut Command) -> anyhow::Result<Value> {
+    program.env("AUREOLE_PEERS", workspace.join(PEERS));
+    Ok(printed(program.current_dir(workspace))?.1)
+}
+
+/// Runs a program with its output shown. Returns what it prints for people, and its last line.
+fn printed(program: &mut Command) -> anyhow::Result<(String, Value)> {
+    let shown = shell::shown(program);
+    shell::step(&format!("measuring: {shown}"));
+    let child = program.stdout(Stdio::piped()).spawn();
+    let mut child = child.with_context(|| format!("could not start `{shown}`"))?;
     let output = child.stdout.take().context("its output cannot be read")?;
-    let mut last = String::new();
+    let mut lines = Vec::new();
     for line in BufReader::new(output).lines() {
-        last = line?;
-        println!("{last}");
+        let line = line?;
+        println!("{line}");
+        lines.push(line);
     }
     let status = child.wait()?;
-    ensure!(status.success(), "`{binary}` ended with {status}");
-    serde_json::from_str(&last)
-        .with_context(|| format!("the last line of `{binary}`'s output is not JSON"))
+    ensure!(status.success(), "`{shown}` ended with {status}");
+    let last = serde_json::from_str(&lines.pop().unwrap_or_default())
+        .with_context(|| format!("the last line of `{shown}` is not JSON"))?;
+    Ok((lines.join("\n") + "\n", last))
 }
 
 // === impl Bench ===
@@ -353,11 +346,6 @@ impl Bench {
             Self::Keys { k } => of_bench("keys", k),
             Self::ColdStart { rounds } => of_bench("cold-start", rounds),
             Self::Memory { proofs } => of_bench("memory", proofs),
-            Self::Midnight { rounds, circuits } => {
-                let mut program = of_bench("midnight", rounds);
-                program.arguments.extend_from_slice(circuits);
-                program
-            }
             Self::Replay { proofs } => Program {
                 binary: "control_plane",
                 arguments: vec!["replay".to_owned(), proofs.to_string()],

@@ -11,6 +11,7 @@ use std::{fs, path::PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use large_base::Work;
 use serde::{Serialize, de::DeserializeOwned};
+use serde_json::json;
 
 use crate::meter::Figures;
 
@@ -29,6 +30,16 @@ const ROWS: [(&str, u32, Kind); 10] = [
     ("aggregation", 20, Kind::Aggregation),
     ("pasta-12", 12, Kind::Pasta),
     ("pasta-20", 20, Kind::Pasta),
+];
+
+/// The rows of the manual's table, which run if none is named, with their titles there.
+const PUBLISHED: [(&str, &str); 6] = [
+    ("ecdsa", "halo2-ecc: eight ECDSA signatures"),
+    ("pairing", "halo2-ecc: a BN254 pairing"),
+    ("msm", "halo2-ecc: a multiexponentiation of 100 points"),
+    ("base-19", "halo2-base: multiplications and range checks"),
+    ("base-22", "halo2-base: ten times as many"),
+    ("pasta-20", "Pasta: multiplications"),
 ];
 
 /// Rows of one circuit whose cells differ by a factor of ten.
@@ -84,7 +95,7 @@ struct Measured {
 
 fn main() -> anyhow::Result<()> {
     let usage = format!(
-        "use: aureole-large AUREOLE [--verify-only] [--twice] [--reuse-stock] ROW...\nrows: {}",
+        "use: aureole-large AUREOLE [--verify-only] [--twice] [--reuse-stock] [ROW...]\nrows: {}",
         ROWS.map(|row| row.0).join(" ")
     );
     let mut words = std::env::args().skip(1);
@@ -99,10 +110,14 @@ fn main() -> anyhow::Result<()> {
             None => bail!("there is no row {word}\n{usage}"),
         }
     }
-    ensure!(!rows.is_empty(), usage);
+    if rows.is_empty() {
+        let named = |(name, _): &(&str, &str)| ROWS.into_iter().find(|row| row.0 == *name);
+        rows.extend(PUBLISHED.iter().filter_map(named));
+    }
 
     println!(
-        "| node / stock | k | cells | keys, s | proof, s | peak memory, MiB | witness, s |\n|---|---|---|---|---|---|---|"
+        "| circuit | k | cells, millions | keys, s | proof with its witness, s | peak memory, MiB | witness, s |\n\
+         |---|---:|---:|---:|---:|---:|---:|"
     );
     let runs = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("target/runs");
     let mut done = Vec::new();
@@ -124,19 +139,21 @@ fn main() -> anyhow::Result<()> {
         };
         match measured {
             Ok(measured) => {
-                println!("| {name} | {k} | {} |", measured.columns().join(" | "));
+                let title = PUBLISHED.iter().find(|row| row.0 == name);
+                let title = title.map_or(name, |row| row.1);
+                println!("| {title} | {k} | {} |", measured.columns().join(" | "));
                 done.push((name, measured));
             }
             Err(error) => eprintln!("{name} failed: {error:#}\nsee {}", run.folder.display()),
         }
     }
     for pair in TENFOLD {
-        if let [Some((from, small)), Some((to, large))] =
+        if let [Some((_, small)), Some((_, large))] =
             pair.map(|name| done.iter().find(|row| row.0 == name))
         {
             let n_log_n = |row: &Measured| row.cells as f64 * (row.cells as f64).ln();
             println!(
-                "\nFrom {from} to {to}, n log n grows {:.1} times, the node's time {:.1} times and its memory {:.1} times.",
+                "\nWith ten times the cells of halo2-base, n log n grows {:.1} times, the node's time {:.1} times and its memory {:.1} times.",
                 n_log_n(large) / n_log_n(small),
                 large.node.proof / small.node.proof,
                 large.node.memory / small.node.memory
@@ -148,6 +165,10 @@ fn main() -> anyhow::Result<()> {
         "{} rows failed",
         rows.len() - done.len()
     );
+    let witness = |row: &Measured| Some(row.node.witness / row.stock.as_ref()?.witness);
+    let witness = done.iter().filter_map(|(_, row)| witness(row));
+    let witness = witness.reduce(f64::max);
+    println!("{}", json!({"bench": "large", "witness": witness}));
     Ok(())
 }
 
@@ -161,7 +182,7 @@ impl Measured {
             }
         };
         [
-            self.cells.to_string(),
+            format!("{:.2}", self.cells as f64 / 1e6),
             both(|it| it.keys, 1),
             both(|it| it.proof, 1),
             both(|it| it.memory, 0),

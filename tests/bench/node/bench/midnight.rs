@@ -7,17 +7,19 @@ use std::time::Instant;
 use std::{fs, thread};
 
 use anyhow::{Context as _, anyhow, ensure};
+use aureole_kernels::Arithmetic;
 use aureole_tests::midnight::{self, Midnight, hashes, post, request};
 use aureole_tests::{Node, Options};
 use serde_json::{Value, json};
 
 use crate::figures::{median, rounded, seconds};
 
-const CIRCUITS: [(&str, u32); 4] = [
-    ("zswap-output", 14),
-    ("zswap-sign", 13),
-    ("dust-spend", 13),
-    ("zswap-spend", 15),
+/// Each built-in circuit's name, its title in the manual, and its k.
+const CIRCUITS: [(&str, &str, u32); 4] = [
+    ("zswap-output", "output", 14),
+    ("zswap-sign", "sign", 13),
+    ("dust-spend", "dust, of ledger 8", 13),
+    ("zswap-spend", "spend, with test parameters", 15),
 ];
 
 /// Above this k, their crates ship no parameters, so both sides use forgeable ones.
@@ -30,52 +32,74 @@ struct Sides {
     body: Vec<u8>,
 }
 
-/// Measures the circuits that are named, or all built-in ones.
+/// The highest ratio of each kind of figure.
+struct Ratios(Value);
+
+/// Measures the circuits that are named, or all. It prints the manual's table.
 pub(crate) async fn run(rounds: u32, only: &[String]) -> anyhow::Result<Value> {
     let files = Midnight::open(Path::new("target/midnight/bench"))?;
-    let mut line = json!({"bench": "midnight", "rounds": rounds});
-    for (name, k) in CIRCUITS {
-        if !only.is_empty() && !only.iter().any(|it| it == name) {
-            continue;
+    let is_wanted = |name| only.is_empty() || only.iter().any(|it| it == name);
+    let mut ratios = Ratios(json!({"bench": "midnight"}));
+    println!(
+        "| circuit | our arithmetic | processor seconds of a later request | processor seconds of the first request \
+         | the prover's peak memory, MiB |\n|---|---|---|---|---|"
+    );
+    // Each kind of vector instructions that this processor has, the widest first.
+    let all = Arithmetic::all();
+    let arithmetics = all.iter().skip(usize::from(all.len() > 1)).rev();
+    for arithmetic in arithmetics.map(|it| it.name()) {
+        for circuit in CIRCUITS.into_iter().filter(|it| is_wanted(it.0)) {
+            built_in(&files, circuit, arithmetic, rounds, &mut ratios).await?;
         }
-        let mut sides = Sides::start(&files, name, &request(name), k).await?;
-        let first = sides.turn()?;
-        // After the second proof, the node has its tables.
-        let answer = post(sides.node.url(), "prove", &sides.body)?;
-        let judge = if k <= SHIPPED_K {
-            "judge"
-        } else {
-            "judge-forgeable"
-        };
-        files.judge_with(judge, &request(name), &answer)?;
-        let (ours, theirs): (Vec<_>, Vec<_>) = (0..rounds)
-            .map(|_| sides.turn())
-            .collect::<anyhow::Result<_>>()?;
-        line[name] = json!({
-            "warm_s": compared((median(&ours)?, median(&theirs)?)),
-            "first_s": compared(first),
-            "peak_mib": compared(sides.peaks()?),
-        });
-        if name == CIRCUITS[0].0 {
-            line[name]["per_second"] = compared(sides.rates(rounds)?);
-        }
-        println!("{name}: {}", line[name]);
-        // This closes its input, which ends it.
-        sides.peer.wait()?;
     }
-    if only.iter().any(|it| it == "contract") {
-        line["contract"] = contract(&files).await?;
-        println!("contract: {}", line["contract"]);
+    if is_wanted("contract") {
+        contract(&files, &mut ratios).await?;
     }
-    Ok(line)
+    Ok(ratios.0)
+}
+
+async fn built_in(
+    files: &Midnight,
+    (name, title, k): (&str, &str, u32),
+    arithmetic: &str,
+    rounds: u32,
+    ratios: &mut Ratios,
+) -> anyhow::Result<()> {
+    let mut sides = Sides::start(files, name, &request(name), k, arithmetic).await?;
+    let first = sides.turn()?;
+    // After the second proof, the node has its tables.
+    let answer = post(sides.node.url(), "prove", &sides.body)?;
+    let judge = if k <= SHIPPED_K {
+        "judge"
+    } else {
+        "judge-forgeable"
+    };
+    files.judge_with(judge, &request(name), &answer)?;
+    let (ours, theirs): (Vec<_>, Vec<_>) = (0..rounds)
+        .map(|_| sides.turn())
+        .collect::<anyhow::Result<_>>()?;
+    let warm = (median(&ours)?, median(&theirs)?);
+    println!(
+        "| {title} | `{arithmetic}` | {} | {} | {} |",
+        ratios.cell(&format!("warm_{arithmetic}"), warm, 2),
+        ratios.cell("first", first, 2),
+        ratios.cell("peak", sides.peaks()?, 0),
+    );
+    if name == CIRCUITS[0].0 && arithmetic == Arithmetic::fastest().name() {
+        ratios.cell("per_second", sides.rates(rounds)?, 2);
+    }
+    // This closes its input, which ends it.
+    sides.peer.wait()?;
+    Ok(())
 }
 
 /// A contract of 2^18 rows. Midnight's side takes minutes, so it proves once.
-async fn contract(files: &Midnight) -> anyhow::Result<Value> {
+async fn contract(files: &Midnight, ratios: &mut Ratios) -> anyhow::Result<()> {
+    let arithmetic = Arithmetic::fastest().name();
     let ((zkir, body), request) = (hashes(64), files.folder.join("contract.request"));
     fs::write(files.folder.join("contract.bzkir"), &zkir)?;
     fs::write(&request, body)?;
-    let mut sides = Sides::start(files, "contract", &request, 18).await?;
+    let mut sides = Sides::start(files, "contract", &request, 18, arithmetic).await?;
     let (k, our_k) = sides.timed("k", &zkir)?;
     let before = seconds(std::process::id())?;
     ensure!(
@@ -88,20 +112,33 @@ async fn contract(files: &Midnight) -> anyhow::Result<Value> {
     files.judge_with("judge-forgeable", &request, &answer)?;
     let peaks = sides.peaks()?;
     sides.peer.wait()?;
-    Ok(json!({
-        "k_s": compared((our_k, their_k)),
-        "first_s": compared(first),
-        "our_second_s": rounded(second),
-        "peak_mib": compared(peaks),
-    }))
+    println!(
+        "| a contract of 64 hashes at k = 18, with test parameters | `{arithmetic}` | {second:.1}, ours alone | {} | {} |",
+        ratios.cell("first", first, 1),
+        ratios.cell("peak", peaks, 0),
+    );
+    let k = ratios.cell("k", (our_k, their_k), 1);
+    println!("| the route `/k` for that contract | – | – | {k} | – |");
+    Ok(())
 }
 
-fn compared((ours, theirs): (f64, f64)) -> Value {
-    json!({"ours": rounded(ours), "theirs": rounded(theirs), "ratio": rounded(ours / theirs)})
+impl Ratios {
+    /// Notes our figure and theirs, and shows both with so many decimals.
+    fn cell(&mut self, kind: &str, (ours, theirs): (f64, f64), decimals: usize) -> String {
+        let (ratio, highest) = (ours / theirs, &mut self.0[kind]);
+        *highest = rounded(ratio.max(highest.as_f64().unwrap_or_default())).into();
+        format!("{ours:.decimals$} / {theirs:.decimals$} = **{ratio:.2}**")
+    }
 }
 
 impl Sides {
-    async fn start(files: &Midnight, name: &str, request: &Path, k: u32) -> anyhow::Result<Self> {
+    async fn start(
+        files: &Midnight,
+        name: &str,
+        request: &Path,
+        k: u32,
+        arithmetic: &str,
+    ) -> anyhow::Result<Self> {
         if !files.folder.join(format!("{name}.prover")).exists() {
             midnight::run(&mut files.peer("keys", request))?;
         }
@@ -120,6 +157,7 @@ impl Sides {
         let node = Node::start_with(Options {
             config: format!("ceremony_dir = {ceremony:?}\n[worker]\nslots = 0\n{section}"),
             unsafe_setup: k > SHIPPED_K,
+            through: vec!["env".into(), format!("AUREOLE_ARITHMETIC={arithmetic}")],
             ..Options::default()
         })?;
         midnight::ready(node.url()).await?;

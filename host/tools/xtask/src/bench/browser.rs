@@ -1,14 +1,13 @@
-//! `cargo xtask bench browser`: installs the npm package beside its peers, and runs its bench.
+//! `cargo xtask bench browser`: installs the npm package beside its peers.
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-use anyhow::Context as _;
 use aureole_servers::Need;
 
-use crate::{prover, shell, tools};
+use crate::{prover, tools};
 
 const PEERS: [&str; 3] = [
     "@semaphore-protocol/core@4.14.2",
@@ -16,18 +15,11 @@ const PEERS: [&str; 3] = [
     "@midnight-ntwrk/zkir-v2@2.1.0",
 ];
 
-/// The files that the repository lacks.
-#[derive(Clone, Debug, clap::Args)]
-pub(super) struct Options {
-    /// Also measure `member-evm`, with this file of the default ceremony for 2^11 rows
-    #[arg(long, value_name = "FILE")]
-    setup: Option<PathBuf>,
-    /// Also measure Midnight, with the keys that `cargo xtask bench midnight` leaves in target/midnight/bench
-    #[arg(long, value_name = "FOLDER")]
-    midnight: Option<PathBuf>,
-}
+/// Where `cargo xtask bench midnight` leaves the keys that Midnight's package needs.
+const MIDNIGHT_KEYS: &str = "target/midnight/bench";
 
-pub(super) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+/// Returns the command that measures. `setup` is the absolute path of the ceremony's file.
+pub(super) fn program(workspace: &Path, setup: Option<&Path>) -> anyhow::Result<Command> {
     let folder = workspace.join("target/tools/browser-peers");
     tools::install(&[Need::Browser]);
     tools::npm(&folder, &PEERS)?;
@@ -36,29 +28,25 @@ pub(super) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
         let script = script?;
         fs::copy(script.path(), folder.join(script.file_name()))?;
     }
+    let keys = workspace.join(MIDNIGHT_KEYS);
+    let has_keys = keys.join("zswap-output.prover").is_file();
     for (name, given) in [
-        ("node_modules/aureole-prove", &Some(package)),
-        ("setup", &options.setup),
-        ("midnight", &options.midnight),
+        ("node_modules/aureole-prove", Some(&*package)),
+        ("setup", setup),
+        ("midnight", has_keys.then_some(&*keys)),
     ] {
         let link = folder.join(name);
         if link.is_symlink() {
             fs::remove_file(&link)?;
         }
         if let Some(given) = given {
-            let found = fs::canonicalize(given);
-            symlink(
-                found.with_context(|| format!("could not find {}", given.display()))?,
-                link,
-            )?;
+            symlink(given, link)?;
         }
     }
     let mut node = Command::new(Need::Node.require()?);
     node.env("BROWSER", Need::Browser.require()?)
         .env("TOOLS", Need::Browser.folder());
-    shell::run(
-        node.env("CHECKOUT", workspace)
-            .arg("bench.mjs")
-            .current_dir(folder),
-    )
+    node.env("CHECKOUT", workspace);
+    node.arg("bench.mjs").current_dir(folder);
+    Ok(node)
 }

@@ -16,10 +16,11 @@ use promises::{LEAD, PROMISES, Promise, Target};
 /// The page, relative to the workspace.
 const PAGE: &str = "docs/platform-benchmarks.md";
 
-/// The only page that has the targets. The text outside its two sections below is written by hand.
-const TARGETS: &str = "docs/targets.md";
-const PLATFORM_TARGETS: &str = "\n## The platform\n";
-const PROVER_TARGETS: &str = "\n## The prover\n";
+/// The only page that has the targets.
+pub(super) const TARGETS: &str = "docs/targets.md";
+
+/// Ends the part of a page that a bench writes. The text outside such blocks is written by hand.
+const BLOCK_END: &str = "\n<!-- end -->\n";
 
 /// The folder of the benches' results, relative to the workspace.
 const LINES: &str = "target/bench";
@@ -55,27 +56,33 @@ pub(super) fn write(workspace: &Path) -> anyhow::Result<()> {
     let platform = Page::kept(PROMISES, workspace)?;
     println!("\n{}", platform.table());
     platform.write(workspace)?;
-    write_section(workspace, TARGETS, PLATFORM_TARGETS, &platform.targets())?;
+    write_block(workspace, TARGETS, "page", &platform.targets())?;
     let lead = Page::kept(LEAD, workspace)?;
     println!("{}", lead.table());
-    write_section(workspace, TARGETS, PROVER_TARGETS, &lead.targets())?;
-    write_section(workspace, provers::PAGE, provers::SUMMARY, &lead.summary())
+    write_block(workspace, TARGETS, "prove", &lead.targets())?;
+    write_block(workspace, provers::PAGE, "page", &lead.summary())
 }
 
-/// Replaces the text of one section of a page.
-fn write_section(workspace: &Path, page: &str, heading: &str, text: &str) -> anyhow::Result<()> {
+/// Replaces the block of a page that a bench writes.
+pub(super) fn write_block(
+    workspace: &Path,
+    page: &str,
+    bench: &str,
+    text: &str,
+) -> anyhow::Result<()> {
     let path = workspace.join(page);
     let old = fs::read_to_string(&path).with_context(|| format!("could not read {page}"))?;
-    let new = with_section(&old, heading, text)
-        .with_context(|| format!("{page} lacks the heading {heading:?}, or a section after it"))?;
+    let new = with_block(&old, bench, text)
+        .with_context(|| format!("{page} lacks the comments around the figures of `{bench}`"))?;
     fs::write(path, new).with_context(|| format!("could not write {page}"))
 }
 
-/// The page with `text` between `heading` and the next heading of that level.
-fn with_section(page: &str, heading: &str, text: &str) -> Option<String> {
-    let (before, rest) = page.split_once(heading)?;
-    let (_, after) = rest.split_once("\n## ")?;
-    Some(format!("{before}{heading}\n{text}\n## {after}"))
+/// The page with `text` between the comment that names a bench and the next [`BLOCK_END`].
+pub(super) fn with_block(page: &str, bench: &str, text: &str) -> Option<String> {
+    let start = format!("<!-- written by `cargo xtask bench {bench}` -->\n");
+    let (before, rest) = page.split_once(&start)?;
+    let (_, after) = rest.split_once(BLOCK_END)?;
+    Some(format!("{before}{start}\n{text}{BLOCK_END}{after}"))
 }
 
 // === impl Page ===
@@ -163,7 +170,7 @@ impl Page {
     }
 
     /// The figures that have a target, each beside it.
-    fn targets(&self) -> String {
+    pub(super) fn targets(&self) -> String {
         self.dated(&self.table_of(|row| !matches!(row.promise.target, Target::Stated)))
     }
 
@@ -290,23 +297,28 @@ mod tests {
     }
 
     #[test]
-    fn a_section_is_replaced_and_the_rest_of_its_page_stays() {
-        let page = "# Page\n\n## One\n\nold\n\n## Two\n\nby hand\n";
-        let new = with_section(page, "\n## One\n", "new\n");
+    fn a_block_is_replaced_and_the_rest_of_its_page_stays() {
+        let block = |bench, text| {
+            format!("<!-- written by `cargo xtask bench {bench}` -->\n\n{text}\n\n<!-- end -->\n")
+        };
+        let page = format!(
+            "# Page\n{}by hand\n{}",
+            block("one", "old"),
+            block("two", "kept")
+        );
+        let new = with_block(&page, "one", "new\n");
         assert_eq!(new, Some(page.replace("old", "new")));
+        assert_eq!(with_block(&page, "three", ""), None);
     }
 
     #[test]
-    fn the_pages_have_the_sections_that_a_run_replaces() {
+    fn the_pages_have_the_blocks_that_a_run_replaces() {
         let targets = include_str!("../../../../../docs/targets.md");
         let prover = include_str!("../../../../../docs/benchmarks.md");
-        for (page, heading) in [
-            (targets, PLATFORM_TARGETS),
-            (targets, PROVER_TARGETS),
-            (prover, provers::SUMMARY),
-        ] {
-            assert!(with_section(page, heading, "").is_some(), "{heading}");
+        for (page, bench) in [(targets, "page"), (targets, "prove"), (prover, "page")] {
+            assert!(with_block(page, bench, "").is_some(), "{bench}");
         }
+        assert!(prover.contains(provers::SUMMARY));
     }
 
     #[test]

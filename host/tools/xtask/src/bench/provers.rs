@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 pub(super) const PAGE: &str = "docs/benchmarks.md";
 const CHART: &str = "docs/benchmarks.svg";
 
-/// This section has figures of other benches too. The sections after it are written by hand.
+/// From this section on, the page has the figures of other benches.
 pub(super) const SUMMARY: &str = "\n## Summary\n";
 
 /// Each prover's key in a row, its name, and its colour.

@@ -2,7 +2,7 @@
 
 /// What a figure must be.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Target {
+pub(crate) enum Target {
     AtMost(f64),
     AtLeast(f64),
     /// Shown without a target.
@@ -11,7 +11,7 @@ pub(super) enum Target {
 
 /// How a figure is measured. All values come from the same run.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Way {
+pub(crate) enum Way {
     /// A ratio of two sides, measured alternately.
     Turns,
     /// A ratio of two sides, measured in sequence.
@@ -26,7 +26,7 @@ pub(super) enum Way {
 #[derive(Debug)]
 pub(crate) struct Promise {
     /// The name of the bench, as its line says.
-    pub(super) bench: &'static str,
+    pub(crate) bench: &'static str,
     /// The figure's place in that line, as a JSON pointer (RFC 6901).
     pub(super) pointer: &'static str,
     pub(super) what: &'static str,
@@ -34,7 +34,7 @@ pub(crate) struct Promise {
     pub(super) target: Target,
 }
 
-const fn promise(
+pub(crate) const fn promise(
     bench: &'static str,
     pointer: &'static str,
     what: &'static str,
@@ -78,7 +78,7 @@ pub(crate) const LEAD: &[Promise] = &[
         "/summary/one_thread",
         "one thread / Zakura; geometric mean of six",
         Way::Turns,
-        Target::AtMost(0.45),
+        Target::AtMost(0.38),
     ),
     promise(
         "prove",

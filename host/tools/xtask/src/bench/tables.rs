@@ -1,0 +1,143 @@
+//! The benches whose programs print a table of the manual in Markdown. A run puts that table into its page, and its
+//! figures into the page of targets.
+
+mod targets;
+
+use std::path::Path;
+use std::process::Command;
+
+use clap::Subcommand;
+
+use super::page::{self, Page, promises::Promise};
+use super::{browser, provers, stamp::Stamp};
+use crate::shell;
+
+/// Warm requests for each of Midnight's circuits, unless the caller says it.
+const MIDNIGHT_ROUNDS: u32 = 3;
+
+/// Where the program for large circuits is built.
+const LARGE_TARGET: &str = "target/large";
+
+#[derive(Clone, Debug, Subcommand)]
+pub(super) enum Table {
+    /// Time and memory of `orchard` with the patch, compared with its fastest peer; also on Arm
+    Wallet,
+    /// Time and memory of published crates with the patch, compared with the same crates without it
+    Library,
+    /// Time of `orchard` in WebAssembly with the patch, compared with the same crate without it
+    Wasm,
+    /// Time and memory of Midnight's circuits through a node, compared with Midnight's prover
+    Midnight {
+        /// Warm requests for each circuit on each side
+        #[arg(long, default_value_t = MIDNIGHT_ROUNDS)]
+        rounds: u32,
+        /// Measure only these circuits, and write no page
+        #[arg(value_parser = ["zswap-output", "zswap-sign", "dust-spend", "zswap-spend", "contract"])]
+        circuits: Vec<String>,
+    },
+    /// Time, memory and download of a proof in Chromium and Node, compared with Semaphore and Midnight's package
+    Browser,
+    /// Time and memory of large circuits through a node, compared with stock halo2; needs 16 GiB
+    Large {
+        /// Measure only these rows of tests/bench/large/README.md, and write no page
+        rows: Vec<String>,
+    },
+}
+
+impl Table {
+    /// `midnight` comes before `browser`, which uses its keys.
+    pub(super) fn all() -> [Self; 6] {
+        let midnight = Self::Midnight {
+            rounds: MIDNIGHT_ROUNDS,
+            circuits: Vec::new(),
+        };
+        let large = Self::Large { rows: Vec::new() };
+        [
+            Self::Wallet,
+            Self::Library,
+            Self::Wasm,
+            midnight,
+            Self::Browser,
+            large,
+        ]
+    }
+
+    /// Builds and measures. `setup` is the ceremony's file for `browser`.
+    pub(super) fn run(&self, workspace: &Path, setup: Option<&Path>) -> anyhow::Result<()> {
+        let stamp = Stamp::now(workspace);
+        let (table, line) = super::printed(&mut self.program(workspace, setup)?)?;
+        if let Self::Midnight { circuits: only, .. } | Self::Large { rows: only } = self
+            && !only.is_empty()
+        {
+            return Ok(());
+        }
+        let (line, (name, path, promises)) = (stamp.on(line)?, self.place());
+        let table = format!("{}\n\n{table}", page::measured(&line));
+        page::write_block(workspace, path, name, &table)?;
+        let targets = Page::of(promises, &[line]).targets();
+        println!("\n{targets}");
+        page::write_block(workspace, page::TARGETS, name, &targets)
+    }
+
+    /// The bench's name, the page of its table, and its targets.
+    fn place(&self) -> (&'static str, &'static str, &'static [Promise]) {
+        match self {
+            Self::Wallet => ("wallet", provers::PAGE, targets::WALLET),
+            Self::Library => ("library", provers::PAGE, targets::LIBRARY),
+            Self::Wasm => ("wasm", provers::PAGE, targets::WASM),
+            Self::Midnight { .. } => ("midnight", "docs/midnight.md", targets::MIDNIGHT),
+            Self::Browser => ("browser", provers::PAGE, targets::BROWSER),
+            Self::Large { .. } => ("large", provers::PAGE, targets::LARGE),
+        }
+    }
+
+    /// Builds what the bench needs, and returns the command that measures.
+    fn program(&self, workspace: &Path, setup: Option<&Path>) -> anyhow::Result<Command> {
+        let command = |program: &str, arguments: &[&str], more: &[String]| {
+            let mut command = Command::new(workspace.join(program));
+            command.args(arguments).args(more).current_dir(workspace);
+            command
+        };
+        let judge = |step| command("tests/library/judge.sh", &["target/library", step], &[]);
+        Ok(match self {
+            Self::Wallet => judge("wallet"),
+            Self::Library => judge("bench"),
+            Self::Wasm => judge("wasm"),
+            Self::Midnight { rounds, circuits } => {
+                super::build(workspace)?;
+                let arguments = ["midnight", &rounds.to_string()];
+                command("target/release/bench", &arguments, circuits)
+            }
+            Self::Browser => browser::program(workspace, setup)?,
+            Self::Large { rows } => {
+                super::build(workspace)?;
+                let mut cargo = shell::cargo(workspace);
+                cargo.args(["build", "--release", "--target-dir", LARGE_TARGET]);
+                shell::run(cargo.arg("--manifest-path=tests/bench/large/Cargo.toml"))?;
+                let program = format!("{LARGE_TARGET}/release/aureole-large");
+                command(&program, &["target/release/aureole"], rows)
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_table_has_its_place_in_a_page_among_the_targets_and_among_the_methods()
+    -> anyhow::Result<()> {
+        let workspace = crate::workspace()?;
+        let read = |path: &str| std::fs::read_to_string(workspace.join(path));
+        for (name, path, promises) in Table::all().iter().map(Table::place) {
+            for path in [path, page::TARGETS] {
+                let written = page::with_block(&read(path)?, name, "");
+                assert!(written.is_some(), "{name} in {path}");
+            }
+            assert!(promises.iter().all(|promise| promise.bench == name));
+            assert!(read("docs/bench-methods.md")?.contains(&format!("\n## {name}\n")));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,199 @@
+//! The targets of the benches that print their own tables.
+
+use crate::bench::page::promises::{Promise, Target, Way, promise};
+
+pub(super) const WALLET: &[Promise] = &[
+    promise(
+        "wallet",
+        "/cold_avx512",
+        "patched `orchard` / `sensei`: key and first proof of 2 actions, with AVX-512 (aim: 0.6)",
+        Way::Turns,
+        Target::AtMost(0.9),
+    ),
+    promise(
+        "wallet",
+        "/cold_avx2",
+        "the same with AVX2",
+        Way::Turns,
+        Target::AtMost(0.9),
+    ),
+    promise(
+        "wallet",
+        "/warm_avx2",
+        "a later proof with AVX2; the worse of 2 and 8 actions (aim: 0.55)",
+        Way::Turns,
+        Target::AtMost(0.8),
+    ),
+    promise(
+        "wallet",
+        "/warm_scalar",
+        "the same without vector instructions (aim: 0.95)",
+        Way::Turns,
+        Target::AtMost(1.2),
+    ),
+    promise(
+        "wallet",
+        "/verification",
+        "verification of one proof (aim: 0.7)",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+    promise(
+        "wallet",
+        "/batch",
+        "validation of a batch of 16 (aim: 0.7)",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+    promise(
+        "wallet",
+        "/peak",
+        "peak memory (aim: 0.7)",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+];
+
+pub(super) const LIBRARY: &[Promise] = &[
+    promise(
+        "library",
+        "/orchard",
+        "time with the patch / without it: a proof of `orchard`; the highest",
+        Way::Turns,
+        Target::AtMost(0.25),
+    ),
+    promise(
+        "library",
+        "/pasta",
+        "the same for `voting-circuits` and SHA-256; the higher one",
+        Way::Turns,
+        Target::AtMost(0.3),
+    ),
+    promise(
+        "library",
+        "/bn254",
+        "the same over BN254; the highest",
+        Way::Turns,
+        Target::AtMost(0.35),
+    ),
+    promise(
+        "library",
+        "/first",
+        "the same for a key with its first proof; the highest",
+        Way::Turns,
+        Target::AtMost(0.5),
+    ),
+    promise(
+        "library",
+        "/ecdsa",
+        "the same for halo2-ecc's ECDSA with its keys (aim: 0.15)",
+        Way::Turns,
+        Target::AtMost(0.19),
+    ),
+    promise(
+        "library",
+        "/peak",
+        "peak memory with the patch / without it: halo2-base at k = 14",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+];
+
+pub(super) const WASM: &[Promise] = &[promise(
+    "wasm",
+    "/warm",
+    "a later proof of `orchard` in WebAssembly, with the patch / without it (aim: 0.08)",
+    Way::Turns,
+    Target::AtMost(0.15),
+)];
+
+pub(super) const MIDNIGHT: &[Promise] = &[
+    promise(
+        "midnight",
+        "/warm_avx512",
+        "processor time of a later request / Midnight's, with AVX-512; highest of four (aim: 0.25)",
+        Way::Turns,
+        Target::AtMost(0.35),
+    ),
+    promise(
+        "midnight",
+        "/warm_avx2",
+        "the same with AVX2",
+        Way::Turns,
+        Target::AtMost(0.35),
+    ),
+    promise(
+        "midnight",
+        "/first",
+        "the same for the first request; the highest",
+        Way::Turns,
+        Target::AtMost(1.0),
+    ),
+    promise(
+        "midnight",
+        "/k",
+        "the same for `/k` at k = 18",
+        Way::After,
+        Target::AtMost(1.5),
+    ),
+    promise(
+        "midnight",
+        "/peak",
+        "the prover's peak memory / Midnight's; the highest",
+        Way::After,
+        Target::AtMost(1.2),
+    ),
+    promise(
+        "midnight",
+        "/per_second",
+        "requests per second with a long queue / Midnight's",
+        Way::After,
+        Target::AtLeast(2.5),
+    ),
+];
+
+pub(super) const BROWSER: &[Promise] = &[
+    promise(
+        "browser",
+        "/first",
+        "`member` / Semaphore: the first proof of a new page (aim: 0.25)",
+        Way::Turns,
+        Target::AtMost(0.5),
+    ),
+    promise(
+        "browser",
+        "/warm",
+        "the same for a warm proof (aim: 0.1)",
+        Way::Turns,
+        Target::AtMost(0.25),
+    ),
+    promise(
+        "browser",
+        "/evm",
+        "`member-evm` / Semaphore: a warm proof (aim: 0.3)",
+        Way::Turns,
+        Target::AtMost(0.6),
+    ),
+    promise(
+        "browser",
+        "/download_mb",
+        "gzipped download for `member`, MB (aim: 1)",
+        Way::Alone,
+        Target::AtMost(1.5),
+    ),
+    promise(
+        "browser",
+        "/midnight",
+        "Midnight's output / `zkir-v2` (aim: 0.2)",
+        Way::Turns,
+        Target::AtMost(0.3),
+    ),
+];
+
+pub(super) const LARGE: &[Promise] = &[promise(
+    "large",
+    "/witness",
+    "time of a large circuit's witness in the sandbox / natively; the highest",
+    Way::After,
+    Target::AtMost(1.5),
+)];
