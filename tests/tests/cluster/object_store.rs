@@ -129,6 +129,9 @@ async fn a_running_cluster_moves_its_blobs_and_goes_on_after_an_interruption() -
         proofs.push((client.proof(&task.id).await?, task.id));
     }
     refused_move(&cluster, "has no object store").await?;
+    // Nothing refers to it yet, like the proof of a task that is just ending.
+    let blobs = cluster.blobs_at("c2").await?;
+    let early = blobs.put("a result".into()).await?;
 
     let traffic = clients(&cluster, calm(u64::MAX), &mut random);
     let on_disks = fs::read_to_string(cluster.server("c3")?.config())?;
@@ -158,6 +161,8 @@ async fn a_running_cluster_moves_its_blobs_and_goes_on_after_an_interruption() -
     for (proof, task) in &proofs {
         assert_eq!(client.proof(task).await?, *proof);
     }
+    let blobs = cluster.blobs_at("c1").await?;
+    assert_eq!(blobs.get(&early, u64::MAX).await?, "a result");
     ends_well(&mut cluster, &recorded).await?;
 
     let (proof, task) = proofs.first().context("no proof")?;

@@ -3,7 +3,7 @@
 //! ```text
 //! PREFIX/blobs/abcd..   a blob; the name is its digest in hex
 //! PREFIX/owner          the cluster that uses this prefix
-//! PREFIX/members/ID     a coordinator that is configured with this prefix
+//! PREFIX/members/ID     a coordinator that is configured with this prefix, and whether it has confirmed the move
 //! PREFIX/home           present once new blobs go here; names the history that may remove blobs
 //! PREFIX/claims/N       a copy of the cluster that uses this prefix: see `claims.rs`
 //! PREFIX/clock          written to learn the store's time

@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use aureole_ledger::{Digest, Millis, State, TaskId, TaskKind};
-use aureole_store::Blobs;
+use aureole_store::{Blobs, Bucket};
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 use tokio::task::JoinHandle;
@@ -287,31 +287,42 @@ fn named_by(state: &State, event: Event) -> Vec<Digest> {
     found
 }
 
-/// Waits until a configured object store is the home of blobs, and then has all blobs checked there.
+/// Moves new blobs to a configured object store, and confirms that for `aureole cluster move-blobs`.
 async fn switch(shared: Arc<Shared>) {
-    let Some(bucket) = shared.replicated.bucket().filter(|it| !it.is_home()) else {
+    let Some(bucket) = shared.replicated.bucket() else {
         return;
     };
+    let was_home = bucket.is_home();
     let work = async {
         shared.coordinator.wait_for_group().await;
-        let mut logged = None;
-        while let Err(error) = moving::switch(&shared.coordinator, &shared.replicated, bucket).await
-        {
-            let reason = Some(error.to_string());
-            if reason != logged {
-                tracing::warn!(
-                    error = &error as &dyn std::error::Error,
-                    "new blobs still go to the coordinators' disks"
-                );
-            }
-            logged = reason;
+        if !was_home {
+            become_home(&shared, bucket).await;
+        }
+        // The health check `depot` says why the store or the disk fails.
+        while moving::confirm(&shared.replicated, bucket).await.is_err() {
             sleep(SWITCH_EVERY).await;
         }
-        tracing::info!(url = bucket.url(), "new blobs go to the object store");
-        shared.replicated.note_miss();
-        shared.catch_up().await;
     };
     shared.stop.run_until_cancelled(work).await;
+}
+
+/// Waits until the object store is the home of blobs, and then has all blobs checked there.
+async fn become_home(shared: &Shared, bucket: &Bucket) {
+    let mut logged = None;
+    while let Err(error) = moving::switch(&shared.coordinator, &shared.replicated, bucket).await {
+        let reason = Some(error.to_string());
+        if reason != logged {
+            tracing::warn!(
+                error = &error as &dyn std::error::Error,
+                "new blobs still go to the coordinators' disks"
+            );
+        }
+        logged = reason;
+        sleep(SWITCH_EVERY).await;
+    }
+    tracing::info!(url = bucket.url(), "new blobs go to the object store");
+    shared.replicated.note_miss();
+    shared.catch_up().await;
 }
 
 /// Removes unused blobs periodically.

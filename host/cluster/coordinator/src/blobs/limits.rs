@@ -119,7 +119,7 @@ pub(super) const MOVE_STEP_MAX: Duration = Duration::from_secs(120);
 /// Workers that must have made the same proving key before a third one gets it.
 pub(super) const KEY_MAKERS_MIN: usize = 2;
 
-/// How long `move-blobs` waits for members that have not connected to the object store.
+/// How long `move-blobs` waits for members that have not connected to the object store, or not confirmed the move.
 pub(super) const MEMBERS_PATIENCE: Duration = Duration::from_secs(6);
 
 /// How often a member tests its folders, and an object store that has just failed a request.

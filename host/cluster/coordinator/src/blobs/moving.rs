@@ -3,13 +3,16 @@
 //! The store becomes the home of new blobs when every member has announced itself there. Older
 //! blobs are then missing at their home, and the upkeep copies them. [`move_blobs`] does the same
 //! faster, and counts. Neither keeps any state, so both can be interrupted.
+//!
+//! A blob is stored before the ledger refers to it, so a count misses those of tasks that are just ending. Each
+//! member therefore copies its newest blobs itself, and the move is complete only when all have confirmed that.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use aureole_api::internal::v1::MoveBlobsReply;
-use aureole_store::{Bucket, DepotError, Digest, S3_REQUESTS_AT_ONCE};
-use futures::{StreamExt as _, stream};
+use aureole_store::{BlobInfo, Bucket, DepotError, Digest, S3_REQUESTS_AT_ONCE};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use thiserror::Error;
 use tokio::time::Instant;
 
@@ -17,7 +20,8 @@ use super::claim;
 use super::collect::{CollectError, RootsError};
 use super::keeper::ArchivedBlobs;
 use super::limits::{
-    CAUGHT_UP_PAUSE, MEMBERS_PATIENCE, MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE, SWITCH_EVERY,
+    CAUGHT_UP_PAUSE, COLLECT_GRACE, MEMBERS_PATIENCE, MOVE_STEP, MOVE_STEP_MAX, MOVE_STEP_SHARE,
+    SWITCH_EVERY,
 };
 use super::references::references;
 use super::replicated::Replicated;
@@ -39,6 +43,17 @@ pub enum MoveError {
          restart them, or read in their logs why they cannot"
     )]
     Waiting {
+        /// The members.
+        members: Vec<u64>,
+        /// The store.
+        url: String,
+    },
+    /// Some members may have new blobs that the store lacks.
+    #[error(
+        "the members {members:?} have not confirmed that their newest blobs are in {url}: start them \
+         if they are down, and run the command again"
+    )]
+    Unconfirmed {
         /// The members.
         members: Vec<u64>,
         /// The store.
@@ -78,6 +93,53 @@ pub(super) async fn switch(
     }
     let url = bucket.url().to_owned();
     Err(MoveError::Waiting { members, url })
+}
+
+/// Copies the blobs of this member's disk that may yet get a reference, and confirms the move. It is called once new
+/// blobs go to the bucket, and does nothing if the member has confirmed before.
+pub(super) async fn confirm(replicated: &Replicated, bucket: &Bucket) -> Result<(), DepotError> {
+    let me = replicated.peers().0.me;
+    if !bucket.awaits(me).await? {
+        return Ok(());
+    }
+    let is_new = |blob: &BlobInfo| blob.put_at.elapsed().unwrap_or_default() < COLLECT_GRACE;
+    let mut newest = Vec::new();
+    for byte in 0..=u8::MAX {
+        let blobs = replicated.local().list_folder(byte).await?.into_iter();
+        newest.extend(blobs.filter(is_new).map(|blob| blob.digest));
+    }
+    let copy = |digest: Digest| async move {
+        match replicated.repair(&digest).await {
+            // The input of a task that has ended is removed on purpose.
+            Err(error) if error.is_lost() => Ok(()),
+            copied => copied.map(drop),
+        }
+    };
+    let missing = stream::iter(bucket.surely_missing(newest).await?).map(Ok);
+    missing
+        .try_for_each_concurrent(S3_REQUESTS_AT_ONCE, copy)
+        .await?;
+    bucket.confirm_move(me).await
+}
+
+/// Waits until every member has [confirmed](confirm) the move.
+async fn confirmed(replicated: &Replicated, bucket: &Bucket) -> Result<(), MoveError> {
+    let (group, until) = (replicated.peers().0, Instant::now() + MEMBERS_PATIENCE);
+    let all: Vec<u64> = group.others().map(|(id, _)| id).chain([group.me]).collect();
+    loop {
+        let mut members = Vec::new();
+        for &member in &all {
+            members.extend(bucket.awaits(member).await?.then_some(member));
+        }
+        if members.is_empty() {
+            return Ok(());
+        }
+        if Instant::now() >= until {
+            let url = bucket.url().to_owned();
+            return Err(MoveError::Unconfirmed { members, url });
+        }
+        tokio::time::sleep(SWITCH_EVERY).await;
+    }
 }
 
 /// Copies missing blobs to the object store for some seconds, for `aureole cluster move-blobs`.
@@ -147,6 +209,9 @@ pub async fn move_blobs(
             .map_err(MoveError::Roots)?;
         reply.lost = lost.iter().filter(|it| referenced.contains(it)).count() as u64;
         reply.missing -= lost.len() as u64 - reply.lost;
+    }
+    if reply.missing == 0 {
+        confirmed(replicated, bucket).await?;
     }
     Ok(reply)
 }

@@ -261,7 +261,8 @@ impl Blobs for Replicated {
                 .await?
                 .0);
         }
-        if let Some(bucket) = self.home_bucket() {
+        let home = self.home_bucket();
+        if let Some(bucket) = home {
             let (here, there) =
                 tokio::join!(self.local().put(bytes.clone()), bucket.put(bytes.clone()));
             let digest = here?;
@@ -275,7 +276,12 @@ impl Blobs for Replicated {
             self.replicate(length, move || put_messages(digest.as_bytes(), &sent))
         );
         // Report the local disk error rather than "no majority".
-        here.and(there).map(|()| digest)
+        here.and(there)?;
+        // If the bucket became the home meanwhile, this member may have confirmed the move without this blob.
+        if home.is_none() && self.home_bucket().is_some() {
+            is_stored(self.repair(&digest).await)?;
+        }
+        Ok(digest)
     }
 
     async fn put_stream(&self, source: BlobSource, max: u64) -> Result<(Digest, u64), DepotError> {

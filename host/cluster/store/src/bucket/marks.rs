@@ -22,6 +22,9 @@ const MEMBERS: &str = "members";
 /// no claims, and now finds another history there.
 const CLAIMED: &str = " claimed";
 
+/// A member's mark while its disk may have new blobs that the store lacks. Older builds never write it.
+const PENDING: &str = "pending\n";
+
 // === impl Bucket ===
 
 impl Bucket {
@@ -74,7 +77,9 @@ impl Bucket {
         let names: io::Result<BTreeSet<String>> = names.try_collect().await;
         let names = names.map_err(failed("list the members"))?;
         if !names.contains(&me.to_string()) {
-            let announced = objects.put(&format!("{MEMBERS}/{me}"), "\n".into()).await;
+            let announced = objects
+                .put(&format!("{MEMBERS}/{me}"), PENDING.into())
+                .await;
             announced.map_err(failed("write a mark"))?;
         }
         let mut waiting = others;
@@ -85,6 +90,25 @@ impl Bucket {
             self.attach().await?;
         }
         Ok(waiting)
+    }
+
+    /// Whether a member has announced itself, and has not [confirmed](Self::confirm_move) the move yet.
+    ///
+    /// # Errors
+    /// As [`Self::attach`].
+    pub async fn awaits(&self, member: u64) -> Result<bool, DepotError> {
+        let mark = self.mark(&format!("{MEMBERS}/{member}")).await?;
+        Ok(mark.is_some_and(|mark| mark == PENDING))
+    }
+
+    /// Records that the member `me` puts new blobs here, and has copied those that it took just before.
+    ///
+    /// # Errors
+    /// As [`Self::attach`].
+    pub async fn confirm_move(&self, me: u64) -> Result<(), DepotError> {
+        let (objects, name) = (self.objects().await?, format!("{MEMBERS}/{me}"));
+        let written = objects.put(&name, "\n".into()).await;
+        written.map_err(failed("write a mark"))
     }
 
     /// Whether this history of the cluster may remove blobs. A restored copy has another history, and

@@ -168,6 +168,11 @@ async fn a_prefix_has_one_owner_and_becomes_home_when_all_members_know_it() {
     assert!(two.become_home(2, vec![1], 7).await.unwrap().is_empty());
     one.attach().await.unwrap();
     assert!(one.is_home() && two.is_home());
+    one.confirm_move(1).await.unwrap();
+    // A member that joins after the move has nothing to confirm.
+    for (member, is_awaited) in [(1, false), (2, true), (3, false)] {
+        assert_eq!(two.awaits(member).await.unwrap(), is_awaited);
+    }
 
     let refusal = async |bucket: Bucket| bucket.put("x".into()).await.unwrap_err().to_string();
     let told = refusal(other.bucket(&minio, "one", "them")).await;
