@@ -19,7 +19,7 @@ use rand::{SeedableRng as _, rngs::StdRng};
 
 use self::circuit::Square;
 use crate::{
-    Prover,
+    Prover, convert,
     library::{key::written, params},
     plonk, points,
 };
@@ -197,14 +197,15 @@ fn the_points_that_a_batch_finds_together_are_those_that_stock_reads() {
 
     for count in [0, 1, 8, 2500] {
         let xs = Vec::from_iter((0..count).map(|x| -Fq::from(x)));
-        let points = aureole_openings::Ipa::points_at(&xs);
+        let ours = Vec::from_iter(xs.iter().map(convert::element));
+        let points = aureole_openings::Ipa::points_at(&ours);
         assert_eq!(points.len(), xs.len());
         for (x, ours) in xs.iter().zip(points) {
             // With the sign, zero does not stand for the point at infinity.
             let mut bytes = x.to_repr();
             bytes[31] |= 0x80;
             let stock = Option::<EqAffine>::from(EqAffine::from_bytes(&bytes));
-            let ours = ours.map(|it| EqAffine::from_xy(it.x, it.y).unwrap());
+            let ours = ours.map(|it| convert::stock_point::<EqAffine>(it).unwrap());
             assert!(ours == stock || ours.map(|it| -it) == stock, "{x:?}");
         }
     }
