@@ -90,7 +90,7 @@ patched_workspace() {
 # The patches come from a copy of the working tree that differs in one line each: to need no GitHub, stock's
 # repository is a local one, with the crate that was published from the commit that the patch names.
 git_line_workspace() {
-    local patch name version rev source upstream
+    local patch name version rev source upstream replaced=()
     rm -rf "$work/aureole" && mkdir -p "$work"/{aureole,patched,upstream} && cd "$work/patched" || return
     cp -Rp ../stock/. .
     tar -C "$root" -cf - --exclude target Cargo.toml host/prove plugins | tar -C ../aureole -xf -
@@ -105,6 +105,9 @@ git_line_workspace() {
         grep -q "$rev" "$upstream/.cargo_vcs_info.json" || { echo "$name $version is not from $rev" >&2; exit 1; }
         sed -i.shipped "s|$(field git)|file://$upstream|; s|$rev|$(commit "$upstream")|" "$patch"
         echo "$name-${version//./-} = { package = '$name', version = '$version', git = 'file://$work/aureole' }" >>Cargo.toml
+        replaced+=("$name@$version")
     done
     commit ../aureole >/dev/null
+    # As the manual says. Until then the lock file keeps the registry's crate.
+    cargo update "${replaced[@]}"
 }
