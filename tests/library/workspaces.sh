@@ -83,8 +83,15 @@ aureole_patch() {
     CARGO_TARGET_DIR=$work/command cargo run -q --manifest-path "$root/Cargo.toml" -p aureole-patch -- "$@" >aureole-patch.log
 }
 
+# An equal workspace of an earlier run stays, because cargo would build files with new dates again.
 patched_workspace() {
-    rm -rf "$work/patched" && cp -Rp "$work/stock" "$work/patched" && cd "$work/patched" && aureole_patch
+    rm -rf "$work/next" && cp -Rp "$work/stock" "$work/next" && cd "$work/next" || return
+    rm -rf bin ./*.log ./*.rounds
+    aureole_patch
+    local changes
+    changes=$(cd "$work" && { LC_ALL=C diff -rq next patched 2>&1 || true; } | sed '/^Only in patched/d')
+    [[ -z $changes ]] || { rm -rf "$work/patched" && mv "$work/next" "$work/patched"; }
+    cd "$work/patched" || return
 }
 
 # The patches come from a copy of the working tree that differs in one line each: to need no GitHub, stock's
