@@ -175,6 +175,8 @@ async fn old_proofs_outlive_the_replacement_of_every_coordinator() -> anyhow::Re
 async fn a_member_that_was_down_or_full_gets_the_proofs_archived_meanwhile() -> anyhow::Result<()> {
     let archive = Archive::start()?;
     let story = async |cluster: &mut Cluster| {
+        // The plugin's blobs may so far be only on a majority, and must not count below.
+        cluster.repaired().await?;
         let away = cluster.follower().await?;
         cluster.server_mut(&away)?.stop(END)?;
         let mut proofs = archive.prove(cluster, &[1, 2]).await?;
