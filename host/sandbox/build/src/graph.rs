@@ -13,7 +13,7 @@ pub(crate) fn is_added(target: Option<&Platform>) -> bool {
     target.is_some_and(|target| target.to_string() == EVERY_TARGET)
 }
 
-/// Each package with its edges. There are none after `--no-deps`.
+/// The resolved dependency graph, with one node for each package. `cargo metadata --no-deps` resolves nothing.
 pub(crate) fn nodes(graph: &Metadata) -> impl Iterator<Item = &Node> {
     graph.resolve.iter().flat_map(|resolve| &resolve.nodes)
 }
