@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::Parser as _;
 
+mod allocator;
 mod arguments;
 mod artifact;
 mod bundle;
@@ -20,10 +21,8 @@ mod workbench;
 
 use arguments::{Arguments, Child, Command};
 
-/// A coordinator allocates and frees small records of a task in different threads, many thousand a
-/// second: with the allocator of glibc that is 8% of its time.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: allocator::BySize = allocator::BySize;
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
