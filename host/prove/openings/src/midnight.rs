@@ -17,8 +17,9 @@ impl Scheme for Midnight {
     const OPENS_INSTANCE: bool = false;
     const OPENING_MASKS: usize = 0;
     const MIDNIGHT_ROUNDS: bool = true;
-    // A server has many circuits. Only the tables of generators serve all of one size.
     const SMALL_TABLES: bool = true;
+    // With all four cosets, the circuit for fees would need a third more memory than in Midnight's prover.
+    const TABLE_COSETS_MAX: usize = 2;
 
     /// "Multipoint opening argument" in the halo2 book, with rising powers. x1 folds the polynomials of each of the m
     /// sets to q_i. With r_i through their claimed values and Z_i zero on the set's points, the prover commits to f,

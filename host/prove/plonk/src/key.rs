@@ -198,13 +198,12 @@ impl<S: Scheme> ProvingKey<S> {
             quotient::shifts(&self.shape),
         );
         let column = (self.domain.rows() * Column::<Scalar<S>>::ELEMENT_BYTES) as u64;
-        let all = match S::SMALL_TABLES {
-            true => 0,
-            false => (shifts.len() * self.coefficients.len()) as u64,
-        };
+        let all = (shifts.len().min(S::TABLE_COSETS_MAX) * self.coefficients.len()) as u64;
+        // Small tables of generators save more time for their bytes, so some room stays for those of other sizes.
+        let spared = u64::from(S::SMALL_TABLES) * (self.table_budget.limit() / 4);
         let reserved = self
             .table_budget
-            .reserve(|left| (left / column).min(all) * column);
+            .reserve(|left| (left.saturating_sub(spared) / column).min(all) * column);
         let mut room = (reserved.bytes() / column) as usize;
         let cosets = shifts.into_iter().map_while(|shift| {
             let columns = self.coefficients.get(..room).unwrap_or(&self.coefficients);

@@ -36,9 +36,12 @@ pub trait Scheme: Sized + 'static {
     /// - The quotient's pieces have n - 1 coefficients, and a random one.
     const MIDNIGHT_ROUNDS: bool = false;
 
-    /// Whether a key has no values on cosets among its tables, and at most ten copies of the generators. A proof
+    /// Whether a key's tables have at most ten copies of the generators, and by default no values on cosets. A proof
     /// then takes more time and less memory.
     const SMALL_TABLES: bool = false;
+
+    /// The most cosets on which a key's tables have the values of its polynomials.
+    const TABLE_COSETS_MAX: usize = if Self::SMALL_TABLES { 0 } else { usize::MAX };
 
     /// Proves the evaluations that the transcript has.
     ///

@@ -416,7 +416,9 @@ impl<F: Field> Avx2<F> {
         c: &Vector,
         n: &Multiplier,
     ) {
-        let (a, zero) = (*a.unwrap_or(out), _mm256_setzero_si256());
+        let (given, zero) = (a.unwrap_or(out), _mm256_setzero_si256());
+        // `out` may be the operand. Limb by limb, its copy is not a call of `memcpy`.
+        let a = limbs!(i => in_register(given[i]));
         let odd_a = limbs!(i => _mm256_srli_epi64::<32>(a[i]));
         let odd_c = if PAIR {
             &limbs!(i => _mm256_srli_epi64::<32>(c[i]))
