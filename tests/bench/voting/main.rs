@@ -1,6 +1,8 @@
 //! The other side of the bench `delegation`. For an empty line, this program makes a proof. For a proof in hex, it runs
 //! the crate's verifier. It prints an empty line after each success.
 
+#[path = "../../../host/cli/src/allocator.rs"]
+mod allocator;
 #[path = "../../library/voting/note.rs"]
 mod note;
 
@@ -13,7 +15,7 @@ use voting_crypto_deps::{halo2_proofs, orchard};
 
 /// The allocator of the platform's programs.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: allocator::BySize = allocator::BySize;
 
 fn main() -> anyhow::Result<()> {
     anyhow::ensure!(prepare_delegation_proving()?, "Zakura made no tables");

@@ -5,6 +5,8 @@
 //! `ratio` is the main figure; what comes before is for people.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
+#[path = "../../../../host/cli/src/allocator.rs"]
+mod allocator;
 mod cold_start;
 mod delegation;
 mod figures;
@@ -19,7 +21,7 @@ use anyhow::{Context as _, bail, ensure};
 
 /// What `aureole` runs with: stock halo2 has the same allocator beside it.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: allocator::BySize = allocator::BySize;
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {

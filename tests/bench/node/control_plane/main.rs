@@ -3,6 +3,8 @@
 //! `control_plane fleet WORKERS TASKS SECONDS [PROOF_MS]` measures them with many workers that come and go.
 #![allow(clippy::print_stdout, reason = "the figures are this program's output")]
 
+#[path = "../../../../host/cli/src/allocator.rs"]
+mod allocator;
 mod fleet;
 mod group;
 mod queue;
@@ -19,7 +21,7 @@ use self::group::Client;
 
 /// What `aureole` runs with.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: allocator::BySize = allocator::BySize;
 
 /// The turn before the first that counts.
 const WARM_UP: Duration = Duration::from_secs(1);

@@ -4,6 +4,8 @@
 //! `cargo xtask bench prove` writes the page. `peers author DEPTH K` is the other side of the bench `throughput`.
 
 mod action;
+#[path = "../../../../host/cli/src/allocator.rs"]
+mod allocator;
 mod cases;
 mod side;
 
@@ -21,7 +23,7 @@ use crate::{
 
 /// The allocator of the platform's programs, for all sides.
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: allocator::BySize = allocator::BySize;
 
 /// Where parameters and recorded circuits are kept.
 const FOLDER: &str = "target/peers/cases";

@@ -238,7 +238,7 @@ fn page(line: &Value, rows: &[Value]) -> String {
          ## The limit\n\nWe count the field multiplications of one proof with precomputed tables. \
          Their least time is how long one thread would need for them alone, at the best rate that this processor showed. \
          Our algorithms cannot be faster with this arithmetic.\n\n{limit}\n\
-         ## Estimates\n\nBefore a circuit's first proof, `aureole plugin inspect` and the scheduler estimate its time and memory from its shape. The measured memory here is that of the bench's process. In a worker, the estimate is [too low for small circuits](platform-benchmarks.md#memory).\n\n{estimates}",
+         ## Estimates\n\nBefore a circuit's first proof, `aureole plugin inspect` and the scheduler estimate its time and memory from its shape. The measured memory here is that of the bench's process. [The platform's benchmarks](platform-benchmarks.md#memory) compare the estimate with a worker's memory.\n\n{estimates}",
         super::page::measured(line),
         line["arithmetic"].as_str().unwrap_or("unknown"),
     )
