@@ -497,6 +497,26 @@ impl Cluster {
             .try_for_each(Server::forget_refusals)
     }
 
+    /// Gives the links between all coordinators this round trip, until the next healing.
+    ///
+    /// # Errors
+    /// As [`Net::delay`].
+    pub fn delay_coordinators(
+        &mut self,
+        round_trip: Duration,
+        random: &mut crate::Random,
+    ) -> anyhow::Result<()> {
+        let names = self.coordinators();
+        for (at, one) in names.iter().enumerate() {
+            for other in names.iter().take(at) {
+                let (one, other) = (self.host(one)?, self.host(other)?);
+                self.net()?
+                    .delay(one, other, round_trip / 2, round_trip / 20, random.fork())?;
+            }
+        }
+        Ok(())
+    }
+
     /// The folder of a shared file, for people.
     #[must_use]
     pub fn folder(&self) -> &Path {

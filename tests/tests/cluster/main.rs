@@ -35,6 +35,7 @@ mod races;
 mod restarts;
 mod same;
 mod secrets;
+mod slow;
 mod story;
 mod unequal;
 mod webhooks;

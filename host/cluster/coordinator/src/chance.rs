@@ -1,7 +1,7 @@
 //! Random numbers for Raft's election timeout, from the system or, in a simulation, from a seed.
 //!
 //! openraft gets random numbers from its asynchronous runtime through a function without arguments.
-//! Otherwise this runtime is the same as tokio.
+//! Apart from that and from [`Tokio::timeout`], this runtime is the same as tokio.
 
 use std::future::Future;
 use std::hash::{BuildHasher as _, RandomState};
@@ -91,11 +91,13 @@ impl AsyncRuntime for Tokio {
         TokioRuntime::sleep_until(deadline)
     }
 
+    /// Waits 15 times as long. openraft gives a call to another member one heartbeat, and has no setting for that.
+    /// A slow disk or link needs longer, so `network.rs` sets the timeout, and openraft's must not come first.
     fn timeout<R, F: Future<Output = R> + OptionalSend>(
         duration: Duration,
         future: F,
     ) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout(duration, future)
+        TokioRuntime::timeout(duration * 15, future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(

@@ -4,6 +4,7 @@
 mod candidacy;
 mod founding;
 mod halt;
+mod heartbeats;
 mod leader;
 mod reads;
 
@@ -21,6 +22,7 @@ use tokio::time::Instant;
 pub(crate) use self::candidacy::stand_when_leaderless;
 pub(crate) use self::founding::{alone, found};
 pub(crate) use self::halt::Halt;
+pub(crate) use self::heartbeats::send_heartbeats_during_writes;
 pub use self::leader::{Ended, Leader, LeaderWatch};
 pub(crate) use self::leader::{leader_of, watch_leader};
 pub use self::reads::Behind;
@@ -62,7 +64,7 @@ pub(crate) struct Group {
     pub(crate) heard: watch::Sender<Option<Instant>>,
     /// Whether this member has not heard from its leader for too long.
     pub(crate) misses_leader: watch::Sender<bool>,
-    /// Whether Raft has not run for ten heartbeats, because it waits for the disk. Its metrics are out of date then.
+    /// Whether Raft has waited too long for one write to the disk. Its metrics are out of date then.
     pub(crate) is_stalled: watch::Receiver<bool>,
     pub(crate) fitness: Arc<Fitness>,
     pub(crate) halt: Halt,
@@ -95,7 +97,7 @@ impl Group {
 
     /// Returns the leader, if this member knows one and still hears from it.
     pub(crate) fn leader_in(&self, metrics: &Metrics) -> Option<Leader> {
-        let leader = leader_of(metrics, *self.misses_leader.borrow(), self.timeouts);
+        let leader = leader_of(metrics, *self.misses_leader.borrow(), &self.network);
         leader.filter(|_| !self.has_lapsed(metrics))
     }
 
@@ -103,7 +105,13 @@ impl Group {
     pub(crate) fn leads(&self) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow();
-        leads(&metrics, self.timeouts) && !self.has_lapsed(&metrics)
+        leads(&metrics, &self.network) && !self.has_lapsed(&metrics)
+    }
+
+    /// Returns since when Raft has been waiting for a write to the log, unless the disk hangs.
+    fn writing_since(&self) -> Option<Instant> {
+        let write = self.network.last_write()?;
+        (write.ended.is_none() && !*self.is_stalled.borrow()).then_some(write.began)
     }
 
     fn has_lapsed(&self, metrics: &Metrics) -> bool {
@@ -123,7 +131,7 @@ impl Group {
                 reason: fatal.to_string(),
             });
         }
-        if has_lost_quorum(&metrics, self.timeouts) || self.has_lapsed(&metrics) {
+        if has_lost_quorum(&metrics, &self.network) || self.has_lapsed(&metrics) {
             return Err(ProposeError::NotLeader { leader: None });
         }
         Ok(())
@@ -152,10 +160,10 @@ impl Group {
 }
 
 /// Returns whether a member leads, and a majority has recently confirmed it.
-pub(crate) fn leads(metrics: &Metrics, timeouts: Timeouts) -> bool {
+pub(crate) fn leads(metrics: &Metrics, network: &Network) -> bool {
     metrics.running_state.is_ok()
         && metrics.state == ServerState::Leader
-        && !has_lost_quorum(metrics, timeouts)
+        && !has_lost_quorum(metrics, network)
 }
 
 /// Returns whether this leader's Raft has sent no heartbeats for so long that the others have elected another.
@@ -166,9 +174,14 @@ fn has_lapsed(metrics: &Metrics, is_stalled: bool) -> bool {
 
 /// Returns whether no majority has answered this leader for so long that the others may have
 /// elected another.
-fn has_lost_quorum(metrics: &Metrics, timeouts: Timeouts) -> bool {
-    let voters = metrics.membership_config.membership().voter_ids().count();
+fn has_lost_quorum(metrics: &Metrics, network: &Network) -> bool {
     let silence = metrics.millis_since_quorum_ack.map(Duration::from_millis);
     // A new leader has no acknowledgement yet; its election counts as one.
-    voters > 1 && silence.is_some_and(|silence| silence > timeouts.quorum_silence())
+    if silence.is_none_or(|silence| silence <= network.timeouts.quorum_silence()) {
+        return false;
+    }
+    // Raft counts from when it sent an append, which on slow disks is several syncs ago.
+    let voters = || metrics.membership_config.membership().voter_ids();
+    let heard = voters().filter(|id| *id == metrics.id || network.hears(*id));
+    heard.count() <= voters().count() / 2
 }

@@ -104,9 +104,7 @@ pub(crate) const SNAPSHOT_EVERY: u64 = aureole_ledger::limits::SNAPSHOT_ENTRIES 
 /// Log entries kept behind a snapshot, for peers that are a little late.
 pub(crate) const LOG_KEPT: u64 = 500;
 
-/// The default interval of heartbeats between members. It is also openraft's timeout for one append,
-/// including the follower's fsync, which takes milliseconds, or tens of them on a busy disk.
-/// `timeouts.rs` derives Raft's other timeouts from it.
+/// The default interval of heartbeats between members. `timeouts.rs` derives Raft's other timeouts from it.
 pub(crate) const HEARTBEAT: Duration = Duration::from_millis(200);
 
 /// How long a proposal may wait for a majority before its caller is told that the result is
@@ -121,11 +119,11 @@ pub(crate) const READ_PAUSE: Duration = Duration::from_millis(20);
 pub(crate) const APPEND_ENTRIES_MAX: u64 = 64;
 
 /// Bytes of entries in one append; more is split. Eight entries of 64 commands of 4 KiB fit. An
-/// append times out after three quarters of a heartbeat, enough for 2 MiB at 120 Mbit/s. On a
-/// slower link each timeout halves the size.
+/// append should take at most two heartbeats, enough for 2 MiB at 45 Mbit/s. Each slower one
+/// halves the size.
 pub(crate) const APPEND_BYTES_MAX: usize = 2 * 1024 * 1024;
 
-/// The lower limit for that halving. A link that is too slow for this size (4 Mbit/s) cannot carry
+/// The lower limit for that halving. A link that is too slow for this size (1.5 Mbit/s) cannot carry
 /// a cluster. A single entry is sent whatever its size.
 pub(crate) const APPEND_BYTES_MIN: usize = 64 * 1024;
 
@@ -150,9 +148,9 @@ pub(crate) const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(120);
 /// The longest silence in a snapshot's stream before the receiver discards the transfer.
 pub(crate) const SNAPSHOT_SILENCE_MAX: Duration = Duration::from_secs(10);
 
-/// Unanswered appends or votes after which a connection is replaced. After a partition, the old one
-/// would wait a minute or more for the kernel's retransmission.
-pub(crate) const SILENCES_MAX: u32 = 3;
+/// A connection is replaced if a call times out and it has brought no answer for this long. After a partition, the
+/// old one would wait a minute or more for the kernel's retransmission. A new one needs three round trips.
+pub(crate) const LINK_SILENCE_MAX: Duration = Duration::from_millis(1500);
 
 /// The pause after a member was unreachable: two heartbeats. It bounds how late its return is
 /// noticed.

@@ -67,7 +67,14 @@ impl Debug for LogStore {
     }
 }
 
-/// Knows the position of the newest entry, for as long as the log is open.
+/// When a write to the log began and ended. Raft does nothing else in between.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct WriteTime {
+    pub(crate) began: tokio::time::Instant,
+    pub(crate) ended: Option<tokio::time::Instant>,
+}
+
+/// Knows the position of the newest entry and the time of the newest write, for as long as the log is open.
 #[derive(Clone)]
 pub(crate) struct Newest(Weak<Mutex<Contents>>);
 
@@ -82,6 +89,10 @@ impl Debug for Newest {
 impl Newest {
     pub(crate) fn position(&self) -> Option<LogId> {
         locked(&self.0.upgrade()?).memory.last()
+    }
+
+    pub(crate) fn write(&self) -> Option<WriteTime> {
+        locked(&self.0.upgrade()?).last_write
     }
 }
 
@@ -172,12 +183,17 @@ impl LogStore {
         &self,
         write: impl FnOnce(&mut Writer) -> Result<(), LogError> + Send + 'static,
     ) -> Result<(), LogError> {
+        let began = tokio::time::Instant::now();
+        let note = |ended| locked(&self.shared).last_write = Some(WriteTime { began, ended });
+        note(None);
         let (done, written) = oneshot::channel();
         self.send(move |writer| {
             // A dropped receiver means that Raft has ended.
             let _ = done.send(write(writer));
         })?;
-        prompt(written).await.map_err(|_| LogError::Stopped)?
+        let written = prompt(written).await;
+        note(Some(tokio::time::Instant::now()));
+        written.map_err(|_| LogError::Stopped)?
     }
 
     fn range(&self, range: impl RangeBounds<u64>) -> Result<Vec<Entry>, LogError> {
@@ -336,7 +352,11 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        self.write(move |writer| writer.purge(log_id))
+        // These are two writes, so that their three syncs do not look like a disk that hangs.
+        self.write(move |writer| writer.change(Change::Purged(log_id)))
+            .await
+            .map_err(|error| StorageIOError::write_logs(&error))?;
+        self.write(Writer::shrink)
             .await
             .map_err(|error| StorageIOError::write_logs(&error).into())
     }

@@ -44,12 +44,16 @@ pub use self::serve::RaftService;
 use crate::dial::{Dial, DialError};
 use crate::identity::Identity;
 use crate::limits::{
-    APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, MESSAGE_BYTES_MAX, SILENCES_MAX,
+    APPEND_BYTES_MAX, APPEND_BYTES_MIN, BACKOFF, HELLO_PATIENCE, LINK_SILENCE_MAX,
+    MESSAGE_BYTES_MAX,
 };
-use crate::log::Newest;
+use crate::log::{Newest, WriteTime};
 use crate::raft::{LogId, Member, Types, Vote};
 use crate::snapshot::{SnapshotError, SnapshotFile};
 use crate::timeouts::Timeouts;
+
+/// The header of an answer to `Hello` that has the position of the member's newest entry.
+const NEWEST_HEADER: &str = "aureole-newest-bin";
 
 /// Why a member gave no answer.
 #[derive(Debug, Error)]
@@ -96,7 +100,7 @@ pub(crate) struct Network {
     newest: Newest,
     /// The snapshot for members that are far behind.
     snapshots: SnapshotFile,
-    timeouts: Timeouts,
+    pub(crate) timeouts: Timeouts,
     /// Raft's runtime.
     runtime: Handle,
     links: Arc<Mutex<BTreeMap<String, Link>>>,
@@ -104,11 +108,11 @@ pub(crate) struct Network {
     answers: Arc<Mutex<BTreeMap<u64, Instant>>>,
 }
 
-/// A channel and how many requests in a row it did not answer.
+/// A channel, and when it was made or last brought an answer.
 #[derive(Clone, Debug)]
 struct Link {
     channel: Channel,
-    silences: u32,
+    alive_at: Instant,
 }
 
 /// A connection to one member.
@@ -119,7 +123,7 @@ pub(crate) struct Peer {
     network: Network,
     /// Whether the member has answered an append on this connection.
     has_answered: bool,
-    /// The current estimate of how many bytes of entries reach the member before the timeout.
+    /// The current estimate of how many bytes of entries reach the member in time.
     append_bytes: usize,
 }
 
@@ -156,6 +160,11 @@ impl Network {
         self.newest.position()
     }
 
+    /// Returns the time of the newest write to this member's log.
+    pub(crate) fn last_write(&self) -> Option<WriteTime> {
+        self.newest.write()
+    }
+
     /// Returns whether a member has recently answered an append from this one.
     pub(crate) fn hears(&self, member: u64) -> bool {
         let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
@@ -183,7 +192,7 @@ impl Network {
         let channel = self.dial.channel(address)?;
         let link = Link {
             channel: channel.clone(),
-            silences: 0,
+            alive_at: Instant::now(),
         };
         links.insert(address.to_owned(), link);
         Ok(channel)
@@ -195,8 +204,9 @@ impl Network {
         let Some(link) = links.get_mut(address) else {
             return;
         };
-        link.silences = if answered { 0 } else { link.silences + 1 };
-        if link.silences >= SILENCES_MAX {
+        if answered {
+            link.alive_at = Instant::now();
+        } else if link.alive_at.elapsed() >= LINK_SILENCE_MAX {
             links.remove(address);
         }
     }
@@ -296,29 +306,33 @@ impl Peer {
     }
 
     /// Sends an append and waits for its answer.
-    async fn append(
-        &mut self,
-        patience: Duration,
-        request: v1::RaftRequest,
-    ) -> Result<Answer, PeerError> {
-        let sent = Instant::now();
+    async fn append(&mut self, request: v1::RaftRequest) -> Result<Answer, PeerError> {
+        let patience = self.network.timeouts.member_silence();
         let send = |mut client: RaftClient<Channel>| async move { client.append(request).await };
         let answer: Answer = self.call(patience, send).await?;
         if answer.is_ok() {
             self.has_answered = true;
             let answers = self.network.answers.lock();
             let mut answers = answers.unwrap_or_else(PoisonError::into_inner);
-            answers.insert(self.target, sent);
+            answers.insert(self.target, Instant::now());
         }
         Ok(answer)
     }
 
     /// Asks the member for its identity, and whether it hears a leader.
-    pub(crate) async fn hello(
+    pub(crate) async fn hello(&self) -> Result<v1::HelloReply, PeerError> {
+        Ok(self.greet(None).await?.into_inner())
+    }
+
+    /// As [`Self::hello`], with the position of the member's newest entry. Releases up to 0.1.1 do not send it.
+    pub(crate) async fn pre_vote(
         &self,
-        caller: Option<v1::KnownMember>,
-    ) -> Result<v1::HelloReply, PeerError> {
-        Ok(self.greet(caller).await?.into_inner())
+        caller: v1::KnownMember,
+    ) -> Result<(v1::HelloReply, Option<LogId>), PeerError> {
+        let answer = self.greet(Some(caller)).await?;
+        let newest = answer.metadata().get_bin(NEWEST_HEADER);
+        let newest = newest.and_then(|value| decode(&value.to_bytes().ok()?).ok());
+        Ok((answer.into_inner(), newest))
     }
 
     /// Returns whether the member answers, and could work as the leader.
@@ -418,10 +432,10 @@ impl RaftNetwork<Types> for Peer {
         let payload = encoded.map_err(PayloadTooLarge::new_entries_hint)?;
         let (bytes, asked) = (payload.len(), Instant::now());
         let request = self.request(payload);
-        let answer = self.append(option.soft_ttl(), request).await;
+        let answer = self.append(request).await;
+        let was_slow = asked.elapsed() > self.network.timeouts.slow_append();
         self.append_bytes = match &answer {
-            // An append of the same size would time out again.
-            Err(PeerError::Silent { .. }) if !rpc.entries.is_empty() => {
+            Ok(_) | Err(PeerError::Silent { .. }) if was_slow && !rpc.entries.is_empty() => {
                 (bytes / 2).max(APPEND_BYTES_MIN).min(self.append_bytes)
             }
             Ok(_) if bytes > self.append_bytes / 2 => (2 * self.append_bytes).min(APPEND_BYTES_MAX),
@@ -438,14 +452,16 @@ impl RaftNetwork<Types> for Peer {
     async fn vote(
         &mut self,
         rpc: VoteRequest<u64>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<VoteResponse<u64>, RpcError> {
         let action = RPCTypes::Vote;
         let payload =
             encode(&rpc).map_err(|source| self.rpc_error(action, &self.failed(source)))?;
         let request = self.request(payload);
         let send = |mut client: RaftClient<Channel>| async move { client.vote(request).await };
-        let answer = self.call(option.soft_ttl(), send).await;
+        let answer = self
+            .call(self.network.timeouts.member_silence(), send)
+            .await;
         self.answered(answer.map_err(|error| self.rpc_error(action, &error))?)
     }
 

@@ -100,7 +100,7 @@ impl Proposer {
         let needed = command.level();
         if self.group.permits(needed).is_err() {
             // A previous leader may have raised the level in an entry that is not applied here yet.
-            confirm(&self.group.raft, self.group.timeouts).await?;
+            confirm(&self.group).await?;
             self.group.permits(needed)?;
         }
         self.write(command).await

@@ -16,7 +16,8 @@ use crate::config::{Clock, Config, Founding, Simulation};
 use crate::dial::Dial;
 use crate::fitness::Fitness;
 use crate::group::{
-    Group, Halt, LeaderWatch, Reads, alone, found, stand_when_leaderless, watch_leader,
+    Group, Halt, LeaderWatch, Reads, alone, found, send_heartbeats_during_writes,
+    stand_when_leaderless, watch_leader,
 };
 use crate::identity::Identity;
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_KEPT};
@@ -138,7 +139,7 @@ fn joined(
             address: config.address.clone(),
             stays_alone: config.stays_alone.clone(),
             settings: config.settings.clone(),
-            leader: watch_leader(&raft, misses_leader.subscribe(), stalled, timeouts),
+            leader: watch_leader(&raft, misses_leader.subscribe(), stalled, network.clone()),
             timeouts,
             raft,
             facts: Arc::clone(&facts),
@@ -157,13 +158,14 @@ fn joined(
         });
         settle(&group, &config).await?;
         tokio::spawn(stand_when_leaderless(Arc::clone(&group)));
+        tokio::spawn(send_heartbeats_during_writes(Arc::clone(&group)));
         let proposer = Proposer::start(Arc::clone(&group));
         if config.founding == Founding::Alone {
             // No other member is asked: a group of one has its level before the first proposal.
             group.raise_level(&proposer).await;
         }
         tokio::spawn(keep_level(Arc::clone(&group), proposer.clone()));
-        let reads = Reads::start(group.raft.clone(), timeouts);
+        let reads = Reads::start(Arc::clone(&group));
         Ok((group, facts, proposer, reads))
     })
 }

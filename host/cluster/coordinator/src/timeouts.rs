@@ -6,7 +6,7 @@ use std::time::Duration;
 /// on them, so members with different timeouts may share a group.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timeouts {
-    /// The interval of heartbeats. It is also openraft's timeout for one append.
+    /// The interval of heartbeats.
     pub(crate) heartbeat: Duration,
 }
 
@@ -41,20 +41,36 @@ impl Timeouts {
         self.heartbeat * 5 / 2
     }
 
-    /// A leader without answers from a majority for this long stops acting as the leader, because
-    /// the others may have elected another.
+    /// How long a member waits for the result of an election, if that is the `count`th since it last had a leader.
+    /// The wait doubles, so that it soon exceeds what the slowest disk and link need.
+    pub(crate) fn election_backoff(self, count: u32) -> Duration {
+        self.leaders_lease() * (1 << (count.clamp(1, 4) - 1))
+    }
+
+    /// How long a member starts no election after a write to its log that `took` so long. The others probably have
+    /// such disks too, and a winner syncs twice before its first append.
+    pub(crate) fn pause_after_write(self, took: Duration) -> Duration {
+        took.min(self.member_silence() / 2) * 3
+    }
+
+    /// After this long without a message between a leader and its followers, they may have elected another.
     pub(crate) fn quorum_silence(self) -> Duration {
         self.leaders_lease() * 2
     }
 
-    /// How long a read waits for a majority to confirm the leader: three tries of one heartbeat
-    /// each, plus a margin.
+    /// An append that takes longer delays the next heartbeat too much, so the following ones are made smaller.
+    pub(crate) fn slow_append(self) -> Duration {
+        self.heartbeat * 2
+    }
+
+    /// How long a read waits for a majority on a member that no longer counts as the leader.
     pub(crate) fn read(self) -> Duration {
         self.heartbeat * 5
     }
 
-    /// How recently a member must have answered the leader's heartbeats to count as reachable.
+    /// How long a member or its disk may be silent before it counts as lost. It is also the timeout of an append and
+    /// of a vote. By default it allows two syncs of a second, a round trip of 200 ms and the wait for a heartbeat.
     pub(crate) fn member_silence(self) -> Duration {
-        self.heartbeat * 10
+        self.heartbeat * 13
     }
 }

@@ -5,6 +5,9 @@
 //! term steps down, even if only this member was disconnected. It also lets a leader vote for
 //! others, while followers refuse to vote as long as they hear their leader.
 //!
+//! openraft also repeats an election after a fixed time. If disks or links are slower than that, each election would
+//! cancel the one before. So a member waits after a slow write, and twice as long after each election without a winner.
+//!
 //! The same requests detect two kinds of members that must stop: one that was removed from the
 //! group, and one that was started from a copy of another member's folder. Two processes with the
 //! same vote could elect two leaders.
@@ -25,27 +28,67 @@ use crate::raft::{Member, StoredMembership};
 /// Why a member must stop.
 type Reason = String;
 
+/// The elections that this member has seen since it last had a leader.
+struct Elections {
+    count: u32,
+    term: u64,
+    /// Until when the newest one may still bring a leader.
+    open_until: Instant,
+}
+
 /// Enables elections whenever this member may stand, until the member stops.
 pub(crate) async fn stand_when_leaderless(group: Arc<Group>) {
     let (mut was_member, mut led) = (false, None);
     let metrics = group.raft.metrics();
+    let mut elections = Elections {
+        count: 0,
+        term: metrics.borrow().current_term,
+        open_until: Instant::now(),
+    };
     while metrics.borrow().running_state.is_ok() && group.halt.reason().is_none() {
         if metrics.borrow().state == ServerState::Leader {
             led = Some(Instant::now());
         }
         group.note_silence(led);
-        let stands = match group.hears_leader() {
+        let stands = match elections.must_wait(&group) {
             true => Ok(false),
             false => group.may_stand(was_member).await,
         };
         was_member |= group.facts.members(|members| group.is_in(members));
         match stands {
-            Ok(stands) => group.raft.runtime_config().elect(stands),
+            // An election may have begun while the others answered.
+            Ok(stands) => group
+                .raft
+                .runtime_config()
+                .elect(stands && !elections.must_wait(&group)),
             // A leader that removed itself keeps running long enough to record that act.
             Err(_) if led.is_some_and(|led| led.elapsed() < RECORD_PATIENCE) => {}
             Err(reason) => return group.halt.stop(&group.raft, reason),
         }
         sleep(group.timeouts.candidacy_pause()).await;
+    }
+}
+
+// === impl Elections ===
+
+impl Elections {
+    /// Returns whether this member has a leader, or should wait for the result of an election.
+    fn must_wait(&mut self, group: &Group) -> bool {
+        let (now, term) = (Instant::now(), group.raft.metrics().borrow().current_term);
+        let is_new = std::mem::replace(&mut self.term, term) != term;
+        if group.hears_leader() {
+            (self.count, self.open_until) = (0, now);
+            return true;
+        }
+        if is_new {
+            self.count = self.count.saturating_add(1);
+            self.open_until = now + group.timeouts.election_backoff(self.count);
+        }
+        let has_just_written = group.network.last_write().is_some_and(|write| {
+            let pause = |ended| group.timeouts.pause_after_write(ended - write.began);
+            write.ended.is_none_or(|ended| now < ended + pause(ended))
+        });
+        has_just_written || now < self.open_until
     }
 }
 
@@ -61,6 +104,10 @@ impl Group {
     /// Notes whether this member has heard no leader for so long that the others may have elected
     /// another. Its own time as the leader does not count as silence.
     fn note_silence(&self, led: Option<Instant>) {
+        // The leader's messages wait behind a write.
+        if self.writing_since().is_some() {
+            return;
+        }
         let heard = (*self.heard.borrow()).max(led);
         let is_silent = heard.is_none_or(|heard| heard.elapsed() > self.timeouts.quorum_silence());
         self.misses(is_silent && !self.leads());
@@ -125,23 +172,30 @@ impl Group {
         let voters = members.voter_ids().count();
         let asked = members.nodes().map(|(&id, member)| async move {
             let answer = match id == me {
-                true => self.network.hello(&member.address).await,
-                false => self.network.peer(id, member).hello(Some(caller)).await,
+                true => self
+                    .network
+                    .hello(&member.address)
+                    .await
+                    .map(|hello| (hello, None)),
+                false => self.network.peer(id, member).pre_vote(caller).await,
             };
             (id, answer)
         });
         let mut answers: FuturesUnordered<_> = asked.collect();
-        let (mut leaderless, mut is_alone) = (1, false);
+        let (mut votes, mut is_alone) = (1, false);
         while let Some((id, answer)) = answers.next().await {
             match answer {
-                Ok(hello) if id == me => {
+                Ok((hello, _)) if id == me => {
                     self.is_itself(&hello)?;
                     is_alone = true;
                 }
-                Ok(hello) if hello.removed() => return Err(self.removed()),
+                Ok((hello, _)) if hello.removed() => return Err(self.removed()),
                 // An older build omits this field. It counts as leaderless, and the vote decides.
-                Ok(hello) if members.membership().voter_ids().any(|voter| voter == id) => {
-                    leaderless += usize::from(!hello.hears_leader());
+                Ok((hello, newest))
+                    if members.membership().voter_ids().any(|voter| voter == id) =>
+                {
+                    // A member with a newer log would refuse its vote, and is about to stand itself.
+                    votes += usize::from(!hello.hears_leader() && newest <= self.network.newest());
                 }
                 Ok(_) => {}
                 Err(error) => {
@@ -149,11 +203,11 @@ impl Group {
                     is_alone |= id == me;
                 }
             }
-            if is_alone && leaderless > voters / 2 {
+            if is_alone && votes > voters / 2 {
                 return Ok(true);
             }
         }
-        Ok(leaderless > voters / 2)
+        Ok(votes > voters / 2)
     }
 
     /// Returns an error if another process answers as this member.

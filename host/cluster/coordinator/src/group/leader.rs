@@ -6,8 +6,8 @@ use openraft::ServerState;
 use tokio::sync::watch;
 
 use super::{has_lapsed, has_lost_quorum};
+use crate::network::Network;
 use crate::raft::{Metrics, Raft};
-use crate::timeouts::Timeouts;
 
 /// The member that leads.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,20 +69,21 @@ pub struct Ended;
 
 /// Starts a watch on the leader. It runs on the current runtime until Raft ends.
 ///
-/// It also sets `stalled` while Raft publishes no metrics. Raft does so every one and a half heartbeats, unless it waits
-/// for the disk.
+/// It also sets `stalled` while Raft neither publishes metrics nor finishes a write. Raft publishes them every one and
+/// a half heartbeats, unless it waits for the disk.
 pub(crate) fn watch_leader(
     raft: &Raft,
     mut misses: watch::Receiver<bool>,
     stalled: watch::Sender<bool>,
-    timeouts: Timeouts,
+    network: Network,
 ) -> LeaderWatch {
-    let mut metrics = raft.metrics();
+    let (mut metrics, timeouts) = (raft.metrics(), network.timeouts);
     let (leader, watched) =
-        watch::channel(leader_of(&metrics.borrow(), *misses.borrow(), timeouts));
+        watch::channel(leader_of(&metrics.borrow(), *misses.borrow(), &network));
     tokio::spawn(async move {
         // Counted in heartbeats, so that a pause of the whole process does not count.
         let mut silence = Duration::ZERO;
+        let mut write = None;
         loop {
             let changed = tokio::select! {
                 biased;
@@ -99,12 +100,15 @@ pub(crate) fn watch_leader(
             if changed.is_err() {
                 break;
             }
+            if std::mem::replace(&mut write, network.last_write()) != write {
+                silence = Duration::ZERO;
+            }
             let misses = *misses.borrow_and_update();
             let is_stalled = silence >= timeouts.member_silence();
             stalled.send_replace(is_stalled);
             let now = {
                 let metrics = metrics.borrow_and_update();
-                leader_of(&metrics, misses, timeouts).filter(|_| !has_lapsed(&metrics, is_stalled))
+                leader_of(&metrics, misses, &network).filter(|_| !has_lapsed(&metrics, is_stalled))
             };
             leader.send_if_modified(|stands| {
                 let differs = *stands != now;
@@ -126,10 +130,10 @@ pub(crate) fn watch_leader(
 }
 
 /// Returns the leader, as far as a member knows. `misses` means that it no longer hears from it.
-pub(crate) fn leader_of(metrics: &Metrics, misses: bool, timeouts: Timeouts) -> Option<Leader> {
+pub(crate) fn leader_of(metrics: &Metrics, misses: bool, network: &Network) -> Option<Leader> {
     let lost = (misses && metrics.state != ServerState::Leader)
         || metrics.running_state.is_err()
-        || (metrics.state == ServerState::Leader && has_lost_quorum(metrics, timeouts))
+        || (metrics.state == ServerState::Leader && has_lost_quorum(metrics, network))
         // A candidate has no leader.
         || metrics.state == ServerState::Candidate;
     if lost {

@@ -12,12 +12,10 @@ use thiserror::Error;
 use tokio::sync::{mpsc, oneshot};
 
 use super::Group;
-use crate::limits::{PROPOSALS_QUEUED_MAX, READ_PAUSE, START_PATIENCE};
+use crate::limits::{PROPOSALS_QUEUED_MAX, PROPOSE_PATIENCE, READ_PAUSE, START_PATIENCE};
 use crate::network::message::ReadIndex;
 use crate::proposer::ProposeError;
-use crate::raft::Raft;
 use crate::runtime::apart;
-use crate::timeouts::Timeouts;
 
 type Answer = Result<(), ProposeError>;
 
@@ -39,9 +37,9 @@ pub(crate) struct Reads {
 
 impl Reads {
     /// Starts the task that confirms; it ends when the last clone is dropped.
-    pub(crate) fn start(raft: Raft, timeouts: Timeouts) -> Self {
+    pub(crate) fn start(group: Arc<Group>) -> Self {
         let (queue, waiting) = mpsc::channel(PROPOSALS_QUEUED_MAX);
-        tokio::spawn(confirm_all(raft, timeouts, waiting));
+        tokio::spawn(confirm_all(group, waiting));
         Self { queue }
     }
 
@@ -56,14 +54,10 @@ impl Reads {
     }
 }
 
-async fn confirm_all(
-    raft: Raft,
-    timeouts: Timeouts,
-    mut waiting: mpsc::Receiver<oneshot::Sender<Answer>>,
-) {
+async fn confirm_all(group: Arc<Group>, mut waiting: mpsc::Receiver<oneshot::Sender<Answer>>) {
     let mut round = Vec::new();
     while waiting.recv_many(&mut round, PROPOSALS_QUEUED_MAX).await > 0 {
-        let answer = confirm(&raft, timeouts).await;
+        let answer = confirm(&group).await;
         for waiter in round.drain(..) {
             // A dropped receiver is a reader that went away.
             let _ = waiter.send(answer.clone());
@@ -72,11 +66,11 @@ async fn confirm_all(
 }
 
 /// Waits until a majority confirms that this member leads, and everything committed before is
-/// applied here. Retries until the timeout of reads while too few members answer.
-pub(crate) async fn confirm(raft: &Raft, timeouts: Timeouts) -> Answer {
+/// applied here. Retries while too few members answer: on slow disks, for as long as a write may take.
+pub(crate) async fn confirm(group: &Group) -> Answer {
     let attempts = async {
         loop {
-            match raft.ensure_linearizable().await {
+            match group.raft.ensure_linearizable().await {
                 Ok(_) => return Ok(()),
                 Err(RaftError::APIError(CheckIsLeaderError::QuorumNotEnough(few))) => {
                     tracing::debug!(%few, "too few members answered in time");
@@ -95,10 +89,17 @@ pub(crate) async fn confirm(raft: &Raft, timeouts: Timeouts) -> Answer {
             }
         }
     };
-    let nobody = || Err(ProposeError::NotLeader { leader: None });
-    tokio::time::timeout(timeouts.read(), attempts)
-        .await
-        .unwrap_or_else(|_| nobody())
+    let deposed = async {
+        tokio::time::sleep(group.timeouts.read()).await;
+        while group.leads() {
+            tokio::time::sleep(group.timeouts.heartbeat).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        answer = attempts => answer,
+        _ = tokio::time::timeout(PROPOSE_PATIENCE, deposed) => Err(ProposeError::NotLeader { leader: None }),
+    }
 }
 
 // === impl Group ===
@@ -107,7 +108,7 @@ impl Group {
     /// Returns the index up to which the log was committed before this call, and the time, if this member
     /// leads.
     pub(crate) async fn read_index(&self) -> Result<ReadIndex, ProposeError> {
-        confirm(&self.raft, self.timeouts).await?;
+        confirm(self).await?;
         let applied = self.raft.metrics().borrow().last_applied;
         // Reading the clock may wait for the state's lock, and Raft's thread must keep sending
         // heartbeats.
@@ -129,7 +130,7 @@ impl Group {
         let leader =
             leader.ok_or_else(|| behind("the cluster has no leader at the moment".to_owned()))?;
         if leader.id == self.identity.member {
-            let led = confirm(&self.raft, self.timeouts).await;
+            let led = confirm(self).await;
             return led.map_err(|error| behind(error.to_string()));
         }
         let member = self.members().remove(&leader.id);

@@ -4,19 +4,20 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 
-use super::LogError;
 use super::change::{Change, Raw};
 use super::entry::encode_entry;
 use super::journal::{FILE, Fresh, Journal};
 use super::memory::{EntrySource, FileReader, Memory};
 use super::reader::RecordPosition;
+use super::{LogError, WriteTime};
 use crate::limits::{APPEND_ENTRIES_MAX, LOG_REWRITE_BYTES_MIN};
-use crate::raft::{Entry, LogId, Vote};
+use crate::raft::{Entry, Vote};
 
 /// The log's state in memory, and the file for uncached entries.
 #[derive(Debug)]
 pub(super) struct Contents {
     pub(super) memory: Memory,
+    pub(super) last_write: Option<WriteTime>,
     path: PathBuf,
     file: Arc<std::fs::File>,
 }
@@ -65,7 +66,12 @@ impl Writer {
         Ok(Self {
             dir: dir.to_owned(),
             journal,
-            shared: Arc::new(Mutex::new(Contents { memory, path, file })),
+            shared: Arc::new(Mutex::new(Contents {
+                memory,
+                last_write: None,
+                path,
+                file,
+            })),
         })
     }
 
@@ -114,14 +120,8 @@ impl Writer {
         self.shrink()
     }
 
-    /// Drops the entries up to a position.
-    pub(super) fn purge(&mut self, upto: LogId) -> Result<(), LogError> {
-        self.change(Change::Purged(upto))?;
-        self.shrink()
-    }
-
     /// Rewrites the file if dropped records take up most of it.
-    fn shrink(&mut self) -> Result<(), LogError> {
+    pub(super) fn shrink(&mut self) -> Result<(), LogError> {
         let (marks, found, cold) = {
             let contents = locked(&self.shared);
             let used = self.journal.used();

@@ -123,7 +123,7 @@ impl Group {
     /// Waits until a learner has nearly the whole log.
     async fn catch_up(&self, id: u64) -> Result<(), MemberError> {
         let near = |metrics: &RaftMetrics<u64, Member>| {
-            matched(metrics, id, self.timeouts)
+            matched(metrics, id, &self.network)
                 .is_some_and(|at| at.is_some() && lag(metrics, at) <= CATCH_UP_LAG_MAX)
         };
         let waited = self
@@ -134,7 +134,7 @@ impl Group {
         let metrics = self.raft.metrics().borrow().clone();
         waited.map(|_| ()).map_err(|_| MemberError::Behind {
             id,
-            lag: lag(&metrics, matched(&metrics, id, self.timeouts).flatten()),
+            lag: lag(&metrics, matched(&metrics, id, &self.network).flatten()),
             waited: CATCH_UP_PATIENCE,
         })
     }

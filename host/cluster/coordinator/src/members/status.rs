@@ -3,8 +3,8 @@
 use aureole_ledger::State;
 
 use crate::group::{Group, leads};
+use crate::network::Network;
 use crate::raft::Metrics;
-use crate::timeouts::Timeouts;
 
 /// The state of the group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,7 +78,7 @@ impl ClusterStatus {
             _ => None,
         };
         let members = membership.nodes().map(|(&id, member)| {
-            let matched = leader.and(matched(&metrics, id, group.timeouts));
+            let matched = leader.and(matched(&metrics, id, &group.network));
             MemberStatus {
                 id,
                 address: member.address.clone(),
@@ -109,8 +109,8 @@ impl ClusterStatus {
 }
 
 /// Returns the last entry that a member has, if this member leads and replicates to it.
-pub(super) fn matched(metrics: &Metrics, id: u64, timeouts: Timeouts) -> Option<Option<u64>> {
-    if !leads(metrics, timeouts) {
+pub(super) fn matched(metrics: &Metrics, id: u64, network: &Network) -> Option<Option<u64>> {
+    if !leads(metrics, network) {
         return None;
     }
     if id == metrics.id {

@@ -42,7 +42,7 @@ impl Group {
         let metrics = self.raft.metrics().borrow().clone();
         let others = self.voters().into_iter();
         let others = others.filter(|id| *id != self.identity.member);
-        let known = others.filter_map(|id| Some((matched(&metrics, id, self.timeouts)??, id)));
+        let known = others.filter_map(|id| Some((matched(&metrics, id, &self.network)??, id)));
         let known: BTreeSet<_> = known.collect();
         known.into_iter().map(|(_, id)| id).collect()
     }
@@ -83,7 +83,7 @@ impl Group {
         asked.map_err(|error| MemberError::unreachable(successor, &member.address, &error))?;
         drop(still);
         let leads = |metrics: &RaftMetrics<u64, Member>| {
-            leader_of(metrics, false, self.timeouts).is_some_and(|leader| leader.id == successor)
+            leader_of(metrics, false, &self.network).is_some_and(|leader| leader.id == successor)
         };
         let taken = self.raft.wait(Some(TRANSFER_PATIENCE));
         taken
@@ -101,7 +101,7 @@ impl Group {
     /// Waits until a member has this leader's whole log.
     async fn wait_for_log(&self, id: u64) -> Result<(), MemberError> {
         let whole = |metrics: &RaftMetrics<u64, Member>| {
-            matched(metrics, id, self.timeouts).is_some_and(|at| lag(metrics, at) == 0)
+            matched(metrics, id, &self.network).is_some_and(|at| lag(metrics, at) == 0)
         };
         let waited = self
             .raft
@@ -111,7 +111,7 @@ impl Group {
         let metrics = self.raft.metrics().borrow().clone();
         waited.map(|_| ()).map_err(|_| MemberError::Behind {
             id,
-            lag: lag(&metrics, matched(&metrics, id, self.timeouts).flatten()),
+            lag: lag(&metrics, matched(&metrics, id, &self.network).flatten()),
             waited: TRANSFER_PATIENCE,
         })
     }

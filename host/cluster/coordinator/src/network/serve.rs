@@ -15,10 +15,11 @@ use openraft::error::{Fatal, RaftError};
 use openraft::raft::AppendEntriesResponse;
 use serde::Serialize;
 use tokio::sync::Semaphore;
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::Answer;
 use super::message::{HandOver, MessageError, SnapshotHeader, decode, decode_append, encode};
+use super::{Answer, NEWEST_HEADER};
 use crate::fitness::UNFIT_HEADER;
 use crate::group::Group;
 use crate::limits::{
@@ -318,7 +319,16 @@ impl RaftRpc for RaftService {
                 me.cluster
             )));
         }
-        let has_data = self.group.raft.is_initialized().await;
+        if *self.group.is_stalled.borrow() {
+            return Err(Status::unavailable("the disk of this member's log hangs"));
+        }
+        let newest = self.group.network.newest();
+        let running = self.group.raft.metrics().borrow().running_state.clone();
+        // Raft answers nothing during a sync, so it is asked only if the log is empty.
+        let has_data = match newest {
+            Some(_) => running.map(|()| true),
+            None => self.group.raft.is_initialized().await,
+        };
         let mut reply = Response::new(v1::HelloReply {
             member: me.member,
             incarnation: me.incarnation,
@@ -329,6 +339,11 @@ impl RaftRpc for RaftService {
             removed: caller.map(|caller| self.group.has_removed(&caller)),
             settings: self.group.settings.clone().into_iter().collect(),
         });
+        if let Some(newest) = newest {
+            let newest = encode(&newest).map_err(|error| Status::internal(error.to_string()))?;
+            let newest = MetadataValue::from_bytes(&newest);
+            reply.metadata_mut().insert_bin(NEWEST_HEADER, newest);
+        }
         if self.group.fitness.unfit().is_some() {
             reply.metadata_mut().insert(UNFIT_HEADER, 1.into());
         }

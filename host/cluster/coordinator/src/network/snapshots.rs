@@ -25,7 +25,7 @@ impl Peer {
         &self,
         vote: Vote,
     ) -> Result<Result<SnapshotResponse<u64>, Fatal<u64>>, PeerError> {
-        let _ = self.hello(None).await?;
+        let _ = self.hello().await?;
         // Read the current file, which may be newer than the snapshot that openraft knows.
         let file = self.network.snapshots.clone();
         let read = apart(move || file.read_checked()).await;

@@ -14,8 +14,8 @@ use crate::tls::is_loopback;
 /// loss of three.
 const MEMBERS_MAX: usize = 7;
 
-/// The range of `cluster.heartbeat_ms`. A shorter heartbeat leaves a busy disk too little time for
-/// an append. With a longer one, a read could outlast a gateway's timeout.
+/// The range of `cluster.heartbeat_ms`. A shorter heartbeat leaves a busy machine too little time for
+/// an answer. With a longer one, a read could outlast a gateway's timeout.
 const HEARTBEAT_MS: std::ops::RangeInclusive<u64> = 200..=1000;
 
 /// What a process does; roles combine.
