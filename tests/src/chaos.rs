@@ -52,6 +52,8 @@ pub struct Step {
     pub evidence: Option<String>,
     /// Submissions acknowledged until it was healed, from the beginning of the first that was there.
     pub acknowledged: u64,
+    /// How long the run held its clients afterwards, while an empty disk was filled again.
+    pub held: Option<Duration>,
 }
 
 /// What a run showed.
@@ -81,7 +83,10 @@ impl fmt::Display for Step {
         write!(
             f,
             "{at:>4} s {beside} {fault:<40} {acknowledged:>12}  {evidence}"
-        )
+        )?;
+        self.held.map_or(Ok(()), |held| {
+            write!(f, "; clients were held for {} s", held.as_secs())
+        })
     }
 }
 
@@ -248,13 +253,19 @@ async fn suffer(
             beside,
             evidence,
             acknowledged: traffic.acknowledged() - before,
+            held: None,
         });
     }
     cluster.heal().await?;
-    if round.iter().any(|fault| fault.kind.empties_a_disk()) {
+    if let Some(step) = steps
+        .iter_mut()
+        .find(|step| step.fault.kind.empties_a_disk())
+    {
+        let held = Instant::now();
         traffic.hold(true);
         cluster.repaired().await?;
         traffic.hold(false);
+        step.held = Some(held.elapsed());
     }
     Ok(steps)
 }

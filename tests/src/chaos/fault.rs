@@ -21,6 +21,9 @@ use crate::wait::eventually;
 /// How much longer each sync takes on a slow disk.
 const SLOW: Duration = Duration::from_millis(300);
 
+/// The round trip on a slow link.
+const FAR: Duration = Duration::from_millis(200);
+
 /// How far a clock jumps, forth or back.
 const JUMP_MS: i64 = 1_800_000;
 
@@ -97,6 +100,12 @@ impl Fault {
             }
             Kind::PauseLeader | Kind::PauseWorker => cluster.server(&name)?.pause()?,
             Kind::SlowDisk => cluster.server(&name)?.faults()?.slow_disk(SLOW)?,
+            Kind::SlowDisks => {
+                for each in cluster.coordinators() {
+                    cluster.server(&each)?.faults()?.slow_disk(SLOW)?;
+                }
+            }
+            Kind::SlowLinks => cluster.delay_coordinators(FAR, random)?,
             Kind::HangLeaderDisk | Kind::HangFollowerDisk | Kind::HangWorkerDisk => {
                 cluster.server(&name)?.faults()?.hanging_disk()?;
             }
@@ -183,6 +192,8 @@ impl Fault {
             | Kind::HangProvers => cluster.workers(),
             Kind::Restart => cluster.names(),
             Kind::SlowDisk
+            | Kind::SlowDisks
+            | Kind::SlowLinks
             | Kind::FullDisk
             | Kind::FailingDisk
             | Kind::ClockJump
@@ -228,7 +239,12 @@ impl Fault {
                 let count = victim.children.len();
                 (count > 0).then(|| format!("{count} children of {name} stood still"))
             }
+            Kind::SlowLinks => {
+                let count = cluster.net()?.held_back();
+                (count > 0).then(|| format!("{count} frames came late"))
+            }
             Kind::SlowDisk
+            | Kind::SlowDisks
             | Kind::FullDisk
             | Kind::FailingDisk
             | Kind::ClockJump

@@ -21,6 +21,10 @@ pub enum Kind {
     PauseWorker,
     /// Syncs take long on one coordinator.
     SlowDisk,
+    /// Syncs take long on all coordinators.
+    SlowDisks,
+    /// The links between all coordinators are slow.
+    SlowLinks,
     /// Syncs do not return on the leader.
     HangLeaderDisk,
     /// Syncs do not return on a follower.
@@ -75,7 +79,7 @@ pub(super) enum Cost {
 
 impl Kind {
     /// Every kind.
-    pub const ALL: [Self; 26] = [
+    pub const ALL: [Self; 28] = [
         Self::KillLeader,
         Self::KillFollower,
         Self::KillWorker,
@@ -84,6 +88,8 @@ impl Kind {
         Self::PauseLeader,
         Self::PauseWorker,
         Self::SlowDisk,
+        Self::SlowDisks,
+        Self::SlowLinks,
         Self::HangLeaderDisk,
         Self::HangFollowerDisk,
         Self::HangWorkerDisk,
@@ -116,6 +122,8 @@ impl Kind {
             Self::PauseLeader => "pause the leader",
             Self::PauseWorker => "pause a worker",
             Self::SlowDisk => "slow a coordinator's disk",
+            Self::SlowDisks => "slow all coordinators' disks",
+            Self::SlowLinks => "slow all coordinators' links",
             Self::HangLeaderDisk => "hang the leader's disk",
             Self::HangFollowerDisk => "hang a follower's disk",
             Self::HangWorkerDisk => "hang a worker's disk",
@@ -146,7 +154,11 @@ impl Kind {
             | Self::CutWorker
             | Self::HangWorkerDisk
             | Self::HangProvers => Cost::Workers,
-            Self::SlowDisk | Self::ClockJump | Self::HangVerifier => Cost::Nobody,
+            Self::SlowDisk
+            | Self::SlowDisks
+            | Self::SlowLinks
+            | Self::ClockJump
+            | Self::HangVerifier => Cost::Nobody,
             Self::KillLeader
             | Self::KillFollower
             | Self::Restart
@@ -177,7 +189,7 @@ impl Kind {
     /// otherwise.
     pub(super) const fn counted(self, happened: &FaultCounts) -> Option<(u64, &'static str)> {
         match self {
-            Self::SlowDisk => Some((happened.syncs_delayed, "slow syncs")),
+            Self::SlowDisk | Self::SlowDisks => Some((happened.syncs_delayed, "slow syncs")),
             Self::HangLeaderDisk | Self::HangFollowerDisk | Self::HangWorkerDisk => {
                 Some((happened.syncs_delayed, "hanging syncs"))
             }
@@ -193,7 +205,11 @@ impl Kind {
     pub const fn is_network(self) -> bool {
         matches!(
             self,
-            Self::CutLeader | Self::CutFollower | Self::CutWorker | Self::CutOneWay
+            Self::CutLeader
+                | Self::CutFollower
+                | Self::CutWorker
+                | Self::CutOneWay
+                | Self::SlowLinks
         )
     }
 }

@@ -76,7 +76,7 @@ pub struct Recorded {
     pub history: History,
     /// Every acknowledged submission by its number.
     pub acknowledged: BTreeMap<u64, Acknowledged>,
-    /// When each acknowledgement came, since the beginning.
+    /// When each acknowledgement came or a client was held, since the beginning.
     pub moments: Vec<Duration>,
     /// Answers that said that there is no leader or no room, with a pause to keep.
     pub refused: u64,
@@ -263,6 +263,8 @@ impl Client {
         let habits = self.shared.habits;
         while !self.stopped() {
             if self.shared.hold.load(Ordering::SeqCst) {
+                // A client that submits nothing misses no acknowledgement.
+                lock(&self.shared.moments).push(self.shared.began.elapsed());
                 thread::sleep(PAUSE);
                 continue;
             }
