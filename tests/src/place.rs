@@ -50,6 +50,8 @@ fn built(path: PathBuf) -> anyhow::Result<PathBuf> {
 /// # Errors
 /// When it has not been built.
 pub fn binary() -> anyhow::Result<PathBuf> {
+    // Every test that starts a node comes here first.
+    aureole_servers::raise_open_file_limit();
     match named("AUREOLE_BINARY")? {
         Some(path) => Ok(path),
         None => built(profile_dir()?.join(format!("aureole{}", std::env::consts::EXE_SUFFIX))),

@@ -31,6 +31,7 @@ impl Server {
         log: &Path,
         ready: impl Fn() -> bool,
     ) -> anyhow::Result<()> {
+        crate::raise_open_file_limit();
         let mut child = self.lock();
         let begun = Instant::now();
         loop {

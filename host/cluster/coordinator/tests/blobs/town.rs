@@ -121,6 +121,7 @@ pub(crate) fn channel(address: &str) -> Channel {
 
 impl BlobCluster {
     pub(crate) async fn of(members: u64) -> Self {
+        aureole_servers::raise_open_file_limit();
         let mut town = Self {
             dir: tempfile::tempdir().unwrap(),
             members: BTreeMap::new(),

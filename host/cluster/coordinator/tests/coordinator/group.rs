@@ -185,6 +185,7 @@ impl Group {
 
     /// Creates the slots of a group without starting any member.
     pub(crate) async fn seated(members: u64, snapshot_every: u64) -> Self {
+        aureole_servers::raise_open_file_limit();
         let mut group = Self {
             seats: BTreeMap::new(),
             wires: Wires::default(),

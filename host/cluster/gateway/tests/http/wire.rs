@@ -51,6 +51,7 @@ pub(crate) async fn server_with(config: Config) -> Server {
 }
 
 async fn start(config: Config, rates: Rates) -> Server {
+    aureole_servers::raise_open_file_limit();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let house = Arc::new(FakePlatform::default());
