@@ -32,6 +32,18 @@ jobs:
     permissions:
       contents: read
 
+  modules:
+    name: Compare the committed modules with their sources
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: cargo xtask release --check
+
   security:
     name: Audit
     uses: ./.github/workflows/security.yaml # zizmor: ignore[self-repository]
@@ -42,7 +54,7 @@ jobs:
 
   image:
     name: Push the image
-    needs: [ci, security]
+    needs: [ci, modules, security]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     environment: release
@@ -155,7 +167,7 @@ jobs:
 
   packages:
     name: Package on ${{ matrix.system }}
-    needs: [ci, security]
+    needs: [ci, modules, security]
     strategy:
       matrix:
         system: [ubuntu-24.04-arm, macos-15]

@@ -8,7 +8,7 @@ use anyhow::ensure;
 use aureole_servers::Need;
 use tempfile::TempDir;
 
-use crate::{KEY, Node, binary, params_dir, version};
+use crate::{KEY, Node, binary, modules, params_dir, version};
 
 const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
@@ -25,7 +25,11 @@ impl Application {
             Path::new(CHECKOUT).join("host/prove/page"),
         );
         fs::write(app.path().join("package.json"), "{}")?;
-        app.finish(Command::new("npm").arg("pack").arg(page.join("web")))?;
+        app.finish(
+            Command::new("npm")
+                .arg("pack")
+                .arg(modules("host/prove/page/web")),
+        )?;
         let tarball = format!("./aureole-prove-{}.tgz", version()?);
         app.finish(
             Command::new("npm")

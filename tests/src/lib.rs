@@ -55,8 +55,8 @@ pub use native::{Instance, Native};
 pub use net::Net;
 pub use node::{Node, Options};
 pub use place::{
-    binary, build_plugin, fixture, fixture_path, params, params_afresh, params_dir, plugin,
-    plugin_path, released_binary, share_code, version,
+    binary, build_plugin, fixture, fixture_path, modules, params, params_afresh, params_dir,
+    plugin, plugin_path, released_binary, share_code, version,
 };
 pub use processes::{Process, descendants, processor_time};
 pub use random::Random;

@@ -226,3 +226,10 @@ pub fn params(k: u32) -> anyhow::Result<Arc<Params<EqAffine>>> {
 pub fn params_afresh(k: u32) -> anyhow::Result<Arc<Params<EqAffine>>> {
     Ok(ParamsDir::open(params_dir()?)?.get(k)?)
 }
+
+/// A folder of the checkout that has committed modules, or its fresh copy if `AUREOLE_MODULES` is set.
+#[must_use]
+pub fn modules(folder: &str) -> PathBuf {
+    let checkout = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+    PathBuf::from(std::env::var_os("AUREOLE_MODULES").unwrap_or(checkout.into())).join(folder)
+}

@@ -148,7 +148,7 @@ fn install_package(folder: &Path) -> anyhow::Result<()> {
         run(npm.args(["--offline", "--silent"]).current_dir(folder))
     };
     fs::write(folder.join("package.json"), "{}")?;
-    npm("pack", &checkout()?.join("host/verify/page/web"))?;
+    npm("pack", &aureole_tests::modules("host/verify/page/web"))?;
     let tarball = folder.join(format!("aureole-verify-{}.tgz", aureole_tests::version()?));
     assert!(fs::metadata(&tarball)?.len() <= 1_000_000);
     npm("install --no-audit", &tarball)

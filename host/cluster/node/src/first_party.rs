@@ -31,31 +31,30 @@ pub(crate) use self::pending::Pending;
 use crate::config::{Config, Founding, NodeRole};
 use crate::node::StartError;
 
-/// Written by `cargo xtask plugins --bundle`. `cargo xtask plugins` checks them against their
-/// sources.
+/// Written by `cargo xtask release`.
 const COMPONENTS: [(&str, &[u8]); 3] = [
     (
         "merkle",
-        include_bytes!("../../../../plugins/bundled/merkle.wasm"),
+        include_bytes!(concat!(env!("MODULES"), "/merkle.wasm")),
     ),
     (
         "preimage",
-        include_bytes!("../../../../plugins/bundled/preimage.wasm"),
+        include_bytes!(concat!(env!("MODULES"), "/preimage.wasm")),
     ),
     (
         "range",
-        include_bytes!("../../../../plugins/bundled/range.wasm"),
+        include_bytes!(concat!(env!("MODULES"), "/range.wasm")),
     ),
 ];
 
 const MEMBER: (&str, &[u8]) = (
     "member",
-    include_bytes!("../../../../plugins/bundled/member.wasm"),
+    include_bytes!(concat!(env!("MODULES"), "/member.wasm")),
 );
 
 const LIABILITIES: (&str, &[u8]) = (
     "liabilities",
-    include_bytes!("../../../../plugins/bundled/liabilities.wasm"),
+    include_bytes!(concat!(env!("MODULES"), "/liabilities.wasm")),
 );
 
 /// The plugins that are registered on demand, so that they do not slow a node's start.
@@ -63,17 +62,17 @@ const ON_DEMAND: &[(&str, &[u8])] = match aureole_worker_engine::USES_CEREMONY {
     true => &[
         (
             "lean-imt",
-            include_bytes!("../../../../plugins/bundled/lean-imt.wasm"),
+            include_bytes!(concat!(env!("MODULES"), "/lean-imt.wasm")),
         ),
         (
             "preimage-evm",
-            include_bytes!("../../../../plugins/bundled/preimage-evm.wasm"),
+            include_bytes!(concat!(env!("MODULES"), "/preimage-evm.wasm")),
         ),
         LIABILITIES,
         MEMBER,
         (
             "member-evm",
-            include_bytes!("../../../../plugins/bundled/member-evm.wasm"),
+            include_bytes!(concat!(env!("MODULES"), "/member-evm.wasm")),
         ),
     ],
     false => &[LIABILITIES, MEMBER],

@@ -11,7 +11,7 @@ pub use mirror::Mirror;
 
 /// The plugin that interprets Midnight's circuits.
 #[cfg(feature = "midnight")]
-pub static ZKIR: &[u8] = include_bytes!("../../../../plugins/bundled/zkir.wasm");
+pub static ZKIR: &[u8] = include_bytes!(concat!(env!("MODULES"), "/zkir.wasm"));
 /// Never used: such a build refuses the configuration.
 #[cfg(not(feature = "midnight"))]
 pub static ZKIR: &[u8] = &[];

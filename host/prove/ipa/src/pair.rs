@@ -3,7 +3,7 @@
 //! A program that uses only this type links no upstream prover.
 #![allow(
     unexpected_cfgs,
-    reason = "`cargo xtask prover` sets `halo2_constructors`"
+    reason = "`cargo xtask modules` sets `halo2_constructors`"
 )]
 
 use std::sync::Arc;

@@ -12,7 +12,7 @@ import { extname } from "node:path";
 export const { AUREOLE, BROWSER, CHECKOUT, TOOLS } = process.env;
 
 export const digestOf = (file) => createHash("sha256").update(readFileSync(file)).digest("hex");
-export const bundled = (name) => `${CHECKOUT}/plugins/bundled/${name}.wasm`;
+export const bundled = (name) => `${process.env.AUREOLE_MODULES ?? CHECKOUT}/plugins/bundled/${name}.wasm`;
 export const example = (name) =>
   readFileSync(`${CHECKOUT}/plugins/${name === "member-evm" ? "member/src/example-evm" : `${name}/src/example`}.json`, "utf8");
 

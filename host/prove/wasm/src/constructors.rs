@@ -1,4 +1,4 @@
-//! Two constructors that `cargo xtask prover` adds to a copy of `halo2_proofs`. This crate does not compile the file.
+//! Two constructors that `cargo xtask modules` adds to a copy of `halo2_proofs`. This crate does not compile the file.
 //!
 //! Upstream can get its parameters and its verifying key only by computing them, which takes half of a page's first
 //! proof. With these, it takes the points that our prover has already. No line of upstream's verifier changes.

@@ -37,25 +37,23 @@ fn main() -> anyhow::Result<()> {
         match what.as_str() {
             "first-party" => first_party(&workspace)?,
             "fixtures" => fixtures(&workspace, &[])?,
-            "short" => {
-                with_committed(&workspace, &[&OF_AXIOM[..], &["aureole-circuits"]].concat())?
-            }
-            "benches" => with_committed(&workspace, &OF_AXIOM)?,
-            "bundle" => bundle(&workspace)?,
+            "short" => with_bundled(&workspace, &[&OF_AXIOM[..], &["aureole-circuits"]].concat())?,
+            "benches" => with_bundled(&workspace, &OF_AXIOM)?,
+            "long" => with_bundled(&workspace, &[])?,
             "zkir" => eprintln!(
                 "    {}",
-                BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join(BUNDLED))?
+                BuiltPlugin::write(&zkir::build(&workspace)?, &workspace.join("target/zkir"))?
             ),
             "lower" => lower(&arguments.next().context("`lower` needs a module's file")?)?,
             _ => bail!(
-                "unknown argument `{what}`: give first-party, fixtures, short, benches, bundle, zkir or lower"
+                "unknown argument `{what}`: give first-party, fixtures, short, benches, long, zkir or lower"
             ),
         }
     }
     Ok(())
 }
 
-/// Inlines the 128-bit products in a module's file with instructions that browsers have, for `cargo xtask verifier`.
+/// Inlines the 128-bit products in a module's file with instructions that browsers have, for `cargo xtask modules`.
 fn lower(path: &str) -> anyhow::Result<()> {
     let module = fs::read(path).with_context(|| format!("could not read {path}"))?;
     let lowered = raise_wide_arithmetic(&module)
@@ -64,12 +62,10 @@ fn lower(path: &str) -> anyhow::Result<()> {
     fs::write(path, lowered).with_context(|| format!("could not write {path}"))
 }
 
-/// Builds the first-party plugins, says how large they are, and holds the components that the program
-/// carries to them.
+/// Builds the first-party plugins, and says how large they are.
 fn first_party(workspace: &Path) -> anyhow::Result<()> {
     build(workspace, "plugins", "target/plugins", &[])?;
     let built = workspace.join("target/plugins");
-    check_bundled(workspace)?;
     eprintln!("    {}", build_in_c(workspace, &built)?);
     Ok(())
 }
@@ -91,12 +87,16 @@ const OF_AXIOM: [&str; 4] = [
     "aureole-shuffle",
 ];
 
-/// Provides some of the fixtures, and the first-party plugins as they are committed.
-fn with_committed(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
+/// Provides some of the fixtures, and the first-party plugins that the program contains.
+fn with_bundled(workspace: &Path, without: &[&str]) -> anyhow::Result<()> {
     fixtures(workspace, without)?;
-    for (committed, copy) in bundled(workspace)? {
-        fs::copy(&committed, copy)
-            .with_context(|| format!("could not copy {}", committed.display()))?;
+    let root = std::env::var_os("AUREOLE_MODULES").map_or(workspace.into(), PathBuf::from);
+    for entry in fs::read_dir(root.join("plugins/bundled"))? {
+        let (path, name) = entry.map(|it| (it.path(), it.file_name()))?;
+        if path.file_stem().is_some_and(|it| it != "zkir") {
+            fs::copy(&path, workspace.join("target/plugins").join(name))
+                .with_context(|| format!("could not copy {}", path.display()))?;
+        }
     }
     build_in_c(workspace, &workspace.join("target/plugins")).map(drop)
 }
@@ -137,56 +137,6 @@ fn build(workspace: &Path, folder: &str, out: &str, without: &[&str]) -> anyhow:
         }
     }
     Ok(())
-}
-
-/// The components that the program carries. They are committed, so that building it takes no compiler for
-/// WebAssembly.
-const BUNDLED: &str = "plugins/bundled";
-
-/// Writes the committed components anew.
-fn bundle(workspace: &Path) -> anyhow::Result<()> {
-    build(workspace, "plugins", "target/plugins", &[])?;
-    for (committed, built) in bundled(workspace)? {
-        fs::copy(&built, &committed)
-            .with_context(|| format!("could not copy {}", built.display()))?;
-    }
-    Ok(())
-}
-
-/// Holds the committed components to those that were just built from their sources.
-///
-/// # Errors
-/// If one has other bytes: a component's digest is its identity.
-fn check_bundled(workspace: &Path) -> anyhow::Result<()> {
-    let read =
-        |path: &Path| fs::read(path).with_context(|| format!("could not read {}", path.display()));
-    for (committed, built) in bundled(workspace)? {
-        ensure!(
-            read(&committed)? == read(&built)?,
-            "{} is not what its sources give: if the plugin was to change, raise its version and run \
-             `cargo xtask plugins --bundle`",
-            committed.display()
-        );
-    }
-    Ok(())
-}
-
-/// Each committed component, and where it is built. `zkir` has a build of its own.
-fn bundled(workspace: &Path) -> anyhow::Result<Vec<(PathBuf, PathBuf)>> {
-    let mut components = Vec::new();
-    for entry in fs::read_dir(workspace.join(BUNDLED))? {
-        let committed = entry?.path();
-        if let Some(name) = committed.file_name()
-            && name != "zkir.wasm"
-            && Path::new(name)
-                .extension()
-                .is_some_and(|kind| kind == "wasm")
-        {
-            let built = workspace.join("target/plugins").join(name);
-            components.push((committed, built));
-        }
-    }
-    Ok(components)
 }
 
 /// The plugin in C.

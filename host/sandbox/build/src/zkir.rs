@@ -1,4 +1,4 @@
-//! `cargo xtask plugins --zkir`: builds the plugin that interprets Midnight's ZKIR.
+//! Builds the plugin that interprets Midnight's ZKIR.
 //!
 //! It has its own workspace and profile, and a part in C. Midnight's crates also take WebAssembly for a browser, and
 //! leave imports of JavaScript in code that the plugin never runs.

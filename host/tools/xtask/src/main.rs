@@ -14,13 +14,14 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 
 mod bench;
-mod binaries;
 mod chaos;
 mod demo;
 mod deploy_check;
 mod lint;
+mod modules;
 mod package;
 mod prover;
+mod release;
 mod schemathesis;
 mod semver;
 mod shell;
@@ -67,26 +68,14 @@ enum Verb {
     /// Build the packages: a tarball, a .deb and a Python wheel, with checksums
     Package(package::Options),
     /// Build the first-party plugins and the tests' plugins into target/plugins
-    Plugins {
-        /// Also update the components in plugins/bundled, which `aureole` contains
-        #[arg(long)]
-        bundle: bool,
-        /// Only build plugins/bundled/zkir.wasm, which needs clang and llvm-ar
-        #[arg(long, conflicts_with = "bundle")]
-        zkir: bool,
+    Plugins,
+    /// Build the WebAssembly of the program and of the npm packages into target/modules
+    Modules {
+        /// Only these parts [default: all]
+        parts: Vec<modules::Part>,
     },
-    /// Build the verifier for browsers and Node into host/verify/page/web
-    Verifier {
-        /// Only check whether the committed module is up to date
-        #[arg(long)]
-        check: bool,
-    },
-    /// Build the prover for browsers and Node into host/prove/page/web
-    Prover {
-        /// Only compare the result with the committed modules
-        #[arg(long)]
-        check: bool,
-    },
+    /// Build that WebAssembly, and replace the committed modules with it
+    Release(release::Options),
     /// Generate the protobuf code
     Codegen {
         /// Only check whether the committed code is up to date
@@ -121,25 +110,17 @@ fn run(arguments: &Arguments) -> anyhow::Result<()> {
         Verb::Schemathesis(options) => schemathesis::run(&workspace()?, options),
         Verb::DeployCheck(options) => deploy_check::run(&workspace()?, options),
         Verb::Package(options) => package::run(&workspace()?, options),
-        Verb::Plugins { zkir: true, .. } => {
-            test::build_plugins(&workspace()?, &["zkir"])?;
-            binaries::record(&workspace()?, binaries::ZKIR)
+        Verb::Plugins => test::build_plugins(&workspace()?, &["first-party", "fixtures"]),
+        Verb::Modules { parts } => {
+            let folder = modules::build(&workspace()?, parts)?;
+            println!(
+                "builds and tests take them with {}={}",
+                modules::VARIABLE,
+                folder.display()
+            );
+            Ok(())
         }
-        Verb::Plugins { bundle: true, .. } => {
-            test::build_plugins(&workspace()?, &["bundle", "first-party", "fixtures"])?;
-            binaries::record(&workspace()?, binaries::BUNDLE)
-        }
-        Verb::Plugins { .. } => test::build_plugins(&workspace()?, &["first-party", "fixtures"]),
-        Verb::Verifier { check: true } => verifier::run(&workspace()?, true),
-        Verb::Verifier { check: false } => {
-            verifier::run(&workspace()?, false)?;
-            binaries::record(&workspace()?, binaries::VERIFIER)
-        }
-        Verb::Prover { check: true } => prover::run(&workspace()?, true),
-        Verb::Prover { check: false } => {
-            prover::run(&workspace()?, false)?;
-            binaries::record(&workspace()?, binaries::PROVER)
-        }
+        Verb::Release(options) => release::run(&workspace()?, options),
         Verb::Codegen { check } => {
             let mut write = shell::cargo(&workspace()?);
             write.args(["run", "--package", "aureole-codegen", "--"]);

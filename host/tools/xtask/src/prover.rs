@@ -1,4 +1,4 @@
-//! `cargo xtask prover`: builds the modules of the prover for browsers and Node, and compresses each with zlib.
+//! Builds the modules of the prover for browsers and Node, and compresses each with zlib.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,10 +10,7 @@ use serde_json::json;
 
 use crate::{shell, tools, wasm};
 
-pub(crate) const TARGET: &str = "wasm32-wasip1-threads";
-
-/// The npm package.
-pub(crate) const FOLDER: &str = "host/prove/page/web";
+const TARGET: &str = "wasm32-wasip1-threads";
 
 /// Makes cargo build the modules, which no other build can link.
 pub(crate) const MODULES: &str = "--features=aureole-prove-wasm/modules";
@@ -33,8 +30,8 @@ const RUSTFLAGS: [&str; 4] = [
     "-Cllvm-args=-inline-max-stacksize=200",
 ];
 
-/// Writes the modules, or with `check` only compares them.
-pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
+/// Writes the modules into a folder.
+pub(crate) fn build(workspace: &Path, out: &Path) -> anyhow::Result<()> {
     tools::install(&[Need::Zig]);
     shell::step("building the prover as WebAssembly");
     let mut cargo = wasm::cargo(workspace, TARGET, "prover", &RUSTFLAGS)?;
@@ -53,15 +50,11 @@ pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
         format!("{} -m ziglang ar", Need::Zig.require()?.display()),
     );
     shell::run(cargo.args(["--keep-going", "--package=aureole-prove-wasm", MODULES]))?;
-    let check = check.then_some("prover");
     for name in ["sandbox", "pasta", "evm", "midnight"] {
         let module = wasm::lowered(workspace, &format!("{TARGET}/prover/{name}.wasm"))?;
-        let packed = pack(workspace, &module)?;
-        wasm::commit(workspace, &format!("{FOLDER}/{name}.bin"), &packed, check)?;
+        fs::write(out.join(format!("{name}.bin")), pack(workspace, &module)?)?;
     }
-    // An npm package cannot have links. git stores the two equal files once.
-    let zkir = fs::read(workspace.join(crate::binaries::ZKIR_FILE))?;
-    wasm::commit(workspace, &format!("{FOLDER}/zkir.wasm"), &zkir, check)
+    Ok(())
 }
 
 /// Copies the lock file's `halo2_proofs` below `target` and mounts the constructors, unless that was done before.
@@ -111,12 +104,4 @@ fn pack(workspace: &Path, module: &[u8]) -> anyhow::Result<Vec<u8>> {
             .arg(&file),
     )?;
     Ok(fs::read(&file)?)
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn the_committed_modules_are_those_that_the_sources_give() -> anyhow::Result<()> {
-        super::run(&crate::workspace()?, true)
-    }
 }

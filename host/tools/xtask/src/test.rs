@@ -12,7 +12,7 @@ use std::process::Command;
 
 use aureole_servers::Need;
 
-use crate::{shell, tools};
+use crate::{modules, shell, tools};
 use runner::Runner;
 
 /// How many tests run at a time, unless the caller's environment says it.
@@ -37,7 +37,7 @@ pub(crate) struct Options {
     /// one proof. It reuses the demo's build
     #[arg(long, conflicts_with = "arguments")]
     quick: bool,
-    /// Also the long tests, which tests/long.txt lists
+    /// Also the long tests, which tests/long.txt lists, and with all WebAssembly built from its sources
     #[arg(long, conflicts_with_all = ["quick", "arguments"])]
     all: bool,
     /// Fail if a test is skipped because this machine lacks a tool or a right
@@ -50,6 +50,7 @@ pub(crate) struct Options {
 
 /// Runs all tests, or those that the arguments name.
 pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
+    aureole_servers::raise_open_file_limit();
     if options.quick {
         return quick::run(workspace);
     }
@@ -57,6 +58,11 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
     let without_long = runs_all && !options.all;
     // Which tools the chosen tests need shows when they run, so the runner installs those.
     let runner = Runner::new(!runs_all, without_long)?;
+    let fresh = options
+        .all
+        .then(|| modules::build(workspace, &[]))
+        .transpose()?;
+    let fresh = fresh.as_deref().map(|folder| (modules::VARIABLE, folder));
     // Tools are fetched while the processors compile.
     std::thread::scope(|scope| {
         if runs_all {
@@ -64,11 +70,11 @@ pub(crate) fn run(workspace: &Path, options: &Options) -> anyhow::Result<()> {
             needs.retain(|need| !(without_long && FOR_LONG.contains(need)));
             scope.spawn(move || tools::install(&needs));
         }
-        build(workspace, without_long)
+        build(workspace, without_long, fresh)
     })?;
     let cargo_test = || {
         let mut test = shell::cargo(workspace);
-        test.arg("test");
+        test.arg("test").envs(fresh);
         if std::env::var_os(THREADS).is_none() {
             test.env(THREADS, threads());
         }
@@ -108,25 +114,24 @@ fn threads() -> String {
 
 /// Builds what tests start. The node and the plugins are built side by side, because each build has stretches
 /// in which it uses one processor.
-fn build(workspace: &Path, without_long: bool) -> anyhow::Result<()> {
+fn build(workspace: &Path, without_long: bool, fresh: Option<(&str, &Path)>) -> anyhow::Result<()> {
     shell::step("building the node and the plugins that the tests start");
     let cargo_build = |which: &str| {
         let mut cargo = shell::cargo(workspace);
-        shell::run(cargo.args(["build", "--workspace", which]))
+        shell::run(cargo.envs(fresh).args(["build", "--workspace", which]))
     };
     let mut plugins = Command::new(std::env::current_exe()?.with_file_name("aureole-build"));
     plugins.current_dir(workspace);
     // `cargo run` would build it with other features.
     cargo_build("--bin=aureole-build")?;
-    let which: &[&str] = match without_long {
-        true => &["short"],
-        false => &["first-party", "fixtures"],
-    };
-    shell::run_beside(plugins.args(which), || cargo_build("--bins"))
+    // The tests must upload the same first-party plugins that the program contains.
+    plugins.envs(fresh);
+    let which = if without_long { "short" } else { "long" };
+    shell::run_beside(plugins.arg(which), || cargo_build("--bins"))
 }
 
 /// Builds plugins of this repository: the `first-party` ones into `target/plugins`, the `fixtures` that only
-/// tests need beside them, or the components that the program carries (`bundle`).
+/// tests need beside them, or `zkir` into `target/zkir`.
 pub(crate) fn build_plugins(workspace: &Path, which: &[&str]) -> anyhow::Result<()> {
     let mut build = shell::cargo(workspace);
     build.args(["run", "--package", "aureole-build", "--"]);

@@ -1,4 +1,4 @@
-//! `cargo xtask verifier`: builds the verifier for browsers and Node, and packs it.
+//! Builds the verifier for browsers and Node, and packs it.
 //!
 //! halo2curves links a table of the numbers below 2^16 as field elements: 2 MiB that do not
 //! compress. The packed file leaves the table out, and `worker.js` computes it again. The file is a
@@ -11,7 +11,6 @@ use anyhow::{Context as _, ensure};
 use crate::{shell, wasm};
 
 const TARGET: &str = "wasm32-wasip1";
-const PACKED: &str = "host/verify/page/web/verifier.bin";
 
 /// Starts rustc. halo2-base turns on threads in halo2-axiom, and cargo cannot turn them off.
 const WITHOUT_THREADS: &str = "host/sandbox/build/src/without-threads.sh";
@@ -29,19 +28,19 @@ const ONE: [u128; 2] = [
     0x0e0a_77c1_9a07_df2f_666e_a36f_7879_462e,
 ];
 
-/// Writes the packed module, or with `check` only compares it.
-pub(crate) fn run(workspace: &Path, check: bool) -> anyhow::Result<()> {
-    let packed = pack(&build(workspace)?)?;
+/// Writes the packed module into a folder.
+pub(crate) fn build(workspace: &Path, out: &Path) -> anyhow::Result<()> {
+    let packed = pack(&compile(workspace)?)?;
     let bytes = packed.len();
     ensure!(
         bytes <= PACKED_BYTES_MAX,
         "the packed verifier has {bytes} bytes, the limit is {PACKED_BYTES_MAX}"
     );
-    wasm::commit(workspace, PACKED, &packed, check.then_some("verifier"))
+    Ok(std::fs::write(out.join("verifier.bin"), packed)?)
 }
 
 /// Builds the module, without any path of this machine in it.
-fn build(workspace: &Path) -> anyhow::Result<Vec<u8>> {
+fn compile(workspace: &Path) -> anyhow::Result<Vec<u8>> {
     shell::step("building the verifier as WebAssembly");
     let mut cargo = wasm::cargo(workspace, TARGET, "verifier", &[])?;
     cargo.env("RUSTC_WRAPPER", workspace.join(WITHOUT_THREADS));
@@ -73,12 +72,4 @@ fn table() -> Vec<u8> {
     });
     let halves = entries.take(1 << 16).flatten();
     halves.flat_map(u128::to_le_bytes).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn the_committed_verifier_is_the_one_that_the_sources_give() -> anyhow::Result<()> {
-        super::run(&crate::workspace()?, true)
-    }
 }

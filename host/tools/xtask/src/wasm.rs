@@ -1,10 +1,10 @@
-//! What the builds of the committed modules for browsers share.
+//! What the builds of the modules for browsers share.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 
 use crate::shell;
 
@@ -66,25 +66,4 @@ pub(crate) fn lowered(workspace: &Path, module: &str) -> anyhow::Result<Vec<u8>>
     let mut lower = Command::new(folder.join("debug/aureole-build"));
     shell::run(lower.arg("lower").arg(lowered.path()))?;
     Ok(fs::read(&lowered)?)
-}
-
-/// Writes a committed file. With `check`, it only compares the file, and names that command if it differs.
-pub(crate) fn commit(
-    workspace: &Path,
-    file: &str,
-    bytes: &[u8],
-    check: Option<&str>,
-) -> anyhow::Result<()> {
-    let path = workspace.join(file);
-    if let Some(command) = check {
-        let is_same = fs::read(&path).is_ok_and(|committed| committed == bytes);
-        ensure!(
-            is_same,
-            "{file} is out of date: run `cargo xtask {command}`"
-        );
-        return Ok(());
-    }
-    fs::write(&path, bytes).with_context(|| format!("could not write {file}"))?;
-    println!("{file}: {} bytes", bytes.len());
-    Ok(())
 }

@@ -11,8 +11,8 @@ use sha2::{Digest as _, Sha256};
 pub const INDEX_JS: &str = include_str!("../web/index.js");
 /// The script of the worker that runs the module.
 pub const WORKER_JS: &str = include_str!("../web/worker.js");
-/// The WebAssembly module, as `cargo xtask verifier` packs it.
-pub const VERIFIER_BIN: &[u8] = include_bytes!("../web/verifier.bin");
+/// The WebAssembly module, as `cargo xtask modules` packs it.
+pub const VERIFIER_BIN: &[u8] = include_bytes!(concat!(env!("MODULES"), "/verifier.bin"));
 
 const TEMPLATE: &str = include_str!("../page/page.html");
 const SCRIPT: &str = include_str!("../page/page.js");

@@ -15,7 +15,7 @@ const TABLE_BYTES = 32 << 16;
 const NOT_SUPPORTED = 52;
 
 /**
- * Undoes `cargo xtask verifier`, which leaves out halo2curves' table of small numbers.
+ * Undoes `cargo xtask modules`, which leaves out halo2curves' table of small numbers.
  * @param {Job["packed"]} packed
  */
 async function unpack(packed) {

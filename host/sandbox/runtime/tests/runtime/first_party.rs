@@ -43,7 +43,7 @@ pub fn load(name: &str) -> Plugin {
 /// Parameters of the fixture `workload`: a small circuit.
 const WORKLOAD: &str = r#"{"k":5}"#;
 
-const STALE: &str = "the component is not of this checkout: run `cargo xtask plugins`";
+const STALE: &str = "the component computes other values than its source: see plugins/README.md";
 
 /// `odd` is what a record of this circuit warns of.
 fn is_faithful<P: AnyPlugin>(params: &str, input: &str, odd: &[&str]) {
@@ -251,4 +251,22 @@ fn our_own_plugins_stay_well_below_every_cap() {
             assert!(value * 2 <= limit, "{name}: {value} {item} of {limit}");
         }
     }
+}
+
+#[test]
+fn the_other_bundled_components_have_the_constraints_of_their_sources() {
+    fn check<P: AnyPlugin>() {
+        let recorded = load(P::Plugin::NAME).circuit("{}").unwrap().value;
+        let expected = native::circuit::<P>("{}").unwrap();
+        assert_eq!(
+            recorded.digest(),
+            expected.digest(),
+            "{}: {STALE}",
+            P::Plugin::NAME
+        );
+    }
+    check::<aureole_liabilities::Liabilities>();
+    check::<aureole_member::Member>();
+    check::<Over<aureole_member::Member, Fr>>();
+    check::<Over<aureole_preimage_evm::Preimage, Fr>>();
 }

@@ -7,7 +7,8 @@ use std::process::Command;
 
 use aureole_servers::Need;
 
-use crate::{prover, tools};
+use crate::modules::{self, Part};
+use crate::tools;
 
 const PEERS: [&str; 3] = [
     "@semaphore-protocol/core@4.14.2",
@@ -23,8 +24,8 @@ pub(super) fn program(workspace: &Path, setup: Option<&Path>) -> anyhow::Result<
     let folder = workspace.join("target/tools/browser-peers");
     tools::install(&[Need::Browser]);
     tools::npm(&folder, &PEERS)?;
-    let package = workspace.join(prover::FOLDER);
-    for script in fs::read_dir(package.with_file_name("tests"))? {
+    let package = modules::build(workspace, &[Part::Prover])?.join(Part::Prover.folder());
+    for script in fs::read_dir(workspace.join("host/prove/page/tests"))? {
         let script = script?;
         fs::copy(script.path(), folder.join(script.file_name()))?;
     }

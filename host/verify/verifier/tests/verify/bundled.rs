@@ -37,10 +37,11 @@ fn the_table_has_the_circuits_and_claims_of_the_bundled_plugins() {
     let kzg = Halo2Kzg::new(ceremony, 0);
     let sandbox = Sandbox::new(Limits::default()).unwrap();
 
-    let components = fs::read_dir(path("../../../plugins/bundled")).unwrap();
+    let root = env::var_os("AUREOLE_MODULES").map_or(path("../../.."), Into::into);
+    let components = fs::read_dir(root.join("plugins/bundled")).unwrap();
     let mut components = Vec::from_iter(components.map(|entry| entry.unwrap().path()));
     // Its circuits come with the requests.
-    components.retain(|path| !path.ends_with("zkir.wasm"));
+    components.retain(|path| path.file_stem().unwrap() != "zkir");
     components.sort();
     let mut table = Vec::new();
     for component in components {
