@@ -26,18 +26,8 @@ pub async fn resume(
 ) -> io::Result<()> {
     // A mirror's address may contain a password.
     let failed = |error: reqwest::Error| io::Error::other(error.without_url());
-    let mut client = reqwest::Client::builder()
-        .connect_timeout(SILENCE_MAX)
-        .read_timeout(SILENCE_MAX)
-        .tls_backend_preconfigured(tls(true, None).map_err(io::Error::other)?)
-        .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));
-    if is_loopback(url) {
-        client = client.no_proxy();
-    }
     let mut done = file.metadata().await?.len();
-    let request = client
-        .build()
-        .map_err(failed)?
+    let request = http_client(url, SILENCE_MAX)?
         .get(url)
         .header(RANGE, format!("bytes={done}-"));
     let mut response = request.send().await.map_err(failed)?;
@@ -73,4 +63,18 @@ pub async fn resume(
         progress(done, total);
     }
     Ok(())
+}
+
+/// An HTTP client for the server at `url`, which trusts the system's certificates. It is only for the program `aureole`.
+#[doc(hidden)]
+pub fn http_client(url: &str, silence_max: Duration) -> io::Result<reqwest::Client> {
+    let mut client = reqwest::Client::builder()
+        .connect_timeout(silence_max)
+        .read_timeout(silence_max)
+        .tls_backend_preconfigured(tls(true, None).map_err(io::Error::other)?)
+        .user_agent(concat!("aureole-client/", env!("CARGO_PKG_VERSION")));
+    if is_loopback(url) {
+        client = client.no_proxy();
+    }
+    client.build().map_err(io::Error::other)
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use aureole_client::{Client, Error, Retries};
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
+use rcgen::{BasicConstraints, Certificate, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -20,6 +20,11 @@ async fn server() -> (String, String) {
     let key = KeyPair::generate().unwrap();
     let own = CertificateParams::new(vec!["localhost".to_owned()]).unwrap();
     let own = own.signed_by(&key, &authority).unwrap();
+    (serve(&own, &key).await, authority.pem())
+}
+
+/// Starts such a server with this certificate, and returns its URL.
+async fn serve(own: &Certificate, key: &KeyPair) -> String {
     let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -48,7 +53,7 @@ async fn server() -> (String, String) {
             });
         }
     });
-    (format!("https://localhost:{port}"), authority.pem())
+    format!("https://localhost:{port}")
 }
 
 #[tokio::test]
@@ -85,5 +90,30 @@ fn authorities_that_are_none_are_refused() {
         let node = Client::builder("https://localhost").authorities(text.as_bytes());
         let error = node.build().unwrap_err();
         assert!(matches!(error, Error::Authorities { .. }), "{error:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_self_signed_authority_may_serve_if_it_is_trusted_valid_and_has_the_hosts_name() {
+    let (_, stranger) = server().await;
+    for (name, last_year, is_trusted, connects) in [
+        ("localhost", 4000, true, true),
+        ("localhost", 4000, false, false),
+        ("localhost", 2000, true, false),
+        ("other.example", 4000, true, false),
+    ] {
+        let mut own = CertificateParams::new(vec![name.to_owned()]).unwrap();
+        own.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        own.not_after = rcgen::date_time_ymd(last_year, 1, 1);
+        let key = KeyPair::generate().unwrap();
+        let own = own.self_signed(&key).unwrap();
+        let trusted = if is_trusted {
+            own.pem()
+        } else {
+            stranger.clone()
+        };
+        let node = Client::builder(&serve(&own, &key).await).authorities(trusted.as_bytes());
+        let answer = node.retries(Retries::NONE).build().unwrap().plugins().await;
+        assert_eq!(answer.is_ok(), connects, "{name} {last_year}: {answer:?}");
     }
 }

@@ -40,6 +40,7 @@ mod meaning;
 mod metrics;
 mod midnight;
 mod oci;
+mod oci_hosted;
 mod openapi;
 mod privacy;
 mod proof_file;

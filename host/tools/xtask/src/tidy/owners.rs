@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Dependency, and the crates that may import it outside tests.
-const OWNERS: [(&str, &[&str]); 30] = [
+const OWNERS: [(&str, &[&str]); 29] = [
     ("wasmtime", &["host/sandbox/runtime"]),
     (
         "wasmparser",
@@ -35,13 +35,13 @@ const OWNERS: [(&str, &[&str]); 30] = [
     (
         "reqwest",
         &[
+            "host/cli",
             "host/client",
             "host/cluster/node",
             "host/cluster/oidc",
             "host/cluster/store",
         ],
     ),
-    ("oci-client", &["host/cli"]),
     ("jsonwebtoken", &["host/cluster/oidc"]),
     ("ratatui", &["host/cluster/top"]),
     ("prost", &["host/api"]),
