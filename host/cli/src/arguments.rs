@@ -55,7 +55,13 @@ pub(crate) struct Arguments {
     pub(crate) url: String,
     /// File with the API key. Without it: the key in AUREOLE_KEY, or, for a node on this machine,
     /// the key that `aureole dev` keeps in the current folder
-    #[arg(long, global = true, value_name = "FILE", env = "AUREOLE_KEY_FILE")]
+    #[arg(
+        long,
+        visible_alias = "api-key-file",
+        global = true,
+        value_name = "FILE",
+        env = "AUREOLE_KEY_FILE"
+    )]
     pub(crate) key_file: Option<PathBuf>,
     /// The API key itself. Only the environment may set it, so that other users of the machine do
     /// not see it
@@ -404,7 +410,7 @@ pub(crate) struct Verify {
     #[arg(required = true, value_name = "BUNDLE")]
     pub(crate) bundles: Vec<PathBuf>,
     /// Accept only this verifying key: 64 hex digits. A large circuit's is then read from the bundle
-    #[arg(long, value_name = "DIGEST")]
+    #[arg(long, visible_alias = "verifying-key", value_name = "DIGEST")]
     pub(crate) key: Option<String>,
     /// Accept only this value of a public input, such as lo=18; may be given several times
     #[arg(long, value_name = "NAME=VALUE", conflicts_with = "on_node")]

@@ -39,7 +39,14 @@ impl Location {
         let (component, signature) = match self {
             Self::File(path) => {
                 let read = std::fs::read(path).with_context(|| format!("could not read {self}"));
-                (read?, signature::beside(path)?)
+                let bytes = read?;
+                if let Some(kind) = str::from_utf8(&bytes)
+                    .ok()
+                    .and_then(crate::api_key::secret_kind)
+                {
+                    bail!("{self} holds {kind}, so it was not sent: give the plugin's .wasm file");
+                }
+                (bytes, signature::beside(path)?)
             }
             Self::Url(_) => {
                 let (mut file, mut bytes) = (tempfile::tempfile()?, Vec::new());

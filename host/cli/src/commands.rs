@@ -38,20 +38,14 @@ mod verifying_key;
 mod webhook;
 mod worker;
 
-use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::Context as _;
-use aureole_client::{Client, Retries, is_loopback};
+use aureole_client::{Client, Retries};
 
+use crate::api_key::ApiKey;
 use crate::arguments::{Arguments, Command, Output};
-use crate::files;
 pub(crate) use crate::files::json as read_json;
-
-/// The default files in which `aureole dev` and `aureole dev --nodes` store the administrator's
-/// first key.
-const FIRST_KEYS: [&str; 2] = [".aureole/admin.key", ".aureole-cluster/admin/admin.key"];
 
 /// Retries of calls that are safe to repeat: long enough for an election, short enough that users
 /// do not wait long for a node that is down.
@@ -70,17 +64,15 @@ const START_WAIT: Duration = Duration::from_secs(600);
 pub(crate) struct Context {
     pub(crate) output: Output,
     url: String,
-    key_file: Option<PathBuf>,
-    key: Option<String>,
+    key: ApiKey,
 }
 
 /// Runs a command; the exit code is its answer.
 pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let context = Context {
         output: arguments.output,
+        key: ApiKey::from_arguments(&arguments)?,
         url: arguments.url,
-        key_file: arguments.key_file,
-        key: arguments.api_key,
     };
     match arguments.command {
         Command::Dev(options) => return dev::run(&context, options).await,
@@ -127,27 +119,10 @@ impl Context {
         let builder = Client::builder(&self.url)
             .retries(RETRIES)
             .wait_for_start(START_WAIT);
-        let builder = match self.key()? {
+        let builder = match self.key.get(&self.url)? {
             Some(key) => builder.key(key.trim()),
             None => builder,
         };
         Ok(builder.build()?)
-    }
-
-    /// Returns the API key: the given one, else the one of a node in this folder. The latter is
-    /// sent only to this machine.
-    fn key(&self) -> anyhow::Result<Option<String>> {
-        let read = |path: &Path| files::text(path).context("the key cannot be read");
-        if let Some(path) = &self.key_file {
-            return read(path).map(Some);
-        }
-        if self.key.is_some() || !is_loopback(&self.url) {
-            return Ok(self.key.clone());
-        }
-        let made = FIRST_KEYS
-            .map(Path::new)
-            .into_iter()
-            .find(|path| path.exists());
-        made.map(read).transpose()
     }
 }

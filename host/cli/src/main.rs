@@ -6,9 +6,11 @@ use std::process::ExitCode;
 use clap::Parser as _;
 
 mod allocator;
+mod api_key;
 mod arguments;
 mod artifact;
 mod bundle;
+mod cache;
 mod commands;
 mod files;
 mod host;
@@ -69,6 +71,7 @@ fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let code = runtime.block_on(commands::run(arguments));
     // What still blocks a thread then (a name look-up, a read of a terminal) must not hold the exit.
     runtime.shutdown_background();
+    cache::remove_temporary();
     code
 }
 

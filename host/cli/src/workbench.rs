@@ -1,6 +1,5 @@
 //! Runs a node's sandbox, prover and verifier on this machine, without a node.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -8,6 +7,8 @@ use aureole_store::Depot;
 use aureole_worker_engine::{
     ChildCommand, Provers, ProversConfig, Sandboxes, SandboxesConfig, Setup, cores, memory_bytes,
 };
+
+use crate::cache::{cache_dir, imported_dir, or_temporary, params_dir};
 
 /// The time for a key or a proof that the user keeps. A user who wants less presses Ctrl-C.
 const PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
@@ -44,7 +45,9 @@ impl Workbench {
         let depot = Depot::open(&folder.path().join("depot"))?;
         let command = ChildCommand::current().context("could not find the path of this program")?;
         let provers = || {
-            let mut config = ProversConfig::new(command.clone(), params_dir()?, cores());
+            let mut config =
+                ProversConfig::new(command.clone(), or_temporary(params_dir())?, cores());
+            config.ceremony_dir = or_temporary(imported_dir())?;
             config.limits.memory_bytes = memory_bytes();
             config.address_bytes = config.address_bytes.saturating_add(memory_bytes());
             if let Ok(cache) = cache_dir() {
@@ -83,37 +86,4 @@ impl Workbench {
             _folder: folder,
         })
     }
-}
-
-/// Where parameters are kept between calls: the user's cache.
-///
-/// # Errors
-/// When the environment names neither a cache nor a home.
-pub(crate) fn params_dir() -> anyhow::Result<PathBuf> {
-    match std::env::var_os("AUREOLE_PARAMS_DIR") {
-        Some(dir) => Ok(dir.into()),
-        None => Ok(cache_dir()?.join("params")),
-    }
-}
-
-/// Where the ceremonies' parameters are that this user has imported.
-///
-/// # Errors
-/// As [`params_dir`].
-pub(crate) fn imported_dir() -> anyhow::Result<PathBuf> {
-    Ok(params_dir()?.join("bn254"))
-}
-
-/// What may be lost and is slow to make again, for all commands of a user.
-fn cache_dir() -> anyhow::Result<PathBuf> {
-    let cache = match (std::env::var_os("XDG_CACHE_HOME"), std::env::var_os("HOME")) {
-        (Some(cache), _) => PathBuf::from(cache),
-        (None, Some(home)) => PathBuf::from(home).join(".cache"),
-        (None, None) => {
-            anyhow::bail!(
-                "set AUREOLE_PARAMS_DIR to a folder for public parameters: HOME is not set"
-            )
-        }
-    };
-    Ok(cache.join("aureole"))
 }

@@ -68,12 +68,13 @@ impl Builder {
     ///
     /// # Errors
     /// [`Error::Address`] when the text is not the address of a node, [`Error::Key`] when the key
-    /// has invalid characters, [`Error::Authorities`] when the given authorities contain no
+    /// has invalid characters or is another kind of secret, [`Error::Authorities`] when the given authorities contain no
     /// certificate.
     pub fn build(self) -> Result<Client, Error> {
         let mut http = Http::new(&self.base, self.authorities.as_deref())?;
         if let Some(key) = self.key.as_deref().map(str::trim) {
-            if key.is_empty() || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+            let is_printable = key.bytes().all(|byte| byte.is_ascii_graphic());
+            if key.is_empty() || !is_printable || crate::other_secret(key).is_some() {
                 return Err(Error::Key);
             }
             http.set_key(key);

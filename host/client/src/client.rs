@@ -49,7 +49,8 @@ impl Client {
         Builder::new(base)
     }
 
-    /// Returns the client with an API key, which it sends with every request.
+    /// Returns the client with an API key, which it sends with every request. Another kind of secret is never sent, so
+    /// the node refuses each call; [`Builder::build`] reports that mistake at once.
     #[must_use]
     pub fn with_key(mut self, key: &str) -> Self {
         self.http.set_key(key);

@@ -51,8 +51,10 @@ pub enum Error {
         /// How long the client waited.
         seconds: u64,
     },
-    /// The API key has characters that are not allowed in a header.
-    #[error("the API key has invalid characters")]
+    /// The API key has characters that are not allowed in a header, or is another kind of secret.
+    #[error(
+        "the API key has invalid characters, or is another kind of secret such as a signing key"
+    )]
     Key,
     /// The given certificate authorities cannot be used.
     #[error("the certificate authorities cannot be used: {reason}")]

@@ -119,7 +119,7 @@ impl Http {
 
     /// Sets the key that goes with every request.
     pub(crate) fn set_key(&mut self, key: &str) {
-        self.key = Some(key.to_owned());
+        self.key = crate::other_secret(key).is_none().then(|| key.to_owned());
     }
 
     /// Sets how often calls are made again.

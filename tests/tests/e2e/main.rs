@@ -39,6 +39,7 @@ mod keys;
 mod meaning;
 mod metrics;
 mod midnight;
+mod no_cache;
 mod oci;
 mod oci_hosted;
 mod openapi;

@@ -20,7 +20,7 @@ pub(crate) enum Receipts {
         /// File of the receipt
         file: PathBuf,
         /// The log's key, as `aureole receipts key` shows it
-        #[arg(long, value_name = "VKEY", required = true)]
+        #[arg(long, visible_alias = "log-key", value_name = "VKEY", required = true)]
         key: Vec<String>,
         /// A verification bundle; checks that the receipt is for its proof
         #[arg(long, value_name = "DIR")]
@@ -32,7 +32,7 @@ pub(crate) enum Receipts {
         /// A folder with a log, such as a coordinator's `receipts` [default: the node's log]
         folder: Option<PathBuf>,
         /// The log's key
-        #[arg(long, value_name = "VKEY", required = true)]
+        #[arg(long, visible_alias = "log-key", value_name = "VKEY", required = true)]
         key: Vec<String>,
         /// An earlier checkpoint; detects whether the log was rewritten since
         #[arg(long, value_name = "FILE")]
@@ -46,7 +46,7 @@ pub(crate) enum Receipts {
         /// File of the earlier checkpoint
         checkpoint: PathBuf,
         /// The log's key
-        #[arg(long, value_name = "VKEY", required = true)]
+        #[arg(long, visible_alias = "log-key", value_name = "VKEY", required = true)]
         key: Vec<String>,
         /// File in which to save the newer checkpoint, if the check succeeds
         #[arg(long, value_name = "FILE")]
@@ -57,7 +57,7 @@ pub(crate) enum Receipts {
         /// File of the receipt
         file: PathBuf,
         /// The log's key
-        #[arg(long, value_name = "VKEY", required = true)]
+        #[arg(long, visible_alias = "log-key", value_name = "VKEY", required = true)]
         key: Vec<String>,
     },
     /// Fetch the newest signed checkpoint

@@ -8,9 +8,10 @@ use std::process::ExitCode;
 use aureole_client::is_loopback;
 use aureole_node::{Access, Founding, NodeRole, first_key, mark_for_first_party, telemetry};
 
-use super::{Context, FIRST_KEYS, serve};
+use super::{Context, serve};
+use crate::api_key::FIRST_KEYS;
 use crate::arguments::{DEFAULT_URL, Dev};
-use crate::print;
+use crate::{cache, print};
 
 /// Runs a node, or a cluster of processes, until SIGINT or SIGTERM.
 pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitCode> {
@@ -23,12 +24,12 @@ pub(crate) async fn run(context: &Context, options: Dev) -> anyhow::Result<ExitC
         config.unsafe_setup = options.unsafe_setup;
         if config.params_dir.is_none() {
             // What this user has imported, and will import.
-            let imported = crate::workbench::imported_dir().ok();
+            let imported = cache::usable(cache::imported_dir());
             config.ceremony_dir = config.ceremony_dir.or(imported);
         }
     }
     if config.params_dir.is_none() && config.midnight.circuits_dir.is_none() {
-        config.midnight.circuits_dir = super::midnight::installed_dir().ok();
+        config.midnight.circuits_dir = cache::usable(super::midnight::installed_dir());
     }
     config
         .midnight

@@ -10,13 +10,18 @@ use aureole_proof_file::ProofFile;
 use aureole_prover::{Backend as _, KeyDigest, StoredKey};
 
 use crate::bundle::Kzg;
-use crate::workbench::imported_dir;
+use crate::cache::{imported_dir, or_temporary};
 
 /// The largest forgeable parameters that are made only to explain a refusal. Larger ones take minutes.
 const FORGEABLE_K_MAX: u32 = 18;
 
 /// The ceremonies' parameters that this user has imported.
 pub(super) fn imported() -> anyhow::Result<ParamsDir> {
+    Ok(ParamsDir::open(or_temporary(imported_dir())?)?)
+}
+
+/// The same for an import, whose files must last.
+pub(super) fn for_import() -> anyhow::Result<ParamsDir> {
     Ok(ParamsDir::open(imported_dir()?)?)
 }
 

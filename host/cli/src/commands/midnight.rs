@@ -10,7 +10,7 @@ use aureole_node::midnight::{BUILT_IN, Mirror, RELEASE};
 use serde_json::json;
 
 use super::Context;
-use crate::{print, workbench};
+use crate::{cache, print};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Midnight {
@@ -78,5 +78,5 @@ pub(crate) async fn run(context: &Context, verb: Midnight) -> anyhow::Result<()>
 
 /// Where this user's circuits are installed.
 pub(super) fn installed_dir() -> anyhow::Result<PathBuf> {
-    Ok(workbench::params_dir()?.join(aureole_node::Midnight::CIRCUITS))
+    Ok(cache::params_dir()?.join(aureole_node::Midnight::CIRCUITS))
 }

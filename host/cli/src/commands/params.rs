@@ -91,7 +91,7 @@ pub(crate) async fn run(context: &Context, verb: &Params) -> anyhow::Result<()> 
         Params::Ceremonies => ceremonies(context),
         Params::Import { file, k, trust } => {
             let spinner = progress::spinner(context.output, "checking the parameters");
-            let imported = evm::imported()?.import_of(*trust, file, *k);
+            let imported = evm::for_import()?.import_of(*trust, file, *k);
             spinner.finish_and_clear();
             show(context, &imported?)
         }

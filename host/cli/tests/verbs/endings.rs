@@ -106,3 +106,66 @@ fn a_proof_alone_is_refused_with_the_way_to_its_bundle() {
         "{said}"
     );
 }
+
+#[test]
+fn a_key_of_the_wrong_kind_is_neither_sent_nor_shown_nor_ignored() {
+    let node = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    node.set_nonblocking(true).unwrap();
+    let url = format!("http://{}", node.local_addr().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let line = |line: &str, key: Option<&str>| {
+        let words: Vec<_> = line.split(' ').chain(["--url", &url]).collect();
+        run(folder.path(), &words, key)
+    };
+    line("plugin key new signing.key", None);
+    line("member identity member.key", None);
+    line("cluster init --dir . --coordinators 127.0.0.1:1", None);
+    let token = line("cluster token new --dir . --role worker", None).1;
+    let log = SignerKey::from_seed("log.example", &[7; 32])
+        .unwrap()
+        .to_text();
+    for (file, text) in [
+        ("token", &*token),
+        ("log.key", &log),
+        ("password", "swordfish"),
+    ] {
+        fs::write(folder.path().join(file), text).unwrap();
+    }
+    for file in [
+        "signing.key",
+        "member.key",
+        "ca.key",
+        "token",
+        "log.key",
+        "password",
+    ] {
+        let secret = fs::read_to_string(folder.path().join(file)).unwrap();
+        let commands = [
+            "me --api-key-file",
+            "verify proof --key-file",
+            "plugin publish a.wasm --to oci://localhost/a --key-file",
+        ];
+        let mut outcomes = commands
+            .map(|it| line(&format!("{it} {file}"), None))
+            .to_vec();
+        if file != "password" {
+            outcomes.push(line("me", Some(&secret)));
+            outcomes.push(line(&format!("plugin upload {file}"), Some(KEY)));
+        }
+        for (code, said) in outcomes {
+            assert_eq!(code, Some(1), "{file}: {said}");
+            assert!(
+                said.contains("was not sent") && !said.contains(secret.trim()),
+                "{file}: {said}"
+            );
+        }
+    }
+    let (_, said) = line(&format!("me --key-file {KEY}"), None);
+    assert!(
+        said.contains("an API key itself") && !said.contains(KEY),
+        "{said}"
+    );
+    let (_, said) = line("plugin key show admin/admin.key", None);
+    assert!(said.contains("holds an API key"), "{said}");
+    assert!(node.accept().is_err(), "a command called the node");
+}

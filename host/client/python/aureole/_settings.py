@@ -15,6 +15,9 @@ DEFAULT_URL = "http://127.0.0.1:8080"
 # Where `aureole dev` stores the first key of a node and of a cluster, below its working folder.
 DEV_KEYS = (".aureole/admin.key", ".aureole-cluster/admin/admin.key")
 
+# How Aureole's other secrets begin. A user may give one as the API key by mistake, and it must not be sent.
+OTHER_SECRETS = ("ed25519-secret:", "member-secret:", "PRIVATE+KEY+", "whsec_", "aureole-join-", "-----BEGIN")
+
 
 @dataclass(frozen=True)
 class Address:
@@ -56,6 +59,8 @@ class Settings:
             key = _key_of_environment(local)
         # A key file's text has a line end, and on Windows perhaps a byte-order mark.
         self.key = key.lstrip("\ufeff").strip() if key else None
+        if self.key and self.key.startswith(OTHER_SECRETS):
+            raise ValueError("the key is of another kind, such as a signing key: give an API key (aur_...)")
         if self.key and not (self.key.isascii() and self.key.isprintable()):
             raise ValueError("the key has a line break or a character outside ASCII: give only the key")
 

@@ -146,6 +146,11 @@ class Environment(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "^(?!.*aur_secret).*AUREOLE_KEY_FILE"):
             self.key_sent({"AUREOLE_KEY_FILE": "aur_secret"})
 
+    def test_a_signing_key_is_not_sent_as_the_api_key(self):
+        Path("key").write_text("ed25519-secret:00\n")
+        with self.assertRaisesRegex(ValueError, "signing key"):
+            self.key_sent({"AUREOLE_KEY_FILE": "key"})
+
     def test_a_key_stays_with_its_own_node(self):
         script = Script(self, *[response(401, {"code": "access.unauthenticated"})] * 2)
         remote = {"AUREOLE_URL": "http://node.test", "http_proxy": script.url}

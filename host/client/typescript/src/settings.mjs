@@ -5,6 +5,9 @@ const DEFAULT_URL = "http://127.0.0.1:8080";
 /** Where `aureole dev` stores the first key of a node and of a cluster, below its working folder. */
 const DEV_KEYS = [".aureole/admin.key", ".aureole-cluster/admin/admin.key"];
 
+/** How Aureole's other secrets begin. A user may give one as the API key by mistake, and it must not be sent. */
+const OTHER_SECRETS = ["ed25519-secret:", "member-secret:", "PRIVATE+KEY+", "whsec_", "aureole-join-", "-----BEGIN"];
+
 /**
  * @typedef {{ existsSync(path: string): boolean, readFileSync(path: string, encoding: "utf8"): string }} Files
  * @typedef {{ env: Record<string, string | undefined>, getBuiltinModule?(name: "node:fs"): Files }} Process
@@ -22,6 +25,9 @@ export function settings(given, key) {
   const found = key === undefined && given === undefined && process ? keyOfEnvironment(process, url) : key;
   // A key file's text has a line end, and on Windows perhaps a byte-order mark.
   const trimmed = found?.trim() || undefined;
+  if (OTHER_SECRETS.some((prefix) => trimmed?.startsWith(prefix))) {
+    throw new TypeError("the key is of another kind, such as a signing key: give an API key (aur_...)");
+  }
   if (trimmed && !isHeaderValue(trimmed)) {
     throw new TypeError("the key has a line break or a character outside ASCII: give only the key");
   }

@@ -131,6 +131,7 @@ test("the key is found in the order of the command line, and stays with its own 
   assert.equal(await found({}), "127.0.0.1:8080 Bearer aur_dev");
   assert.equal(await found({ AUREOLE_URL: ADDRESS }), "node.test undefined");
   assert.equal(await found(all, "http://other.test"), "other.test undefined");
+  await assert.rejects(found({ AUREOLE_KEY: "ed25519-secret:00" }), { message: /signing key/ });
   for (const env of [{ AUREOLE_KEY_FILE: "aur_secret" }, { AUREOLE_KEY: "aur_secret\nmore" }]) {
     await assert.rejects(found(env), { message: /^the key (?!.*secret)/ });
   }

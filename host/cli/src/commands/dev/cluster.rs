@@ -21,7 +21,7 @@ use tokio::time::timeout;
 
 use crate::arguments::{Dev, Output, Settings};
 use crate::commands::Context;
-use crate::print;
+use crate::{cache, print};
 
 /// How long a process may take to be ready: parameters and keys may have to be made, and the first
 /// coordinator of a new cluster waits up to a minute for the first-party plugins.
@@ -63,9 +63,10 @@ pub(super) async fn run(context: &Context, nodes: u32, options: &Dev) -> anyhow:
     let params = match &settings.params_dir {
         Some(params) => std::path::absolute(params)?,
         // The user's own folder has what was imported, and what will be.
-        None => std::path::absolute(
-            crate::workbench::params_dir().unwrap_or_else(|_| folder.join("params")),
-        )?,
+        None if cache::usable(cache::imported_dir()).is_some() => {
+            std::path::absolute(cache::params_dir()?)?
+        }
+        None => std::path::absolute(folder.join("params"))?,
     };
     let laid = match folder.join("ca.key").exists() {
         true => laid_before(&folder, nodes, workers)?,

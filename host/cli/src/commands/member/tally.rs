@@ -13,8 +13,8 @@ use clap::Args;
 use serde_json::json;
 
 use crate::bundle::Bundle;
+use crate::cache::{or_temporary, params_dir};
 use crate::commands::{Context, verify::here::published};
-use crate::workbench::params_dir;
 use crate::{print, progress};
 
 const FOREIGN: &str = "its key is not that of Aureole's own plugin `member`";
@@ -45,7 +45,7 @@ pub(super) fn run(context: &Context, options: &Tally) -> anyhow::Result<()> {
     checks.published = Some(published(&options.group)?);
     // Only Aureole's own circuits are exempt from this limit, and no other can count.
     checks.max_work = Some(1);
-    let parameters = VoteParameters(ParamsDir::open(params_dir()?)?);
+    let parameters = VoteParameters(ParamsDir::open(or_temporary(params_dir())?)?);
     let files = fs::read_dir(&options.votes).and_then(|all| all.map(|it| Ok(it?.path())).collect());
     let mut files: Vec<PathBuf> =
         files.with_context(|| format!("could not read the folder {}", options.votes.display()))?;

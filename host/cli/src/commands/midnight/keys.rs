@@ -9,9 +9,10 @@ use aureole_worker_engine::Error;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde_json::json;
 
+use crate::cache::imported_dir;
 use crate::commands::Context;
 use crate::progress;
-use crate::workbench::{Purpose, Workbench, imported_dir};
+use crate::workbench::{Purpose, Workbench};
 
 /// Fails if a circuit is refused. For each circuit whose key could not be made on this machine, returns the reason.
 pub(super) async fn compare(

@@ -7,9 +7,9 @@ use anyhow::Context as _;
 use aureole_client::download;
 use aureole_kzg::{CEREMONIES, Error, ParamsFault, StoredParams, published_files};
 
+use crate::cache::imported_dir;
 use crate::commands::{Context, evm};
 use crate::progress;
-use crate::workbench::imported_dir;
 
 /// Bytes of a published file for each row.
 const ROW_BYTES: u64 = 1152;
@@ -21,7 +21,7 @@ const REST_BYTES: u64 = 1 << 20;
 pub(super) async fn run(context: &Context, k: u32, mirror: &str) -> anyhow::Result<StoredParams> {
     let published = published_files().find(|file| file.k >= k);
     let published = published.context("the ceremony has no file of that size")?;
-    let (name, k, kept) = (published.name, published.k, evm::imported()?);
+    let (name, k, kept) = (published.name, published.k, evm::for_import()?);
     let mut stored = kept.list()?.into_iter();
     if let Some(stored) = stored.find(|stored| stored.ceremony.is_default() && stored.k == k)
         && kept.get(k).is_ok()

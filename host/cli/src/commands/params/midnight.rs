@@ -9,7 +9,7 @@ use aureole_prover::midnight::{K_SLOW, ParamsDir, Published};
 use serde_json::{Value, json};
 
 use super::served;
-use crate::{commands::Context, print, progress, workbench::imported_dir};
+use crate::{cache::imported_dir, commands::Context, print, progress};
 
 const TITLE: &str = "Midnight's trusted setup over BLS12-381";
 

@@ -10,9 +10,9 @@ use clap::Args;
 use serde::Serialize;
 
 use super::source::Source;
+use crate::cache::{imported_dir, or_temporary, params_dir};
 use crate::commands::Context;
 use crate::commands::recorded::Recorded;
-use crate::workbench::{imported_dir, params_dir};
 use crate::{print, progress};
 
 /// Show what a circuit is made of: shape, gates as formulas, lookups, rows by region, cost.
@@ -118,8 +118,8 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
         None
     };
     let backends = Backends::open(
-        &params_dir()?,
-        &imported_dir()?,
+        &or_temporary(params_dir())?,
+        &or_temporary(imported_dir())?,
         Setup::Unsafe,
         Options::new(0),
     )?;
@@ -175,7 +175,7 @@ async fn inspect(recorded: &Recorded) -> anyhow::Result<Inspection> {
 
 /// How fast this machine is now with circuits of that size.
 fn measure(k: u32) -> anyhow::Result<Speed> {
-    let params = ParamsDir::open(params_dir()?)?.proving(k)?;
+    let params = ParamsDir::open(or_temporary(params_dir())?)?.proving(k)?;
     Ok(Speed::measure(&params)?)
 }
 

@@ -7,13 +7,14 @@ use std::io::Write as _;
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use aureole_client::rest::ComponentSignature;
 use clap::Subcommand;
 use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::json;
 use zeroize::Zeroizing;
 
+use crate::api_key::{secret_file, secret_kind};
 use crate::commands::Context;
 use crate::print;
 
@@ -89,8 +90,10 @@ fn make(file: &Path) -> anyhow::Result<SigningKey> {
 
 fn read(file: &Path) -> anyhow::Result<SigningKey> {
     let shown = file.display();
-    let text = fs::read_to_string(file).with_context(|| format!("could not read {shown}"))?;
-    let text = Zeroizing::new(text);
+    let text = Zeroizing::new(secret_file(file)?);
+    if let Some(kind) = secret_kind(&text).filter(|_| !text.trim().starts_with(PREFIX)) {
+        bail!("{shown} holds {kind}: give a signing key, as `aureole plugin key new` writes it");
+    }
     let mode = fs::metadata(file)
         .with_context(|| format!("could not read {shown}"))?
         .permissions()

@@ -17,14 +17,14 @@ use crate::workbench::Purpose;
 
 /// Build and check a plugin, then upload it to a node or an OCI registry.
 ///
-/// Nothing is sent that the check refuses. With --key the component's digest is signed, and the
+/// Nothing is sent that the check refuses. With --signing-key the component's digest is signed, and the
 /// node shows who published the plugin; a node may take plugins of trusted signers only.
 #[derive(Debug, Args)]
 pub(crate) struct Publish {
     #[command(flatten)]
     source: Source,
     /// Key to sign with, made by `aureole plugin key new` [default: send the signature beside FILE.wasm, if any]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, visible_alias = "signing-key", value_name = "FILE")]
     key: Option<PathBuf>,
     /// Push to `oci://REGISTRY/REPOSITORY[:TAG]` in place of a node, with docker's credentials. The default tag is
     /// the plugin's version

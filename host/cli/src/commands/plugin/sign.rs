@@ -21,7 +21,7 @@ pub(crate) struct Sign {
     #[arg(value_name = "FILE.wasm")]
     component: PathBuf,
     /// Key to sign with, made by `aureole plugin key new`
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, visible_alias = "signing-key", value_name = "FILE")]
     key: PathBuf,
 }
 

@@ -14,11 +14,11 @@ use aureole_verify::{Cause, Options, Parameters, PastaParams, Published, ReasonC
 use super::BundleVerdict;
 use crate::arguments::Verify;
 use crate::bundle::{Bundle, Kzg, VERIFYING_KEY, of_each_input};
+use crate::cache::{or_temporary, params_dir};
 use crate::commands::Context;
 #[cfg(feature = "evm")]
 use crate::commands::evm;
 use crate::order::InputOrder;
-use crate::workbench::params_dir;
 use crate::{files, print, progress};
 
 /// The parameters in this user's cache.
@@ -206,7 +206,7 @@ impl Parameters for UserParameters {
 
     fn pasta(&self, circuit: &CheckedCircuit) -> Result<Arc<PastaParams>, Cause> {
         self.announce_keygen(circuit)?;
-        Ok(ParamsDir::open(params_dir()?)?.get(circuit.shape().k)?)
+        Ok(ParamsDir::open(or_temporary(params_dir())?)?.get(circuit.shape().k)?)
     }
 
     #[cfg(feature = "evm")]
