@@ -32,6 +32,7 @@ mod outages;
 mod pauses;
 mod power;
 mod races;
+mod readme;
 mod restarts;
 mod same;
 mod secrets;

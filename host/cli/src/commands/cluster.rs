@@ -90,6 +90,11 @@ async fn add(
 
 fn init(context: &Context, dir: &Path, plan: &Plan) -> anyhow::Result<()> {
     let founded = init_cluster(dir, plan)?;
+    if plan.http.is_empty() {
+        print::remark(
+            "none of these processes serves the API: add a gateway, or begin again in a new folder with --http",
+        );
+    }
     let made = json!({
         "cluster": founded.cluster,
         "coordinators": founded.coordinators,

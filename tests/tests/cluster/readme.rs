@@ -1,0 +1,78 @@
+//! The README's commands for a cluster, as a new operator runs them. Each machine is a network namespace.
+#![cfg(target_os = "linux")]
+
+use std::fs::File;
+use std::process::{Child, Stdio};
+
+use anyhow::{Context as _, ensure};
+use aureole_tests::{Net, binary, cli, eventually, http, params_dir, plugin, share_code};
+
+/// A process that is killed when dropped.
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// The arguments of the command in backticks that begins with these words.
+fn shown(words: &str) -> anyhow::Result<&'static str> {
+    let spans = include_str!("../../../README.md").split('`');
+    let mut commands = spans.filter_map(|span| span.strip_prefix("aureole "));
+    let command = commands.find(|command| command.starts_with(words));
+    command.with_context(|| format!("the README does not show `{words}`"))
+}
+
+#[tokio::test]
+async fn the_readmes_cluster_makes_a_proof_and_gives_tokens_to_workers() -> anyhow::Result<()> {
+    let (net, folder) = (Net::new(5)?, tempfile::tempdir()?);
+    let url = format!("http://{}:8080", net.address(2));
+    let run = |line: &str| cli::aureole(Some(&url), folder.path(), line.split(' '));
+    let mut init = shown("cluster init --dir")?.to_owned();
+    for (host, name) in (1..).zip(["a:", "b:", "c:"]) {
+        init = init.replace(name, &format!("{}:", net.address(host)));
+    }
+    run(&init)?.text()?;
+
+    let names = "coordinator-1 coordinator-2 coordinator-3 worker-1 worker-2";
+    let mut processes = Vec::new();
+    for (host, name) in (1..).zip(names.split(' ')) {
+        let own = folder.path().join("D").join(name);
+        share_code(&own)?;
+        let mut serve = net.command(host, &binary()?);
+        serve.args(["serve", "--config"]).arg(own.join("node.toml"));
+        serve.env("AUREOLE_PARAMS_DIR", params_dir()?);
+        serve
+            .stdout(Stdio::null())
+            .stderr(File::create(own.with_extension("log"))?);
+        processes.push(Running(serve.spawn()?));
+    }
+    eventually("the cluster's API", || async {
+        Ok(http::get(&url, "/health/ready")
+            .ok()
+            .filter(|it| it.status == 200))
+    })
+    .await?;
+    std::fs::write(folder.path().join("preimage.wasm"), plugin("preimage")?)?;
+    for line in [
+        "plugin upload preimage.wasm",
+        "prove preimage --example -o proof",
+    ] {
+        run(&format!("{line} --api-key-file D/admin/admin.key"))?.text()?;
+    }
+    run("verify proof")?.text()?;
+
+    let token = run(shown("cluster token new --dir")?)?.text()?;
+    ensure!(
+        token.starts_with("aureole-join-1.") && token.lines().count() == 1,
+        "{token}"
+    );
+    let refused = run("cluster token new --role admin --dir D")?;
+    ensure!(
+        refused.code == Some(1) && refused.stderr.contains("cluster certificate"),
+        "{refused:?}"
+    );
+    Ok(())
+}
