@@ -218,6 +218,8 @@ helm_() {
     compare "more configuration" "--set coordinator.config.archive.buffer_tasks=50000 \
         --set coordinator.config.archive\\\\.keep_states.failed=30d --set gateway.config.access.key_rate=100 \
         --set gateway.config.http.idle_ms=90000 --set worker.config.worker.slots=2 --set worker.config.log.filter=debug"
+    compare "other origins" "--set gateway.origins={https://app.example}"
+    check "helm: the gateways allow them" grep -qF 'origins = ["https://app.example"]' "$work/with-values.yaml"
     compare "a long grace period" "--set worker.graceSeconds=7200"
     check "helm: a worker's proofs may use that period" grep -q 'drain_ms = 7180000$' "$work/with-values.yaml"
     compare "a drain time of its own" "--set worker.config.worker.drain_ms=5000"
@@ -249,6 +251,8 @@ helm_apply() {
     compare "a file to apply" "--set-file $file"
     check "helm: the job mounts no coordinator's volume" refused grep -q claimName "$rendered"
     check "helm: only one policy opens the internet" test "$(grep -c 'cidr: 0.0.0.0/0' "$rendered")" -eq 1
+    compare "settings for the job's pod" "--set-file $file --set apply.pods.annotations.sidecar=none"
+    check "helm: only the job gets them" test "$(grep -c '"sidecar":"none"' "$rendered")" -eq 1
     printf '[[ceremony]]\nname = "hermez"\n' >> "$work/cluster.toml"
     check "helm: a ceremony without apply.ceremonies is refused" refused helm template aureole helm/aureole --set-file "$file"
     compare "a ceremony and a private registry" "--set-file $file --set apply.ceremonies=true,apply.registrySecret=pull \

@@ -9,7 +9,7 @@ image:
   pullPolicy: IfNotPresent
 
 # Settings for every pod, including the release's own PostgreSQL and Redis. Each can also be set under
-# coordinator.pods, gateway.pods and worker.pods: maps are merged, and lists are replaced.
+# coordinator.pods, gateway.pods, worker.pods and apply.pods: maps are merged, and lists are replaced.
 pods:
   annotations: {}
   labels: {}
@@ -73,6 +73,8 @@ apply:
   # Set it if the file has a [[ceremony]]. The job then runs on the machine of aureole-coordinator-0, and mounts the
   # folder `params` of that pod's volume.
   ceremonies: false
+  # As `pods`, for the job alone. In a service mesh, turn off its sidecar here, or the job never ends.
+  pods: {}
   # The time for the whole job, with its wait for the cluster.
   deadlineSeconds: 1800
   resources:
@@ -216,6 +218,8 @@ gateway:
   # Networks of the proxies in front of the gateways, such as the pods of an ingress controller. Any other
   # address may use at most half of a gateway's connections.
   trustedProxies: []
+  # The origins whose web pages may call the API (CORS), such as https://app.example.
+  origins: []
   # Annotations of the service, for example for a load balancer controller.
   serviceAnnotations: {}
   # External access through an ingress controller that terminates TLS. List its namespace in clientNamespaces.

@@ -194,6 +194,9 @@ dir = "/run/aureole/tls"
 
 [http]
 listen = "0.0.0.0:8080"
+{{- with .Values.gateway.origins }}
+origins = {{ toJson . }}
+{{- end }}
 {{- with .Values.gateway.trustedProxies }}
 trusted_proxies = {{ toJson . }}
 {{- end }}

@@ -48,10 +48,11 @@ aureole-coordinator-{{ . }}.aureole-coordinator:7400
 
 {{/* The values of `pods`, with those of a component over them: maps are merged, lists take the place of lists. */}}
 {{- define "aureole.pods" -}}
-{{- $own := dig .component "pods" dict (pick .root.Values "coordinator" "gateway" "worker") }}
+{{- $own := dig .component "pods" dict (pick .root.Values "coordinator" "gateway" "worker" "apply") }}
 {{- /* A job that mounts a coordinator's volume must fit that pod's machine and user. */}}
 {{- if and (eq .component "apply") (.root.Values.apply).ceremonies }}
-{{- $own = pick (.root.Values.coordinator.pods | default dict) "nodeSelector" "tolerations" "securityContext" }}
+{{- $fit := pick (.root.Values.coordinator.pods | default dict) "nodeSelector" "tolerations" "securityContext" }}
+{{- $own = mergeOverwrite (deepCopy $fit) (deepCopy $own) }}
 {{- end }}
 {{- mergeOverwrite (deepCopy .root.Values.pods) (deepCopy $own) | toJson }}
 {{- end }}
