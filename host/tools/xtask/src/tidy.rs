@@ -81,7 +81,8 @@ const ARROWS: &[(&str, &[&str])] = &[
         "host/prove/halo2-axiom",
         &["ir", "kernels", "plonk", "openings"],
     ),
-    ("host/prove/patcher", &[]),
+    ("host/prove/patcher", &["releases"]),
+    ("host/prove/releases", &[]),
     ("host/prove/openings", &["ir", "kernels", "plonk"]),
     (
         "host/prove/ipa",
