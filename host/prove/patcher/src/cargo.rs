@@ -14,7 +14,7 @@ use serde_json::Value;
 const RUST_MINOR_MIN: u32 = 88;
 
 /// The output of `cargo metadata`, with all features.
-pub(crate) struct Graph(Value);
+pub(crate) struct Graph(pub(crate) Value);
 
 /// A text field of cargo's JSON. It is empty if the field is missing or null.
 pub(crate) fn text<'a>(value: &'a Value, field: &str) -> &'a str {
@@ -30,10 +30,16 @@ pub(crate) fn folder_of(package: &Value) -> &Path {
     manifest.parent().unwrap_or(manifest)
 }
 
-fn output(program: &str, arguments: &[&str], folder: &Path) -> Result<String> {
+/// Cargo or rustc, to be started in a folder. That folder chooses the toolchain and the configuration.
+pub(crate) fn command(program: &str, folder: &Path) -> Command {
     let path = env::var_os(program.to_uppercase()).unwrap_or_else(|| program.into());
     let mut command = Command::new(path);
-    let output = command.args(arguments).current_dir(folder).output();
+    command.current_dir(folder);
+    command
+}
+
+fn output(program: &str, arguments: &[&str], folder: &Path) -> Result<String> {
+    let output = command(program, folder).args(arguments).output();
     let output = output.with_context(|| format!("cannot start {program}; install Rust"))?;
     ensure!(
         output.status.success(),
@@ -86,6 +92,14 @@ impl Graph {
         Self::read(outside, &["--manifest-path", &manifest.to_string_lossy()])
     }
 
+    /// Only the members of the workspace that another manifest belongs to.
+    pub(crate) fn members(here: &Path, manifest: &Path) -> Result<Self> {
+        Self::read(
+            here,
+            &["--no-deps", "--manifest-path", &manifest.to_string_lossy()],
+        )
+    }
+
     fn read(folder: &Path, more: &[&str]) -> Result<Self> {
         let arguments = [&["metadata", "--format-version=1", "--all-features"], more].concat();
         let json = output("cargo", &arguments, folder)?;
@@ -97,15 +111,24 @@ impl Graph {
     }
 
     pub(crate) fn is_vendored(&self) -> bool {
-        let mut folders = self.packages().iter().map(folder_of);
+        let mut folders = self
+            .packages()
+            .iter()
+            .filter(|it| it["source"].is_string())
+            .map(folder_of);
         folders.any(|folder| folder.join(".cargo-checksum.json").exists())
+    }
+
+    /// One list of what cargo has resolved for a package: `features`, `dependencies` or `deps`.
+    pub(crate) fn resolution(&self, package: &Value, field: &str) -> &[Value] {
+        let mut nodes = list(&self.0["resolve"], "nodes").iter();
+        let node = nodes.find(|node| node["id"] == package["id"]);
+        node.map_or(&[], |node| list(node, field))
     }
 
     /// The packages that one package's dependencies resolve to.
     fn resolved_for(&self, package: &Value) -> Vec<&Value> {
-        let mut nodes = list(&self.0["resolve"], "nodes").iter();
-        let node = nodes.find(|node| node["id"] == package["id"]);
-        let ids = node.map_or(&[][..], |node| list(node, "dependencies"));
+        let ids = self.resolution(package, "dependencies");
         let packages = self.packages().iter();
         packages.filter(|it| ids.contains(&it["id"])).collect()
     }
@@ -116,7 +139,20 @@ impl Graph {
         for user in self.packages() {
             let lines = list(user, "dependencies").iter();
             for line in lines.filter(|line| line["name"] == package["name"]) {
-                if self.resolved_for(user).contains(&package) {
+                // A crate may depend on two halo2s, under different names or for different purposes.
+                let has_name = |edge: &Value| match line["rename"].as_str() {
+                    Some(name) => edge["name"] == name.replace('-', "_"),
+                    None => list(package, "targets")
+                        .iter()
+                        .any(|it| it["name"] == edge["name"]),
+                };
+                let is_for =
+                    |it: &Value| it["kind"] == line["kind"] && it["target"] == line["target"];
+                if self.resolution(user, "deps").iter().any(|edge| {
+                    edge["pkg"] == package["id"]
+                        && has_name(edge)
+                        && list(edge, "dep_kinds").iter().any(is_for)
+                }) {
                     users.push((user, line));
                 }
             }

@@ -3,6 +3,8 @@
 //! - `versions` lists the releases that the edits were tested with.
 //! - `replaces` lists the files and folders whose work our code does instead. A fork may have changed the protocol
 //!   there, so each file must be that of a release. `edits/released.txt` has their digests.
+//! - `empties` lists the fields of upstream's proving key that stay empty when our key does their work.
+//! - An `[[unsound]]` has the `versions` with a known `fault`, which may need a `feature`.
 //! - `[dependencies]` has the crates that the hooks need besides ours and upstream's own.
 //! - An `[[edit]]` names a `file`, and texts to `find` in it, each after the one before. It puts lines `before` or
 //!   `after` the line of the last text, or replaces that text `with` another. It may be only for some `versions`, or
@@ -59,6 +61,35 @@ impl Edits {
                 && !released.contains(&format!("{} {name}\n", &files::digest(bytes)[..16]))
         });
         unreleased.map(|(name, _)| &name[..]).collect()
+    }
+
+    /// A file that uses an emptied field of the proving key, as a fork does that stores its keys. Outside of the
+    /// files that our code replaces, a release names each field only where it declares it.
+    pub(crate) fn reader_of_keys<'a>(&self, sources: &'a Files) -> Option<&'a str> {
+        let (replaced, fields) = (texts(self.0.get("replaces")), texts(self.0.get("empties")));
+        let reader = sources.iter().find(|(name, bytes)| {
+            let (text, declared) = (
+                String::from_utf8_lossy(bytes),
+                usize::from(*name == "src/plonk.rs"),
+            );
+            name.starts_with("src/plonk")
+                && !replaced.contains(&name.as_str())
+                && fields.iter().any(|it| text.matches(it).count() > declared)
+        });
+        reader.map(|(name, _)| &name[..])
+    }
+
+    /// The known faults of soundness in a release with these features.
+    pub(crate) fn faults(&self, version: &str, has_feature: impl Fn(&str) -> bool) -> Vec<&str> {
+        let all = self.0.get("unsound").and_then(Item::as_array_of_tables);
+        let found = all.into_iter().flatten().filter(|it| {
+            texts(it.get("versions")).contains(&version)
+                && it
+                    .get("feature")
+                    .and_then(Item::as_str)
+                    .is_none_or(&has_feature)
+        });
+        found.filter_map(|it| it.get("fault")?.as_str()).collect()
     }
 
     /// The files that change, and the change as a diff in which each insertion has one line of context.
@@ -192,6 +223,20 @@ mod tests {
             .map(|(version, verifier)| applied(edits, version, verifier).unwrap());
         assert_eq!(old, "fn a() {\nold;\n1\n}\nfn b() {\n3 + 2\n}\n");
         assert_eq!(new, "fn a() {\n1\n}\n//\nfn b() {\n3 + 2\n}\n");
+    }
+
+    #[test]
+    fn each_version_that_we_patch_has_a_digest_of_its_sources() {
+        use aureole_releases::Sources;
+        for name in CRATES {
+            for version in Edits::of(name).unwrap().versions() {
+                assert_eq!(
+                    Sources::of(name, version, &Files::new()),
+                    Sources::Changed,
+                    "{name} {version}"
+                );
+            }
+        }
     }
 
     #[test]

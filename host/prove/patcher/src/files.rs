@@ -1,6 +1,10 @@
 //! Trees of files in memory: those that the command carries, and those on disk.
 
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Component, Path, PathBuf},
+};
 
 use anyhow::{Context as _, Result};
 use sha2::{Digest as _, Sha256};
@@ -65,23 +69,67 @@ pub(crate) fn read(folder: &Path, is_wanted: &dyn Fn(&str) -> bool) -> Result<Fi
     Ok(files)
 }
 
-/// Reads a folder that the command wrote, if it exists, without the files that editors and file managers leave.
+/// Whether an editor or a file manager left this file.
+pub(crate) fn is_litter(path: &str) -> bool {
+    path.ends_with(".DS_Store") || path.ends_with('~')
+}
+
+/// Reads a folder that the command wrote, if it exists.
 pub(crate) fn read_ours(folder: &Path) -> Result<Files> {
     match folder.exists() {
-        true => read(folder, &|path| {
-            !path.ends_with(".DS_Store") && !path.ends_with('~')
-        }),
+        true => read(folder, &|path| !is_litter(path)),
         false => Ok(Files::new()),
     }
 }
 
-pub(crate) fn write(folder: &Path, files: &Files) -> Result<()> {
+/// Leaves a folder alone if it has the right files, so that cargo rebuilds nothing. No files means no folder.
+pub(crate) fn replace(folder: &Path, files: &Files) -> Result<()> {
+    if read_ours(folder)? == *files {
+        return Ok(());
+    }
+    if folder.exists() {
+        fs::remove_dir_all(folder)
+            .with_context(|| format!("cannot remove {}", folder.display()))?;
+    }
     files.iter().try_for_each(|(name, bytes)| {
         let path = folder.join(name);
         let made = fs::create_dir_all(path.parent().unwrap_or(folder));
         made.and_then(|()| fs::write(&path, bytes))
             .with_context(|| format!("cannot write {}", path.display()))
     })
+}
+
+/// The files that differ between two trees, or that only one of them has.
+pub(crate) fn differences<'a>(
+    one: &'a Files,
+    other: &'a Files,
+) -> impl Iterator<Item = &'a String> {
+    let names = one.keys().chain(other.keys());
+    names.filter(|name| one.get(*name) != other.get(*name))
+}
+
+/// Resolves `..` as cargo does, without looking at the disk.
+pub(crate) fn joined(folder: &Path, path: &str) -> PathBuf {
+    let mut joined = PathBuf::new();
+    for part in folder.join(path).components() {
+        match part {
+            Component::ParentDir => _ = joined.pop(),
+            part => joined.push(part),
+        }
+    }
+    joined
+}
+
+/// The path from one folder to another, with `/`.
+pub(crate) fn relative(from: &Path, to: &Path) -> String {
+    if from == to {
+        return ".".into();
+    }
+    let pairs = from.components().zip(to.components());
+    let shared = pairs.take_while(|(a, b)| a == b).count();
+    let up = from.components().skip(shared).map(|_| "..".into());
+    let down = to.iter().skip(shared).map(|part| part.to_string_lossy());
+    up.chain(down).collect::<Vec<_>>().join("/")
 }
 
 /// As `sha256sum` prints it.

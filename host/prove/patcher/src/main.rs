@@ -4,11 +4,17 @@
 //! puts the prover's crates beside them, and names the copies under `[patch]`. A run that fails changes nothing.
 
 mod cargo;
+mod check;
+mod copy;
 mod edits;
 mod files;
 mod manifests;
+mod origin;
 mod plan;
+mod probe;
+mod project;
 mod record;
+mod repository;
 mod verbs;
 mod workspace;
 
@@ -18,13 +24,13 @@ use std::{
     process::ExitCode,
 };
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 
-use self::{cargo::Graph, plan::Plan, record::Record};
+use self::project::Project;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The folder that the command writes, at the top of the workspace.
+/// The folder that the command writes, at the top of the first workspace that it patches.
 const FOLDER: &str = "aureole-patch";
 
 const USAGE: &str = "\
@@ -33,17 +39,22 @@ Puts Aureole's prover into the halo2_proofs, halo2_gadgets or halo2-axiom of the
 Usage:
   aureole-patch [OPTIONS]        patch the workspace, or update its patch
   aureole-patch diff [OPTIONS]   only print the change to halo2
-  aureole-patch check            fail unless the patch is used, unchanged, and this command's
-  aureole-patch undo             remove the patch
+  aureole-patch check            fail unless the patch is used, unchanged, and a copy of what you ask for
+  aureole-patch undo             remove the patch from this workspace
+  aureole-patch cargo ARGUMENTS  run cargo without the patch, such as `cargo deny check` or `cargo update`
 
 Options, which later runs remember:
   --verifier, --no-verifier      whether halo2_proofs also verifies with our arithmetic (default: no)
   --leave NAME[@VERSION]         leave this crate as it is
+  --leave-workspace FOLDER       let `check` pass although this workspace of the repository is not patched
+  --allow NAME@VERSION           let `check` pass although this release is yanked or unsound
+  --own-folder                   do not share the folder of another workspace of the repository
   --force                        also take a fork that has changed the code which our prover replaces
 ";
 
 fn main() -> ExitCode {
     match run() {
+        Ok(report) if report.is_empty() => ExitCode::SUCCESS,
         Ok(report) => {
             // The work is done, so a reader that has gone, as `head` does, is no failure.
             let _ = writeln!(io::stdout(), "{}", report.trim_end());
@@ -59,6 +70,7 @@ fn main() -> ExitCode {
 /// Returns what to print.
 fn run() -> Result<String> {
     let (mut verb, mut verifier, mut left, mut force) = (None, None, Vec::new(), false);
+    let (mut allowed, mut left_workspaces, mut shares) = (Vec::new(), Vec::new(), true);
     let arguments = env::args_os().skip(1);
     let mut arguments = arguments.map(|it| it.to_string_lossy().into_owned());
     while let Some(argument) = arguments.next() {
@@ -68,28 +80,45 @@ fn run() -> Result<String> {
             "--verifier" | "--no-verifier" => verifier = Some(argument == "--verifier"),
             "--force" => force = true,
             "--leave" => left.push(arguments.next().context("`--leave` needs a crate's name")?),
+            "--leave-workspace" => left_workspaces.push(
+                arguments
+                    .next()
+                    .context("`--leave-workspace` needs a folder")?,
+            ),
+            "--allow" => {
+                let release = arguments.next().filter(|it| it.contains('@'));
+                allowed.push(release.context("`--allow` needs a release, as NAME@VERSION")?);
+            }
+            "--own-folder" => shares = false,
+            "cargo" if verb.is_none() => {
+                verb = Some(argument);
+                break;
+            }
             "update" | "diff" | "check" | "undo" if verb.is_none() => verb = Some(argument),
             _ => bail!("unknown argument `{argument}`; see `aureole-patch --help`"),
         }
     }
-    let root = &cargo::root()?;
-    let old = Record::read(root)?;
-    let unpatched = format!(
-        "this workspace is not patched: it has no {FOLDER}/{}",
-        record::FILE
-    );
-    let mut record = old.clone().unwrap_or_default();
-    record.verifier = verifier.unwrap_or(record.verifier);
-    record.left.extend(left);
-    record.left.sort();
-    record.left.dedup();
-    match verb.as_deref() {
-        Some("check") => verbs::check(root, &old.context(unpatched)?),
-        Some("undo") => verbs::undo(root, &old.context(unpatched)?),
-        Some("diff") => Ok(Plan::new(root, &Graph::locked(root)?, &record, force)?.diff),
-        _ if old.is_none() && root.join(FOLDER).exists() => {
-            bail!("{FOLDER} exists, but this command did not write it; rename or remove it")
+    let mut project = Project::find(cargo::root()?, shares)?;
+    if let Some("check" | "undo" | "cargo") = verb.as_deref() {
+        ensure!(
+            project.roots.contains(&project.here),
+            "this workspace is not patched; run `aureole-patch` in it"
+        );
+    } else {
+        project.record.verifier = verifier.unwrap_or(project.record.verifier);
+        project.record.left.extend(left);
+        project.record.allowed.extend(allowed);
+        for folder in left_workspaces {
+            project.leave(&files::joined(&project.here, &folder))?;
         }
-        _ => verbs::patch(root, record, force),
+        project.roots.insert(project.here.clone());
+    }
+    project.is_complete()?;
+    match verb.as_deref() {
+        Some("check") => check::run(&project),
+        Some("diff") => Ok(plan::Plan::new(&project, &project.workspaces()?, force)?.diff),
+        Some("undo") => verbs::undo(&mut project),
+        Some("cargo") => verbs::cargo(&mut project, &Vec::from_iter(arguments), force),
+        _ => project.all_or_nothing(|project| verbs::patch(project, force, true)),
     }
 }

@@ -12,7 +12,7 @@ use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 use crate::{
     cargo::{Graph, list, text},
     edits::Edits,
-    files::Files,
+    files::{Files, relative},
 };
 
 /// Our crates, each without `aureole-`.
@@ -34,20 +34,32 @@ pub(crate) fn table<'a>(top: &'a mut Table, path: &[&str]) -> Result<&'a mut Tab
     })
 }
 
-/// The path from one folder to another, with `/`.
-fn relative(from: &Path, to: &Path) -> String {
-    let pairs = from.components().zip(to.components());
-    let shared = pairs.take_while(|(a, b)| a == b).count();
-    let up = from.components().skip(shared).map(|_| "..".into());
-    let down = to.iter().skip(shared).map(|part| part.to_string_lossy());
-    up.chain(down).collect::<Vec<_>>().join("/")
-}
-
 /// Splits cargo's `git+URL?KIND=NAME#COMMIT` into the URL, and the branch, tag or revision that was asked for.
 pub(crate) fn git(source: &str) -> Option<(&str, Option<(&str, &str)>)> {
     let source = source.strip_prefix("git+")?.split('#').next()?;
     let (url, query) = source.split_once('?').unwrap_or((source, ""));
     Some((url, query.split_once('=')))
+}
+
+/// The fields of a dependency on one of cargo's git sources.
+pub(crate) fn git_fields(source: &str) -> Option<InlineTable> {
+    let (url, reference) = git(source)?;
+    let mut fields = InlineTable::from_iter([("git", url)]);
+    fields.extend(reference.map(|(kind, name)| (kind, unescaped(name))));
+    Some(fields)
+}
+
+/// The table below `[patch]` that applies to a dependency.
+pub(crate) fn patch_table(line: &Json) -> &str {
+    let url = git(text(line, "source")).map(|(url, _)| url);
+    url.or(line["registry"].as_str()).unwrap_or("crates-io")
+}
+
+/// One form for the spellings of a repository's URL.
+pub(crate) fn plain_url(url: &str) -> String {
+    url.trim_end_matches('/')
+        .trim_end_matches(".git")
+        .to_lowercase()
 }
 
 /// Reverses the `%2F` with which cargo writes a branch's name in a URL.
@@ -69,9 +81,8 @@ fn source_of(line: &Json, from: &Path) -> InlineTable {
     if text(line, "req") != "*" || line["path"].is_null() {
         fields.insert("version", text(line, "req").into());
     }
-    if let Some((url, reference)) = git(text(line, "source")) {
-        fields.insert("git", url.into());
-        fields.extend(reference.map(|(kind, name)| (kind, unescaped(name))));
+    if let Some(git) = git_fields(text(line, "source")) {
+        fields.extend(git);
     } else if let Some(path) = line["path"].as_str() {
         fields.insert("path", relative(from, Path::new(path)).into());
     } else if let Some(index) = line["registry"].as_str() {
@@ -80,7 +91,7 @@ fn source_of(line: &Json, from: &Path) -> InlineTable {
     fields
 }
 
-fn array(values: &[Json]) -> Array {
+pub(crate) fn array(values: &[Json]) -> Array {
     values.iter().filter_map(Json::as_str).collect()
 }
 
@@ -131,6 +142,14 @@ pub(crate) fn upstream(package: &Json, at: &Path) -> Result<String> {
     Ok(manifest.to_string())
 }
 
+/// A dependency on one of our crates. Without a version, cargo-deny would count it as a wildcard.
+fn on_ours(name: &str) -> InlineTable {
+    InlineTable::from_iter([
+        ("path", &format!("../{name}")[..]),
+        ("version", crate::VERSION),
+    ])
+}
+
 /// Upstream's manifest with what the hooks need, and those lines for the diff.
 pub(crate) fn with_hooks(
     manifest: &str,
@@ -140,8 +159,7 @@ pub(crate) fn with_hooks(
     let (mut manifest, mut diff) = (manifest.parse::<DocumentMut>()?, String::new());
     let mut wanted = edits.dependencies();
     for name in OURS.iter().filter(|_| has_prover) {
-        let line = InlineTable::from_iter([("path", format!("../{name}"))]);
-        wanted.insert(&format!("aureole-{name}"), value(line));
+        wanted.insert(&format!("aureole-{name}"), value(on_ours(name)));
     }
     let dependencies = table(&mut manifest, &["dependencies"])?;
     for (name, line) in wanted {
@@ -157,51 +175,45 @@ pub(crate) fn with_hooks(
 }
 
 /// The manifests of our crates for one halo2, whose folder is `at`.
-///
-/// Cargo's first resolver turns a feature for one target on for all of them. On x86-64 the curve's assembly needs a
-/// processor with ADX, so such a workspace gets none.
-pub(crate) fn ours(
-    graph: &Graph,
-    halo2: &Json,
-    at: &Path,
-    has_first_resolver: bool,
-) -> Result<Files> {
+pub(crate) fn ours(graph: &Graph, halo2: &Json, at: &Path, has_assembly: bool) -> Result<Files> {
     let (name, at) = (text(halo2, "name"), at.join("kernels"));
     let theirs = |wanted: &str| {
-        let (line, package) = graph
+        let (line, _) = graph
             .below(halo2, wanted)
             .with_context(|| format!("it does not depend on {wanted}"))?;
         let mut fields = source_of(line, &at);
         fields.insert("default-features", false.into());
-        anyhow::Ok((fields, package))
+        anyhow::Ok(fields)
     };
-    let (mut pasta, package) = theirs("pasta_curves")?;
+    let mut pasta = theirs("pasta_curves")?;
     let mut kernels = format!("rayon = \"1.5\"\npasta_curves = {pasta}\n");
     let (field, scheme) = match name {
         "halo2-axiom" => {
-            kernels += &format!("halo2curves-axiom = {}\n", theirs("halo2curves-axiom")?.0);
+            kernels += &format!("halo2curves-axiom = {}\n", theirs("halo2curves-axiom")?);
             ("bn254", "shplonk")
         }
         _ => ("pasta", "ipa"),
     };
-    if package["features"].get("asm").is_some() && !has_first_resolver {
+    if has_assembly {
         pasta.insert("features", Array::from_iter(["asm"]).into());
         kernels += &format!("\n[target.'{ASSEMBLY}'.dependencies]\npasta_curves = {pasta}\n");
     }
     let on = |feature| format!("\n[features]\ndefault = [\"{feature}\"]\n{feature} = []\n");
-    let below = "aureole-ir.path = \"../ir\"\naureole-kernels.path = \"../kernels\"\n";
+    let line = |name| format!("aureole-{name} = {}\n", on_ours(name));
+    let below = line("ir") + &line("kernels");
     let rest = [
         IR_DEPENDENCIES.to_owned(),
         kernels + &on(field),
         format!("{below}rayon = \"1.5\"\n"),
-        format!("{below}aureole-plonk.path = \"../plonk\"\n{}", on(scheme)),
+        format!("{below}{}{}", line("plonk"), on(scheme)),
     ];
     // A lock file may have two halo2s. It tells their copies of our crates apart by what follows the plus.
     let copy = format!("{name}-{}", text(halo2, "version")).replace(['_', '+'], "-");
     let manifests = OURS.iter().zip(rest).map(|(name, rest)| {
         let manifest = format!(
             "[package]\nname = \"aureole-{name}\"\nversion = \"{}+{copy}\"\nedition = \"2024\"\n\
-             license = \"MIT OR Apache-2.0\"\n\n[lints.rust]\nunexpected_cfgs = \"allow\"\nunused = \"allow\"\n\n\
+             license = \"MIT OR Apache-2.0\"\npublish = false\n\n\
+             [lints.rust]\nunexpected_cfgs = \"allow\"\nunused = \"allow\"\n\n\
              [dependencies]\n{rest}",
             crate::VERSION
         );

@@ -1,62 +1,114 @@
 //! Works out the whole folder in memory, before anything is written.
 
-use std::{collections::BTreeSet, path::Path};
+use std::{collections::BTreeSet, fmt::Write as _, path::Path};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value as Json;
 
 use crate::{
-    FOLDER,
-    cargo::{Graph, folder_of, list, text},
+    cargo::{Graph, text},
+    copy,
     edits::{CRATES, Edits},
     files::{self, Files},
     manifests,
-    record::{Origin, Record},
-    workspace::Document,
+    origin::Patched,
+    project::{Project, Workspace},
+    record::{self, Origin, Record},
+    workspace::Entry,
 };
 
+/// These two outrank the repository's own rules, which could drop a file, alter it, or move it to Git LFS.
+const GIT_IGNORE: &str = "# The patch needs all of its files.\n!*\n.DS_Store\n*~\n";
+const GIT_ATTRIBUTES: &str = "# Git must keep each file as it was written.\n\
+                              * -text -filter -ident -export-ignore !working-tree-encoding\n";
+
 #[derive(Default)]
-pub(crate) struct Plan {
-    /// All of the folder but the record.
+pub(crate) struct Plan<'a> {
     pub(crate) files: Files,
     pub(crate) diff: String,
-    /// Each crate, with the tables below `[patch]` that must name it.
-    pub(crate) crates: Vec<(Origin, BTreeSet<String>)>,
+    pub(crate) crates: Vec<Origin>,
+    /// For each workspace.
+    pub(crate) entries: Vec<Vec<Entry<'a>>>,
 }
 
-/// The packages that the command is meant to patch, whether it has done so or not.
-pub(crate) fn halo2s<'a>(graph: &'a Graph, record: &Record) -> Vec<&'a Json> {
-    let is_meant = |package: &&Json| {
-        let (name, version) = (text(package, "name"), text(package, "version"));
-        let is_left = |it: &String| it == name || *it == format!("{name}@{version}");
-        CRATES.contains(&name) && !record.left.iter().any(is_left)
-    };
-    graph.packages().iter().filter(is_meant).collect()
+/// An original, and the packages that it stands for in the workspaces.
+struct Original<'a> {
+    origin: Origin,
+    sources: Files,
+    users: Vec<(&'a Workspace, &'a Json)>,
 }
 
-pub(crate) fn is_in_folder(root: &Path, package: &Json) -> bool {
-    folder_of(package).starts_with(root.join(FOLDER))
+fn cannot_patch(package: &Json) -> String {
+    let (name, version) = (text(package, "name"), text(package, "version"));
+    format!(
+        "cannot patch {name} {version} (to patch only the other crates, add `--leave {name}@{version}`)"
+    )
 }
 
-impl Plan {
+impl<'a> Plan<'a> {
     /// With `force`, it also takes a fork that has changed what our code replaces.
-    pub(crate) fn new(root: &Path, graph: &Graph, record: &Record, force: bool) -> Result<Self> {
+    pub(crate) fn new(project: &Project, workspaces: &'a [Workspace], force: bool) -> Result<Self> {
         let mut plan = Self::default();
-        for package in halo2s(graph, record) {
-            let (name, version) = (text(package, "name"), text(package, "version"));
-            plan.add(root, graph, package, record, force).with_context(|| {
-                format!(
-                    "cannot patch {name} {version} (to patch only the other crates, add `--leave {name}@{version}`)"
-                )
-            })?;
+        // The copies that are in use come first, so that they keep their folders.
+        let mut originals: Vec<Original<'a>> = Vec::new();
+        for patched in workspaces.iter().flat_map(|it| Patched::all(project, it)) {
+            if originals
+                .iter()
+                .all(|it| it.origin.folder != patched.origin.folder)
+            {
+                let (origin, sources) = copy::from_folder(project, patched.origin)?;
+                originals.push(Original {
+                    origin,
+                    sources,
+                    users: Vec::new(),
+                });
+            }
         }
-        ensure!(
-            !plan.crates.is_empty(),
-            "this workspace has nothing to patch; the command looks for {}",
-            CRATES.join(", ")
-        );
+        for workspace in workspaces {
+            let mut entries: Vec<Entry<'a>> = Vec::new();
+            for package in project.halo2s(workspace) {
+                let mut add = || {
+                    let tables = tables(&workspace.graph, package)?;
+                    let index = place(&mut originals, project, workspace, package, force)?;
+                    let Original { origin, users, .. } = &mut originals[index];
+                    ensure!(
+                        entries.iter().all(|it| it.origin.spec() != origin.spec()),
+                        "the lock file has this version from two sources; make all crates take it from one"
+                    );
+                    users.push((workspace, package));
+                    entries.extend(tables.into_iter().map(|table| Entry {
+                        table,
+                        origin: origin.clone(),
+                        package,
+                    }));
+                    Ok(())
+                };
+                add().with_context(|| cannot_patch(package))?;
+            }
+            if entries.is_empty() && workspace.root == project.here {
+                let others = project.repository.unpatched(project, &mut BTreeSet::new());
+                let others = String::from_iter(
+                    others
+                        .iter()
+                        .map(|it| format!("\nRun it in {it}, which has halo2.")),
+                );
+                bail!(
+                    "this workspace has nothing to patch; the command looks for {}{others}",
+                    CRATES.join(", ")
+                );
+            }
+            plan.entries.push(entries);
+        }
+        originals.sort_by(|a, b| a.origin.folder.cmp(&b.origin.folder));
+        for original in originals {
+            let failed = cannot_patch(original.users[0].1);
+            plan.add(&project.folder(), original, project.record.verifier)
+                .context(failed)?;
+        }
         plan.files.extend(files::carried("licences"));
         let texts = [
+            (".gitattributes", GIT_ATTRIBUTES),
+            (".gitignore", GIT_IGNORE),
             ("README.md", include_str!("folder.txt")),
             ("changes.diff", &plan.diff),
         ];
@@ -65,148 +117,126 @@ impl Plan {
         Ok(plan)
     }
 
-    fn add(
-        &mut self,
-        root: &Path,
-        graph: &Graph,
-        package: &Json,
-        record: &Record,
-        force: bool,
-    ) -> Result<()> {
-        let (name, version) = (text(package, "name"), text(package, "version"));
-        let edits = Edits::of(name)?;
-        let (origin, mut sources) = match is_in_folder(root, package) {
-            true => from_folder(root, package, record)?,
-            false => from_cargo(root, package, &edits, force)?,
-        };
-        let (folder, has_prover) = (origin.folder(), name != "halo2_gadgets");
-        ensure!(
-            self.crates.iter().all(|(it, _)| it.folder() != folder),
-            "the lock file has this version from two sources; make all crates take it from one"
-        );
+    /// Completes the files.
+    pub(crate) fn add_record(&mut self, record: &Record) {
+        self.files
+            .insert(record::FILE.into(), record.written().into());
+        self.files
+            .insert("Cargo.lock".into(), record.lock_file().into());
+    }
 
-        let (mut edited, mut diff) = edits.apply(&sources, version, record.verifier)?;
-        let manifest = String::from_utf8_lossy(&sources["Cargo.toml"]);
+    fn add(&mut self, folder: &Path, original: Original<'_>, verifier: bool) -> Result<()> {
+        let Original {
+            origin,
+            mut sources,
+            users,
+        } = original;
+        let (edits, has_prover) = (Edits::of(&origin.name)?, origin.name != "halo2_gadgets");
+        let (mut edited, diff) = edits.apply(&sources, &origin.version, verifier)?;
+        let manifest =
+            String::from_utf8_lossy(sources.get("Cargo.toml").context("it has no manifest")?);
         let (manifest, lines) = manifests::with_hooks(&manifest, &edits, has_prover)?;
         edited.insert("Cargo.toml".into(), manifest.into());
-        diff += &lines;
-        self.diff += &format!("=== {name} {version}\n{diff}");
+        let fork = match copy::is_released(&origin, &sources) {
+            true => "",
+            false => ", a fork whose own changes are not shown",
+        };
+        self.diff += &format!("=== {origin}{fork}\n{diff}{lines}");
 
         let mut own = Files::new();
-        let replace = |(name, new): (String, _)| Some((name.clone(), sources.insert(name, new)?));
-        let original = edited.into_iter().filter_map(replace).collect();
-        files::add(&mut own, "original", hidden(original));
+        for (name, new) in edited {
+            let hidden = format!("original/{name}{}", copy::HIDDEN);
+            own.extend(sources.insert(name, new).map(|old| (hidden, old)));
+        }
         files::add(&mut own, "upstream", sources);
-        files::add(&mut own, "hooks", files::carried(name));
+        files::add(&mut own, "hooks", hooks(&origin.name));
         if has_prover {
             for part in manifests::OURS {
                 files::add(&mut own, part, files::carried(part));
             }
-            let at = root.join(FOLDER).join(&folder);
-            let is_old = Document::read(&root.join("Cargo.toml"))?.has_first_resolver();
-            own.extend(manifests::ours(graph, package, &at, is_old)?);
+            let has_assembly = users
+                .iter()
+                .all(|(it, package)| takes_assembly(it, package));
+            let ((first, package), at) = (users[0], folder.join(&origin.folder));
+            own.extend(manifests::ours(&first.graph, package, &at, has_assembly)?);
         }
-        files::add(&mut self.files, &folder, own);
-        self.crates.push((origin, tables(graph, package)?));
+        files::add(&mut self.files, &origin.folder, own);
+        self.crates.push(origin);
         Ok(())
     }
 }
 
-/// No tool should take the original files for a crate.
-const HIDDEN: &str = ".txt";
-
-fn hidden(files: Files) -> Files {
-    let files = files.into_iter();
-    files.map(|(name, bytes)| (name + HIDDEN, bytes)).collect()
-}
-
-/// A crate that is not patched yet, as cargo has it.
-fn from_cargo(root: &Path, package: &Json, edits: &Edits, force: bool) -> Result<(Origin, Files)> {
-    let (name, version) = (text(package, "name"), text(package, "version"));
-    let mut needs = list(package, "dependencies").iter();
-    ensure!(
-        needs.all(|it| it["name"] != "aureole-plonk"),
-        "it is Aureole's patch from git; remove that line from `[patch]`, run `cargo fetch`, and try again"
-    );
-    ensure!(
-        edits.versions().contains(&version),
-        "this command knows only the versions {}; a newer `aureole-patch` may know yours",
-        edits.versions().join(", ")
-    );
-    let from = folder_of(package);
-    let is_wanted = |path: &str| {
-        path.split('/').next() == Some("src") || ["build.rs", "README.md"].contains(&path)
-    };
-    let mut sources = files::read(from, &is_wanted)?;
-    let unreleased = edits.unreleased(&sources);
-    if !force && !unreleased.is_empty() {
-        bail!(
-            "it is a fork: no release has its {}. Our prover would ignore what was changed there. \
-             If you have checked that keys and proofs are still upstream's, add `--force`",
-            unreleased.join(", ")
-        );
-    }
-    // In a git repository, the licences are often at the top.
-    let is_licence = |path: &str| {
-        ["LICEN", "COPYING", "NOTICE"]
+/// The index of a package's original, which is added if it is new. Workspaces share a copy only if they have the same
+/// files from the same source.
+fn place(
+    originals: &mut Vec<Original<'_>>,
+    project: &Project,
+    workspace: &Workspace,
+    package: &Json,
+    force: bool,
+) -> Result<usize> {
+    if project.has(package) {
+        let index = originals
             .iter()
-            .any(|it| path.starts_with(it))
-    };
-    let top = from.ancestors().find(|it| it.join(".git").exists());
-    let top =
-        top.filter(|top| text(package, "source").starts_with("git+") && !root.starts_with(top));
-    for folder in top.into_iter().chain([from]) {
-        sources.extend(files::read(folder, &is_licence)?);
+            .position(|it| project.is_copy(&it.origin, package));
+        return index.with_context(|| {
+            format!("{} does not list its copy; {}", record::FILE, copy::RESTORE)
+        });
     }
-
-    let mut origin = Origin {
-        name: name.to_owned(),
-        version: version.to_owned(),
-        source: text(package, "source").to_owned(),
-        ..Origin::default()
-    };
-    let at = root.join(FOLDER).join(origin.folder()).join("upstream");
-    sources.insert(
-        "Cargo.toml".into(),
-        manifests::upstream(package, &at)?.into(),
-    );
-    origin.checksum = Document::read(&root.join("Cargo.lock"))?.checksum(&origin);
-    origin.digest = files::tree_digest(&sources);
-    Ok((origin, sources))
+    let (mut origin, sources) = copy::from_cargo(project, workspace, package, force)?;
+    let is_same =
+        |it: &Original<'_>| it.origin.source == origin.source && it.origin.digest == origin.digest;
+    if let Some(index) = originals.iter().position(is_same) {
+        return Ok(index);
+    }
+    let mut number = 1;
+    while originals.iter().any(|it| it.origin.folder == origin.folder) {
+        number += 1;
+        origin.folder = format!("{}-{}-{number}", origin.name, origin.version);
+    }
+    originals.push(Original {
+        origin,
+        sources,
+        users: Vec::new(),
+    });
+    Ok(originals.len() - 1)
 }
 
-/// A crate that is patched already, without our edits. So a later run needs no registry, and no vendored original.
-fn from_folder(root: &Path, package: &Json, record: &Record) -> Result<(Origin, Files)> {
-    let damaged = format!(
-        "its copy in {FOLDER} was changed; restore the folder from version control, \
-         or run `aureole-patch undo` and patch again"
-    );
-    let mut origins = record.crates.iter();
-    let origin =
-        origins.find(|it| package["name"] == *it.name && package["version"] == *it.version);
-    let origin = origin.context(damaged.clone())?;
-    let all = files::read_ours(&root.join(FOLDER).join(origin.folder()))?;
-    let mut sources = files::within(&all, "upstream");
-    for (name, bytes) in files::within(&all, "original") {
-        sources.insert(name.trim_end_matches(HIDDEN).to_owned(), bytes);
+/// Cargo's first resolver turns a feature for one target on for all of them. On x86-64 the curve's assembly needs a
+/// processor with ADX, so such a workspace gets none.
+fn takes_assembly(workspace: &Workspace, halo2: &Json) -> bool {
+    let curves = workspace.graph.below(halo2, "pasta_curves");
+    curves.is_some_and(|(_, it)| it["features"].get("asm").is_some())
+        && !workspace.manifest.has_first_resolver()
+}
+
+/// The built-in points become Rust, because some builds keep only a repository's Rust and TOML files.
+fn hooks(name: &str) -> Files {
+    let mut hooks = files::carried(name);
+    if let (Some(points), Some(code)) = (hooks.remove("k11.points"), hooks.get_mut("points.rs")) {
+        *code = String::from_utf8_lossy(code)
+            .replace(r#"include_bytes!("k11.points")"#, r#"include!("k11.rs")"#)
+            .into();
+        let mut literal = String::from("// The bytes of `POINTS_11` in points.rs.\nb\"");
+        for (index, byte) in points.iter().enumerate() {
+            let start = if index % 256 == 0 { "\\\n" } else { "" };
+            let _ = write!(literal, "{start}\\x{byte:02x}");
+        }
+        hooks.insert("k11.rs".into(), (literal + "\"\n").into());
     }
-    ensure!(files::tree_digest(&sources) == origin.digest, damaged);
-    Ok((origin.clone(), sources))
+    hooks
 }
 
 /// The sources that the workspace's crates ask for this package from, as `[patch]` names them.
 fn tables(graph: &Graph, package: &Json) -> Result<BTreeSet<String>> {
     let table = |(user, line): (&Json, &Json)| {
-        if let Some((url, _)) = manifests::git(text(line, "source")) {
-            return Ok(url.to_owned());
-        }
         ensure!(
             !line["source"].is_null(),
             "{} depends on it by its path, and cargo cannot patch a path; \
              depend on its version, and name the path under `[patch.crates-io]`",
             text(user, "name")
         );
-        Ok(line["registry"].as_str().unwrap_or("crates-io").to_owned())
+        Ok(manifests::patch_table(line).to_owned())
     };
     let tables: BTreeSet<_> = graph
         .users_of(package)

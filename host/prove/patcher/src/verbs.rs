@@ -1,97 +1,150 @@
-//! Patching, checking and undoing. Each returns its report for the user.
+//! The verbs that write: patching, undoing, and running cargo without the patch. Each returns its report.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::{
-    FOLDER, VERSION,
-    cargo::{self, Graph, text},
+    cargo::{self, Graph},
+    check,
     edits::CRATES,
     files::{self, Files},
-    plan::{self, Plan},
-    record::{self, Record},
+    manifests::plain_url,
+    origin::Patched,
+    plan::Plan,
+    probe,
+    project::{Project, Snapshot, Workspace},
+    record,
     workspace::{Document, Locked},
 };
 
-pub(crate) fn patch(root: &Path, record: Record, force: bool) -> Result<String> {
-    cargo::check_compiler(root)?;
-    let (folder, lock) = (root.join(FOLDER), root.join("Cargo.lock"));
-    let old_manifest = Document::read(&root.join("Cargo.toml"))?;
-    let old_lock = lock.exists().then(|| Document::read(&lock)).transpose()?;
+const NO_ORIGINAL: &str = "cargo cannot resolve the workspace without the patch \
+                           (vendored sources need `aureole-patch undo` and then `cargo vendor`)";
+
+/// Patches or updates all workspaces that share the folder. `keeps_versions` is false if cargo has just changed some.
+pub(crate) fn patch(project: &mut Project, force: bool, keeps_versions: bool) -> Result<String> {
+    project
+        .roots
+        .iter()
+        .try_for_each(|root| cargo::check_compiler(root))?;
+    let (folder, mut before) = (project.folder(), project.workspaces()?);
+    let mut lines = Vec::new();
+    for workspace in &mut before {
+        lines.extend(drop_outdated(project, workspace)?);
+    }
+    let keeps_versions = keeps_versions && lines.is_empty();
+    let mut plan = Plan::new(project, &before, force)?;
+    for (Workspace { root, .. }, entries) in before.iter().zip(&plan.entries) {
+        project.remove_entries(root, &|table, copy| {
+            entries.iter().any(|it| {
+                plain_url(&it.table) == plain_url(table) && folder.join(it.origin.path()) == copy
+            })
+        })?;
+        let mut manifest = Document::read(&root.join("Cargo.toml"))?;
+        manifest.patch(&folder, entries, project.replaced(root))?;
+        manifest.save()?;
+        project
+            .record
+            .left_workspaces
+            .remove(&project.name_of(root));
+    }
+    project.record.crates = plan.crates.clone();
+    plan.add_record(&project.record);
     let old_files = files::read_ours(&folder)?;
-    let error = match write(root, record, force) {
-        Ok(report) => return Ok(report),
-        Err(error) => error,
-    };
-    let restore = || {
-        replace(&folder, &old_files)?;
-        old_manifest.restore()?;
-        match &old_lock {
-            Some(old) => old.restore(),
-            None if lock.exists() => Ok(fs::remove_file(&lock)?),
-            None => Ok(()),
-        }
-    };
-    Err(match restore() {
-        Ok(()) => error.context("nothing was changed"),
-        Err(second) => error.context(format!(
-            "restore your files from version control ({second:#})"
-        )),
-    })
-}
+    files::replace(&folder, &plan.files)?;
 
-fn write(root: &Path, mut record: Record, force: bool) -> Result<String> {
-    let graph = Graph::locked(root)?;
-    let mut plan = Plan::new(root, &graph, &record, force)?;
-    let mut manifest = Document::read(&root.join("Cargo.toml"))?;
-    let mut unpatched = plan::halo2s(&graph, &record);
-    unpatched.retain(|package| !plan::is_in_folder(root, package));
-    manifest.patch(&plan, &unpatched, &mut record.replaced)?;
-
-    let mut lock = Document::read(&root.join("Cargo.lock"))?;
-    let origins = plan.crates.iter().map(|(origin, _)| origin.clone());
-    for old in std::mem::replace(&mut record.crates, origins.collect()) {
-        if record.crates.iter().all(|it| it.folder() != old.folder()) {
-            lock.relock(&old);
+    let names = Vec::from_iter(plan.crates.iter().map(ToString::to_string)).join(" and ");
+    lines.push(format!(
+        "Patched {names}. Commit {}/, Cargo.toml and Cargo.lock.",
+        project.shown(&folder)
+    ));
+    lines.extend(project.sharing());
+    let mut after = Vec::new();
+    for workspace in &before {
+        after.push(resolve(project, workspace, keeps_versions, &mut lines)?);
+    }
+    let mut changed = BTreeSet::from_iter(
+        files::differences(&old_files, &plan.files).filter_map(|it| it.split('/').next()),
+    );
+    for patched in after.iter().flat_map(|it| Patched::all(project, it)) {
+        if changed.remove(&patched.origin.folder[..]) && patched.is_fork()? {
+            lines.extend(probe::compile(&patched)?);
         }
     }
-    plan.files
-        .insert(record::FILE.into(), record.written().into());
-    replace(&root.join(FOLDER), &plan.files)?;
-    manifest.save()?;
-    lock.save()?;
+    let findings = check::Findings::new(project, &after)?;
+    lines.extend(findings.notes);
+    lines.extend(project.repository.filters(project));
+    lines.extend(
+        findings
+            .faults
+            .iter()
+            .map(|it| format!("Warning, and `check` will fail: {it}")),
+    );
+    Ok(format!("{}\n{}", plan.diff, lines.join("\n")))
+}
 
-    let (graph, advice) = match Graph::resolved(root) {
-        Err(error) if graph.is_vendored() => {
-            let resolved = Graph::resolved_without_vendor(root).ok().ok_or(error);
+/// Gives a workspace the originals of its outdated copies, so that the plan copies them anew. Returns the reasons.
+fn drop_outdated(project: &mut Project, workspace: &mut Workspace) -> Result<Vec<String>> {
+    let mut reasons = Vec::new();
+    // A newer `halo2_gadgets` may in turn ask for a newer `halo2_proofs`.
+    for _ in CRATES {
+        let mut copies = Vec::new();
+        for patched in Patched::all(project, workspace) {
+            if let Some(reason) = patched.outdated(&mut BTreeSet::new())? {
+                reasons.push(format!(
+                    "Replaced the copy of {}: {reason}.",
+                    patched.origin
+                ));
+                copies.push(patched.folder());
+            }
+        }
+        if copies.is_empty() {
+            break;
+        }
+        project.remove_entries(&workspace.root, &|_, copy| {
+            copies.iter().all(|it| it != copy)
+        })?;
+        let graph = Graph::resolved(&workspace.root).context(NO_ORIGINAL)?;
+        *workspace = Workspace::new(&workspace.root, graph)?;
+    }
+    Ok(reasons)
+}
+
+/// Has cargo bring a workspace's lock file up to date with the patch, and reports what it gained.
+fn resolve(
+    project: &Project,
+    old: &Workspace,
+    keeps_versions: bool,
+    lines: &mut Vec<String>,
+) -> Result<Workspace> {
+    let (graph, advice) = match Graph::resolved(&old.root) {
+        Err(error) if old.graph.is_vendored() => {
+            let resolved = Graph::resolved_without_vendor(&old.root).ok().ok_or(error);
             let lacks =
                 "the vendored sources lack a crate; run this once where cargo reaches the registry";
             let advice = "Run `cargo vendor` again before you build: your vendored sources lack those crates.";
-            (resolved.context(lacks)?, advice)
+            (resolved.context(lacks)?, Some(advice.into()))
         }
-        resolved => (resolved?, ""),
+        resolved => (resolved?, None),
     };
-    is_used(root, &graph, &record)?;
-    let locked = Document::read(&root.join("Cargo.lock"))?.packages();
-    let added = added(&lock.packages(), &locked)?;
-    let warning = match locked.iter().any(needs_threads) {
-        true => {
-            "Your rayon-core is older than 1.11, and panics where there are no threads. \
-                 If you build for WebAssembly, run `cargo update rayon-core`.\n"
-        }
-        false => "",
-    };
-    let names = record
-        .crates
-        .iter()
-        .map(|it| format!("{} {}", it.name, it.version));
-    Ok(format!(
-        "{}\nPatched {}. Commit {FOLDER}/, Cargo.toml and Cargo.lock.\n\
-         No version in Cargo.lock changed. It gained only Aureole's crates{added}.\n{warning}{advice}",
-        plan.diff,
-        names.collect::<Vec<_>>().join(" and ")
-    ))
+    let new = Workspace::new(&old.root, graph)?;
+    check::is_used(project, &new)?;
+    let (locked, lock) = (
+        new.lock.packages(),
+        project.shown(&new.root.join("Cargo.lock")),
+    );
+    let added = added(&old.lock.packages(), &locked)?;
+    lines.push(match keeps_versions {
+        true => format!("No version in {lock} changed. It gained only Aureole's crates{added}."),
+        false => format!("{lock} has the versions that cargo chose without the patch, and Aureole's crates{added}."),
+    });
+    if locked.iter().any(needs_threads) {
+        let warning = "Your rayon-core is older than 1.11, and panics where there are no threads. \
+                       If you build for WebAssembly, run `cargo update rayon-core`.";
+        lines.push(warning.into());
+    }
+    lines.extend(advice);
+    Ok(new)
 }
 
 /// The prover calls rayon even without halo2's feature `multicore`. Newer releases fall back to the caller's thread.
@@ -121,65 +174,55 @@ fn added(before: &BTreeSet<Locked>, after: &BTreeSet<Locked>) -> Result<String> 
     Ok(list)
 }
 
-/// Leaves a folder alone if it has the right files, so that cargo rebuilds nothing.
-fn replace(folder: &Path, wanted: &Files) -> Result<()> {
-    if files::read_ours(folder)? == *wanted {
-        return Ok(());
-    }
-    if folder.exists() {
-        remove(folder)?;
-    }
-    files::write(folder, wanted)
-}
-
-fn remove(folder: &Path) -> Result<()> {
-    fs::remove_dir_all(folder).with_context(|| format!("cannot remove {}", folder.display()))
-}
-
-fn is_used(root: &Path, graph: &Graph, record: &Record) -> Result<()> {
-    let halo2s = plan::halo2s(graph, record);
-    match halo2s.iter().find(|it| !plan::is_in_folder(root, it)) {
-        Some(package) => bail!(
-            "the workspace builds with {} {} from {}, which is not patched",
-            text(package, "name"),
-            text(package, "version"),
-            package["source"]
-                .as_str()
-                .unwrap_or(text(package, "manifest_path"))
-        ),
-        None => Ok(()),
-    }
-}
-
-pub(crate) fn check(root: &Path, record: &Record) -> Result<String> {
-    let (graph, advice) = (
-        Graph::locked(root)?,
-        "run `aureole-patch` to update the patch",
-    );
-    if let Err(error) = is_used(root, &graph, record) {
-        bail!("{error}; {advice}");
-    }
-    let mut wanted = Plan::new(root, &graph, record, false)?.files;
-    wanted.insert(record::FILE.into(), record.written().into());
-    let found = files::read_ours(&root.join(FOLDER))?;
-    let mut names = wanted.keys().chain(found.keys());
-    if let Some(name) = names.find(|name| wanted.get(*name) != found.get(*name)) {
-        bail!("{FOLDER}/{name} is not what aureole-patch {VERSION} writes; {advice}");
-    }
-    Ok("The patch is used, unchanged and up to date.".into())
-}
-
-pub(crate) fn undo(root: &Path, record: &Record) -> Result<String> {
+fn unpatch(project: &mut Project, root: &Path, folder_stays: bool) -> Result<()> {
+    project.remove_entries(root, &|_, _| false)?;
     let mut manifest = Document::read(&root.join("Cargo.toml"))?;
-    manifest.unpatch(record.replaced.clone())?;
-    if root.join("Cargo.lock").exists() {
-        let mut lock = Document::read(&root.join("Cargo.lock"))?;
-        record.crates.iter().for_each(|origin| lock.relock(origin));
-        lock.save()?;
-    }
-    manifest.save()?;
-    remove(&root.join(FOLDER))?;
+    manifest.remove_settings(folder_stays)?;
+    manifest.save()
+}
+
+/// The folder goes with the last workspace that uses it.
+pub(crate) fn undo(project: &mut Project) -> Result<String> {
+    let (here, folder) = (project.here.clone(), project.folder());
+    let report = project.all_or_nothing(|project| {
+        unpatch(project, &here, project.roots.len() > 1)?;
+        project.roots.remove(&here);
+        project.record.workspaces.remove(&project.name_of(&here));
+        if project.roots.is_empty() {
+            files::replace(&folder, &Files::new())?;
+            return Ok("Removed the patch.".into());
+        }
+        let record = folder.join(record::FILE);
+        fs::write(&record, project.record.written()).with_context(|| format!("cannot write {}", record.display()))?;
+        Ok(format!(
+            "Removed the patch from this workspace. {}/ stays for {}; run `aureole-patch` or `aureole-patch undo` there.",
+            project.shown(&folder),
+            project.others()
+        ))
+    })?;
     let advice = "the patch is removed, but cargo cannot resolve the workspace; if you vendor, run `cargo vendor`";
-    Graph::resolved(root).context(advice)?;
-    Ok("Removed the patch.".into())
+    Graph::resolved(&here).context(advice)?;
+    Ok(report)
+}
+
+/// Runs cargo in the workspace as it is without the patch. If cargo changes a dependency, the result is patched anew.
+pub(crate) fn cargo(project: &mut Project, arguments: &[String], force: bool) -> Result<String> {
+    let (here, patched) = (project.here.clone(), Snapshot::of(project)?);
+    project.all_or_nothing(|project| {
+        unpatch(project, &here, true)?;
+        Graph::resolved(&here).context(NO_ORIGINAL)?;
+        let unpatched = Snapshot::of(project)?;
+        let status = cargo::command("cargo", Path::new("."))
+            .args(arguments)
+            .status()?;
+        ensure!(
+            status.success(),
+            "`cargo {}` failed with {status}",
+            arguments.join(" ")
+        );
+        if Snapshot::of(project)? == unpatched {
+            return patched.restore().map(|()| String::new());
+        }
+        patch(project, force, false)
+    })
 }

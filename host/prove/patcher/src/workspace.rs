@@ -12,9 +12,9 @@ use toml_edit::{DocumentMut, InlineTable, Item, Table, Value, value};
 
 use crate::{
     FOLDER,
-    manifests::{OURS, table},
-    plan::Plan,
-    record::Origin,
+    files::{joined, relative},
+    manifests::{OURS, plain_url, table},
+    record::{Origin, Replaced},
 };
 
 /// Marks the settings that `undo` removes.
@@ -22,7 +22,17 @@ const MARK: &str = " # by aureole-patch";
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
+/// One of our `[patch]` entries, as a workspace needs it.
+pub(crate) struct Entry<'a> {
+    /// The table below `[patch]`.
+    pub(crate) table: String,
+    pub(crate) origin: Origin,
+    /// What the workspace builds with at the moment: the copy, or its original.
+    pub(crate) package: &'a Json,
+}
+
 /// A TOML file of the user's.
+#[derive(Clone)]
 pub(crate) struct Document {
     path: PathBuf,
     /// As it was read.
@@ -33,7 +43,7 @@ pub(crate) struct Document {
 /// A package in a lock file: its name, version and source.
 pub(crate) type Locked = [String; 3];
 
-fn field<'a>(item: &'a Item, key: &str) -> &'a str {
+pub(crate) fn field<'a>(item: &'a Item, key: &str) -> &'a str {
     item.get(key).and_then(Item::as_str).unwrap_or_default()
 }
 
@@ -44,8 +54,9 @@ fn locked(package: &Table) -> Locked {
     })
 }
 
-fn is_ours(entry: &Item) -> bool {
-    field(entry, "path").starts_with(&format!("{FOLDER}/"))
+/// The value of an entry that the record keeps as text.
+pub(crate) fn parsed(entry: &str) -> Result<Item> {
+    Ok(format!("entry ={entry}").parse::<DocumentMut>()?["entry"].clone())
 }
 
 impl Document {
@@ -62,6 +73,11 @@ impl Document {
         })
     }
 
+    pub(crate) fn save_as(mut self, path: PathBuf) -> Result<()> {
+        self.path = path;
+        self.save()
+    }
+
     pub(crate) fn save(&self) -> Result<()> {
         let mut text = self.toml.to_string();
         if self.text.contains("\r\n") {
@@ -70,15 +86,6 @@ impl Document {
         if self.text.starts_with(BYTE_ORDER_MARK) {
             text.insert_str(0, BYTE_ORDER_MARK);
         }
-        self.write(&text)
-    }
-
-    /// Writes the file as it was read.
-    pub(crate) fn restore(&self) -> Result<()> {
-        self.write(&self.text)
-    }
-
-    fn write(&self, text: &str) -> Result<()> {
         if fs::read(&self.path).is_ok_and(|now| now == text.as_bytes()) {
             return Ok(());
         }
@@ -132,55 +139,91 @@ impl Document {
         }
     }
 
-    /// Adds our entries. `unpatched` are the packages that are new to the patch. The user's own entries for
-    /// those go to `replaced`.
+    /// Whether `cargo publish` would take our folder along. Crates.io takes no crate without a description.
+    pub(crate) fn publishes_folder(&self) -> bool {
+        let get = |key| self.toml.get("package")?.get(key);
+        get("description").is_some()
+            && get("publish").and_then(Item::as_bool) != Some(false)
+            && get("include").is_none()
+            && get("exclude").is_none_or(|it| !it.to_string().contains(FOLDER))
+    }
+
+    pub(crate) fn package_name(&self) -> &str {
+        self.toml.get("package").map_or("", |it| field(it, "name"))
+    }
+
+    pub(crate) fn is_workspace(&self) -> bool {
+        self.toml.contains_key("workspace")
+    }
+
+    /// Each `[patch]` entry, after its table and its key.
+    pub(crate) fn patches(&self) -> impl Iterator<Item = (&str, &str, &Item)> {
+        fn inner(item: &Item) -> impl Iterator<Item = (&str, &Item)> {
+            item.as_table_like().into_iter().flat_map(|it| it.iter())
+        }
+        let tables = self.toml.get("patch").into_iter().flat_map(inner);
+        tables.flat_map(|(table, entries)| {
+            inner(entries).map(move |(key, entry)| (table, key, entry))
+        })
+    }
+
+    /// The folder that an entry names, if it has a path.
+    pub(crate) fn target(&self, entry: &Item) -> Option<PathBuf> {
+        Some(joined(self.path.parent()?, entry.get("path")?.as_str()?))
+    }
+
+    pub(crate) fn targets(&self) -> impl Iterator<Item = PathBuf> {
+        self.patches()
+            .filter_map(|(_, _, entry)| self.target(entry))
+    }
+
+    /// Adds our entries for the copies in `folder`. The user's own entries for those crates go to `replaced`.
     pub(crate) fn patch(
         &mut self,
-        plan: &Plan,
-        unpatched: &[&Json],
-        replaced: &mut Vec<[String; 3]>,
+        folder: &Path,
+        wanted: &[Entry<'_>],
+        replaced: &mut Replaced,
     ) -> Result<()> {
-        let path = |origin: &Origin| format!("{FOLDER}/{}/upstream", origin.folder());
-        let paths: Vec<_> = plan.crates.iter().map(|(origin, _)| path(origin)).collect();
-        self.remove_entries(&paths, replaced)?;
-        for ((origin, sources), path) in plan.crates.iter().zip(&paths) {
-            let mut packages = unpatched.iter();
-            let package =
-                packages.find(|it| it["name"] == *origin.name && it["version"] == *origin.version);
-            for source in sources {
-                let entries = table(&mut self.toml, &["patch", source])?;
-                if entries.iter().any(|(_, it)| field(it, "path") == path) {
-                    continue;
-                }
-                let theirs = entries.iter().find(|(key, entry)| {
-                    package.is_some_and(|package| leads_to(&self.path, key, entry, package))
-                });
-                let key = match theirs {
-                    Some((key, entry)) => {
-                        let entry = entry
-                            .clone()
-                            .into_value()
-                            .ok()
-                            .context("a patch is empty")?;
-                        replaced.push([source.clone(), key.to_owned(), entry.to_string()]);
-                        key.to_owned()
-                    }
-                    None if entries.contains_key(&origin.name) => origin.folder().replace('.', "-"),
-                    None => origin.name.clone(),
-                };
-                let mut entry = InlineTable::from_iter([("path", path)]);
-                entry.extend((key != origin.name).then_some(("package", &origin.name)));
-                entries[&key] = value(entry);
-            }
-        }
-        if plan
-            .files
-            .keys()
-            .any(|name| name.ends_with("/kernels/Cargo.toml"))
+        let root = self.path.with_file_name("");
+        for Entry {
+            table: source,
+            origin,
+            package,
+        } in wanted
         {
+            let copy = folder.join(origin.path());
+            if self.patches().any(|(table, _, it)| {
+                plain_url(table) == plain_url(source) && self.target(it).as_ref() == Some(&copy)
+            }) {
+                continue;
+            }
+            let entries = table(&mut self.toml, &["patch", source])?;
+            let theirs = entries
+                .iter()
+                .find(|(key, entry)| leads_to(&self.path, key, entry, package));
+            let key = match theirs {
+                Some((key, entry)) => {
+                    let entry = entry
+                        .clone()
+                        .into_value()
+                        .ok()
+                        .context("a patch is empty")?;
+                    replaced.push([source.clone(), key.to_owned(), entry.to_string()]);
+                    key.to_owned()
+                }
+                None if entries.contains_key(&origin.name) => origin.folder.replace('.', "-"),
+                None => origin.name.clone(),
+            };
+            let mut entry = InlineTable::from_iter([("path", relative(&root, &copy))]);
+            entry.extend((key != origin.name).then_some(("package", &origin.name)));
+            entries[&key] = value(entry);
+        }
+        if wanted.iter().any(|it| it.origin.name != "halo2_gadgets") {
             self.optimise()?;
         }
-        self.exclude();
+        if folder == root.join(FOLDER) {
+            self.exclude();
+        }
         Ok(())
     }
 
@@ -223,9 +266,8 @@ impl Document {
         }
     }
 
-    /// Reverses [`Document::patch`].
-    pub(crate) fn unpatch(&mut self, mut replaced: Vec<[String; 3]>) -> Result<()> {
-        self.remove_entries(&[], &mut replaced)?;
+    /// Removes the settings that [`Document::patch`] adds beside the entries.
+    pub(crate) fn remove_settings(&mut self, folder_stays: bool) -> Result<()> {
         let packages = table(&mut self.toml, &["profile", "dev", "package"])?;
         retain(packages, |settings| {
             let comment = settings
@@ -237,6 +279,7 @@ impl Document {
             .toml
             .get_mut("workspace")
             .and_then(Item::as_table_like_mut)
+            && !folder_stays
             && let Some(excluded) = workspace.get_mut("exclude").and_then(Item::as_array_mut)
             && excluded.iter().any(|it| it.as_str() == Some(FOLDER))
         {
@@ -248,24 +291,30 @@ impl Document {
         Ok(())
     }
 
-    /// Removes our entries, except those with these paths, and puts back the user's that they had replaced.
-    fn remove_entries(&mut self, kept: &[String], replaced: &mut Vec<[String; 3]>) -> Result<()> {
-        let goes =
-            |entry: &Item| is_ours(entry) && !kept.iter().any(|it| it == field(entry, "path"));
+    /// Removes our entries, except those that `is_kept` by their table and their copy. Puts back the user's entries
+    /// that they had replaced.
+    pub(crate) fn remove_entries(
+        &mut self,
+        folder: &Path,
+        is_kept: &dyn Fn(&str, &Path) -> bool,
+        replaced: &mut Replaced,
+    ) -> Result<()> {
+        let root = self.path.with_file_name("");
+        let copy = |entry: &Item| joined(&root, field(entry, "path"));
+        let is_ours = |entry: &Item| copy(entry).starts_with(folder);
+        let goes = |table: &str, entry: &Item| is_ours(entry) && !is_kept(table, &copy(entry));
         for [source, key, theirs] in std::mem::take(replaced) {
             let entries = table(&mut self.toml, &["patch", &source])?;
             match entries.get_mut(&key) {
-                Some(entry) if goes(entry) => {
-                    *entry = format!("entry ={theirs}").parse::<DocumentMut>()?["entry"].clone();
-                }
+                Some(entry) if goes(&source, entry) => *entry = parsed(&theirs)?,
                 Some(entry) if is_ours(entry) => replaced.push([source, key, theirs]),
                 _ => {}
             }
         }
         let sources = self.toml.get_mut("patch").and_then(Item::as_table_mut);
-        for (_, entries) in sources.into_iter().flat_map(|it| it.iter_mut()) {
+        for (source, entries) in sources.into_iter().flat_map(|it| it.iter_mut()) {
             if let Some(entries) = entries.as_table_mut() {
-                retain(entries, |entry| !goes(entry));
+                retain(entries, |entry| !goes(&source, entry));
             }
         }
         Ok(())
@@ -284,16 +333,11 @@ fn retain(table: &mut Table, is_kept: impl Fn(&Item) -> bool) {
 /// Whether a `[patch]` entry in this manifest is where the package comes from.
 fn leads_to(manifest: &Path, key: &str, entry: &Item, package: &Json) -> bool {
     let name = Some(field(entry, "package")).filter(|it| !it.is_empty());
-    let plain = |url: &str| {
-        url.trim_end_matches('/')
-            .trim_end_matches(".git")
-            .to_lowercase()
-    };
     let source = crate::cargo::text(package, "source");
     let folder = manifest.with_file_name(field(entry, "path")).canonicalize();
     package["name"] == name.unwrap_or(key)
         && match crate::manifests::git(source) {
-            Some((url, _)) => plain(url) == plain(field(entry, "git")),
+            Some((url, _)) => plain_url(url) == plain_url(field(entry, "git")),
             None => folder.ok() == crate::cargo::folder_of(package).canonicalize().ok(),
         }
 }

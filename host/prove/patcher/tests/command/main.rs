@@ -2,7 +2,11 @@
 #![allow(clippy::unwrap_used, reason = "a test stops at the first broken fact")]
 
 mod axiom;
+mod builds;
+mod origins;
 mod proofs;
+mod scanners;
+mod sharing;
 mod sources;
 mod workspace;
 

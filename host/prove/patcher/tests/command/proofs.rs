@@ -37,6 +37,16 @@ fn compare(proofs: &str, gadgets: &str, locked: &[(&str, &str)]) {
     if !locked.is_empty() {
         sources::vendor(&wallet);
     }
+    // Nix's usual filter keeps only these files.
+    for name in wallet
+        .files()
+        .keys()
+        .filter(|it| it.starts_with("aureole-patch/"))
+    {
+        if !name.ends_with(".rs") && !name.ends_with(".toml") {
+            std::fs::remove_file(wallet.path().join(name)).unwrap();
+        }
+    }
     let patched = wallet.cargo(&["run", "--frozen"]);
     assert_eq!(stock.matches("key of upstream").count(), 4);
     assert_eq!(patched.matches("key of aureole").count(), 3);

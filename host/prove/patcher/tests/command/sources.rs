@@ -3,7 +3,7 @@
 use crate::workspace::{Workspace, files, output};
 
 /// A git repository in the shape of upstream's: a workspace with the licence at its top. Returns its URL too.
-fn repository(change: impl Fn(&str, String) -> String) -> (Workspace, String) {
+pub(crate) fn repository(change: impl Fn(&str, String) -> String) -> (Workspace, String) {
     let published = Workspace::new("halo2_proofs = '=0.3.2'").source_of("halo2_proofs");
     let repository = Workspace::empty();
     for (name, text) in files(&published) {
@@ -15,19 +15,7 @@ fn repository(change: impl Fn(&str, String) -> String) -> (Workspace, String) {
         "[workspace]\nmembers = ['halo2_proofs']\npackage.edition = '2021'",
     );
     repository.write("LICENSE-MIT", "their licence");
-    for line in [
-        "init -qb release/one",
-        "add -Af",
-        "-c user.name=a -c user.email=a@localhost commit -qm a",
-    ] {
-        output(
-            repository
-                .command("git")
-                .env("GIT_CONFIG_GLOBAL", "/dev/null")
-                .args(line.split(' ')),
-        )
-        .unwrap();
-    }
+    repository.commit();
     let url = format!("file://{}", repository.path().display());
     (repository, url)
 }
@@ -72,8 +60,23 @@ fn a_fork_that_changed_the_prover_is_refused_by_its_file_unless_the_user_insists
         "{error}"
     );
     assert_eq!(wallet.files(), before);
-    wallet.patch(&["--force"]).unwrap();
-    wallet.patch(&["check"]).unwrap();
+    let printed = wallet.patch(&["--force"]).unwrap();
+    assert!(!printed.contains("Not checked"), "{printed}");
+    wallet.says(&["check"], "halo2_proofs 0.3.2 is a fork");
+}
+
+#[test]
+fn a_fork_that_stores_keys_is_refused_and_no_force_leaves_one_that_does_not_compile() {
+    let wallet = Workspace::with_fork("");
+    wallet.append(
+        "fork/src/plonk.rs",
+        "fn read_back<C: CurveAffine>(key: ProvingKey<C>) -> ProvingKey<C> { ProvingKey {
+            vk: key.vk, l0: key.l0, l_blind: key.l_blind, l_last: key.l_last, permutation: key.permutation,
+            fixed_values: key.fixed_values, fixed_polys: key.fixed_polys, fixed_cosets: key.fixed_cosets,
+        } }",
+    );
+    wallet.refuses(&[], "src/plonk.rs uses the proving key's polynomials");
+    wallet.refuses(&["--force"], "E0063");
 }
 
 pub(crate) fn vendor(wallet: &Workspace) {
@@ -98,7 +101,7 @@ fn vendored_sources_are_patched_and_updated_without_a_network() {
     vendor(&wallet);
     assert!(!wallet.path().join("vendor/halo2_proofs").exists());
     offline("--verifier");
-    offline("check");
+    assert!(offline("check").contains("Not checked: whether halo2_proofs 0.4.2 was yanked"));
 }
 
 #[test]

@@ -1,0 +1,198 @@
+//! The files of an original crate, from cargo or from the folder, and the checks that they were not edited.
+
+use std::{fs, path::Path};
+
+use anyhow::{Result, bail, ensure};
+use aureole_releases::Sources;
+use serde_json::Value as Json;
+
+use crate::{
+    cargo::{folder_of, list, text},
+    edits::Edits,
+    files::{self, Files},
+    manifests,
+    project::{Project, Workspace},
+    record::Origin,
+    repository,
+};
+
+/// Ends the names of the original files, so that no tool takes them for a crate.
+pub(crate) const HIDDEN: &str = ".txt";
+
+pub(crate) const RESTORE: &str =
+    "restore the folder from version control, or run `aureole-patch undo` and patch again";
+
+pub(crate) fn is_released(origin: &Origin, sources: &Files) -> bool {
+    Sources::of(&origin.name, &origin.version, sources) == Sources::Released
+}
+
+/// Only the tests of `halo2_gadgets` read that data, and it is larger than all the rest.
+fn is_unused(path: &str) -> bool {
+    path.starts_with("src/test_circuits/circuit_data")
+        || path.contains("/.")
+        || files::is_litter(path)
+}
+
+/// Whether a build may read this file of a crate.
+pub(crate) fn is_compiled(path: &str) -> bool {
+    (path.split('/').next() == Some("src") || ["build.rs", "Cargo.toml"].contains(&path))
+        && !is_unused(path)
+}
+
+/// The files that a build of a package needs, with a manifest for the folder `at`.
+pub(crate) fn read(package: &Json, at: &Path) -> Result<Files> {
+    let mut sources = files::read(folder_of(package), &|it| {
+        is_compiled(it) || it == "README.md"
+    })?;
+    if let Some(place) = local_edit(package, &sources) {
+        bail!(
+            "{place} was edited in {}. Remove that folder, and run `cargo fetch`, or `cargo vendor` if you vendor. \
+             To keep the edit, make a fork and name it under `[patch]`",
+            folder_of(package).display()
+        );
+    }
+    sources.insert(
+        "Cargo.toml".into(),
+        manifests::upstream(package, at)?.into(),
+    );
+    Ok(sources)
+}
+
+/// Cargo checks vendored files only when it compiles them, and its own unpacked files never.
+fn local_edit(package: &Json, sources: &Files) -> Option<String> {
+    let (folder, origin) = (folder_of(package), origin_of(package));
+    let is_released = is_released(&origin, sources);
+    let file = if origin.source.is_empty() {
+        None
+    } else if let Ok(sums) = fs::read(folder.join(".cargo-checksum.json")) {
+        let sums: Json = serde_json::from_slice(&sums).unwrap_or_default();
+        let edited = sources.iter().find(|(name, with_lf)| {
+            let (sum, raw) = (
+                &sums["files"][name],
+                fs::read(folder.join(name)).unwrap_or_default(),
+            );
+            // Nix and Debian vendor without these sums.
+            sum.is_string() && *sum != files::digest(with_lf) && *sum != files::digest(&raw)
+        });
+        edited.map(|(name, _)| name.clone())
+    } else if origin.source.starts_with("git+") && !is_released {
+        let changed = repository::git(folder, &["ls-files", "-z", "--modified", "--others"]);
+        changed?
+            .split('\0')
+            .find(|it| is_compiled(it))
+            .map(str::to_owned)
+    } else {
+        None
+    };
+    file.or_else(|| (origin.is_from_crates_io() && !is_released).then(|| "a source file".into()))
+}
+
+fn origin_of(package: &Json) -> Origin {
+    let [name, version, source] =
+        ["name", "version", "source"].map(|it| text(package, it).to_owned());
+    Origin {
+        folder: format!("{name}-{version}"),
+        name,
+        version,
+        source,
+        ..Origin::default()
+    }
+}
+
+/// A crate that is not patched yet, as cargo has it.
+pub(crate) fn from_cargo(
+    project: &Project,
+    workspace: &Workspace,
+    package: &Json,
+    force: bool,
+) -> Result<(Origin, Files)> {
+    let (mut origin, from) = (origin_of(package), folder_of(package));
+    let edits = Edits::of(&origin.name)?;
+    let mut needs = list(package, "dependencies").iter();
+    ensure!(
+        needs.all(|it| it["name"] != "aureole-plonk"),
+        "it is Aureole's patch from {}; remove that line from `[patch]`, run `cargo fetch`, and try again",
+        if origin.source.is_empty() {
+            "another folder"
+        } else {
+            "git"
+        }
+    );
+    ensure!(
+        edits.versions().contains(&&origin.version[..]),
+        "this command knows only the versions {}; a newer `aureole-patch` may know yours",
+        edits.versions().join(", ")
+    );
+    let mut sources = read(package, &project.folder().join(origin.path()))?;
+    // In a git repository, the licences are often at the top.
+    let is_licence = |path: &str| {
+        ["LICEN", "COPYING", "NOTICE"]
+            .iter()
+            .any(|it| path.starts_with(it))
+    };
+    let top = from.ancestors().find(|it| it.join(".git").exists());
+    let top =
+        top.filter(|top| origin.source.starts_with("git+") && !workspace.root.starts_with(top));
+    for folder in top.into_iter().chain([from]) {
+        sources.extend(files::read(folder, &is_licence)?);
+    }
+    origin.checksum = workspace.lock.checksum(&origin);
+    origin.digest = files::tree_digest(&sources);
+
+    // An earlier `--force` holds for as long as the fork stays the same.
+    if !force
+        && project
+            .record
+            .crates
+            .iter()
+            .all(|it| it.digest != origin.digest)
+    {
+        if let Some(file) = edits.reader_of_keys(&sources) {
+            bail!(
+                "it is a fork whose {file} uses the proving key's polynomials, as one does that stores keys. \
+                 With our prover they are empty. If your program never runs that code, add `--force`"
+            );
+        }
+        let unreleased = edits.unreleased(&sources);
+        ensure!(
+            unreleased.is_empty(),
+            "it is a fork: no release has its {}. Our prover would ignore what was changed there. \
+             If you have checked that keys and proofs are still upstream's, add `--force`",
+            unreleased.join(", ")
+        );
+    }
+    Ok((origin, sources))
+}
+
+/// What the folder has of a crate, without our edits and unchecked.
+pub(crate) fn kept(project: &Project, origin: &Origin) -> Result<Files> {
+    let all = files::read_ours(&project.folder().join(&origin.folder))?;
+    let mut sources = files::within(&all, "upstream");
+    for (name, bytes) in files::within(&all, "original") {
+        sources.insert(name.trim_end_matches(HIDDEN).to_owned(), bytes);
+    }
+    Ok(sources)
+}
+
+/// A crate that is patched already. So a later run needs no registry, and no vendored original.
+pub(crate) fn from_folder(project: &Project, origin: &Origin) -> Result<(Origin, Files)> {
+    let mut sources = kept(project, origin)?;
+    ensure!(
+        files::tree_digest(&sources) == origin.digest,
+        "the copy of {origin} was changed; {RESTORE}"
+    );
+    ensure!(
+        is_released(origin, &sources) || !origin.is_from_crates_io(),
+        "the copy of {origin} is not the published crate; run `aureole-patch undo` and patch again"
+    );
+    // Release 0.1.1 copied these too.
+    sources.retain(|name, _| !is_unused(name));
+    let digest = files::tree_digest(&sources);
+    Ok((
+        Origin {
+            digest,
+            ..origin.clone()
+        },
+        sources,
+    ))
+}
