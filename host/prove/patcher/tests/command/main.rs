@@ -5,6 +5,7 @@ mod axiom;
 mod builds;
 mod origins;
 mod proofs;
+mod released;
 mod scanners;
 mod sharing;
 mod sources;
