@@ -18,6 +18,7 @@ mod overview;
 mod plugin;
 mod proof;
 mod reference;
+mod rollout;
 mod signature;
 mod table;
 mod task;
@@ -50,6 +51,9 @@ pub use overview::{
 pub use plugin::{Plugin, PluginList, PluginState, PublicInputName};
 pub use proof::{Elements, ProofRecord, PublicInputs, Verdict, VerifyRequest};
 pub use reference::{PluginRef, ReferenceError};
+pub use rollout::{
+    Ceremony, CeremonyList, Naming, PluginSettings, PluginSettingsRequest, PreflightRequest,
+};
 pub use signature::{ComponentSignature, SIGNATURE_HEADER, SignatureError};
 pub use table::CodeTable;
 pub use task::{

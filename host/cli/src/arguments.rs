@@ -283,6 +283,14 @@ pub(crate) enum Circuit {
         #[arg(long, value_name = "FILE")]
         params: Option<PathBuf>,
     },
+    /// Keep a circuit, so that the node never forgets it to make room for others
+    Keep {
+        /// A circuit's id (cir_...), or a plugin as NAME or NAME@VERSION
+        circuit: String,
+        /// JSON file with the plugin's parameters
+        #[arg(long, value_name = "FILE")]
+        params: Option<PathBuf>,
+    },
     /// Draw the layout of a node's circuit as SVG; `plugin layout` draws a component's file
     Layout {
         /// A circuit's id (cir_...), or a plugin as NAME or NAME@VERSION

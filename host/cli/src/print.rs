@@ -388,7 +388,7 @@ fn fact(name: &str, value: Option<impl Display>) {
     }
 }
 
-fn state(state: rest::PluginState) -> &'static str {
+pub(crate) fn state(state: rest::PluginState) -> &'static str {
     match state {
         rest::PluginState::Inspecting => "inspecting",
         rest::PluginState::Ready => "ready",

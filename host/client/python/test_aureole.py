@@ -242,7 +242,16 @@ class Proving(unittest.TestCase):
         with self.assertRaises(AureoleError) as refused:
             theirs.tenants()
         self.assertEqual(refused.exception.code, "access.forbidden")
+        self.node.preflight_plugin("merkle", tenants=[name])
+        with self.assertRaisesRegex(AureoleError, "no tenant nobody"):
+            self.node.preflight_plugin("merkle", tenants=["nobody"])
+        self.assertEqual(self.node.configure_plugin("merkle", naming="pinned", use_only=True).naming, "pinned")
+        self.assertTrue(self.node.plugin_settings("merkle").use_only)
         self.node.share("merkle", "shared", tenants=[name])
+        with self.assertRaisesRegex(AureoleError, "without its code"):
+            theirs.component("merkle")
+        self.assertEqual(theirs.keep_circuit(theirs.plugin("merkle").default_circuit).state, "ready")
+        self.assertIsInstance(theirs.ceremonies(), list)
         self.assertEqual(theirs.plugin("merkle")["name"], "merkle")
         with self.assertRaises(AureoleError) as refused:
             theirs.submit("merkle", INPUT)

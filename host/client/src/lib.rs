@@ -25,6 +25,7 @@ mod http;
 mod list;
 mod log;
 mod retry;
+mod rollout;
 mod secrets;
 mod sse;
 mod tagged;

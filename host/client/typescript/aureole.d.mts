@@ -4,6 +4,7 @@ import type {
   AuditTrail,
   BatchItem,
   Bill,
+  Ceremony,
   CheckReport,
   Circuit,
   CircuitKey,
@@ -21,6 +22,9 @@ import type {
   NewKey,
   Overview,
   Plugin,
+  PluginSettings,
+  PluginSettingsRequest,
+  PreflightRequest,
   Problem,
   Quotas,
   Sharing,
@@ -158,11 +162,21 @@ export class Aureole {
   upload(component: Uint8Array | ArrayBuffer, options?: Waiting & { signature?: string }): Promise<Plugin>;
   share(plugin: string, sharing: Sharing): Promise<Plugin>;
   retire(plugin: string): Promise<Plugin>;
+  /** The settings of one of the tenant's own plugins. */
+  pluginSettings(plugin: string): Promise<PluginSettings>;
+  /** Sets whether the bare name means this version, and whether sharing withholds its component. */
+  configurePlugin(plugin: string, change: PluginSettingsRequest): Promise<PluginSettings>;
+  /** Rejects if the cluster's rules forbid a planned upload or sharing. It changes nothing. */
+  preflightPlugin(plugin: string, plan: PreflightRequest): Promise<void>;
   /** Registers a plugin's circuit and waits for its keys. */
   register(plugin: string, options?: Waiting & { params?: Sent }): Promise<Circuit>;
   /** Registers the circuit whose proofs cover this number of inputs. `submitTogether` does this too. */
   togetherCircuit(circuit: string | Circuit, inputs: number, options?: Waiting): Promise<Circuit>;
   circuit(circuit: string | Circuit, options?: Waiting): Promise<Circuit>;
+  /** Keeps a ready circuit, so that it is not forgotten to make room for others. */
+  keepCircuit(circuit: string | Circuit): Promise<Circuit>;
+  /** The ceremonies whose public parameters were imported into the cluster. */
+  ceremonies(): Promise<Ceremony[]>;
   circuitIr(circuit: string | Circuit): Promise<Uint8Array>;
   /** A ready plugin's component. Its SHA-256 is the plugin's digest. */
   component(plugin: string): Promise<Uint8Array>;

@@ -70,6 +70,18 @@ export class Aureole {
     return this.#http.json("PUT", `/plugins/${quoted(plugin)}/visibility`, { body: sharing });
   }
 
+  async pluginSettings(plugin) {
+    return this.#http.json("GET", `/plugins/${quoted(plugin)}/settings`);
+  }
+
+  async configurePlugin(plugin, change) {
+    return this.#http.json("PUT", `/plugins/${quoted(plugin)}/settings`, { body: change });
+  }
+
+  async preflightPlugin(plugin, plan) {
+    await this.#http.call("POST", `/plugins/${quoted(plugin)}/preflight`, { body: plan });
+  }
+
   async retire(plugin) {
     return this.#http.json("DELETE", `/plugins/${pluginPath(plugin)}`);
   }
@@ -87,6 +99,14 @@ export class Aureole {
   async circuit(circuit, options) {
     const { wait = 0, signal } = known(options, "wait");
     return this.#http.json("GET", `/circuits/${quoted(circuit)}`, { wait, signal });
+  }
+
+  async keepCircuit(circuit) {
+    return this.#http.json("POST", `/circuits/${quoted(circuit)}/keep`);
+  }
+
+  async ceremonies() {
+    return (await this.#http.json("GET", "/ceremonies")).ceremonies;
   }
 
   async circuitIr(circuit) {

@@ -234,7 +234,14 @@ test("tenants, keys and quotas are administered", async () => {
   assert.deepEqual([whose, role], [name, "submitter"]);
   assert.deepEqual((await node.keys({ tenant: name })).map((key) => key.id), [made.key.id]);
   await assert.rejects(theirs.tenants(), refusedWith("access.forbidden"));
+  await node.preflightPlugin("merkle", { tenants: [name] });
+  await assert.rejects(node.preflightPlugin("merkle", { tenants: ["nobody"] }), refusedWith("tenant.unknown"));
+  assert.equal((await node.configurePlugin("merkle", { naming: "pinned", use_only: true })).naming, "pinned");
+  assert.equal((await node.pluginSettings("merkle")).use_only, true);
   await node.share("merkle", { visibility: "shared", with: [name] });
+  await assert.rejects(theirs.component("merkle"), refusedWith("plugin.use_only"));
+  assert.equal((await theirs.keepCircuit((await theirs.plugin("merkle")).default_circuit)).state, "ready");
+  assert.ok(Array.isArray(await theirs.ceremonies()));
   assert.equal((await theirs.plugin("merkle")).name, "merkle");
   await assert.rejects(theirs.submit({ plugin: "merkle", input: INPUT }), refusedWith("quota.live_tasks"));
   await node.share("merkle", { visibility: "private" });

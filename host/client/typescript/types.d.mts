@@ -21,7 +21,7 @@ export interface AuditEntry {
   /**
    * The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
    * `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
-   * `certificate_signed`, `blobs_collected` or `archive_accepted`.
+   * `certificate_signed`, `blobs_collected`, `archive_accepted` or `plugin_configured`.
    */
   act: string;
   /** The actor: the public part of a key, the subject of a token, or the name in a certificate. */
@@ -129,6 +129,20 @@ export interface Cell {
   row: number;
   /** Its value, if requested. */
   value?: string;
+}
+
+/** One file of a ceremony's public parameters. */
+export interface Ceremony {
+  /** The file serves circuits of up to 2^k rows. */
+  k: number;
+  /** The ceremony's name or fingerprint. */
+  name: string;
+}
+
+/** The ceremonies whose public parameters were imported into the cluster. */
+export interface CeremonyList {
+  /** One item for each file, sorted by name and k. */
+  ceremonies: Ceremony[];
 }
 
 /** One thing that the node depends on. */
@@ -610,6 +624,14 @@ export interface NamedRegions {
   rows: number;
 }
 
+/**
+ * When a plugin's bare name means a version.
+ * - `automatic`: While it is the newest ready release, and no other version is pinned.
+ * - `pinned`: Until another version is pinned, or this one is retired.
+ * - `standby`: Only while no other version is ready.
+ */
+export type Naming = "automatic" | "pinned" | "standby";
+
 /** A new API key. Its `Debug` form leaves the secret out. */
 export interface NewKey {
   /** The key's record. */
@@ -667,7 +689,7 @@ export interface Plugin {
   registered_at: string;
   /** Which other tenants may use it. Missing if another tenant shares it with the caller. */
   sharing?: Sharing;
-  /** The first publisher who signed it: `ed25519:` and the public key in hex. */
+  /** The first trusted publisher who signed it, or else the first: `ed25519:` and the public key in hex. */
   signer?: string;
   /** Its state. */
   state: PluginState;
@@ -689,14 +711,53 @@ export interface PluginList {
 /** A plugin: its name, name@version, or the digest of its component. */
 export type PluginRef = string;
 
+/** The settings that a plugin's owner has for one version. */
+export interface PluginSettings {
+  /** Whether a file of `aureole apply` chose `naming`, so that the next file may change it. */
+  declared: boolean;
+  /** When the bare name means this version. */
+  naming: Naming;
+  /** All publishers who signed it, oldest first. Each signed upload can add one. */
+  signers: string[];
+  /** Whether the tenants that it is shared with are refused its component. */
+  use_only: boolean;
+}
+
+/** Changes a plugin's settings. Missing fields keep their value. */
+export interface PluginSettingsRequest {
+  /** `aureole apply` sends true. It is read only together with `naming`, and is then false by default. */
+  declared?: boolean;
+  /** When the bare name means this version. */
+  naming?: Naming;
+  /** Whether the tenants that it is shared with are refused its component. */
+  use_only?: boolean;
+}
+
 /**
  * The state of an uploaded plugin.
  * - `inspecting`: A worker is inspecting the plugin.
  * - `ready`: The plugin can be used.
- * - `rejected`: The inspection rejected the plugin; `problem` has the reason.
+ * - `rejected`: The inspection rejected the plugin, or its signers are no longer trusted; `problem` has
+ * the reason.
  * - `retired`: The plugin gets no new circuits or tasks.
  */
 export type PluginState = "inspecting" | "ready" | "rejected" | "retired";
+
+/** An upload or a sharing that the caller plans. */
+export interface PreflightRequest {
+  /** The plugin's name. It is checked only together with `version`. */
+  name?: string;
+  /** Whether it will be made public. */
+  public?: boolean;
+  /** The signature of that upload, as in its header. */
+  signature?: string;
+  /** The tenants that it will be shared with. */
+  tenants?: string[];
+  /** Whether the component will be uploaded. */
+  upload?: boolean;
+  /** The plugin's version. */
+  version?: string;
+}
 
 /** An error document (RFC 9457). */
 export interface Problem {

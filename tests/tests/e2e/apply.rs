@@ -188,9 +188,14 @@ async fn a_download_needs_its_digest_and_signature_and_a_failed_entry_stops_no_o
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ceremony_is_imported_once_and_only_under_its_own_name() -> anyhow::Result<()> {
     let mut operator = Operator::new()?;
-    let _node = operator.start(false)?;
+    let node = Node::start_with(Options {
+        own_params: true,
+        ..Options::default()
+    })?;
+    node.url().clone_into(&mut operator.url);
     let source = serve(CEREMONY.to_vec()).await?;
     let file = |name| format!("[[ceremony]]\nname = '{name}'\nk = 8\nsource = '{source}'");
+    operator.applies(&file("pse-80"), "--params-dir . --dry-run", &["failed"])?;
     operator.applies(&file("pse-80"), "--params-dir .", &["failed"])?;
     operator.applies(&file("hermez"), "--params-dir . --dry-run", &["planned"])?;
     operator.fails("apply cluster.toml", "--params-dir")?;
@@ -199,7 +204,16 @@ async fn a_ceremony_is_imported_once_and_only_under_its_own_name() -> anyhow::Re
     let folder = operator.folder.path();
     let listed = cli::aureole_with(folder, None, folder, ["params", "list"])?.text()?;
     assert!(listed.contains("2^8 rows  hermez"), "{listed}");
-    Ok(())
+
+    // A ceremony that the cluster has needs no folder.
+    let flag = format!("--params-dir {}", node.data_dir().join("params").display());
+    operator.applies(&file("hermez"), &flag, &["changed"])?;
+    let imported = async || Ok(node.client()?.ceremonies().await?.ceremonies.pop());
+    assert_eq!(
+        aureole_tests::eventually("the import", imported).await?.k,
+        8
+    );
+    operator.applies(&file("hermez"), "--dry-run", &["unchanged"])
 }
 
 #[test]
@@ -232,6 +246,10 @@ fn a_mistake_in_the_file_is_named_before_any_node_is_called() -> anyhow::Result<
             "line 4: `share` must be",
         ),
         (&merkle.repeat(2), "twice"),
+        (
+            &format!("{merkle}retired = true\ndefault = true"),
+            "cannot be the default",
+        ),
         (&forged, "does not match"),
     ] {
         operator.write("cluster.toml", file)?;

@@ -49,6 +49,7 @@ mod prove_page;
 mod receipts;
 mod refusals;
 mod repeats;
+mod rollout;
 mod sealed;
 mod see;
 mod services;

@@ -143,7 +143,7 @@ async fn a_change_of_some_settings_keeps_the_others_or_says_what_it_lifted() -> 
 
     assert_eq!(
         terminal.run("plugin share preimage --with usual")?.stderr,
-        ""
+        "the other tenants can download its code; --use-only withholds it\n"
     );
     let shared = terminal.run("plugin share preimage --with acme")?;
     ensure!(

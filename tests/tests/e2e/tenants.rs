@@ -48,7 +48,8 @@ const OF_TASKS: [&str; 8] = [
     "GET /api/v1/tasks/ID/events",
     "DELETE /api/v1/tasks/ID",
 ];
-const OF_CIRCUITS: [&str; 9] = [
+const OF_CIRCUITS: [&str; 10] = [
+    "POST /api/v1/circuits/ID/keep",
     "GET /api/v1/circuits/ID",
     "GET /api/v1/circuits/ID/ir",
     "GET /api/v1/circuits/ID/setup",
@@ -59,10 +60,12 @@ const OF_CIRCUITS: [&str; 9] = [
     r#"POST /api/v1/proofs/verify {"circuit":"ID","public_inputs":{},"proof":"AAAA"}"#,
     r#"POST /api/v1/proofs/verify:batch {"circuit":"ID","proofs":[{"public_inputs":{},"proof":"AAAA"}]}"#,
 ];
-const OF_PLUGINS: [&str; 5] = [
+const OF_PLUGINS: [&str; 7] = [
     "DELETE /api/v1/plugins/ID",
     "GET /api/v1/plugins/ID",
     "GET /api/v1/plugins/ID/component",
+    "GET /api/v1/plugins/ID/settings",
+    r#"PUT /api/v1/plugins/ID/settings {"use_only":false}"#,
     r#"PUT /api/v1/plugins/ID/visibility {"visibility":"private"}"#,
     r#"POST /api/v1/circuits {"plugin":"ID","params":{}}"#,
 ];

@@ -11,11 +11,11 @@ codes! {
         "The platform inspects every uploaded plugin before it can be used.",
         "Ask GET /api/v1/plugins/{digest}?wait=30s until it is ready.";
     REJECTED = "plugin.rejected", 409, "the plugin was rejected",
-        "The inspection found a fault in the plugin. The plugin's record says which.",
-        "Read `problem` in GET /api/v1/plugins/{digest}, correct the plugin, and upload it again.";
+        "The inspection found a fault in the plugin, or its signers are no longer trusted. The plugin's record says which.",
+        "Read `problem` in GET /api/v1/plugins/{digest}, correct or sign the plugin, and upload it again.";
     VERSION_REQUIRED = "plugin.version_required", 422, "the plugin's version is missing",
-        "A name alone may stand for several plugins, and only one is retired at a time.",
-        "Send DELETE /api/v1/plugins/{name}/{version}, or use the component's digest.";
+        "A name alone may stand for several plugins, and only one is changed at a time.",
+        "Give name@version or the component's digest, as in DELETE /api/v1/plugins/{name}/{version}.";
     VERSION_IMMUTABLE = "plugin.version_immutable", 409, "this version exists with other content",
         "A published version of a plugin cannot be changed.",
         "Raise the version in the plugin's Cargo.toml.";
@@ -23,8 +23,11 @@ codes! {
         "The name and version of a public plugin must be unique in the whole cluster.",
         "Raise the version, or share the plugin with named tenants only.";
     NOT_YOURS = "plugin.not_yours", 403, "the plugin belongs to another tenant",
-        "Your tenant may use the plugin. Only its owner may share or retire it.",
+        "Your tenant may use the plugin. Only its owner may share, configure or retire it.",
         "Ask the tenant that uploaded it.";
+    USE_ONLY = "plugin.use_only", 403, "the plugin is shared for use only",
+        "Your tenant may prove and verify with the plugin on this cluster. Its owner withholds the component.",
+        "Prove on the node, or ask the owner to share the plugin with its code.";
     EMPTY = "plugin.empty", 422, "the component is empty",
         "The upload has no bytes.",
         "Send the component's bytes as the body.";

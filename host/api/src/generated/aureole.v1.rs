@@ -319,6 +319,26 @@ pub struct CircuitSetup {
     #[prost(bool, tag = "3")]
     pub forgeable: bool,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KeepCircuitRequest {
+    #[prost(string, tag = "1")]
+    pub circuit: ::prost::alloc::string::String,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListCeremoniesRequest {}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CeremonyList {
+    #[prost(message, repeated, tag = "1")]
+    pub ceremonies: ::prost::alloc::vec::Vec<Ceremony>,
+}
+/// One file of a ceremony's public parameters, for circuits of up to 2^k rows.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Ceremony {
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    #[prost(uint32, tag = "2")]
+    pub k: u32,
+}
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum CircuitState {
@@ -621,6 +641,50 @@ pub mod circuits_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Circuits", "CheckInput"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Keeps a ready circuit, so that it is not forgotten to make room for others.
+        pub async fn keep_circuit(
+            &mut self,
+            request: impl tonic::IntoRequest<super::KeepCircuitRequest>,
+        ) -> std::result::Result<tonic::Response<super::Circuit>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Circuits/KeepCircuit",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Circuits", "KeepCircuit"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists the ceremonies whose public parameters were imported into the cluster.
+        pub async fn list_ceremonies(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListCeremoniesRequest>,
+        ) -> std::result::Result<tonic::Response<super::CeremonyList>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Circuits/ListCeremonies",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Circuits", "ListCeremonies"));
             self.inner.unary(req, path, codec).await
         }
     }
@@ -1503,6 +1567,64 @@ pub mod plugin {
         pub summary: ::prost::alloc::string::String,
     }
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetPluginSettingsRequest {
+    /// A name, name@version or digest.
+    #[prost(string, tag = "1")]
+    pub plugin: ::prost::alloc::string::String,
+}
+/// Absent fields keep their value.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ConfigurePluginRequest {
+    /// A name, name@version or digest. A digest can be put on standby before its upload.
+    #[prost(string, tag = "1")]
+    pub plugin: ::prost::alloc::string::String,
+    #[prost(enumeration = "Naming", optional, tag = "2")]
+    pub naming: ::core::option::Option<i32>,
+    /// Read only together with `naming`, and then false by default.
+    #[prost(bool, optional, tag = "3")]
+    pub declared: ::core::option::Option<bool>,
+    #[prost(bool, optional, tag = "4")]
+    pub use_only: ::core::option::Option<bool>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PluginSettings {
+    #[prost(enumeration = "Naming", tag = "1")]
+    pub naming: i32,
+    /// Whether a file of `aureole apply` chose `naming`, so that the next file may change it.
+    #[prost(bool, tag = "2")]
+    pub declared: bool,
+    /// Whether the tenants that it is shared with are refused its component.
+    #[prost(bool, tag = "3")]
+    pub use_only: bool,
+    /// All publishers who signed it, oldest first.
+    #[prost(string, repeated, tag = "4")]
+    pub signers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PreflightPluginRequest {
+    /// The component's digest, or the name of an installed plugin.
+    #[prost(string, tag = "1")]
+    pub plugin: ::prost::alloc::string::String,
+    /// Whether the component will be uploaded, and with which signature.
+    #[prost(bool, tag = "2")]
+    pub upload: bool,
+    #[prost(string, optional, tag = "3")]
+    pub signature: ::core::option::Option<::prost::alloc::string::String>,
+    /// They are checked only together.
+    #[prost(string, optional, tag = "4")]
+    pub name: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "5")]
+    pub version: ::core::option::Option<::prost::alloc::string::String>,
+    /// Whether it will be made public.
+    #[prost(bool, tag = "6")]
+    pub public: bool,
+    /// The tenants that it will be shared with.
+    #[prost(string, repeated, tag = "7")]
+    pub tenants: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PreflightPluginReply {}
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum PluginState {
@@ -1569,6 +1691,42 @@ impl Visibility {
             "VISIBILITY_PRIVATE" => Some(Self::Private),
             "VISIBILITY_SHARED" => Some(Self::Shared),
             "VISIBILITY_PUBLIC" => Some(Self::Public),
+            _ => None,
+        }
+    }
+}
+/// When a plugin's bare name means a version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Naming {
+    Unspecified = 0,
+    /// While it is the newest ready release, and no other version is pinned.
+    Automatic = 1,
+    /// Until another version is pinned, or this one is retired.
+    Pinned = 2,
+    /// Only while no other version is ready.
+    Standby = 3,
+}
+impl Naming {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "NAMING_UNSPECIFIED",
+            Self::Automatic => "NAMING_AUTOMATIC",
+            Self::Pinned => "NAMING_PINNED",
+            Self::Standby => "NAMING_STANDBY",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "NAMING_UNSPECIFIED" => Some(Self::Unspecified),
+            "NAMING_AUTOMATIC" => Some(Self::Automatic),
+            "NAMING_PINNED" => Some(Self::Pinned),
+            "NAMING_STANDBY" => Some(Self::Standby),
             _ => None,
         }
     }
@@ -1815,6 +1973,75 @@ pub mod plugins_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("aureole.v1.Plugins", "SharePlugin"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the settings of one of the caller's own plugins.
+        pub async fn get_plugin_settings(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetPluginSettingsRequest>,
+        ) -> std::result::Result<tonic::Response<super::PluginSettings>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Plugins/GetPluginSettings",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Plugins", "GetPluginSettings"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Sets whether the bare name means this version, and whether sharing withholds its component.
+        pub async fn configure_plugin(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ConfigurePluginRequest>,
+        ) -> std::result::Result<tonic::Response<super::PluginSettings>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Plugins/ConfigurePlugin",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Plugins", "ConfigurePlugin"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Fails if the cluster's rules forbid a planned upload or sharing. It changes nothing.
+        pub async fn preflight_plugin(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PreflightPluginRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PreflightPluginReply>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/aureole.v1.Plugins/PreflightPlugin",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("aureole.v1.Plugins", "PreflightPlugin"));
             self.inner.unary(req, path, codec).await
         }
     }

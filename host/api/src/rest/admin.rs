@@ -222,8 +222,8 @@ pub struct AuditEntry {
     pub tenant: String,
     /// The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`,
     /// `plugin_retired`, `verifying_key_revoked`, `worker_trusted`, `member_added`,
-    /// `member_removed`, `leader_moved`, `certificate_signed`, `blobs_collected` or
-    /// `archive_accepted`.
+    /// `member_removed`, `leader_moved`, `certificate_signed`, `blobs_collected`,
+    /// `archive_accepted` or `plugin_configured`.
     pub act: String,
     /// The changed object: an API key's public part, the digest of a plugin or a verifying key, a
     /// worker's name, a coordinator's id, the name in a certificate, or an archive.

@@ -17,7 +17,7 @@ pub enum PluginState {
     Inspecting,
     /// The plugin can be used.
     Ready,
-    /// The inspection rejected the plugin; `problem` has the reason.
+    /// The inspection rejected the plugin, or its signers are no longer trusted; `problem` has the reason.
     Rejected,
     /// The plugin gets no new circuits or tasks.
     Retired,
@@ -37,7 +37,7 @@ pub struct Plugin {
     /// The task that inspects the plugin. Only its owner sees it, until the inspection ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub task: Option<String>,
-    /// The first publisher who signed it: `ed25519:` and the public key in hex.
+    /// The first trusted publisher who signed it, or else the first: `ed25519:` and the public key in hex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signer: Option<String>,
     /// When it was first uploaded.

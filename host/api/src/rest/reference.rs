@@ -13,7 +13,7 @@ const VERSION_MAX: usize = 64;
 /// A checked reference to a plugin.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum PluginRef {
-    /// By name: the newest ready release, or exactly the version named.
+    /// By name: the pinned version or the newest ready release, or exactly the version named.
     Name {
         /// 1 to 63 lower-case letters, digits and dashes.
         name: String,

@@ -33,10 +33,14 @@ pub(crate) enum Plugin {
         files: Vec<PathBuf>,
     },
     /// List the plugins
-    List,
+    List {
+        /// Only the plugins that show this signer's public key
+        #[arg(long, value_name = "HEX")]
+        signer: Option<String>,
+    },
     /// Show one plugin: its state, schemas and public inputs
     Show {
-        /// NAME for the newest version, or NAME@VERSION
+        /// NAME for the default version, or NAME@VERSION
         plugin: String,
     },
     /// Save a plugin's component, for example to prove with it in a browser
@@ -47,7 +51,20 @@ pub(crate) enum Plugin {
         #[arg(short = 'o', long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Share a plugin with other tenants
+    /// Choose the version that a plugin's bare name means
+    ///
+    /// The name then stays with that version, whatever is uploaded later. Choose an earlier one to roll back.
+    Default {
+        /// NAME@VERSION or digest; with --newest, NAME
+        plugin: String,
+        /// Let the name mean the newest ready release again, even one that is on standby
+        #[arg(long)]
+        newest: bool,
+    },
+    /// Share a plugin with other tenants, with its code or for use only
+    ///
+    /// The tenants can prove and verify with the plugin, and read its circuits. They can also download its code, with
+    /// every constant in it, unless you give --use-only.
     #[command(group(ArgGroup::new("whom").required(true)))]
     Share {
         /// NAME, NAME@VERSION or digest
@@ -61,6 +78,12 @@ pub(crate) enum Plugin {
         /// Stop sharing it
         #[arg(long, group = "whom")]
         private: bool,
+        /// Withhold the code: the tenants can prove only on this cluster. It holds for this version until --with-code
+        #[arg(long)]
+        use_only: bool,
+        /// Let the tenants download the code again, for example to prove in a browser
+        #[arg(long, conflicts_with = "use_only")]
+        with_code: bool,
     },
     /// Retire a version: it gets no new tasks, and running ones finish
     Retire {

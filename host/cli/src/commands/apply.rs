@@ -1,22 +1,32 @@
 //! `aureole apply`: makes a cluster match a file, entry by entry, and reports each entry.
 //!
 //! Each entry reads the cluster first, and writes only what differs. So a run can be repeated at any point.
+//!
+//! A new version is uploaded on standby. Its name moves after its circuits are ready, and old versions are retired
+//! last. So callers of a name see no gap, wherever a run fails or is killed.
 
 #[cfg(feature = "evm")]
 mod ceremony;
 mod file;
+mod name;
 mod plugin;
 mod tenant;
+mod trial;
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use aureole_client::codes::{self, node, request};
+use aureole_client::rest::{Me, Role};
 use aureole_client::{Client, Error};
 use clap::Args;
 use serde_json::{Value, json};
 
+use self::plugin::Version;
 use super::Context;
 use crate::arguments::{Output, duration};
 use crate::{print, progress};
@@ -27,13 +37,14 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Make a cluster match a file of tenants, plugins, circuits and ceremonies.
 ///
 /// Everything that the file does not mention stays as it is, and a second run changes nothing. A failed entry does
-/// not stop the others. Exits 1 if any entry failed.
+/// not stop the others, but a plugin's name moves and its old versions are retired only after its new version is
+/// ready. Exits 1 if any entry failed.
 #[derive(Debug, Args)]
 pub(crate) struct Apply {
     /// TOML file; its relative paths start at its own folder. `-` reads standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Show the changes without making them. New plugins are still fetched and compared with their digests
+    /// Show the changes without making them. New files are still fetched and checked, and plugins run in a local sandbox
     #[arg(long)]
     dry_run: bool,
     /// How long to wait for a cluster that is starting or unavailable, such as 10m
@@ -42,7 +53,7 @@ pub(crate) struct Apply {
     /// Time limit for each entry
     #[arg(long, value_name = "TIME", default_value = "30m", value_parser = duration)]
     timeout: Duration,
-    /// One coordinator's folder of public parameters; only ceremonies need it
+    /// One coordinator's folder of public parameters; only new ceremonies need it
     #[cfg(feature = "evm")]
     #[arg(long, value_name = "DIR")]
     params_dir: Option<PathBuf>,
@@ -56,54 +67,54 @@ struct Run {
     client: Client,
     options: Apply,
     output: Output,
+    file: file::Declared,
+    /// The caller, before any change.
+    me: Me,
+    /// False while the cluster runs a release without the settings of plugins.
+    has_settings: bool,
+    /// What the current entry reports besides its changes.
+    notes: RefCell<Notes>,
+    /// The documents of the finished entries.
+    entries: RefCell<Vec<Value>>,
+}
+
+#[derive(Default)]
+struct Notes {
+    /// The name and version that the entry's digest stands for.
+    plugin: Option<String>,
+    warnings: Vec<String>,
 }
 
 /// Applies the file. Tenants and ceremonies come first, because plugins and circuits refer to them.
 pub(super) async fn run(context: &Context, options: Apply) -> anyhow::Result<ExitCode> {
-    let declared = file::read(&options.file)?;
-    let run = Run {
-        client: context.client()?,
-        options,
-        output: context.output,
-    };
-    // A wrong address or key is one error, and not one for each entry.
-    run.retry(async || Ok(run.client.me().await?)).await?;
-    let mut entries = Vec::new();
-    for it in &declared.tenant {
-        entries.push(
-            run.entry("tenant", it.name.to_string(), async || {
-                tenant::apply(&run, it).await
-            })
-            .await,
-        );
+    let run = Run::open(context, options).await?;
+    for it in &run.file.tenant {
+        let apply = async || tenant::apply(&run, it).await;
+        run.entry("tenant", it.name.to_string(), apply).await;
     }
-    for it in &declared.ceremony {
+    for it in &run.file.ceremony {
         let name = format!("{} k={}", it.name, it.k);
         #[cfg(feature = "evm")]
         let import = async || ceremony::apply(&run, it).await;
         #[cfg(not(feature = "evm"))]
         let import = async || anyhow::bail!("this build of aureole lacks the feature `evm`");
-        entries.push(run.entry("ceremony", name, import).await);
+        run.entry("ceremony", name, import).await;
     }
-    for it in &declared.plugin {
-        let entry = run
-            .entry("plugin", it.source.to_string(), async || {
-                plugin::apply(&run, it).await
-            })
-            .await;
-        let has_failed = entry["status"] == "failed";
-        entries.push(entry);
-        for params in &it.circuits {
-            let prepare = async || {
-                anyhow::ensure!(!has_failed, "its plugin failed");
-                plugin::prepare(&run, &it.sha256, &params.0).await
-            };
-            entries.push(
-                run.entry("circuit", format!("{} {}", it.source, params.0), prepare)
-                    .await,
-            );
-        }
+    let mut versions = Vec::new();
+    for it in run.file.plugin.iter().filter(|it| !it.retired) {
+        let version = install(&run, it, &versions).await;
+        versions.push(version);
     }
+    let names: BTreeSet<_> = versions.iter().filter_map(Version::name).collect();
+    for name in names {
+        let settle = async || name::settle(&run, name, &versions).await;
+        run.entry(name::KIND, name.to_owned(), settle).await;
+    }
+    for it in run.file.plugin.iter().filter(|it| it.retired) {
+        let retire = async || plugin::retire(&run, it, &versions).await;
+        run.entry("plugin", it.source.to_string(), retire).await;
+    }
+    let entries = run.entries.take();
     let [changed, unchanged, failed] = [run.changed(), "unchanged", "failed"]
         .map(|status| entries.iter().filter(|it| it["status"] == status).count());
     print::result(run.output, &json!({"entries": entries}), |_| {
@@ -113,6 +124,36 @@ pub(super) async fn run(context: &Context, options: Apply) -> anyhow::Result<Exi
         ));
     })?;
     Ok(ExitCode::from(u8::from(failed > 0)))
+}
+
+/// Applies a plugin's entry and its circuits.
+async fn install<'a>(run: &Run, entry: &'a file::Plugin, earlier: &[Version<'_>]) -> Version<'a> {
+    let mut version = Version::new(entry);
+    let apply = async || plugin::apply(run, &version, earlier).await;
+    let is_installed = run.entry("plugin", entry.source.to_string(), apply).await;
+    let mut is_ready = is_installed;
+    for params in &entry.circuits {
+        let prepare = async || {
+            anyhow::ensure!(is_installed, "its plugin failed");
+            plugin::prepare(run, &version, &params.0).await
+        };
+        let name = format!("{} {}", entry.source, params.0);
+        is_ready &= run.entry("circuit", name, prepare).await;
+    }
+    version.finish(is_ready);
+    version
+}
+
+/// Whether a gateway or a coordinator of an earlier release lacks the operation.
+fn is_too_old(error: &Error) -> bool {
+    // Such a gateway reads `settings` in a path as a malformed version.
+    let old = [
+        node::UPGRADING,
+        request::ROUTE,
+        request::METHOD,
+        request::ID,
+    ];
+    old.iter().any(|it| error.code() == Some(it.code))
 }
 
 /// Turns the refusal with this code into `None`.
@@ -126,6 +167,71 @@ fn found<T>(answer: Result<T, Error>, unknown: &str) -> anyhow::Result<Option<T>
 // === impl Run ===
 
 impl Run {
+    /// Reads the file, and asks what the cluster can do. A wrong address or key is one error, and not one for each entry.
+    async fn open(context: &Context, options: Apply) -> anyhow::Result<Self> {
+        let file = file::read(&options.file)?;
+        let (client, output) = (context.client()?, context.output);
+        let me = retry(&options, output, async || Ok(client.me().await?)).await?;
+        let needs_settings = file
+            .plugin
+            .iter()
+            .any(|it| it.default.or(it.use_only).is_some());
+        // Any name will do, because only the kind of answer counts.
+        let probe = async || match client.plugin_settings("any").await {
+            Err(error) if is_too_old(&error) && needs_settings => Err(error).context(
+                "`default` and `use_only` need Aureole 0.1.2 on every gateway and coordinator",
+            ),
+            Err(error) if is_too_old(&error) => Ok(false),
+            Err(error) if error.code() == Some(codes::plugin::NOT_YOURS.code) => Ok(true),
+            answer => found(answer, codes::plugin::UNKNOWN.code).map(|_| true),
+        };
+        let has_settings = file.plugin.is_empty() || retry(&options, output, probe).await?;
+        if !has_settings {
+            print::remark(
+                "warning: the cluster still runs an earlier release, so a new version takes its name at the upload, \
+                 circuits are not kept, and a dry run checks less; apply the file again after the upgrade",
+            );
+        }
+        if options.dry_run && me.role == Role::Auditor {
+            print::remark(
+                "warning: an auditor's key cannot apply changes, or check signers, versions and shares",
+            );
+        }
+        Ok(Self {
+            client,
+            options,
+            output,
+            file,
+            me,
+            has_settings,
+            notes: RefCell::default(),
+            entries: RefCell::default(),
+        })
+    }
+
+    /// Adds a warning to the current entry.
+    fn warn(&self, text: String) {
+        self.notes.borrow_mut().warnings.push(text);
+    }
+
+    /// Whether an entry of this kind has failed, optionally one with this name.
+    fn has_failed(&self, kind: &str, name: Option<&str>) -> bool {
+        self.entries.borrow().iter().any(|it| {
+            it["status"] == "failed"
+                && it["kind"] == kind
+                && name.is_none_or(|name| it["name"] == name)
+        })
+    }
+
+    /// Says whether to change a plugin now. A dry run only refuses a role that could not.
+    fn writes(&self) -> anyhow::Result<bool> {
+        anyhow::ensure!(
+            !self.options.dry_run || self.me.role != Role::Submitter,
+            "a submitter cannot change plugins: use an API key with the role author or admin"
+        );
+        Ok(!self.options.dry_run)
+    }
+
     /// The status of an entry that differed from the cluster.
     fn changed(&self) -> &'static str {
         if self.options.dry_run {
@@ -135,16 +241,20 @@ impl Run {
         }
     }
 
-    /// Applies one entry, prints its line, and returns its document.
+    /// Applies one entry, prints its line, and says whether it succeeded.
     async fn entry(
         &self,
         kind: &str,
         name: String,
         apply: impl AsyncFn() -> anyhow::Result<Changes>,
-    ) -> Value {
+    ) -> bool {
         let spinner = progress::spinner(self.output, &print::foreign(format!("{kind} {name}")));
         let limit = self.options.timeout;
-        let result = tokio::time::timeout(limit, self.retry(apply))
+        let attempt = async || {
+            self.notes.take();
+            apply().await
+        };
+        let result = tokio::time::timeout(limit, retry(&self.options, self.output, attempt))
             .await
             .ok()
             .with_context(|| {
@@ -159,32 +269,52 @@ impl Run {
             Ok(changes) => (self.changed(), changes),
             Err(error) => ("failed", vec![format!("{error:#}")]),
         };
+        let Notes { plugin, warnings } = self.notes.take();
+        // A name has no entry in the file, so it is reported only with news.
+        if kind == name::KIND && details.is_empty() && warnings.is_empty() {
+            return true;
+        }
         if self.output == Output::Text {
-            print::line(print::foreign(format!("{status:<9}  {kind} {name}")));
-            for detail in &details {
+            let label = plugin
+                .as_ref()
+                .map(|it| format!(" ({it})"))
+                .unwrap_or_default();
+            print::line(print::foreign(format!("{status:<9}  {kind} {name}{label}")));
+            let warnings = warnings.iter().map(|it| format!("warning: {it}"));
+            for detail in details.iter().cloned().chain(warnings) {
                 print::line(format_args!("{:13}{}", "", print::foreign(detail)));
             }
         }
-        json!({"kind": kind, "name": name, "status": status, "details": details})
+        self.entries.borrow_mut().push(json!({
+            "kind": kind, "name": name, "status": status, "details": details, "plugin": plugin, "warnings": warnings,
+        }));
+        status != "failed"
     }
+}
 
-    /// Repeats a step while the cluster is unavailable, for as long as `--wait` allows.
-    async fn retry<T>(&self, step: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Result<T> {
-        let mut first_failure = None;
-        loop {
-            match step().await {
-                Err(error)
-                    if error.downcast_ref().is_some_and(Error::is_transient)
-                        && first_failure.get_or_insert_with(Instant::now).elapsed()
-                            < self.options.wait =>
-                {
-                    if self.output == Output::Text {
-                        print::remark(format_args!("waiting for the cluster: {error}"));
-                    }
-                    tokio::time::sleep(RETRY_PAUSE).await;
+/// Repeats a step while the cluster is unavailable or being upgraded, for as long as `--wait` allows.
+async fn retry<T>(
+    options: &Apply,
+    output: Output,
+    step: impl AsyncFn() -> anyhow::Result<T>,
+) -> anyhow::Result<T> {
+    let mut first_failure = None;
+    // A wrong address gives `request.route` too, and waiting does not help there.
+    let may_pass = |error: &Error| {
+        error.is_transient() || (is_too_old(error) && error.code() != Some(request::ROUTE.code))
+    };
+    loop {
+        match step().await {
+            Err(error)
+                if error.downcast_ref().is_some_and(may_pass)
+                    && first_failure.get_or_insert_with(Instant::now).elapsed() < options.wait =>
+            {
+                if output == Output::Text {
+                    print::remark(format_args!("waiting for the cluster: {error}"));
                 }
-                result => return result,
+                tokio::time::sleep(RETRY_PAUSE).await;
             }
+            result => return result,
         }
     }
 }

@@ -28,6 +28,14 @@ pub(crate) async fn run(context: &Context, verb: Circuit) -> anyhow::Result<Exit
             print::result(context.output, &shown, print::circuit)?;
             Ok(ExitCode::SUCCESS)
         }
+        Circuit::Keep { circuit, params } => {
+            let id = ready(context, &circuit, params.as_deref()).await?.id;
+            let kept = context.client()?.keep_circuit(&id).await?;
+            print::result(context.output, &kept, |_| {
+                print::line(format_args!("{id} is kept"))
+            })?;
+            Ok(ExitCode::SUCCESS)
+        }
         Circuit::Layout {
             circuit,
             params,

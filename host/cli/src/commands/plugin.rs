@@ -12,7 +12,7 @@ pub(crate) mod layout;
 pub(crate) mod new;
 pub(crate) mod prove;
 pub(crate) mod publish;
-mod registry;
+pub(super) mod registry;
 mod sdk;
 pub(crate) mod sign;
 pub(crate) mod source;
@@ -41,7 +41,8 @@ pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitC
         Plugin::Sign(options) => sign::run(context, &options)?,
         Plugin::Key(verb) => key::run(context, &verb)?,
         Plugin::Upload { files } => registry::upload(context, &files).await?,
-        Plugin::List => registry::list(context).await?,
+        Plugin::List { signer } => registry::list(context, signer.as_deref()).await?,
+        Plugin::Default { plugin, newest } => registry::default(context, &plugin, newest).await?,
         Plugin::Show { plugin } => registry::show(context, &plugin).await?,
         Plugin::Download { plugin, out } => {
             super::download::component(context, &plugin, &out).await?
@@ -51,13 +52,16 @@ pub(crate) async fn run(context: &Context, verb: Plugin) -> anyhow::Result<ExitC
             with,
             public,
             private: _,
+            use_only,
+            with_code,
         } => {
             let sharing = match (public, with) {
                 (true, _) => Sharing::Public,
                 (false, with) if with.is_empty() => Sharing::Private,
                 (false, with) => Sharing::Shared { with },
             };
-            registry::share(context, &plugin, &sharing).await?;
+            let use_only = (use_only || with_code).then_some(use_only);
+            registry::share(context, &plugin, &sharing, use_only).await?;
         }
         Plugin::Retire { plugin } => registry::retire(context, &plugin).await?,
     }

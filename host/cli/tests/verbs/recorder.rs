@@ -113,6 +113,7 @@ fn said(asked: &str, checkpoint: &str) -> (u16, &'static str, String) {
     match path {
         "/health/live" => document(json!({"live": true})),
         "/api/v1/log/checkpoint" => (200, "text/plain", checkpoint.to_owned()),
+        "/api/v1/me" => document(me()),
         "/api/v1/circuits" => document(ready()),
         path if asked.starts_with("GET") && path == circuit => document(ready()),
         path if asked.starts_with("GET") && path == task => document(done()),
@@ -136,6 +137,15 @@ fn ended(task: &str, state: &str) -> (u16, &'static str, String) {
     let event = json!({"task": task, "state": state, "attempt": 1});
     let text = format!("id: 1\nevent: task\ndata: {event}\n\n");
     (200, "text/event-stream", text)
+}
+
+fn me() -> Value {
+    let usage = json!({
+        "tenant": "default", "tasks": 0, "proofs": 0, "failed": 0, "core_seconds": 0, "input_bytes": 0,
+        "core_seconds_this_hour": 0, "live_tasks": 0, "queued_bytes": 0, "running": 0, "plugins": 0,
+        "stored_bytes": 0, "quotas": {},
+    });
+    json!({"tenant": "default", "role": "admin", "credential": "key", "usage": usage})
 }
 
 fn ready() -> Value {

@@ -13,6 +13,7 @@ CircuitState = Literal["preparing", "ready", "rejected"]
 DeliveryState = Literal["pending", "delivered", "dead"]
 Elements = Union[str, list[str]]
 EventKind = Literal["task.done", "task.failed", "task.cancelled"]
+Naming = Literal["automatic", "pinned", "standby"]
 PluginRef = str
 PluginState = Literal["inspecting", "ready", "rejected", "retired"]
 Role = Literal["admin", "author", "submitter", "auditor"]
@@ -44,7 +45,7 @@ class AuditEntry(Document):
     act: str
     """The kind of act: `tenant_put`, `key_created`, `key_revoked`, `plugin_shared`, `plugin_retired`,
     `verifying_key_revoked`, `worker_trusted`, `member_added`, `member_removed`, `leader_moved`,
-    `certificate_signed`, `blobs_collected` or `archive_accepted`."""
+    `certificate_signed`, `blobs_collected`, `archive_accepted` or `plugin_configured`."""
     actor: str
     """The actor: the public part of a key, the subject of a token, or the name in a certificate."""
     at: str
@@ -157,6 +158,22 @@ class Cell(Document):
     """Row."""
     value: str | None
     """Its value, if requested."""
+
+
+class Ceremony(Document):
+    """One file of a ceremony's public parameters."""
+
+    k: int
+    """The file serves circuits of up to 2^k rows."""
+    name: str
+    """The ceremony's name or fingerprint."""
+
+
+class CeremonyList(Document):
+    """The ceremonies whose public parameters were imported into the cluster."""
+
+    ceremonies: list[Ceremony]
+    """One item for each file, sorted by name and k."""
 
 
 class Check(Document):
@@ -691,7 +708,8 @@ class Plugin(Document):
     sharing: Sharing | None
     """Which other tenants may use it. Missing if another tenant shares it with the caller."""
     signer: str | None
-    """The first publisher who signed it: `ed25519:` and the public key in hex."""
+    """The first trusted publisher who signed it, or else the first: `ed25519:` and the public key in
+    hex."""
     state: PluginState
     """Its state."""
     summary: str | None
@@ -707,6 +725,47 @@ class PluginList(Document):
 
     plugins: list[Plugin]
     """The plugins."""
+
+
+class PluginSettings(Document):
+    """The settings that a plugin's owner has for one version."""
+
+    declared: bool
+    """Whether a file of `aureole apply` chose `naming`, so that the next file may change it."""
+    naming: Naming
+    """When the bare name means this version."""
+    signers: list[str]
+    """All publishers who signed it, oldest first. Each signed upload can add one."""
+    use_only: bool
+    """Whether the tenants that it is shared with are refused its component."""
+
+
+class PluginSettingsRequest(TypedDict, total=False):
+    """Changes a plugin's settings. Missing fields keep their value."""
+
+    declared: bool | None
+    """`aureole apply` sends true. It is read only together with `naming`, and is then false by default."""
+    naming: Naming | None
+    """When the bare name means this version."""
+    use_only: bool | None
+    """Whether the tenants that it is shared with are refused its component."""
+
+
+class PreflightRequest(TypedDict, total=False):
+    """An upload or a sharing that the caller plans."""
+
+    name: str | None
+    """The plugin's name. It is checked only together with `version`."""
+    public: bool | None
+    """Whether it will be made public."""
+    signature: str | None
+    """The signature of that upload, as in its header."""
+    tenants: Sequence[str] | None
+    """The tenants that it will be shared with."""
+    upload: bool | None
+    """Whether the component will be uploaded."""
+    version: str | None
+    """The plugin's version."""
 
 
 class Problem(Document):

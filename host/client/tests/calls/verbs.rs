@@ -90,6 +90,11 @@ const CALLS: &[(&str, Call)] = calls! {
     "showPluginVersion": |client| client.plugin("merkle@0.1.0", WAIT);
     "putPlugin": |client| client.publish_plugin(component(), Some(&signature()), WAIT, |_, _| {});
     "sharePlugin": |client| client.share_plugin("merkle", &Sharing::Public);
+    "showPluginSettings": |client| client.plugin_settings("merkle");
+    "configurePlugin": |client| client.configure_plugin("merkle", &Default::default());
+    "preflightPlugin": |client| client.preflight_plugin("merkle", &Default::default());
+    "keepCircuit": |client| client.keep_circuit(CIRCUIT);
+    "listCeremonies": |client| client.ceremonies();
     "retirePlugin": |client| client.retire_plugin_if(&"0".repeat(64), &tag().await);
     "retirePluginVersion": |client| client.retire_plugin_if("merkle@0.1.0", &tag().await);
     "putCircuit": |client| client.put_circuit(&circuit(), WAIT);

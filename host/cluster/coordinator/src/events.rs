@@ -95,6 +95,8 @@ pub(crate) fn events_of(state: &State, command: &Command, outcome: &Outcome) -> 
         | Command::BranchLog { .. }
         | Command::RecordClaim { .. }
         | Command::WeighCircuit { .. }
+        | Command::UseCircuit { .. }
+        | Command::ConfigurePlugin { .. }
         | Command::Unused10(_)
         | Command::Unused19(_)
         | Command::Unused20(_)

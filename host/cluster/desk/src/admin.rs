@@ -4,7 +4,8 @@ use aureole_api::{Problem, codes, rest};
 use aureole_ledger::commands;
 use aureole_ledger::limits::{LABEL_BYTES_MAX, WEIGHT_MAX};
 use aureole_ledger::{
-    Act, AuditEntry, KeyRecord, Millis, Quotas, Role, State, TenantId, TenantRecord, Visibility,
+    Act, AuditEntry, KeyRecord, Millis, Naming, Quotas, Role, State, TenantId, TenantRecord,
+    Visibility,
 };
 use aureole_verbs::{
     Authenticate, Caller, CreateApiKey, CreatedKey, Credential, Gateway, GetApiKey, GetMe,
@@ -391,6 +392,19 @@ pub fn act_view(entry: &AuditEntry) -> rest::AuditEntry {
                 }
             };
             (Some(component.to_string()), with)
+        }
+        Act::PluginConfigured {
+            component,
+            settings,
+        } => {
+            let naming = match settings.naming {
+                Naming::Standby => "standby",
+                Naming::Automatic => "automatic",
+                Naming::Pinned => "pinned",
+            };
+            let (declared, use_only) = (settings.declared, settings.use_only);
+            let detail = format!("naming {naming}, declared {declared}, use only {use_only}");
+            (Some(component.to_string()), detail)
         }
         Act::PluginRetired { component } => (Some(component.to_string()), "retired".to_owned()),
         Act::VerifyingKeyRevoked { key } => (Some(key.to_string()), "revoked".to_owned()),

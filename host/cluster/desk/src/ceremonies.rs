@@ -1,8 +1,12 @@
 //! Ceremonies: records their parameters, and admits circuits that name one.
 
-use aureole_api::{Problem, ceremony, codes, internal::CEREMONIES};
+use std::collections::BTreeSet;
+
+use aureole_api::{Problem, ceremony, codes, internal::CEREMONIES, rest};
 use aureole_ledger::{CeremonyParams, PluginRecord, State, commands};
-use aureole_verbs::{Availability, Caller, Gateway, KeepCeremony, Target, WantMidnightParams};
+use aureole_verbs::{
+    Availability, Caller, Gateway, KeepCeremony, ListCeremonies, Target, WantMidnightParams,
+};
 use serde_json::Value;
 
 use super::{Desk, Handle};
@@ -22,6 +26,24 @@ impl Handle<KeepCeremony, Gateway> for Desk {
         self.propose(commands::KeepCeremony { name, params, now })
             .await
             .map(drop)
+    }
+}
+
+impl Handle<ListCeremonies> for Desk {
+    async fn handle(&self, _: &Caller, _: ListCeremonies) -> Result<rest::CeremonyList, Problem> {
+        let files: BTreeSet<_> = self.coordinator.read(|state| {
+            state
+                .ceremonies()
+                .map(|(name, params)| (name.to_owned(), params.k))
+                .collect()
+        });
+        let mut list = rest::CeremonyList::default();
+        for file in files {
+            let mut item = rest::Ceremony::default();
+            (item.name, item.k) = file;
+            list.ceremonies.push(item);
+        }
+        Ok(list)
     }
 }
 

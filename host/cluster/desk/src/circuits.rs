@@ -113,20 +113,7 @@ impl Desk {
                 )
             });
         };
-        let canonical = params.to_string();
-        let members = params.as_object().into_iter().flatten();
-        let texts: usize = members.filter_map(|(_, it)| Some(it.as_str()?.len())).sum();
-        let limit = PARAMS_BYTES_MAX + texts.min(PARAMS_TEXT_BYTES_MAX);
-        if canonical.len() > limit {
-            return Err(Problem::new(
-                codes::circuit::PARAMS_TOO_LARGE,
-                format!(
-                    "params have {} bytes, the limit is {limit}",
-                    canonical.len()
-                ),
-            )
-            .at("/params"));
-        }
+        let canonical = canonical_params(params)?;
         let schema = self.schema(&facts.description, "params_schema").await?;
         let for_plugin = ceremony::for_plugin(params).into_owned();
         blocking(move || schema.check(&for_plugin))
@@ -161,6 +148,7 @@ impl Desk {
                 .is_some_and(|circuit| !matches!(circuit.state, CircuitState::Rejected(_)))
         });
         if known {
+            self.note_use(id);
             return Ok((id, false));
         }
         let bytes = canonical.len() as u64;
@@ -218,14 +206,17 @@ impl Desk {
             })
     }
 
-    /// Returns the facts of a circuit, or an error if it is not ready.
+    /// Returns the facts of a circuit, or an error if it is not ready. This counts as a use.
     pub(super) fn ready_facts(
         &self,
         caller: &Caller,
         id: &CircuitId,
     ) -> Result<aureole_ledger::CircuitFacts, Problem> {
         match self.circuit_record(caller, id)?.state {
-            CircuitState::Ready(facts) => Ok(facts),
+            CircuitState::Ready(facts) => {
+                self.note_use(*id);
+                Ok(facts)
+            }
             CircuitState::Preparing => Err(Problem::new(
                 codes::circuit::NOT_READY,
                 format!("circuit {id} is being prepared"),
@@ -233,6 +224,28 @@ impl Desk {
             CircuitState::Rejected(problem) => Err(api_problem(&problem)),
         }
     }
+}
+
+/// Writes parameters as they are stored.
+///
+/// # Errors
+/// When they are too large.
+pub fn canonical_params(params: &Value) -> Result<String, Problem> {
+    let canonical = params.to_string();
+    let members = params.as_object().into_iter().flatten();
+    let texts: usize = members.filter_map(|(_, it)| Some(it.as_str()?.len())).sum();
+    let limit = PARAMS_BYTES_MAX + texts.min(PARAMS_TEXT_BYTES_MAX);
+    if canonical.len() > limit {
+        return Err(Problem::new(
+            codes::circuit::PARAMS_TOO_LARGE,
+            format!(
+                "params have {} bytes, the limit is {limit}",
+                canonical.len()
+            ),
+        )
+        .at("/params"));
+    }
+    Ok(canonical)
 }
 
 /// Returns the facts of a plugin, or an error if it does not accept new circuits and tasks.

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use aureole_api::{Problem, codes};
 use aureole_ir::Field;
-use aureole_ledger::{CircuitId, Digest};
+use aureole_ledger::{CircuitId, Digest, Role};
 use aureole_verbs::{Blob, Caller, DescribeSetup, DownloadComponent, DownloadSetup};
 use bytes::Bytes;
 use tokio::sync::OnceCell;
@@ -51,6 +51,16 @@ impl Handle<DownloadComponent> for Desk {
     ) -> Result<Blob, Problem> {
         let record = self.plugin_record(caller, &plugin)?;
         usable(&record, &plugin)?;
+        // The record is read again, so that the sharing and the settings are of one moment.
+        let may_download = self.coordinator.read(|state| {
+            state
+                .plugin(&record.component)
+                .is_some_and(|it| state.may_download(&caller.tenant, it))
+        });
+        if !may_download && caller.role != Role::Admin {
+            let detail = format!("plugin {plugin} is shared with your tenant without its code");
+            return Err(Problem::new(codes::plugin::USE_ONLY, detail));
+        }
         let digest = record.component;
         let bytes = self.depot.get(&digest, COMPONENT_BYTES_MAX).await;
         let bytes = bytes.map_err(|error| storage(&error, "the component cannot be read"))?;

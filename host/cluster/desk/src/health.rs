@@ -42,6 +42,8 @@ const ARCHIVE: &str = "archive";
 const ARCHIVE_KNOWN: &str = "archive_known";
 /// The ledger has room for finished tasks until they are archived.
 const ARCHIVE_BUFFER: &str = "archive_buffer";
+/// No plugin is stopped for want of a trusted signer. Reported only when it fails.
+const SIGNERS: &str = "signers";
 /// The shared cache answers.
 const CACHE: &str = "cache";
 
@@ -153,6 +155,7 @@ impl Handle<GetChecks, Gateway> for Desk {
         let mut checks = of_disk(&self.disk, &self.upkeep, &self.coordinator).await;
         checks.extend(members(&self.coordinator.standing().members));
         checks.push(workers(self));
+        checks.extend(signers(self));
         checks.extend(archive(self).await);
         Ok(checks)
     }
@@ -203,6 +206,20 @@ pub async fn of_follower(history: &History, coordinator: &Coordinator) -> Option
     let told =
         format!("{why} this coordinator: finished tasks will wait in the ledger if it leads");
     Some(check(ARCHIVE, false, told))
+}
+
+/// Counts the stopped plugins. It names none, because health needs no key.
+fn signers(desk: &Desk) -> Option<Check> {
+    let stopped = desk.coordinator.read(|state| {
+        state
+            .plugins()
+            .filter(|it| desk.signers.stops(state, it))
+            .count()
+    });
+    let detail = format!(
+        "plugins without a trusted signer: {stopped}; `aureole plugin list` shows them as rejected"
+    );
+    (stopped > 0).then(|| check(SIGNERS, false, detail))
 }
 
 /// Which coordinators answer. `None` in a group of one, and on a follower.

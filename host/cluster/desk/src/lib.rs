@@ -26,11 +26,13 @@ pub mod post;
 mod proof_file;
 mod proofs;
 mod receipts;
+mod rollout;
 mod sealed;
 pub mod secret;
 pub mod signers;
 #[cfg(test)]
 mod single;
+mod spares;
 mod target;
 mod tasks;
 mod together;
@@ -43,9 +45,11 @@ mod webhooks;
 mod workers;
 
 pub use aureole_schema::{Mismatch, Schema};
+pub use circuits::canonical_params;
 pub use plugins::COMPONENT_BYTES_MAX;
+pub use rollout::ledger_naming;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fmt;
 use std::ops::Deref;
@@ -56,7 +60,7 @@ use aureole_api::{Problem, codes, rest};
 use aureole_coordinator::blobs::{KeyRing, KeysError, Upkeep};
 use aureole_coordinator::receipts::CheckpointSigner;
 use aureole_coordinator::{Coordinator, ProposeError};
-use aureole_ledger::{Command, Digest, Outcome, Refusal, TaskId};
+use aureole_ledger::{CircuitId, Command, Digest, Outcome, Refusal, TaskId};
 use aureole_store::{ArchiveError, Depot, DepotError, SharedBlobs};
 use aureole_verbs::{Asker, Caller, Perform, Verb};
 use aureole_webhooks::Courier;
@@ -115,6 +119,8 @@ pub struct Parts {
     midnight_params: OnceLock<ceremonies::ParamsSource>,
     /// A lock for each submission in progress, by the id that its task will have.
     submitting: Mutex<BTreeMap<TaskId, Arc<tokio::sync::Mutex<()>>>>,
+    /// The circuits whose use is being recorded.
+    uses: Mutex<BTreeSet<CircuitId>>,
     /// Held while a resource is being changed; see `change`.
     changes: tokio::sync::RwLock<()>,
     /// Compiled schemas, by the digest of the plugin's description and the schema's name in it.
@@ -187,6 +193,7 @@ impl Desk {
             courier: OnceLock::new(),
             midnight_params: OnceLock::new(),
             submitting: Mutex::default(),
+            uses: Mutex::default(),
             changes: tokio::sync::RwLock::default(),
             schemas,
         }))

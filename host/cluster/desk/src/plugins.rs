@@ -25,7 +25,7 @@ impl Handle<ListPlugins> for Desk {
             state
                 .plugins()
                 .filter(|plugin| sees(caller, plugin))
-                .cloned()
+                .map(|plugin| self.signers.judged(state, plugin))
                 .collect()
         });
         let mut list = self.plugin_list(caller, &records).await?;
@@ -47,7 +47,9 @@ impl Handle<ListVersions> for Desk {
             let named = one.facts.iter();
             let versions =
                 named.flat_map(|facts| state.plugin_versions(&caller.tenant, &facts.name));
-            versions.cloned().collect()
+            versions
+                .map(|plugin| self.signers.judged(state, plugin))
+                .collect()
         });
         self.plugin_list(caller, &records).await
     }
@@ -118,18 +120,14 @@ impl Handle<SharePlugin> for Desk {
         } = share;
         let current = self.perform(caller, GetPlugin::now(plugin.clone()));
         let _guard = self.lock_for_change(&only_if, current).await?;
-        let record = self.plugin_record(caller, &plugin)?;
-        if !record.holders.contains_key(&caller.tenant) {
-            return Err(not_yours(&plugin));
-        }
-        if sharing == rest::Sharing::Public && caller.role != Role::Admin {
-            let detail = "only an administrator may make a plugin public, because all tenants share public names";
-            return Err(Problem::new(codes::access::FORBIDDEN, detail));
+        let record = self.own_plugin(caller, &plugin)?;
+        if sharing == rest::Sharing::Public {
+            check_may_publish(caller)?;
         }
         let visibility = match sharing {
             rest::Sharing::Private => Visibility::Private,
             rest::Sharing::Public => Visibility::Public,
-            rest::Sharing::Shared { with } => Visibility::Shared(tenants(&with)?),
+            rest::Sharing::Shared { with } => Visibility::Shared(tenants(&with, "/with")?),
         };
         let component = record.component;
         // The outcome is not needed: the record is read back below.
@@ -220,8 +218,8 @@ impl Desk {
         Ok(rest::PluginList { plugins })
     }
 
-    /// Resolves a plugin reference for a caller. A bare name means the newest ready release, or else
-    /// the newest ready pre-release, or else the newest version.
+    /// Resolves a plugin reference for a caller. A bare name means the default version, or else
+    /// the newest one in any state.
     /// A plugin that the caller may not see is reported as unknown. So is
     /// a name that several other tenants share with the caller.
     pub(super) fn plugin_record(
@@ -239,14 +237,18 @@ impl Desk {
                 rest::PluginRef::Name {
                     name,
                     version: None,
-                } => state.latest_plugin(&caller.tenant, name).or_else(|| {
-                    state
-                        .plugin_versions(&caller.tenant, name)
-                        .into_iter()
-                        .next()
-                }),
+                } => state
+                    .default_plugin(&caller.tenant, name, |it| !self.signers.stops(state, it))
+                    .or_else(|| {
+                        state
+                            .plugin_versions(&caller.tenant, name)
+                            .into_iter()
+                            .next()
+                    }),
             };
-            record.filter(|plugin| sees(caller, plugin)).cloned()
+            record
+                .filter(|plugin| sees(caller, plugin))
+                .map(|plugin| self.signers.judged(state, plugin))
         });
         found.ok_or_else(|| {
             let detail = match self.is_ambiguous(caller, reference) {
@@ -335,21 +337,30 @@ pub(super) fn sees(caller: &Caller, plugin: &PluginRecord) -> bool {
     caller.role == Role::Admin || plugin.is_visible_to(&caller.tenant)
 }
 
-fn not_yours(reference: &rest::PluginRef) -> Problem {
+pub(super) fn check_may_publish(caller: &Caller) -> Result<(), Problem> {
+    if caller.role != Role::Admin {
+        let detail = "only an administrator may make a plugin public, because all tenants share public names";
+        return Err(Problem::new(codes::access::FORBIDDEN, detail));
+    }
+    Ok(())
+}
+
+pub(super) fn not_yours(reference: &rest::PluginRef) -> Problem {
     let detail = format!("{reference} was uploaded by another tenant, which shares it with yours");
     Problem::new(codes::plugin::NOT_YOURS, detail)
 }
 
-fn tenants(names: &[String]) -> Result<BTreeSet<TenantId>, Problem> {
+/// Reads the tenants to share with, which the request has at `path`.
+pub(super) fn tenants(names: &[String], path: &str) -> Result<BTreeSet<TenantId>, Problem> {
     let each = names.iter().enumerate().map(|(index, name)| {
         name.parse().map_err(|error| {
-            Problem::new(codes::request::ID, format!("{error}")).at(format!("/with/{index}"))
+            Problem::new(codes::request::ID, format!("{error}")).at(format!("{path}/{index}"))
         })
     });
     let tenants: BTreeSet<TenantId> = each.collect::<Result<_, _>>()?;
     if tenants.is_empty() || tenants.len() > SHARED_WITH_MAX {
         let detail = format!("a plugin can be shared with 1 to {SHARED_WITH_MAX} tenants");
-        return Err(Problem::new(codes::access::TENANT_FIELD, detail).at("/with"));
+        return Err(Problem::new(codes::access::TENANT_FIELD, detail).at(path));
     }
     Ok(tenants)
 }

@@ -1,8 +1,9 @@
-//! Verifies publishers' signatures on components, before anything is registered.
+//! Verifies publishers' signatures on components before anything is registered, and stops the plugins
+//! whose signers are no longer trusted.
 
 use aureole_api::rest::ComponentSignature;
 use aureole_api::{Problem, codes};
-use aureole_ledger::{Digest, Signer};
+use aureole_ledger::{Digest, PluginRecord, PluginState, Signer, State};
 use ed25519_dalek::{Signature, VerifyingKey};
 
 /// Why a policy for signatures is invalid.
@@ -68,11 +69,41 @@ impl Signers {
             let detail = format!("invalid signature of component {component} by {signer}");
             return Err(Problem::new(codes::plugin::SIGNATURE, detail));
         };
-        if !self.trusted.is_empty() && !self.trusted.contains(&key) {
+        if !self.trusts(key.as_bytes()) {
             let detail = format!("{signer} is not among this node's trusted signers");
             return Err(Problem::new(codes::plugin::SIGNER_UNTRUSTED, detail));
         }
         Ok(Some(signer))
+    }
+
+    /// Says whether a ready plugin has signers, and the configuration trusts none of them.
+    pub(crate) fn stops(&self, state: &State, plugin: &PluginRecord) -> bool {
+        plugin.state == PluginState::Ready
+            && plugin.signer.is_some()
+            && self.trusted_signer(state, plugin).is_none()
+    }
+
+    /// Returns a plugin as callers see it: with its first trusted signer, or rejected for want of one.
+    /// The ledger stays as it is, so trusting the key again restores the plugin with all its settings.
+    pub(crate) fn judged(&self, state: &State, plugin: &PluginRecord) -> PluginRecord {
+        let mut judged = plugin.clone();
+        judged.signer = self.trusted_signer(state, plugin).or(plugin.signer);
+        if let Some(signer) = plugin.signer.filter(|_| self.stops(state, plugin)) {
+            let detail = format!(
+                "its signer {signer} is not among the trusted signers; upload it with a trusted signature, or retire it"
+            );
+            let code = codes::plugin::SIGNER_UNTRUSTED.code;
+            judged.state = PluginState::Rejected(aureole_ledger::Problem::new(code, detail));
+        }
+        judged
+    }
+
+    fn trusted_signer(&self, state: &State, plugin: &PluginRecord) -> Option<Signer> {
+        state.signers(plugin).find(|it| self.trusts(it.as_bytes()))
+    }
+
+    fn trusts(&self, signer: &[u8; 32]) -> bool {
+        self.trusted.is_empty() || self.trusted.iter().any(|key| key.as_bytes() == signer)
     }
 }
 

@@ -16,6 +16,7 @@ mod plugins;
 mod proofs;
 mod receipts;
 mod refusals;
+mod rollout;
 mod tasks;
 mod tenants;
 mod webhooks;
@@ -41,6 +42,7 @@ fn operations() -> Vec<Operation> {
     let mut operations = [
         plugins::operations(),
         circuits::operations(),
+        rollout::operations(),
         tasks::operations(),
         proofs::operations(),
         receipts::operations(),

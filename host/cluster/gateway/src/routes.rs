@@ -12,6 +12,7 @@ mod log;
 mod plain;
 mod plugins;
 mod proofs;
+mod rollout;
 mod tasks;
 mod verifying_keys;
 mod webhooks;
@@ -52,6 +53,7 @@ struct Row {
 fn rows() -> Vec<Row> {
     let mut rows = node();
     rows.extend(work());
+    rows.extend(rollout::rows());
     rows.extend(receipts());
     rows.extend(hooks());
     rows.extend(administration());

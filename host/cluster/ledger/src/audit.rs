@@ -6,7 +6,10 @@ use std::collections::VecDeque;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::{AUDIT_KEPT, AUDIT_WAITING_MAX};
-use crate::{ArchiveMark, Digest, KeyId, Millis, Quotas, Role, TenantId, Visibility, WorkerId};
+use crate::{
+    ArchiveMark, Digest, KeyId, Millis, PluginSettings, Quotas, Role, TenantId, Visibility,
+    WorkerId,
+};
 
 /// One act.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +111,13 @@ pub enum Act {
         /// The archive and its counter at that time; absent if the cluster now has no archive.
         mark: Option<ArchiveMark>,
     },
+    /// An owner changed its settings of a plugin.
+    PluginConfigured {
+        /// The plugin.
+        component: Digest,
+        /// The new settings.
+        settings: PluginSettings,
+    },
 }
 
 /// The newest acts, up to the ledger's limit, and the acts that are not archived yet.
@@ -196,6 +206,7 @@ impl Act {
             Self::CertificateSigned { .. } => "certificate_signed",
             Self::BlobsCollected { .. } => "blobs_collected",
             Self::ArchiveAccepted { .. } => "archive_accepted",
+            Self::PluginConfigured { .. } => "plugin_configured",
         }
     }
 }

@@ -21,7 +21,7 @@ const STATE_MAGIC: [u8; 8] = *b"AURLEDGR";
 /// The version of the state's layout, written after the magic word. Each level has its own version,
 /// even if it appends no field. A new enum variant may appear anywhere in the state, so an older
 /// build must refuse the state by its version before it decodes the body.
-const STATE_VERSION: u16 = 16;
+const STATE_VERSION: u16 = 17;
 
 /// The difference between a state's version and its level.
 const VERSIONS_BEFORE_LEVELS: u16 = 7;
@@ -39,14 +39,15 @@ const _: () = assert!(
 /// version writes for empty values. `None` for an unsupported version.
 const fn lacking(version: u16) -> Option<&'static [u8]> {
     match version {
-        LEVEL_0_VERSION => Some(&[0; 14]),
-        8 | 9 => Some(&[0; 12]),
-        10 => Some(&[0; 11]),
-        11 => Some(&[0; 10]),
-        12 => Some(&[0; 8]),
-        13 => Some(&[0; 7]),
-        14 => Some(&[0; 4]),
-        15 => Some(&[0; 3]),
+        LEVEL_0_VERSION => Some(&[0; 16]),
+        8 | 9 => Some(&[0; 14]),
+        10 => Some(&[0; 13]),
+        11 => Some(&[0; 12]),
+        12 => Some(&[0; 10]),
+        13 => Some(&[0; 9]),
+        14 => Some(&[0; 6]),
+        15 => Some(&[0; 5]),
+        16 => Some(&[0; 2]),
         STATE_VERSION => Some(&[]),
         _ => None,
     }

@@ -23,6 +23,7 @@ mod measured;
 mod plugins;
 mod quotas;
 mod restores;
+mod settings;
 mod shares;
 mod sharing;
 mod spares;
@@ -47,9 +48,10 @@ pub use self::endings::{
 pub use self::measured::{CompleteMeasured, FailMeasured};
 pub use self::plugins::{RegisterPlugin, SignPlugin};
 pub use self::restores::{BranchLog, LogBranch};
+pub use self::settings::ConfigurePlugin;
 pub use self::shares::SetWeight;
 pub use self::sharing::{RetirePlugin, SharePlugin};
-pub use self::spares::WeighCircuit;
+pub use self::spares::{UseCircuit, WeighCircuit};
 pub use self::tasks::{CancelTask, ForgetTasks, Idempotency, ReserveWorker, SubmitTask};
 pub use self::tenants::{CreateKey, PutTenant, RevokeKey};
 pub use self::trust::TrustWorker;
@@ -185,6 +187,10 @@ commands! {
     level 9: [
         RegisterWeighed at register.now,
         WeighCircuit at now,
+    ]
+    level 10: [
+        ConfigurePlugin at now,
+        UseCircuit at now,
     ]
 }
 

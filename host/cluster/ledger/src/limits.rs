@@ -89,6 +89,16 @@ pub const PLUGINS_MAX: u64 = 10_000;
 /// and retired ones whose circuits nothing needs, are removed for new ones.
 pub const PLUGINS_OF_TENANT_MAX: u64 = PLUGINS_MAX / 10;
 
+/// Components that a tenant has put on standby and not uploaded. Each is an upload that is under way
+/// or has failed. Beyond this number, one of the others loses its mark.
+pub const AWAITED_PLUGINS_MAX: usize = 64;
+
+/// Signers of a plugin besides its first: years of rotated keys. A further one replaces the oldest.
+pub const LATER_SIGNERS_MAX: usize = 8;
+
+/// How often a spare circuit's use is recorded at most, because each record is a write to the log.
+pub const USE_INTERVAL_MS: u64 = 1_000;
+
 /// Circuits known at a time. A record has under half a KiB.
 pub const CIRCUITS_MAX: u64 = 100_000;
 

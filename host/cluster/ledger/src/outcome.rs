@@ -143,6 +143,10 @@ pub enum Outcome {
     ClaimRecorded,
     /// The circuit's size is recorded.
     CircuitWeighed,
+    /// The plugin has the requested settings.
+    PluginConfigured,
+    /// The circuit's use is recorded.
+    CircuitUsed,
 }
 
 /// A leaf that a command appended to the log of proofs.

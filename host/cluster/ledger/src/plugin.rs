@@ -132,7 +132,7 @@ pub(crate) fn is_version(text: &str) -> bool {
 
 /// Compares versions by semantic-version precedence. Build metadata, which has no precedence, and
 /// invalid versions are compared as text, so that the order is total.
-pub(crate) fn compare_versions(a: &str, b: &str) -> Ordering {
+pub fn compare_versions(a: &str, b: &str) -> Ordering {
     numbers(a)
         .cmp(&numbers(b))
         .then_with(|| compare_prereleases(prerelease(a), prerelease(b)))

@@ -32,15 +32,15 @@ pub(crate) use self::shared::Shared;
 pub(crate) use self::spares::{Spare, TenantSpares};
 use self::spares::{SpareFacts, SpareIndex};
 use self::spent::SpentKeys;
-use self::tenants::Names;
+pub(crate) use self::tenants::Names;
 use crate::audit::Trail;
 use crate::bill::Bills;
 use crate::commands::{LogBranch, SharedService};
 use crate::{
     ArchiveMark, AttemptRef, CircuitFacts, CircuitId, CircuitRecord, CircuitState, Digest,
-    Distrust, KeyId, KeyRecord, Millis, Pace, PluginRecord, Priority, Reservation, Revocation,
-    TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord, Usage, WebhookId,
-    WebhookStatus, WorkerId,
+    Distrust, KeyId, KeyRecord, Millis, Pace, PluginRecord, PluginSettings, Priority, Reservation,
+    Revocation, Signer, TaskId, TaskKind, TaskPhase, TaskRecord, TenantId, TenantRecord, Usage,
+    WebhookId, WebhookStatus, WorkerId,
 };
 
 /// The replicated data. Fields are only ever appended, each with a level and with its empty value
@@ -116,6 +116,10 @@ pub(crate) struct Facts {
     pub(crate) spares: SpareFacts,
     /// How long running attempts were without a lease, until a new leader renewed it.
     pub(crate) lease_gaps: BTreeMap<AttemptRef, Millis>,
+    /// Each tenant's settings of its plugins, where they differ from the defaults.
+    pub(crate) plugin_settings: BTreeMap<TenantId, BTreeMap<Digest, PluginSettings>>,
+    /// The publishers that signed each plugin after its first one, oldest first.
+    pub(crate) later_signers: BTreeMap<Digest, Vec<Signer>>,
 }
 
 /// A ceremony's public parameters, for circuits of up to 2^k rows.

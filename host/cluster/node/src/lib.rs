@@ -37,7 +37,7 @@ mod upkeep;
 use aureole_desk::{self as desk, health, history, post, secret, verifier};
 
 pub use aureole_authority as tls;
-pub use aureole_desk::{Mismatch, Schema};
+pub use aureole_desk::{Mismatch, Schema, canonical_params, ledger_naming};
 pub use aureole_gateway::{ApiKey, KeyHash};
 pub use config::{
     Access, Archive, Cache, Cluster, Config, ConfigError, Depot, Founding, Http, Limits, Log,

@@ -17,6 +17,7 @@ mod key;
 mod keys;
 mod plugins;
 mod proofs;
+mod rollout;
 mod sealed;
 mod tasks;
 mod tenants;
@@ -39,6 +40,9 @@ pub use keys::{
 };
 pub use plugins::{GetPlugin, ListPlugins, ListVersions, PutPlugin, RetirePlugin, SharePlugin};
 pub use proofs::{Claim, GetProofFile, GetReceipt, ReadLog, VerifyProof, VerifyProofs};
+pub use rollout::{
+    ConfigurePlugin, GetPluginSettings, KeepCircuit, ListCeremonies, PreflightPlugin,
+};
 pub use sealed::{OpenProof, RunPlugin, SubmitSealed, TaskKey};
 pub use tasks::{
     CancelTask, ExplainTask, GetProof, GetTask, ListTasks, Seen, Sort, SubmitTask, Target,
@@ -184,6 +188,11 @@ verbs! {
         GetPlugin,
         RetirePlugin,
         SharePlugin,
+        GetPluginSettings,
+        ConfigurePlugin,
+        PreflightPlugin,
+        KeepCircuit,
+        ListCeremonies,
         PutCircuit,
         PutTogetherCircuit,
         GetCircuit,

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use aureole_kzg::{CeremonyName, K_MAX, K_SLOW, ParamsDir};
 
-use super::{Changes, Run, file::Ceremony};
+use super::{Changes, Run, file::Ceremony, is_too_old};
 use crate::artifact::Location;
 
 /// The most bytes that are downloaded for each row. A `.ptau` file has 1,152, and other forms have fewer.
@@ -19,8 +19,19 @@ pub(super) async fn apply(run: &Run, entry: &Ceremony) -> anyhow::Result<Changes
     let (name, k) = (entry.name.as_str(), entry.k);
     ensure!((1..=K_MAX).contains(&k), "`k` must be from 1 to {K_MAX}");
     let import = importer(name, k)?;
+    // A node quickly cuts small parameters from larger ones.
+    let serves = |other: &str, size: u32| other == name && (size == k || (k < K_SLOW && size > k));
+    if run.options.params_dir.is_none() {
+        match run.client.ceremonies().await {
+            Ok(list) if list.ceremonies.iter().any(|it| serves(&it.name, it.k)) => {
+                return Ok(Changes::new());
+            }
+            Err(error) if !is_too_old(&error) => return Err(error.into()),
+            _ => {}
+        }
+    }
     let folder = run.options.params_dir.as_ref().context(
-        "a ceremony is imported on a coordinator's disk: run this command there, and give its `params_dir` in --params-dir",
+        "a new ceremony is imported on a coordinator's disk: run this command there, and give its `params_dir` in --params-dir",
     )?;
     ensure!(
         folder.is_dir(),
@@ -30,14 +41,17 @@ pub(super) async fn apply(run: &Run, entry: &Ceremony) -> anyhow::Result<Changes
     let folder = folder.join("bn254");
     if folder.exists() {
         let mut kept = aureole_worker_engine::ceremony_files(&folder)?.into_iter();
-        // A node quickly cuts small parameters from larger ones.
-        if kept.any(|it| it.ceremony == name && (it.k == k || (k < K_SLOW && it.k > k))) {
+        if kept.any(|it| serves(&it.ceremony, it.k)) {
             return Ok(Changes::new());
         }
     }
+    // Only the import tells whether the file belongs to the ceremony.
+    let scratch = run.options.dry_run.then(tempfile::tempdir).transpose()?;
+    let folder = scratch
+        .as_ref()
+        .map_or(folder, |it| it.path().join("bn254"));
     match &entry.source {
         Location::File(path) if !path.is_file() => bail!("there is no file {}", entry.source),
-        _ if run.options.dry_run => {}
         Location::File(path) => import(&folder, path)?,
         remote => {
             // With a fixed name, the next run replaces what a killed run has left.

@@ -62,6 +62,9 @@ pub(super) struct Plugin {
     #[serde(skip)]
     pub(super) signed: Option<ComponentSignature>,
     pub(super) share: Option<Share>,
+    pub(super) use_only: Option<bool>,
+    /// Whether the bare name means this version.
+    pub(super) default: Option<bool>,
     #[serde(default)]
     pub(super) circuits: Vec<Params>,
     #[serde(default)]
@@ -121,6 +124,10 @@ impl Plugin {
     fn resolve(&mut self, folder: &Path) -> anyhow::Result<()> {
         self.source.anchor(folder);
         if self.retired {
+            ensure!(
+                self.default != Some(true),
+                "a retired version cannot be the default: remove `retired` or `default`"
+            );
             // Its files may be gone or replaced, and it accepts no new circuits.
             self.circuits.clear();
             return Ok(());

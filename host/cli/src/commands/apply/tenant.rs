@@ -1,13 +1,23 @@
 //! Applies a `[[tenant]]`: creates the tenant, and sets the values that the entry names.
 
+use anyhow::ensure;
 use aureole_client::codes::access::TENANT_UNKNOWN;
 use aureole_client::rest::TenantRequest;
+use aureole_ledger::{TenantId, limits::WEIGHT_MAX};
 
 use super::file::{Quota, Tenant};
 use super::{Changes, Run, found};
 
 pub(super) async fn apply(run: &Run, entry: &Tenant) -> anyhow::Result<Changes> {
     let (client, name) = (&run.client, entry.name.to_string());
+    ensure!(
+        entry.weight.is_none_or(|it| (1..=WEIGHT_MAX).contains(&it)),
+        "`weight` must be from 1 to {WEIGHT_MAX}"
+    );
+    ensure!(
+        entry.suspended != Some(true) || entry.name != TenantId::default(),
+        "the tenant `default` cannot be suspended"
+    );
     let mut request = TenantRequest {
         weight: entry.weight,
         suspended: entry.suspended,

@@ -84,11 +84,26 @@ class AsyncAureole(AsyncRequests):
 
     async def share(self, plugin: str, visibility: str, tenants: Iterable[str] | None = None) -> types.Plugin:
         """Shares a plugin with other tenants: `private` with none, `public` with all, `shared` with the
-        given `tenants`."""
+        given `tenants`. They can download its code, unless `configure_plugin` has set `use_only`."""
         body: dict[str, Any] = {"visibility": visibility}
         if tenants:
             body["with"] = [tenants] if isinstance(tenants, str) else list(tenants)
         return await self._json(types.Plugin, "PUT", f"/plugins/{segment(plugin)}/visibility", body=body)
+
+    async def plugin_settings(self, plugin: str) -> types.PluginSettings:
+        """The settings of one of the tenant's own plugins."""
+        return await self._json(types.PluginSettings, "GET", f"/plugins/{segment(plugin)}/settings")
+
+    async def configure_plugin(
+        self, plugin: str, *, naming: types.Naming | None = None, use_only: bool | None = None
+    ) -> types.PluginSettings:
+        """Sets whether the bare name means this version, and whether sharing withholds its component."""
+        path, body = f"/plugins/{segment(plugin)}/settings", given(naming=naming, use_only=use_only)
+        return await self._json(types.PluginSettings, "PUT", path, body=body)
+
+    async def preflight_plugin(self, plugin: str, **plan: Unpack[types.PreflightRequest]) -> None:
+        """Raises an error if the cluster's rules forbid a planned upload or sharing. It changes nothing."""
+        await self._call("POST", f"/plugins/{segment(plugin)}/preflight", body=given(**plan))
 
     async def retire(self, plugin: str) -> types.Plugin:
         """Retires a plugin, given as name@version or digest."""
@@ -108,6 +123,14 @@ class AsyncAureole(AsyncRequests):
     async def circuit(self, circuit: Reference, wait: float = 0) -> types.Circuit:
         """One circuit."""
         return await self._json(types.Circuit, "GET", f"/circuits/{segment(circuit)}", wait=wait)
+
+    async def keep_circuit(self, circuit: Reference) -> types.Circuit:
+        """Keeps a ready circuit, so that it is not forgotten to make room for others."""
+        return await self._json(types.Circuit, "POST", f"/circuits/{segment(circuit)}/keep")
+
+    async def ceremonies(self) -> list[types.Ceremony]:
+        """The ceremonies whose public parameters were imported into the cluster."""
+        return (await self._json(types.CeremonyList, "GET", "/ceremonies")).ceremonies
 
     async def circuit_ir(self, circuit: Reference) -> bytes:
         """A circuit's canonical bytes."""

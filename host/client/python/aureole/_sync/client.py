@@ -85,11 +85,26 @@ class Aureole(Requests):
 
     def share(self, plugin: str, visibility: str, tenants: Iterable[str] | None = None) -> types.Plugin:
         """Shares a plugin with other tenants: `private` with none, `public` with all, `shared` with the
-        given `tenants`."""
+        given `tenants`. They can download its code, unless `configure_plugin` has set `use_only`."""
         body: dict[str, Any] = {"visibility": visibility}
         if tenants:
             body["with"] = [tenants] if isinstance(tenants, str) else list(tenants)
         return self._json(types.Plugin, "PUT", f"/plugins/{segment(plugin)}/visibility", body=body)
+
+    def plugin_settings(self, plugin: str) -> types.PluginSettings:
+        """The settings of one of the tenant's own plugins."""
+        return self._json(types.PluginSettings, "GET", f"/plugins/{segment(plugin)}/settings")
+
+    def configure_plugin(
+        self, plugin: str, *, naming: types.Naming | None = None, use_only: bool | None = None
+    ) -> types.PluginSettings:
+        """Sets whether the bare name means this version, and whether sharing withholds its component."""
+        path, body = f"/plugins/{segment(plugin)}/settings", given(naming=naming, use_only=use_only)
+        return self._json(types.PluginSettings, "PUT", path, body=body)
+
+    def preflight_plugin(self, plugin: str, **plan: Unpack[types.PreflightRequest]) -> None:
+        """Raises an error if the cluster's rules forbid a planned upload or sharing. It changes nothing."""
+        self._call("POST", f"/plugins/{segment(plugin)}/preflight", body=given(**plan))
 
     def retire(self, plugin: str) -> types.Plugin:
         """Retires a plugin, given as name@version or digest."""
@@ -109,6 +124,14 @@ class Aureole(Requests):
     def circuit(self, circuit: Reference, wait: float = 0) -> types.Circuit:
         """One circuit."""
         return self._json(types.Circuit, "GET", f"/circuits/{segment(circuit)}", wait=wait)
+
+    def keep_circuit(self, circuit: Reference) -> types.Circuit:
+        """Keeps a ready circuit, so that it is not forgotten to make room for others."""
+        return self._json(types.Circuit, "POST", f"/circuits/{segment(circuit)}/keep")
+
+    def ceremonies(self) -> list[types.Ceremony]:
+        """The ceremonies whose public parameters were imported into the cluster."""
+        return (self._json(types.CeremonyList, "GET", "/ceremonies")).ceremonies
 
     def circuit_ir(self, circuit: Reference) -> bytes:
         """A circuit's canonical bytes."""

@@ -130,7 +130,7 @@ pub(super) fn plugin() -> Parameter {
         ..parameter(
             "path",
             "plugin",
-            "A plugin: its name (the newest ready release), name@version, or its digest.",
+            "A plugin: its name (the pinned version, or the newest ready release), name@version, or its digest.",
             inline_schema::<PluginRef>(),
         )
     }

@@ -101,10 +101,10 @@ fn show(id: &'static str, path: &'static str) -> Operation {
 
 fn component() -> Operation {
     Operation::new(TAG, "downloadComponent", Method::GET, "/api/v1/plugins/{plugin}/component")
-        .says("Downloads a plugin's component", "Every tenant that may use a ready plugin can download it, for example to prove in a browser.")
+        .says("Downloads a plugin's component", "Every tenant that may use a ready plugin can download it, for example to prove in a browser, unless it is shared for use only.")
         .with(parameters::plugin())
         .downloads("The component as it was uploaded. The ETag is its SHA-256.")
-        .refuses([plugin::UNKNOWN, plugin::NOT_READY, plugin::REJECTED, plugin::RETIRED])
+        .refuses([plugin::UNKNOWN, plugin::NOT_READY, plugin::REJECTED, plugin::RETIRED, plugin::USE_ONLY])
         .refuses(node_errors())
         .refuses(storage_errors())
 }

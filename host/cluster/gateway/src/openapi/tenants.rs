@@ -41,7 +41,8 @@ fn share() -> Operation {
         .says(
             "Sets which tenants may use a plugin",
             "A plugin is private to the tenant that uploaded it, shared with named tenants, or \
-             public. Only an administrator may make it public.",
+             public. Only an administrator may make it public. Those tenants can also download \
+             its component, unless the plugin has the setting `use_only`.",
         )
         .with(parameters::plugin())
         .with(parameters::if_match())

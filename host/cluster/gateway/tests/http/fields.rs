@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The documents of REST whose messages have another name.
-const MESSAGES: [(&str, &str); 45] = [
+const MESSAGES: [(&str, &str); 47] = [
     ("Attempt", "Task.Attempt"),
     ("AuditEntry", "Act"),
     ("AuditTrail", "ListActsReply"),
@@ -33,6 +33,8 @@ const MESSAGES: [(&str, &str); 45] = [
     ("NamedRegions", "Circuit.NamedRegions"),
     ("NewKey", "CreateApiKeyReply"),
     ("PluginList", "ListPluginsReply"),
+    ("PluginSettingsRequest", "ConfigurePluginRequest"),
+    ("PreflightRequest", "PreflightPluginRequest"),
     ("ProofClaim", "VerifyProofsRequest.Claim"),
     ("ProofRecord", "Proof"),
     ("PublicInput", "Circuit.PublicInput"),

@@ -6,14 +6,14 @@ use async_trait::async_trait;
 use aureole_client::{
     Problem, codes,
     rest::{
-        AuditTrail, Bill, BillLine, Cell, CheckReport, Circuit, CircuitKey, CircuitState,
-        ClusterMember, ClusterStanding, Contract, ContractCost, Delivery, DeliveryList,
-        DeliveryState, Drawing, Elements, Estimate, EventKind, Explanation, Failure, Health, Key,
-        KeyList, LogProof, Me, NamedRegions, NewKey, Overview, Plugin, PluginList, PluginRef,
-        PluginState, ProofRecord, Quotas, Revocation, Role, Task, TaskCounts, TaskKind, TaskPage,
-        TaskState, Tenant, TenantList, TenantLoad, Timestamp, Usage, Verdict, VerifyingKey,
-        VerifyingKeyList, VerifyingKeyState, VerifyingKeyVersion, Wait, Webhook, WebhookList,
-        WebhookTest, WorkerInfo, WorkerList,
+        AuditTrail, Bill, BillLine, Cell, CeremonyList, CheckReport, Circuit, CircuitKey,
+        CircuitState, ClusterMember, ClusterStanding, Contract, ContractCost, Delivery,
+        DeliveryList, DeliveryState, Drawing, Elements, Estimate, EventKind, Explanation, Failure,
+        Health, Key, KeyList, LogProof, Me, NamedRegions, NewKey, Overview, Plugin, PluginList,
+        PluginRef, PluginSettings, PluginState, ProofRecord, Quotas, Revocation, Role, Task,
+        TaskCounts, TaskKind, TaskPage, TaskState, Tenant, TenantList, TenantLoad, Timestamp,
+        Usage, Verdict, VerifyingKey, VerifyingKeyList, VerifyingKeyState, VerifyingKeyVersion,
+        Wait, Webhook, WebhookList, WebhookTest, WorkerInfo, WorkerList,
     },
 };
 use aureole_gateway::Platform;
@@ -509,6 +509,52 @@ impl Perform<SharePlugin> for FakePlatform {
             sharing: Some(sharing),
             ..found
         })
+    }
+}
+
+#[async_trait]
+impl Perform<GetPluginSettings> for FakePlatform {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        verb: GetPluginSettings,
+    ) -> Result<PluginSettings, Problem> {
+        self.perform(caller, GetPlugin::now(verb.plugin)).await?;
+        Ok(PluginSettings::default())
+    }
+}
+
+#[async_trait]
+impl Perform<ConfigurePlugin> for FakePlatform {
+    async fn perform(
+        &self,
+        caller: &Caller,
+        verb: ConfigurePlugin,
+    ) -> Result<PluginSettings, Problem> {
+        self.perform(caller, GetPlugin::now(verb.plugin)).await?;
+        Ok(PluginSettings::default())
+    }
+}
+
+#[async_trait]
+impl Perform<PreflightPlugin> for FakePlatform {
+    async fn perform(&self, _: &Caller, _: PreflightPlugin) -> Result<(), Problem> {
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Perform<KeepCircuit> for FakePlatform {
+    async fn perform(&self, caller: &Caller, verb: KeepCircuit) -> Result<Circuit, Problem> {
+        let (circuit, wait) = (verb.circuit, Duration::ZERO);
+        self.perform(caller, GetCircuit { circuit, wait }).await
+    }
+}
+
+#[async_trait]
+impl Perform<ListCeremonies> for FakePlatform {
+    async fn perform(&self, _: &Caller, _: ListCeremonies) -> Result<CeremonyList, Problem> {
+        Ok(CeremonyList::default())
     }
 }
 

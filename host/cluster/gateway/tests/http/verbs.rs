@@ -31,6 +31,11 @@ pub(crate) const METHODS: &[(&str, &str)] = &[
     ("retirePlugin", "aureole.v1.Plugins/RetirePlugin"),
     ("retirePluginVersion", "aureole.v1.Plugins/RetirePlugin"),
     ("sharePlugin", "aureole.v1.Plugins/SharePlugin"),
+    ("showPluginSettings", "aureole.v1.Plugins/GetPluginSettings"),
+    ("configurePlugin", "aureole.v1.Plugins/ConfigurePlugin"),
+    ("preflightPlugin", "aureole.v1.Plugins/PreflightPlugin"),
+    ("keepCircuit", "aureole.v1.Circuits/KeepCircuit"),
+    ("listCeremonies", "aureole.v1.Circuits/ListCeremonies"),
     ("putCircuit", "aureole.v1.Circuits/PutCircuit"),
     (
         "createTogetherCircuit",

@@ -3,12 +3,13 @@
 use serde::{Deserialize, Serialize};
 
 use super::Step;
+use crate::limits::LATER_SIGNERS_MAX;
 use crate::plugin::{is_name, is_version};
 use crate::task::new_task;
 use crate::{
     CircuitId, CircuitRecord, CircuitState, Completion, Digest, Measured, Millis, Outcome,
-    PluginFacts, PluginRecord, PluginState, Problem, Refusal, Signer, State, TaskId, TaskKind,
-    TenantId, UnderWay, codes,
+    PluginFacts, PluginRecord, PluginSettings, PluginState, Problem, Refusal, Signer, State,
+    TaskId, TaskKind, TenantId, UnderWay, codes,
 };
 
 /// Registers a component and queues its inspection. The bytes are in the depot.
@@ -27,7 +28,7 @@ pub struct RegisterPlugin {
 }
 
 /// Records the publisher that signed a component. The signature was verified before this was
-/// proposed. The first publisher is kept.
+/// proposed. Below level 10, only the first publisher is kept.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignPlugin {
     /// The plugin.
@@ -105,7 +106,20 @@ impl SignPlugin {
     pub(super) fn apply(&self, state: &mut State) -> Step {
         let plugin = state.plugin_mut(&self.component);
         let plugin = plugin.ok_or(Refusal::UnknownPlugin(self.component))?;
-        plugin.signer.get_or_insert(self.signer);
+        let first = *plugin.signer.get_or_insert(self.signer);
+        if first != self.signer && state.level() >= PluginSettings::LEVEL {
+            let later = state
+                .facts_mut()
+                .later_signers
+                .entry(self.component)
+                .or_default();
+            if !later.contains(&self.signer) {
+                later.push(self.signer);
+            }
+            if later.len() > LATER_SIGNERS_MAX {
+                later.remove(0);
+            }
+        }
         Ok(Outcome::PluginSigned)
     }
 }
@@ -113,6 +127,15 @@ impl SignPlugin {
 // === impl State ===
 
 impl State {
+    /// Returns the publishers that signed a plugin, oldest first.
+    pub fn signers(&self, plugin: &PluginRecord) -> impl Iterator<Item = Signer> {
+        let later = self.facts().later_signers.get(&plugin.component);
+        plugin
+            .signer
+            .into_iter()
+            .chain(later.into_iter().flatten().copied())
+    }
+
     /// Refuses the id of a known task.
     pub(super) fn check_fresh(&self, task: TaskId) -> Result<(), Refusal> {
         match self.task(&task) {

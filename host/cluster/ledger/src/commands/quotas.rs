@@ -83,7 +83,10 @@ impl State {
 
     /// Refuses a plugin when its tenant is at the limit. Returns the unused plugins to remove to
     /// make room: rejected ones, and retired ones whose circuits nothing needs.
-    fn check_plugin_share(
+    ///
+    /// # Errors
+    /// The quota, with its current use.
+    pub fn check_plugin_share(
         &self,
         tenant: &TenantId,
         under_way: &UnderWay,

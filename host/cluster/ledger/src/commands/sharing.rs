@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize};
 use super::tenants::check_actor;
 use super::{Step, within};
 use crate::limits::SHARED_WITH_MAX;
+use crate::state::Names;
 use crate::{
-    Act, Digest, Millis, Outcome, PluginRecord, PluginState, Problem, Refusal, State, TaskState,
-    TenantId, Visibility, codes,
+    Act, Digest, Millis, Naming, Outcome, PluginRecord, PluginState, Problem, Refusal, State,
+    TaskState, TenantId, Visibility, codes,
 };
 
 /// Shares a tenant's plugin with other tenants.
@@ -107,8 +108,15 @@ impl RetirePlugin {
             if let Some(plugin) = state.plugin_mut(component) {
                 plugin.holders.remove(tenant);
             }
+            state.clear_settings(tenant, component);
             state.release_public(component);
             return Ok(Outcome::PluginRetired { stop: Vec::new() });
+        }
+        // A restored plugin still withholds its code, but has lost its pin.
+        for owner in holders.keys() {
+            state.update_settings(owner, component, |it| {
+                (it.naming, it.declared) = (Naming::Automatic, false);
+            });
         }
         if let Some(plugin) = state.plugin_mut(component) {
             plugin.state = PluginState::Retired { at: now };
@@ -130,6 +138,30 @@ impl RetirePlugin {
 // === impl State ===
 
 impl State {
+    /// Checks that a component could have a name and version, and claims neither.
+    ///
+    /// # Errors
+    /// Another component has them: one of the tenant, or a public one if this one is to be public.
+    pub fn check_label(
+        &self,
+        tenant: &TenantId,
+        component: &Digest,
+        (name, version): (String, String),
+        is_public: bool,
+    ) -> Result<(), Refusal> {
+        let is_taken = |names: &Names| {
+            let owner = names.get(&name).and_then(|versions| versions.get(&version));
+            owner.is_some_and(|owner| owner != component)
+        };
+        if self.facts().names.get(tenant).is_some_and(is_taken) {
+            return Err(Refusal::VersionTaken { name, version });
+        }
+        if is_public && is_taken(&self.facts().public) {
+            return Err(Refusal::PublicNameTaken { name, version });
+        }
+        Ok(())
+    }
+
     /// Adds a tenant to the owners of a plugin, and removes it from the owners of the `idle` ones.
     pub(super) fn hold(
         &mut self,
@@ -163,12 +195,14 @@ impl State {
     /// its circuits.
     pub(super) fn leave_plugins(&mut self, plugins: &[Digest], tenant: &TenantId) {
         for component in plugins {
+            self.clear_settings(tenant, component);
             let Some(plugin) = self.plugin_mut(component) else {
                 continue;
             };
             plugin.holders.remove(tenant);
             if plugin.holders.is_empty() {
                 self.facts_mut().plugins.remove(component);
+                self.facts_mut().later_signers.remove(component);
                 let circuits: Vec<_> = self.circuits_of_plugin(component).collect();
                 for circuit in &circuits {
                     self.remove_circuit(circuit);

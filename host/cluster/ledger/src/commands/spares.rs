@@ -1,9 +1,9 @@
 //! Forgets spare circuits to make room for new ones, so that junk can neither use up a tenant's
 //! circuits nor fill the disks.
 //!
-//! A circuit is spare until it has a stored proof, or its key is published or revoked. Spare
-//! circuits are forgotten only at a limit: rejected ones first, then those that were idle longest.
-//! Registering such a circuit again gives it the same id.
+//! A circuit is spare until it has a stored proof, its key is published or revoked, or a tenant asks
+//! to keep it. Spare circuits are forgotten only at a limit: rejected ones first, then those that
+//! were idle longest. Registering such a circuit again gives it the same id.
 //!
 //! The blobs of a forgotten circuit stay until the next collection. So a tenant may forget bytes
 //! only at a fixed rate, and a new circuit that needs more room waits for that.
@@ -16,7 +16,7 @@ use super::quotas::quota;
 use super::{Step, within};
 use crate::limits::{
     CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, FORGET_AHEAD_MS, FORGET_BYTES_MIN,
-    FORGET_BYTES_PER_SECOND, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX,
+    FORGET_BYTES_PER_SECOND, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX, USE_INTERVAL_MS,
 };
 use crate::state::{Spare, TenantSpares};
 use crate::{
@@ -31,6 +31,17 @@ pub struct WeighCircuit {
     pub circuit: CircuitId,
     /// The size of its canonical bytes and its report.
     pub bytes: u64,
+    /// When the command was proposed.
+    pub now: Millis,
+}
+
+/// Records a use of a ready circuit that makes no task, such as a verification.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UseCircuit {
+    /// The circuit.
+    pub circuit: CircuitId,
+    /// Whether to keep the circuit for as long as its plugin.
+    pub keep: bool,
     /// When the command was proposed.
     pub now: Millis,
 }
@@ -57,6 +68,35 @@ impl WeighCircuit {
         let (forgotten, _) = state.to_forget(&tenant, Load::default());
         state.forget_circuits(&tenant, &forgotten, self.now);
         Ok(Outcome::CircuitWeighed)
+    }
+}
+
+// === impl UseCircuit ===
+
+impl UseCircuit {
+    /// Says whether the command is worth a write to the log.
+    pub fn is_needed(&self, state: &State) -> bool {
+        let id = &self.circuit;
+        let Some((spare, (record, _))) = state.spare(id).zip(state.ready_circuit(id)) else {
+            return false;
+        };
+        let last = state
+            .spares_of(&record.tenant)
+            .and_then(|it| it.order.last());
+        let goes_last = last.is_some_and(|(_, last)| last == id);
+        self.keep || (!goes_last && self.now.saturating_sub(spare.used_at) >= USE_INTERVAL_MS)
+    }
+
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let id = &self.circuit;
+        state
+            .ready_circuit(id)
+            .ok_or(Refusal::UnknownCircuit(*id))?;
+        match self.keep {
+            true => state.set_spare(id, None),
+            false => state.update_spare(id, |spare| spare.used_at = self.now),
+        }
+        Ok(Outcome::CircuitUsed)
     }
 }
 

@@ -21,7 +21,7 @@ pub(crate) struct SpareFacts {
 pub(crate) struct Spare {
     /// False if the circuit was rejected.
     pub(crate) is_usable: bool,
-    /// When it was last registered or got a task.
+    /// When it was last registered or used.
     pub(crate) used_at: Millis,
     /// The size of its parameters; 0 if unknown.
     pub(crate) params_bytes: u64,

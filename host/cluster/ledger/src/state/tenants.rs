@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::State;
-use crate::plugin::{compare_versions, prerelease};
+use crate::plugin::compare_versions;
 use crate::{
-    AttemptRef, AuditEntry, Digest, Holdings, KeyId, KeyRecord, PluginRecord, PluginState, Share,
-    TenantId, TenantRecord, Usage,
+    AttemptRef, AuditEntry, Digest, Holdings, KeyId, KeyRecord, Naming, PluginRecord, PluginState,
+    Share, TenantId, TenantRecord, Usage, compare_defaults,
 };
 
 /// Component by name and version.
@@ -147,34 +147,57 @@ impl State {
     /// Returns every version under a name, newest first by semantic version: the tenant's own
     /// plugins, else the public ones, else those that were shared with it.
     pub fn plugin_versions(&self, tenant: &TenantId, name: &str) -> Vec<&PluginRecord> {
+        newest_first(self.namespaces(tenant, name).next().unwrap_or_default())
+    }
+
+    /// Returns the version that a bare name means for a tenant, if every signer is trusted.
+    pub fn latest_plugin(&self, tenant: &TenantId, name: &str) -> Option<&PluginRecord> {
+        self.default_plugin(tenant, name, |_| true)
+    }
+
+    /// Returns the version that a bare name means for a tenant: the pinned one, or else the greatest
+    /// ready and trusted one by [`compare_defaults`].
+    pub fn default_plugin(
+        &self,
+        tenant: &TenantId,
+        name: &str,
+        is_trusted: impl Fn(&PluginRecord) -> bool,
+    ) -> Option<&PluginRecord> {
+        let all = || {
+            self.namespaces(tenant, name)
+                .map(|it| self.with_namings(tenant, &it))
+        };
+        // A tenant's first version does not hide a public plugin while it is on standby.
+        let active = all().find(|it| it.iter().any(|(naming, _)| *naming != Naming::Standby));
+        let versions = active.or_else(|| all().next())?.into_iter();
+        versions
+            .filter(|(_, plugin)| plugin.state == PluginState::Ready)
+            .filter(|(naming, plugin)| *naming == Naming::Pinned || is_trusted(plugin))
+            .filter_map(|(naming, plugin)| {
+                Some(((naming, plugin.facts.as_ref()?.version.as_str()), plugin))
+            })
+            .max_by(|a, b| compare_defaults(a.0, b.0))
+            .map(|(_, plugin)| plugin)
+    }
+
+    /// Returns the versions under a name in up to three lists: the tenant's own, the public ones, and
+    /// those that were shared with it. No list is empty.
+    fn namespaces<'a>(
+        &'a self,
+        tenant: &TenantId,
+        name: &str,
+    ) -> impl Iterator<Item = Vec<&'a PluginRecord>> {
         let facts = self.facts();
-        let of = |names: &Names| -> Vec<&PluginRecord> {
+        let of = move |names: &Names| -> Vec<&'a PluginRecord> {
             let versions = names.get(name).into_iter().flat_map(BTreeMap::values);
             versions
                 .filter_map(|component| self.plugin(component))
                 .filter(|plugin| plugin.is_visible_to(tenant))
                 .collect()
         };
-        let mut versions = facts.names.get(tenant).map(of).unwrap_or_default();
-        if versions.is_empty() {
-            versions = of(&facts.public);
-        }
-        if versions.is_empty() {
-            versions = self.offered(tenant, name, None);
-        }
-        newest_first(versions)
-    }
-
-    /// Returns the version that a bare name means for a tenant: the newest ready release, or else the
-    /// newest ready pre-release.
-    pub fn latest_plugin(&self, tenant: &TenantId, name: &str) -> Option<&PluginRecord> {
-        let mut ready = self.plugin_versions(tenant, name);
-        ready.retain(|plugin| plugin.state == PluginState::Ready);
-        let release = ready.iter().find(|plugin| {
-            let facts = plugin.facts.as_ref();
-            facts.is_some_and(|facts| prerelease(&facts.version).is_none())
-        });
-        release.or(ready.first()).copied()
+        let named = facts.names.get(tenant).into_iter().chain([&facts.public]);
+        let offered = std::iter::once_with(move || self.offered(tenant, name, None));
+        named.map(of).chain(offered).filter(|it| !it.is_empty())
     }
 
     /// Says whether a name, or a version of it, is ambiguous for a tenant, because several other

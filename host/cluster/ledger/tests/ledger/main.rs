@@ -32,6 +32,7 @@ mod plugins;
 mod retries;
 mod room;
 mod schedule;
+mod settings;
 mod spares;
 mod steady;
 mod tasks;

@@ -2,11 +2,11 @@
 
 use aureole_ledger::commands::{
     LeaseTask, PublishVerifyingKey, RaiseLevel, RegisterCircuit, RegisterPlugin, RegisterWeighed,
-    RetirePlugin, RevokeVerifyingKey, SharePlugin, WeighCircuit,
+    RetirePlugin, RevokeVerifyingKey, SharePlugin, UseCircuit, WeighCircuit,
 };
 use aureole_ledger::limits::{
     CIRCUITS_MAX, CIRCUITS_OF_TENANT_MAX, FORGET_AHEAD_MS, FORGET_BYTES_PER_SECOND,
-    PLUGINS_OF_TENANT_MAX, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX,
+    PLUGINS_OF_TENANT_MAX, SPARE_BYTES_MAX, SPARE_PARAMS_BYTES_MAX, USE_INTERVAL_MS,
 };
 use aureole_ledger::{
     AttemptRef, CircuitId, Command, Completion, Digest, LEVEL, Outcome, QuotaItem, Refusal, State,
@@ -320,4 +320,39 @@ fn a_retired_plugin_makes_room_with_its_circuits_unless_one_has_a_stored_proof()
         assert_eq!(!matches!(outcome, Outcome::Refused(_)), has_room);
         assert_eq!(known(&ledger, 0..2).is_empty(), has_room);
     }
+}
+
+#[test]
+fn a_kept_circuit_stays_and_one_that_verified_goes_after_the_unused_ones() {
+    let mut ledger = at_level(LEVEL);
+    (0..4).for_each(|number| add_ready(&mut ledger, number));
+    let used = |number, keep, now| UseCircuit {
+        circuit: circuit(number),
+        keep,
+        now,
+    };
+    assert!(!used(1, false, ledger.now).is_needed(&ledger.state));
+    ledger.now += USE_INTERVAL_MS;
+    assert!(
+        !used(3, false, ledger.now).is_needed(&ledger.state),
+        "it goes last anyway"
+    );
+    for command in [used(0, true, ledger.now), used(1, false, ledger.now)] {
+        assert!(command.is_needed(&ledger.state));
+        accept(&mut ledger, command.clone());
+        assert!(!command.is_needed(&ledger.state));
+    }
+    let most = CIRCUITS_OF_TENANT_MAX;
+    for number in 4..most + 2 {
+        let command = register(&ledger, number);
+        accept(&mut ledger, command);
+    }
+    assert_eq!(known(&ledger, 0..4), [0, 1]);
+    let command = register(&ledger, most + 2);
+    accept(&mut ledger, command);
+    let more = register(&ledger, most + 3).into();
+    assert_eq!(ledger.refusal(&more).code(), "quota.circuits");
+    assert_eq!(known(&ledger, 0..4), [0]);
+    let unprepared = used(4, true, ledger.now).into();
+    assert_eq!(ledger.refusal(&unprepared).code(), "circuit.unknown");
 }

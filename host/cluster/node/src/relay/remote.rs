@@ -175,6 +175,11 @@ impl Remote {
                 self.search.follow(address);
                 Ok(answer)
             }
+            Err(status) if status.message().contains(super::service::UNKNOWN_VERB) => {
+                let detail = "the leader runs an earlier version, which lacks this operation";
+                let code = aureole_api::codes::node::UPGRADING;
+                Err(RelayError::Problem(Problem::new(code, detail)))
+            }
             Err(status) => {
                 let redirect = Redirect::of(&status);
                 if redirect.is_none() {

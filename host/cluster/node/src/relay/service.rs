@@ -196,9 +196,12 @@ fn desk_span(verb: &'static str, parent: Option<&str>) -> Span {
     span
 }
 
+/// Gateways recognise a leader of an earlier release by these words, so they must not change.
+pub(super) const UNKNOWN_VERB: &str = "is unknown or has unexpected arguments";
+
 fn unknown(verb: &str) -> Status {
     Status::invalid_argument(format!(
-        "the verb {verb:?} is unknown or has unexpected arguments; do gateway and leader run the same version?"
+        "the verb {verb:?} {UNKNOWN_VERB}; do gateway and leader run the same version?"
     ))
 }
 

@@ -464,3 +464,24 @@ fn verbs_of_sealed_work_keep_their_form_and_show_neither_key_nor_input() {
     is_written_as(&run, &expected);
     assert!(!format!("{open:?} {submit:?} {run:?}").contains("201"));
 }
+
+#[test]
+fn verbs_of_a_rollout_keep_their_form() {
+    use aureole_api::rest::{Naming, PluginSettingsRequest, PreflightRequest};
+    let expected = json!({"plugin_settings": {"plugin": "merkle@0.1.0"}});
+    is_written_as(&GetPluginSettings { plugin: merkle() }, &expected);
+    let (plugin, mut change) = (merkle(), PluginSettingsRequest::naming(Naming::Pinned));
+    change.use_only = Some(true);
+    let sent = json!({"plugin": "merkle@0.1.0", "change": {"naming": "pinned", "use_only": true}});
+    is_written_as(
+        &ConfigurePlugin { plugin, change },
+        &json!({"configure_plugin": sent}),
+    );
+    let (plugin, plan) = (merkle(), PreflightRequest::default());
+    let sent = json!({"upload": false, "public": false, "tenants": []});
+    let expected = json!({"preflight_plugin": {"plugin": "merkle@0.1.0", "plan": sent}});
+    is_written_as(&PreflightPlugin { plugin, plan }, &expected);
+    let expected = json!({"keep_circuit": {"circuit": CIRCUIT.to_string()}});
+    is_written_as(&KeepCircuit { circuit: CIRCUIT }, &expected);
+    is_written_as(&ListCeremonies, &json!("ceremonies"));
+}

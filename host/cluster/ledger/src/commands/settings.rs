@@ -1,0 +1,97 @@
+//! Changes an owner's settings of a plugin.
+
+use serde::{Deserialize, Serialize};
+
+use super::Step;
+use super::tenants::check_actor;
+use crate::limits::AWAITED_PLUGINS_MAX;
+use crate::{Act, Digest, Millis, Naming, Outcome, PluginSettings, Refusal, State, TenantId};
+
+/// Changes [`PluginSettings`]. An absent field keeps its value.
+///
+/// A tenant may put a component on standby before it uploads it, so that the upload moves no name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfigurePlugin {
+    /// The plugin.
+    pub component: Digest,
+    /// The owner.
+    pub tenant: TenantId,
+    /// When the bare name means this version. Pinning it unpins the name's other version.
+    pub naming: Option<Naming>,
+    /// Whether a file chose `naming`. It counts only together with `naming`.
+    pub declared: bool,
+    /// Whether sharing withholds the component.
+    pub use_only: Option<bool>,
+    /// The caller to record in the trail.
+    pub actor: String,
+    /// When the command was proposed.
+    pub now: Millis,
+}
+
+// === impl ConfigurePlugin ===
+
+impl ConfigurePlugin {
+    pub(super) fn apply(&self, state: &mut State) -> Step {
+        let (component, tenant) = (&self.component, &self.tenant);
+        check_actor(&self.actor)?;
+        state.check_active(tenant)?;
+        let configured = state
+            .facts()
+            .plugin_settings
+            .get(tenant)
+            .into_iter()
+            .flatten();
+        let others = configured
+            .map(|(other, _)| *other)
+            .filter(|it| it != component);
+        let (owned, awaited): (Vec<_>, Vec<_>) = others.partition(|it| state.owns(tenant, it));
+        if !state.owns(tenant, component) {
+            if (self.naming, self.use_only) != (Some(Naming::Standby), None) {
+                return Err(Refusal::UnknownPlugin(*component));
+            }
+            for other in awaited.iter().skip(AWAITED_PLUGINS_MAX - 1) {
+                state.clear_settings(tenant, other);
+            }
+        }
+        if self.naming == Some(Naming::Pinned) {
+            state.check_usable(component, tenant)?;
+            for other in &owned {
+                if state.name_of(other) == state.name_of(component) {
+                    state.update_settings(tenant, other, |it| {
+                        it.naming = it.naming.min(Naming::Automatic);
+                    });
+                }
+            }
+        }
+        let before = state.plugin_settings(tenant, component);
+        let settings = PluginSettings {
+            naming: self.naming.unwrap_or(before.naming),
+            declared: self.naming.map_or(before.declared, |_| self.declared),
+            use_only: self.use_only.unwrap_or(before.use_only),
+        };
+        if settings != before {
+            state.update_settings(tenant, component, |it| *it = settings);
+            let act = Act::PluginConfigured {
+                component: *component,
+                settings,
+            };
+            let trail = &mut state.facts_mut().trail;
+            trail.add(self.now, &self.actor, tenant.clone(), act);
+        }
+        Ok(Outcome::PluginConfigured)
+    }
+}
+
+// === impl State ===
+
+impl State {
+    /// Says whether a tenant has uploaded a plugin.
+    pub fn owns(&self, tenant: &TenantId, component: &Digest) -> bool {
+        self.plugin(component)
+            .is_some_and(|plugin| plugin.holders.contains_key(tenant))
+    }
+
+    fn name_of(&self, component: &Digest) -> Option<&str> {
+        Some(&self.plugin(component)?.facts.as_ref()?.name)
+    }
+}
