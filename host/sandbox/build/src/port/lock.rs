@@ -40,7 +40,7 @@ impl Id {
     }
 
     /// The source without its commit. Lock files before version 4 do not escape the name of a branch.
-    fn repository(&self) -> String {
+    pub(super) fn repository(&self) -> String {
         unescaped(self.source.split('#').next().unwrap_or_default())
     }
 
@@ -194,6 +194,16 @@ impl Lock {
         let mut lock = self.clone();
         lock.0.retain(|id, _| id.name != name);
         lock
+    }
+
+    /// Removes the packages that a patch could replace. Cargo ignores a patch while a newer release is locked.
+    /// The commit of the patch's own repository, `git`, stays locked.
+    pub(super) fn unlock(&mut self, name: &str, git: Option<&str>) {
+        self.0.retain(|id, _| {
+            let source = id.source.strip_prefix("git+");
+            let url = source.and_then(|source| source.split(['?', '#']).next());
+            id.name != name || id.source.is_empty() || url.is_some() && url == git
+        });
     }
 
     /// The compiled dependencies of a crate that `theirs` locks differently: ours, then theirs.

@@ -167,6 +167,26 @@ impl Original {
         }
     }
 
+    /// The patches of the workspace's manifest and configuration, each with the name of its package.
+    pub(super) fn patches(&self) -> Vec<(String, Table)> {
+        let configs = self.configs.iter().map(|config| &config.table);
+        let files = configs.chain([&self.manifest]);
+        files
+            .flat_map(|file| settings::read(file, &self.root))
+            .filter(|(keys, _)| keys[0] == "patch")
+            .filter_map(|(keys, table)| {
+                Some((settings::replaced_package(&keys, &table)?.to_owned(), table))
+            })
+            .collect()
+    }
+
+    /// Makes room for the workspace's patches in a lock file from elsewhere.
+    pub(super) fn unlock_patched(&self, lock: &mut Lock) {
+        for (name, patch) in self.patches() {
+            lock.unlock(&name, patch.get("git").and_then(toml::Value::as_str));
+        }
+    }
+
     /// The halo2 that the crate uses in its own workspace.
     ///
     /// # Errors
@@ -239,7 +259,9 @@ impl Original {
         let saved = Saved::new(self.lock_path())?;
         if let Some(lock) = files::read(&self.plugins_lock)?.filter(|_| saved.text.is_none()) {
             // With the plugin's versions cargo needs no network, and gives the same answer tomorrow.
-            files::update(&saved.path, &lock)?;
+            let mut lock = Lock::parse(&lock);
+            self.unlock_patched(&mut lock);
+            files::update(&saved.path, &lock.to_string())?;
             let answer = run(cargo(), &[&manifest]);
             saved.restore()?;
             if answer.is_ok() {

@@ -168,3 +168,16 @@ pub(super) fn dotted(keys: &[String]) -> String {
     });
     keys.collect::<Vec<_>>().join(".")
 }
+
+/// The package that a `[patch]` or `[replace]` entry is for.
+pub(super) fn replaced_package<'a>(keys: &'a [String], table: &'a Table) -> Option<&'a str> {
+    match keys {
+        [section, _, name] if section == "patch" => {
+            Some(table.get("package").and_then(Value::as_str).unwrap_or(name))
+        }
+        [section, spec] if section == "replace" => {
+            spec.rsplit('#').next()?.split([':', '@']).next()
+        }
+        _ => None,
+    }
+}

@@ -183,7 +183,7 @@ impl<'a> Update<'a> {
                 }
                 let heading = settings::dotted(&keys);
                 // A patch is accepted by the name of its package, as is another version.
-                let entry = replaced_package(&keys, &table)
+                let entry = settings::replaced_package(&keys, &table)
                     .unwrap_or(&heading)
                     .to_owned();
                 let is_unused = entry != heading && !resolved.lock.has(&entry);
@@ -254,6 +254,9 @@ impl<'a> Update<'a> {
             Err(error) => return Err(error),
         };
         let mut merged = Lock::parse(&self.seed);
+        for ported in self.crates.iter().filter(|it| !it.resolved.is_pinned) {
+            ported.original.unlock_patched(&mut merged);
+        }
         for Ported { resolved, .. } in self
             .crates
             .iter()
@@ -279,7 +282,7 @@ impl<'a> Update<'a> {
         for (name, difference) in after {
             let text = format!(
                 "{difference}, which another dependency of the plugin needs: {first}move the crate's workspace to it \
-                 with `cargo update {name}`"
+                 with `cargo update {name}`, and update any patch of it"
             );
             self.differences.entry(name).or_insert(text);
         }
@@ -300,11 +303,9 @@ impl<'a> Update<'a> {
         let mut differences = BTreeMap::new();
         for Ported {
             original, resolved, ..
-        } in self
-            .crates
-            .iter()
-            .filter(|ported| ported.resolved.is_pinned)
+        } in self.crates
         {
+            let patches = original.patches();
             let units = tree.below(&original.name, &original.version);
             let found =
                 ours.differences(&resolved.lock, (&original.name, &original.version), |id| {
@@ -316,7 +317,15 @@ impl<'a> Update<'a> {
                 .into_iter()
                 .filter(|(id, _)| !self.may_differ.contains(&id.name))
             {
-                let (file, name) = (self.shown(&original.lock_path()), ours.name.clone());
+                let name = ours.name.clone();
+                let is_patched = patches.iter().any(|(patched, _)| *patched == name);
+                let file = if resolved.is_pinned {
+                    self.shown(&original.lock_path())
+                } else if is_patched && ours.repository() != theirs.repository() {
+                    format!("the [patch] of `{}`", original.name)
+                } else {
+                    continue;
+                };
                 let text = format!("{file} has {name} {theirs} in place of the plugin's {ours}");
                 differences.insert(name, text);
             }
@@ -376,20 +385,4 @@ fn patches_itself(keys: &[String], table: &Table) -> bool {
     };
     let git = table.get("git").and_then(toml::Value::as_str);
     keys[0] == "patch" && git.map(plain) == Some(plain(&keys[1]))
-}
-
-/// The package that a `[patch]` or `[replace]` entry is for.
-fn replaced_package<'a>(keys: &'a [String], table: &'a Table) -> Option<&'a str> {
-    match keys {
-        [section, _, name] if section == "patch" => Some(
-            table
-                .get("package")
-                .and_then(toml::Value::as_str)
-                .unwrap_or(name),
-        ),
-        [section, spec] if section == "replace" => {
-            spec.rsplit('#').next()?.split([':', '@']).next()
-        }
-        _ => None,
-    }
 }
