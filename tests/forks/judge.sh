@@ -54,9 +54,13 @@ END
     rm -r port/.aureole-sdk
     aureole plugin build port --locked --sdk "$here/../.." -o port.wasm
     aureole plugin prove port.wasm --params params.json --input - -o proof <<<'{"secret": "7", "result": "54"}'
+    echo '{"name": "good", "input": {"secret": "7", "result": "54"}, "expect": "proves"}' >port/aureole-tests.json
+    aureole plugin test port | tee tested
     if [[ $1 == pse-0.4 ]]; then
+        grep -q 'the key was not compared' tested
         echo "$1: proved; this version hashes keys differently, so its verifier is not asked"
     else
+        grep -q 'accept each proof' tested
         theirs
         echo "$1: its own verifier accepts"
     fi

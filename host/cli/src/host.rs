@@ -87,6 +87,10 @@ impl Host {
         &self.component
     }
 
+    pub(crate) fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
     /// A look at the bytes, before the compiler sees them.
     pub(crate) fn scan(&self) -> Answer<ScanReport> {
         aureole_runtime::scan(&self.bytes, &aureole_runtime::Limits::default())

@@ -89,6 +89,11 @@ impl Author {
         Ok(fs::write(path, text.replacen(from, to, 1))?)
     }
 
+    /// Adds text to the end of a file of the author's.
+    pub(crate) fn append(&self, file: &str, text: &str) -> anyhow::Result<()> {
+        self.write(file, &(fs::read_to_string(self.path().join(file))? + text))
+    }
+
     /// Writes a file of the author's.
     pub(crate) fn write(&self, file: &str, text: &str) -> anyhow::Result<()> {
         Ok(fs::write(self.path().join(file), text)?)

@@ -8,6 +8,7 @@ use std::path::Path;
 use crate::author::{Author, checkout, ran};
 
 pub(crate) const HALO2: &str = "halo2_proofs = { version = \"0.4\", default-features = false }\n";
+pub(crate) const AXIOM: &str = "halo2_proofs = { package = \"halo2-axiom\", version = \"0.5\" }\n";
 
 /// Runs a command of words without spaces in a folder of the author's.
 pub(crate) fn run(author: &Author, folder: &str, command: &str) -> anyhow::Result<String> {
@@ -36,6 +37,126 @@ pub(crate) fn team(dependencies: &str) -> anyhow::Result<Author> {
         author.path().join("team/Cargo.lock"),
     )?;
     Ok(author)
+}
+
+/// Writes the crate `NAME@VERSION` into the folder `NAME`, beside the workspace.
+pub(crate) fn library(
+    author: &Author,
+    release: &str,
+    dependencies: &str,
+    source: &str,
+) -> anyhow::Result<()> {
+    let (name, version) = release.split_once('@').unwrap_or_default();
+    fs::create_dir_all(author.path().join(name).join("src"))?;
+    author.write(&format!("{name}/src/lib.rs"), source)?;
+    let package = format!("name = \"{name}\"\nversion = \"{version}\"\nedition = \"2021\"");
+    let manifest = format!("[package]\n{package}\n[dependencies]\n{dependencies}");
+    author.write(&format!("{name}/Cargo.toml"), &manifest)
+}
+
+/// Patches the team's halo2 with a copy in the folder `halo2`.
+pub(crate) fn fork(author: &Author) -> anyhow::Result<()> {
+    let graph = run(author, "team", "cargo metadata --format-version=1")?;
+    let mut folders = graph
+        .split('"')
+        .filter_map(|it| it.strip_suffix("/Cargo.toml"));
+    let folder = folders.find(|it| it.contains("/halo2_proofs-0.4"));
+    let mut copy = author.program(Path::new("cp"))?;
+    ran(copy.args(["-R", folder.unwrap_or_default(), "halo2"]))?.text()?;
+    author.append(
+        "team/Cargo.toml",
+        "[patch.crates-io]\nhalo2_proofs.path = \"../halo2\"\n",
+    )
+}
+
+/// Makes the plugin `port` of the team's crate, with a good example. Returns the command's notes and warnings.
+pub(crate) fn begin(author: &Author) -> anyhow::Result<String> {
+    let sdk = checkout()?.display().to_string();
+    let begun = author.run(&[
+        "plugin",
+        "new",
+        "port",
+        "--from",
+        "team/acme",
+        "--sdk",
+        &sdk,
+    ])?;
+    assert_eq!(begun.code, Some(0), "{}", begun.stderr);
+    example(author, 7, 54)?;
+    Ok(begun.stderr)
+}
+
+/// Replaces the port's one example.
+pub(crate) fn example(author: &Author, secret: u64, result: u64) -> anyhow::Result<()> {
+    let input = format!(r#"{{"secret": "{secret}", "result": "{result}"}}"#);
+    let example = format!(r#"{{"name": "good", "input": {input}, "expect": "proves"}}"#);
+    author.write("port/aureole-tests.json", &example)
+}
+
+/// Runs `plugin test`, which must end with this code and say this text. Returns all that it said.
+pub(crate) fn tested(
+    author: &Author,
+    flags: &str,
+    code: i32,
+    text: &str,
+) -> anyhow::Result<String> {
+    let ran = author.run(&Vec::from_iter(
+        format!("plugin test port{flags}").split(' '),
+    ))?;
+    let said = ran.stderr + &ran.stdout;
+    assert!(
+        ran.code == Some(code) && said.contains(text),
+        "expected {code} and `{text}`: {said}"
+    );
+    Ok(said)
+}
+
+#[test]
+fn a_copy_of_halo2_gets_a_warning_once_it_is_no_known_release() -> anyhow::Result<()> {
+    let author = team(HALO2)?;
+    fork(&author)?;
+    assert_eq!(begin(&author)?, "");
+    for (file, from, to, warning) in [
+        (
+            "src/transcript.rs",
+            "Halo2-Transcript",
+            "Other-Transcript",
+            "is a fork",
+        ),
+        (
+            "Cargo.toml",
+            "\nversion = \"0.4.",
+            "\nversion = \"0.4.9",
+            "is not a known release",
+        ),
+    ] {
+        fs::remove_dir_all(author.path().join("port"))?;
+        author.edit(&format!("halo2/{file}"), from, to)?;
+        run(&author, "team", "cargo update halo2_proofs")?;
+        let said = begin(&author)?;
+        assert!(said.contains(warning), "{said}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_port_of_a_crate_with_snark_verifier_must_choose_its_accumulator() -> anyhow::Result<()> {
+    let verifier = "snark-verifier = { version = \"0.2\", default-features = false }";
+    for (dependency, must_choose) in [("", false), (verifier, true)] {
+        let author = team(&[AXIOM, dependency].concat())?;
+        let said = begin(&author)?;
+        let source = fs::read_to_string(author.path().join("port/src/lib.rs"))?;
+        assert!(source.contains("fn accumulator"), "{source}");
+        assert_eq!(
+            [
+                said.contains("accumulator"),
+                source.contains("compile_error!")
+            ],
+            [must_choose; 2],
+            "{said}"
+        );
+    }
+    Ok(())
 }
 
 #[test]

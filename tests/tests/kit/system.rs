@@ -53,10 +53,7 @@ fn variables_timers_and_printing_work_and_only_the_author_sees_the_lines() -> an
     let source = "team/acme/src/lib.rs";
     author.edit(source, "F::from(5)", "F::from(offset())")?;
     author.edit(source, "Self(Some(", "look_at(secret); Self(Some(")?;
-    author.write(
-        source,
-        &(fs::read_to_string(author.path().join(source))? + USES),
-    )?;
+    author.append(source, USES)?;
     fs::create_dir(author.path().join("team/.cargo"))?;
     author.write("team/.cargo/config.toml", "[env]\nOF_WORKSPACE = \"3\"\n")?;
     run(&author, "team", "aureole plugin new port --from acme")?;

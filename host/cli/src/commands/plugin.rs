@@ -1,5 +1,6 @@
 //! `aureole plugin`: commands for plugin authors, one file each, and commands that call a node.
 
+mod accumulator;
 pub(crate) mod build;
 pub(crate) mod check;
 mod checkout;

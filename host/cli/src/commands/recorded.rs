@@ -108,27 +108,35 @@ impl Recorded {
 
     /// The witness of an input, to be checked. Challenges have the values of their placeholders.
     pub(crate) async fn witness(&self, input: &Value) -> anyhow::Result<Witness> {
-        let input = &self.check_input(input)?;
-        let (input, circuit) = (secret(input), &self.recording.circuit);
-        let first = self.host.witness(&self.recording, &input).await;
-        let first = decode(&first.map_err(failure)?)?;
-        circuit.check_witness(&first)?;
-        let phases = circuit.circuit().phases();
-        if !phases.has_second() {
-            return Ok(first);
-        }
-        let plugin = SecondPhase {
-            sandboxes: self.host.sandboxes(&self.recording),
-            component: *self.host.component(),
-            params: self.recording.params.to_string().into_bytes(),
-            input: Arc::new(input),
-        };
-        let challenges = phases.early_placeholders().into_iter();
-        let challenges: Vec<u8> = challenges.flat_map(|value| value.0).collect();
-        let second = plugin.witness(&challenges).await;
-        let second = decode(&second.map_err(refused).map_err(failure)?)?;
-        Ok(circuit.join_phases(&first, &second)?)
+        whole_witness(&self.host, &self.recording, &self.check_input(input)?).await
     }
+}
+
+/// Both phases of the witness of an input that fits the schema.
+pub(crate) async fn whole_witness(
+    host: &Host,
+    recording: &Recording,
+    input: &Value,
+) -> anyhow::Result<Witness> {
+    let (input, circuit) = (secret(input), &recording.circuit);
+    let first = host.witness(recording, &input).await;
+    let first = decode(&first.map_err(failure)?)?;
+    circuit.check_witness(&first)?;
+    let phases = circuit.circuit().phases();
+    if !phases.has_second() {
+        return Ok(first);
+    }
+    let plugin = SecondPhase {
+        sandboxes: host.sandboxes(recording),
+        component: *host.component(),
+        params: recording.params.to_string().into_bytes(),
+        input: Arc::new(input),
+    };
+    let challenges = phases.early_placeholders().into_iter();
+    let challenges: Vec<u8> = challenges.flat_map(|value| value.0).collect();
+    let second = plugin.witness(&challenges).await;
+    let second = decode(&second.map_err(refused).map_err(failure)?)?;
+    Ok(circuit.join_phases(&first, &second)?)
 }
 
 fn decode(witness: &Secret) -> anyhow::Result<Witness> {

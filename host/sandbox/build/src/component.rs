@@ -25,17 +25,19 @@ pub struct Component {
 // === impl Component ===
 
 impl Component {
-    /// Makes a component of the module that cargo built.
+    /// Makes a component of the module that cargo built, after `edit` has had the chance to change it.
     pub(crate) fn encode(
         package: &Package,
         module: &Path,
         has_system: bool,
+        edit: impl FnOnce(&mut Vec<u8>) -> Result<(), Error>,
     ) -> Result<Self, Error> {
-        let module = fs::read(module).map_err(|source| Error::File {
+        let mut module = fs::read(module).map_err(|source| Error::File {
             path: module.to_owned(),
             done: "read",
             source,
         })?;
+        edit(&mut module)?;
         if wide::has_wide_arithmetic(&module) {
             let package = package.name.clone();
             return Err(Error::WideArithmetic { package });
@@ -147,7 +149,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let module = folder.path().join("circles.wasm");
         fs::write(&module, b"\0asm\x01\0\0\0").unwrap();
-        let error = Component::encode(&package(), &module, false).unwrap_err();
+        let error = Component::encode(&package(), &module, false, |_| Ok(())).unwrap_err();
         assert!(matches!(error, Error::World { .. }), "{error:?}");
         assert!(error.to_string().contains("export!"), "{error}");
     }
@@ -157,7 +159,7 @@ mod tests {
         let module = tempfile::NamedTempFile::new().unwrap();
         let text = "(module (func (result i64 i64) i64.const 2 i64.const 3 i64.mul_wide_s))";
         fs::write(&module, wat::parse_str(text).unwrap()).unwrap();
-        let error = Component::encode(&package(), module.path(), false).unwrap_err();
+        let error = Component::encode(&package(), module.path(), false, |_| Ok(())).unwrap_err();
         assert!(matches!(error, Error::WideArithmetic { .. }), "{error:?}");
     }
 
@@ -172,8 +174,13 @@ mod tests {
 
     #[test]
     fn a_module_that_is_not_there_is_named() {
-        let error =
-            Component::encode(&package(), Path::new("/nowhere/circles.wasm"), false).unwrap_err();
+        let error = Component::encode(
+            &package(),
+            Path::new("/nowhere/circles.wasm"),
+            false,
+            |_| Ok(()),
+        )
+        .unwrap_err();
         assert_eq!(error.to_string(), "/nowhere/circles.wasm could not be read");
     }
 

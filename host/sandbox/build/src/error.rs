@@ -195,4 +195,21 @@ pub enum Error {
         /// The crate's package.
         name: String,
     },
+    /// A dependency supplies random bytes, and the build cannot disconnect it.
+    #[error(
+        "the crate `{name}` registers a source of random bytes with getrandom, and they would be predictable. To \
+         build the plugin without that source, set `system = true` below [package.metadata.aureole] in Cargo.toml"
+    )]
+    #[non_exhaustive]
+    Randomness {
+        /// The crate.
+        name: String,
+    },
+    /// No native build of a ported crate can verify the plugin's proofs.
+    #[error("{reason}")]
+    #[non_exhaustive]
+    NoVerifier {
+        /// Why not.
+        reason: &'static str,
+    },
 }

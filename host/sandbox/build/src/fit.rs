@@ -77,6 +77,13 @@ impl Workspace {
     }
 }
 
+/// Makes the SDK in the folder `sdk` depend on this halo2.
+pub(crate) fn give_halo2(sdk: &Path, halo2: &Halo2) -> Result<(), Error> {
+    let path = sdk.join("Cargo.toml");
+    let manifest = files::read(&path)?.unwrap_or_default();
+    update(&path, &fitted(&manifest, &halo2.replacements))
+}
+
 /// The manifest with these replacements, and without earlier ones.
 fn fitted(manifest: &str, replacements: &[(&str, String)]) -> String {
     let mut in_dependencies = false;

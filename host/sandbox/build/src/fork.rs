@@ -1,11 +1,14 @@
 //! Finds the halo2 that a plugin's circuit is written for, in the output of `cargo metadata`.
 
 use std::collections::HashSet;
+use std::path::PathBuf;
 
+use aureole_releases::Sources;
 use cargo_metadata::{Metadata, Package};
 use serde_json::json;
 
 use crate::error::Error;
+use crate::files::failed;
 use crate::graph::{dependencies, folder, source};
 
 pub(crate) const CRATES_IO: &str = "registry+https://github.com/rust-lang/crates.io-index";
@@ -22,6 +25,9 @@ pub(crate) const SDK: [&str; 6] = [
 
 /// The packages that are a halo2.
 pub(crate) const FORKS: [&str; 3] = ["halo2_proofs", "zakura-halo2-proofs", "halo2-axiom"];
+
+/// The packages into which v0.4.0 of PSE's fork has moved its code.
+const PARTS: [&str; 3] = ["halo2_backend", "halo2_frontend", "halo2_middleware"];
 
 /// Forks of halo2 that share an interface for circuits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,6 +51,8 @@ pub struct Halo2 {
     pub through: String,
     /// The dependencies that the SDK needs in place of its own: key and TOML value.
     pub(crate) replacements: Vec<(&'static str, String)>,
+    /// The name, version and folder of each package that has its code.
+    packages: Vec<(String, String, PathBuf)>,
 }
 
 impl Halo2 {
@@ -52,6 +60,27 @@ impl Halo2 {
     #[must_use]
     pub fn is_default(&self) -> bool {
         self.replacements.is_empty()
+    }
+
+    /// A warning, unless its sources are those of a known release. A fork can keep upstream's name and version.
+    ///
+    /// # Errors
+    /// [`Error::File`].
+    pub fn warning(&self) -> Result<Option<String>, Error> {
+        for (name, version, folder) in &self.packages {
+            let sources = Sources::in_folder(name, version, folder);
+            let finding = match sources.map_err(|error| failed(folder, "read", error))? {
+                Sources::Released => continue,
+                Sources::Changed => "is a fork: its sources differ from that release",
+                _ => "is not a known release",
+            };
+            return Ok(Some(format!(
+                "{name} {version} in {} {finding}. Aureole proves with upstream's protocol, so your verifier may \
+                 refuse the proofs. For a ported crate, `aureole plugin test` finds that out",
+                folder.display()
+            )));
+        }
+        Ok(None)
     }
 }
 
@@ -169,7 +198,16 @@ fn read(metadata: &Metadata, package: &Package, through: &str) -> Option<Halo2> 
         ];
         (Family::Zcash, replacements)
     };
+    let packages = std::iter::once(package).chain(PARTS.into_iter().filter_map(uses));
+    let packages = packages.map(|it| {
+        (
+            it.name.to_string(),
+            it.version.to_string(),
+            folder(it).to_owned(),
+        )
+    });
     Some(Halo2 {
+        packages: packages.collect(),
         name: format!("{name}@{version}"),
         family,
         through: through.to_owned(),

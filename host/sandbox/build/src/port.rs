@@ -13,6 +13,7 @@ mod config;
 mod features;
 mod fetched;
 mod lock;
+mod native;
 mod original;
 mod settings;
 #[cfg(test)]
@@ -26,6 +27,7 @@ use std::path::{Path, PathBuf};
 use cargo_metadata::{Dependency, DependencyKind};
 use serde_json::Value;
 
+pub use self::native::NativeVerifier;
 pub use self::original::Original;
 use self::original::Resolved;
 use self::tree::Tree;
@@ -48,6 +50,8 @@ pub struct Prepared {
     pub changes: Vec<String>,
     /// The features that the plugin has only because that workspace turns them on, as `PACKAGE/FEATURE`.
     pub features: Vec<String>,
+    /// Says so if the circuit's halo2 is not a known release.
+    pub warning: Option<String>,
 }
 
 /// What a build takes from the workspaces of ported crates, beyond the plugin's files.
@@ -103,6 +107,7 @@ impl Workspace {
         let may_differ = texts(self.setting(package, "may-differ"));
         self.stack_bytes = stack_bytes(self.setting(package, "stack-mib"))?;
         self.has_system = has_system(self.setting(package, "system"))?;
+        self.randomness_from(package)?;
         let dependencies = self.ported_dependencies(package);
         let _alone = self.lock()?;
         if !dependencies.is_empty() {
@@ -124,7 +129,7 @@ impl Workspace {
             fit::admit_ported(sdk, self.root())?;
             crates.push(Ported::new(&dependency, original, self.target())?);
         }
-        let prepared = if crates.is_empty() && !has_copies(package, self.folder())? {
+        let mut prepared = if crates.is_empty() && !has_copies(package, self.folder())? {
             let halo2 = self.fit_sdk(package, sdk)?;
             Prepared {
                 halo2,
@@ -142,6 +147,11 @@ impl Workspace {
         if package.halo2.is_some() || !dependencies.is_empty() {
             self.outside = outside::find(&self.graph(package)?)?;
         }
+        // Plugins without the setting `halo2` can have a patched one too.
+        let unfitted = || (!crates.is_empty()).then(|| self.halo2(package).ok()?)?;
+        if let Some(halo2) = prepared.halo2.clone().or_else(unfitted) {
+            prepared.warning = halo2.warning()?;
+        }
         Ok(prepared)
     }
 
@@ -151,7 +161,7 @@ impl Workspace {
     }
 
     /// An entry of a plugin's `[package.metadata.aureole]`, or null.
-    fn setting(&self, package: &Package, name: &str) -> &Value {
+    pub(crate) fn setting(&self, package: &Package, name: &str) -> &Value {
         let member = self.member(package);
         member.map_or(&Value::Null, |member| &member.metadata["aureole"][name])
     }

@@ -7,7 +7,7 @@ use std::process::Command;
 use cargo_metadata::{CrateType, Metadata};
 use sha2::{Digest as _, Sha256};
 
-use crate::cargo::{metadata, shown, tool};
+use crate::cargo::{asked, metadata, shown, tool};
 use crate::component::Component;
 use crate::error::Error;
 use crate::flags::{profile, rustflags};
@@ -171,6 +171,19 @@ impl Workspace {
     /// When cargo fails, which it explains on standard error, or a module does not implement the
     /// world in `wit/`.
     pub fn build(&self, packages: &[Package], locked: Locked) -> Result<Vec<Component>, Error> {
+        self.build_and_warn(packages, locked, drop)
+    }
+
+    /// The same, and calls `warn` with each warning for the author.
+    ///
+    /// # Errors
+    /// As [`Self::build`].
+    pub fn build_and_warn(
+        &self,
+        packages: &[Package],
+        locked: Locked,
+        mut warn: impl FnMut(String),
+    ) -> Result<Vec<Component>, Error> {
         target::ensure(&self.folder, self.target())?;
         let carried = self.carried.clone().unwrap_or_default();
         let target_dir = self.target_dir_for(&carried);
@@ -215,12 +228,22 @@ impl Workspace {
         }
         self.part_from_others(&target_dir, &unseen, locked)?;
         shown(&mut cargo, "cargo")?;
+        // Run again, cargo only lists what it has built.
+        cargo.arg("--message-format=json");
         let modules = target_dir.join(self.target()).join("release");
         packages
             .iter()
             .map(|package| {
                 let module = modules.join(format!("{}.wasm", package.library));
-                Component::encode(package, &module, self.has_system)
+                Component::encode(package, &module, self.has_system, |module| {
+                    let messages = || asked(&mut cargo, "cargo");
+                    if let Some(warning) =
+                        self.disconnect_unasked_source(package, module, messages)?
+                    {
+                        warn(warning);
+                    }
+                    Ok(())
+                })
             })
             .collect()
     }

@@ -59,7 +59,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("plugins/liabilities", &["sdk", "poseidon"]),
     ("plugins/zkir", &["ir"]),
     ("plugins/audit", &["ir", "sdk"]),
-    ("host/sandbox/build", &["lower"]),
+    ("host/sandbox/build", &["lower", "releases"]),
     ("host/sandbox/lower", &[]),
     ("host/sandbox/schema", &["ir"]),
     ("host/tools/features", &[]),

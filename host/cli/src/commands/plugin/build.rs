@@ -46,7 +46,11 @@ pub(super) fn run(context: &Context, options: &Build) -> anyhow::Result<()> {
     let Build {
         folder, sdk, chain, ..
     } = options;
-    let (component, mut path) = source::build(folder, sdk.as_deref(), *chain, locked)?;
+    let source::Built {
+        component,
+        mut path,
+        ..
+    } = source::build(folder, sdk.as_deref(), *chain, locked)?;
     if let Some(out) = &options.out {
         component.write(out)?;
         path.clone_from(out);

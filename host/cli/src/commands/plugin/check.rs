@@ -10,6 +10,7 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::accumulator;
 use super::source::Source;
 use crate::commands::{Context, read_json};
 use crate::host::{Answer, Host, KeyedCircuit, Schemas, check_contract, nondeterministic};
@@ -148,6 +149,9 @@ pub(super) async fn steps(
     let made = findings.take("circuit", host.make(params.clone()).await, recorded)?;
     // No refusal, but what a node would show with the plugin.
     for lint in made.recording.circuit.lints() {
+        findings.warn(&lint);
+    }
+    if let Some(lint) = accumulator::in_code(made.recording.circuit.circuit(), host.bytes()) {
         findings.warn(&lint);
     }
     let prepared = &made.prepared;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use aureole_build::{Component, Error, Family, Halo2, Locked, Workspace};
+use aureole_build::{Component, Error, Family, Halo2, Locked, Package, Workspace};
 use clap::Args;
 
 use super::checkout;
@@ -25,6 +25,15 @@ pub(crate) struct Source {
     pub(crate) chain: Option<Chain>,
 }
 
+/// A crate after its build.
+pub(super) struct Built {
+    pub(super) component: Component,
+    /// The component's file.
+    pub(super) path: PathBuf,
+    pub(super) workspace: Workspace,
+    pub(super) package: Package,
+}
+
 // === impl Source ===
 
 impl Source {
@@ -37,7 +46,7 @@ impl Source {
     pub(crate) fn component_for(&self, chain: Option<Chain>) -> anyhow::Result<Vec<u8>> {
         match self.folder() {
             Some(folder) => Ok(build(folder, self.sdk.as_deref(), chain, Locked::No)?
-                .0
+                .component
                 .bytes),
             None => fs::read(&self.path)
                 .with_context(|| format!("could not read {}", self.path.display())),
@@ -56,7 +65,7 @@ pub(super) fn build(
     sdk: Option<&Path>,
     chain: Option<Chain>,
     locked: Locked,
-) -> anyhow::Result<(Component, PathBuf)> {
+) -> anyhow::Result<Built> {
     let shown = folder.display();
     checkout::repair(folder, sdk)?;
     let mut workspace = Workspace::open(folder)?;
@@ -81,8 +90,12 @@ pub(super) fn build(
             "note: the plugin follows the ported crate: {change}"
         ));
     }
+    let warn = |warning: String| print::remark(format_args!("warning: {warning}"));
+    if let Some(warning) = prepared.warning {
+        warn(warning);
+    }
     let fitted = prepared.halo2;
-    let built = workspace.build(std::slice::from_ref(package), locked);
+    let built = workspace.build_and_warn(std::slice::from_ref(package), locked, warn);
     if let Err(Error::Failed { .. }) = built
         && let Ok(Some(halo2)) = workspace.halo2(package)
         && let Some(advice) = advice(&halo2, fitted.is_some())
@@ -115,7 +128,12 @@ pub(super) fn build(
         .components_dir()
         .join(format!("{}.wasm", component.package));
     component.write(&path)?;
-    Ok((component, path))
+    Ok(Built {
+        component,
+        path,
+        workspace,
+        package: package.clone(),
+    })
 }
 
 /// What a plugin needs for this halo2. The compiler only says that `Circuit` is not implemented.

@@ -1,22 +1,29 @@
 //! `aureole plugin test`: runs the author's examples in the real sandbox, prover and verifier.
 
-use std::collections::BTreeMap;
+mod native;
+mod streams;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
+use aureole_build::Locked;
 use aureole_prover::K_MAX;
-use aureole_worker_engine::Problem;
+use aureole_worker_engine::{Problem, Proved};
 use clap::Args;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use self::native::Comparison;
+use self::streams::Streams;
+use super::accumulator;
 use super::check::{Findings, steps};
 use super::examples::{self, Elements, Example, Expectation};
-use super::source::Source;
+use super::source::{self, Built, Source};
 use crate::bundle::named_public_inputs;
 use crate::commands::Context;
-use crate::host::{Answer, Host, KeyedCircuit, Schemas};
+use crate::host::{Answer, Host, Recording, Schemas};
 use crate::workbench::Purpose;
 use crate::{print, progress};
 
@@ -26,6 +33,9 @@ use crate::{print, progress};
 /// an `input`, perhaps `params`, and `expect`: "proves", {"proves": {NAME: ELEMENT}} or
 /// {"refused": {"code": CODE, "path": POINTER}}. They run as on a node: schemas, sandbox, witness
 /// check, proof, verification. Exits 0 if all came out as expected.
+///
+/// A ported crate is also built natively, and its own key and verifier must accept each proof. That
+/// runs the crate's code outside the sandbox. A public input must not depend on predictable randomness.
 #[derive(Debug, Args)]
 pub(crate) struct Test {
     #[command(flatten)]
@@ -33,6 +43,9 @@ pub(crate) struct Test {
     /// Folder of the crate with the examples, where PATH is a component's file
     #[arg(long, value_name = "DIR", default_value = ".")]
     examples: PathBuf,
+    /// Do not build a ported crate natively to compare its key with the plugin's
+    #[arg(long)]
+    no_compare: bool,
 }
 
 /// What became of an example.
@@ -54,30 +67,58 @@ struct Proof {
     public_inputs: PublicInputs,
 }
 
+/// An example that gave a proof.
+struct Sample {
+    /// Its position among all examples.
+    example: usize,
+    input: Value,
+    proved: Proved,
+}
+
 /// The plugin, its schemas and the circuits so far: examples with equal parameters share one.
 struct Bench {
     host: Host,
     schemas: Schemas,
     default_params: Option<Value>,
-    circuits: BTreeMap<String, KeyedCircuit>,
+    circuits: BTreeMap<String, (Recording, Vec<Sample>)>,
 }
 
 /// Runs all examples and prints what became of them.
 pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<ExitCode> {
     let folder = options.source.folder().unwrap_or(&options.examples);
     let examples = examples::read(folder)?;
+    let Source { sdk, chain, .. } = &options.source;
+    let build = |folder| source::build(folder, sdk.as_deref(), *chain, Locked::No);
+    let built = options.source.folder().map(build).transpose()?;
+    let component = match &built {
+        Some(built) => built.component.bytes.clone(),
+        None => options.source.component()?,
+    };
     let spinner = progress::spinner(context.output, "inspecting");
-    let mut bench = Bench::open(options.source.component()?).await?;
+    let mut bench = Bench::open(component).await?;
     let mut outcomes = Vec::with_capacity(examples.len());
     for example in examples {
         spinner.set_message(example.name.clone());
-        let answer = bench.answer(&example).await;
+        let answer = bench.answer(&example, outcomes.len()).await;
         outcomes.push(judge(example, answer));
     }
+    spinner.set_message("checking the public inputs");
+    let warnings = bench
+        .check_public_inputs(built.as_ref(), &mut outcomes)
+        .await?;
     spinner.finish_and_clear();
+    let key = match &built {
+        None => Some(Comparison::skipped(
+            "that needs the folder of a port, not a component's file",
+        )),
+        Some(_) if options.no_compare => Some(Comparison::skipped("--no-compare was given")),
+        Some(built) => native::compare(built, &bench, &mut outcomes)
+            .await
+            .unwrap_or_else(|error| Some(Comparison::skipped(&format!("{error:#}")))),
+    };
     let good = outcomes.iter().filter(|outcome| outcome.ok).count();
     let ok = good == outcomes.len();
-    let document = json!({"ok": ok, "examples": outcomes});
+    let document = json!({"ok": ok, "examples": outcomes, "key": key, "warnings": warnings});
     print::result(context.output, &document, |_| {
         for Outcome {
             name,
@@ -92,6 +133,12 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
                 print::line(format_args!("          expected: {expected}"));
             }
         }
+        for warning in &warnings {
+            print::line(format_args!("warning: {warning}"));
+        }
+        if let Some(key) = &key {
+            print::line(&key.detail);
+        }
         print::line(format_args!(
             "{good} of {} examples as expected",
             outcomes.len()
@@ -102,6 +149,16 @@ pub(super) async fn run(context: &Context, options: &Test) -> anyhow::Result<Exi
     } else {
         ExitCode::FAILURE
     })
+}
+
+// === impl Outcome ===
+
+impl Outcome {
+    /// Fails an example that gave a proof.
+    fn fail(&mut self, reason: &str) {
+        self.ok = false;
+        self.came_out.extend(["; but ", reason]);
+    }
 }
 
 // === impl Bench ===
@@ -125,8 +182,40 @@ impl Bench {
         })
     }
 
+    /// Fails the examples whose statement depends on predictable randomness, and returns warnings.
+    async fn check_public_inputs(
+        &self,
+        built: Option<&Built>,
+        outcomes: &mut [Outcome],
+    ) -> anyhow::Result<BTreeSet<String>> {
+        let streams = Streams::open(self.host.bytes(), built).await?;
+        let mut warnings = BTreeSet::new();
+        for (made, samples) in self.circuits.values() {
+            for Sample {
+                example,
+                input,
+                proved,
+            } in samples
+            {
+                let lint = accumulator::in_values(made.circuit.circuit(), &proved.public_inputs);
+                warnings.extend(lint.map(|lint| format!("{}: {}", lint.code, lint.detail)));
+                let Some(streams) = &streams else { continue };
+                match streams.dependence(made, input, &proved.public_inputs).await {
+                    Some(found) if streams.is_predictable => outcomes[*example].fail(&format!(
+                        "{found}. Anyone can predict the plugin's random bytes: take salts, nonces and keys from \
+                         the input"
+                    )),
+                    found => warnings.extend(found.map(|found| format!(
+                        "{found}. That is safe only if the plugin seeds its source of random bytes from the input"
+                    ))),
+                }
+            }
+        }
+        Ok(warnings)
+    }
+
     /// What a node answers to an example.
-    async fn answer(&mut self, example: &Example) -> Answer<Proof> {
+    async fn answer(&mut self, example: &Example, position: usize) -> Answer<Proof> {
         let params = example
             .params
             .clone()
@@ -139,17 +228,17 @@ impl Bench {
         let key = params.to_string();
         if !self.circuits.contains_key(&key) {
             let made = self.host.make(params).await?;
-            self.circuits.insert(key.clone(), made);
+            self.circuits
+                .insert(key.clone(), (made.recording, Vec::new()));
         }
-        let Some(made) = self.circuits.get(&key) else {
+        let Some((made, samples)) = self.circuits.get_mut(&key) else {
             return Err(Problem::new("circuit.unknown", "the circuit was not kept"));
         };
         let input = self.schemas.check_input(&example.input)?;
-        let made = &made.recording;
         self.host.check_repeatable(made, &input).await?;
         let verified = self.host.prove(made, &input, |_| {}).await?;
         let verified = verified.map_err(|broken| broken.to_problem())?;
-        let proved = &verified.proved;
+        let proved = verified.proved;
         let words = format!(
             "proved: witness {} ms, proof {} ms, {} bytes; verified in {} ms",
             verified.witness.as_millis(),
@@ -158,6 +247,11 @@ impl Bench {
             verified.verify.as_millis()
         );
         let public_inputs = named_public_inputs(made.circuit.circuit(), &proved.public_inputs);
+        samples.push(Sample {
+            example: position,
+            input,
+            proved,
+        });
         Ok(Proof {
             words,
             public_inputs,

@@ -84,6 +84,16 @@ fn affine(points: &[G1]) -> Vec<G1Affine> {
     affine
 }
 
+impl super::Params<super::Forgeable> {
+    /// Writes them in halo2's own form, for a test with another halo2. Anyone can forge proofs for that file.
+    ///
+    /// # Errors
+    /// Those of the writer.
+    pub fn write_forgeable(&self, to: &mut impl std::io::Write) -> std::io::Result<()> {
+        halo2_axiom::poly::commitment::Params::write(self.halo2(), to)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -44,6 +44,11 @@ impl Features {
                 && !NATIVE_ONLY.contains(&feature.as_str())
                 && !may_differ.contains(&format!("{}/{feature}", unit.name))
         });
+        self.insert(unit, wanted)
+    }
+
+    /// Adds all these features, and says whether there were new ones.
+    pub(super) fn insert(&mut self, unit: &Unit, mut wanted: BTreeSet<String>) -> bool {
         if wanted.is_empty() {
             return false;
         }

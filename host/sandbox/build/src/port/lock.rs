@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::path::Path;
 
 use serde_json::json;
 use toml::{Table, Value};
 
 use super::fetched::Fetched;
+use crate::error::Error;
+use crate::files;
 use crate::fork::{series, unescaped};
 
 /// A locked package. A package in a folder has an empty source, and a git source ends with `#COMMIT`.
@@ -117,6 +120,11 @@ impl Lock {
             }
         });
         Self(ids.iter().cloned().zip(entries).collect())
+    }
+
+    /// The lock file at this path. A missing one is empty.
+    pub(super) fn read(path: &Path) -> Result<Self, Error> {
+        Ok(Self::parse(&files::read(path)?.unwrap_or_default()))
     }
 
     /// The package of this name and version. One in a folder comes first.

@@ -27,7 +27,7 @@ pub struct Original {
     /// The way to its folder from the plugin's.
     pub path: PathBuf,
     pub(super) version: String,
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
     /// The folder of its workspace.
     pub(super) root: PathBuf,
     /// The manifest of its workspace.
@@ -154,7 +154,7 @@ impl Original {
         self.fetched.as_ref()?.source.strip_prefix("git+")
     }
 
-    fn is_published(&self) -> bool {
+    pub(super) fn is_published(&self) -> bool {
         self.fetched.is_some() && self.git().is_none()
     }
 
@@ -216,7 +216,7 @@ impl Original {
     pub(super) fn resolve(&self, target: &str) -> Result<Resolved, Error> {
         let is_pinned = self.lock_path().is_file() && self.plugin.is_none();
         let resolved = |tree| {
-            let lock = Lock::parse(&files::read(&self.lock_path())?.unwrap_or_default());
+            let lock = Lock::read(&self.lock_path())?;
             let mut lock = lock.below(&self.name, &self.version);
             if let Some(fetched) = &self.fetched {
                 lock = lock.fetched(fetched);
@@ -230,14 +230,25 @@ impl Original {
         if self.is_published() {
             return resolved(Tree::default());
         }
+        let selection = self.whole_workspace();
+        self.ask(|cargo, arguments| {
+            resolved(Tree::ask(cargo, target, &[arguments, &selection].concat())?)
+        })
+    }
+
+    /// Cargo's arguments for all of the author's members.
+    pub(super) fn whole_workspace(&self) -> Vec<&str> {
         let mut selection = vec!["--workspace"];
         // Otherwise a feature that was copied into the plugin would stay for ever.
         if let Some(plugin) = &self.plugin {
             selection.extend(["--exclude", plugin]);
         }
-        self.ask(|cargo, arguments| {
-            resolved(Tree::ask(cargo, target, &[arguments, &selection].concat())?)
-        })
+        selection
+    }
+
+    /// Cargo in the crate's folder, for questions about its dependencies.
+    pub(super) fn cargo(&self) -> Command {
+        cargo_in(&self.folder, &self.sysroot, &self.rustflags)
     }
 
     /// What cargo compiles for the crate with its default features, without the rest of its workspace.
@@ -255,7 +266,7 @@ impl Original {
     fn ask<T>(&self, run: impl Fn(Command, &[&str]) -> Result<T, Error>) -> Result<T, Error> {
         let manifest = self.folder.join("Cargo.toml");
         let manifest = format!("--manifest-path={}", manifest.display());
-        let cargo = || cargo_in(&self.folder, &self.sysroot, &self.rustflags);
+        let cargo = || self.cargo();
         let saved = Saved::new(self.lock_path())?;
         if let Some(lock) = files::read(&self.plugins_lock)?.filter(|_| saved.text.is_none()) {
             // With the plugin's versions cargo needs no network, and gives the same answer tomorrow.

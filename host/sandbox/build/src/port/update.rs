@@ -299,7 +299,7 @@ impl<'a> Update<'a> {
             self.workspace.target(),
             &["--package", &self.package.id, "--features", &features],
         )?;
-        let ours = Lock::parse(&files::read(&self.lock_path())?.unwrap_or_default());
+        let ours = Lock::read(&self.lock_path())?;
         let mut differences = BTreeMap::new();
         for Ported {
             original, resolved, ..

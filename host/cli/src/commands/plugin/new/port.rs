@@ -15,10 +15,10 @@ use crate::print;
 const SOURCE: &str = include_str!("../../../../templates/plugin/port.rs");
 
 /// What a wrapped circuit has in place of the same text in [`SOURCE`].
-const WRAPPED: [(&str, &str); 9] = [
+const WRAPPED: [(&str, &str); 11] = [
     (
         "use aureole_sdk::{Fp, ",
-        "use aureole_axiom::{Axiom, to_axiom};\nuse aureole_sdk::{",
+        "use aureole_axiom::{Axiom, to_axiom};\nuse aureole_sdk::{Accumulator, ",
     ),
     (
         ", field_element}",
@@ -39,7 +39,25 @@ const WRAPPED: [(&str, &str); 9] = [
         "Axiom::new(MyCircuit::new(to_axiom(secret)))",
     ),
     ("export!(Port)", "export!(Over<Port, Fr>)"),
+    ("five numbered", "six numbered"),
+    ("vec![result]))\n    }\n", ACCUMULATOR),
 ];
+
+const ACCUMULATOR: &str = "vec![result]))
+    }
+
+    // 6. A circuit that verifies other proofs must declare its accumulator, or false inner proofs are accepted.
+    // For snark-verifier-sdk's `AggregationCircuit`, return `Some(Accumulator::at(0, 0))`.
+    fn accumulator(_: &Params) -> Option<Accumulator> {
+        None
+    }
+";
+
+/// A crate that uses snark-verifier may verify other proofs, so its author must choose.
+const CHOICE: (&str, &str) = (
+    "        None\n",
+    "        compile_error!(\"return the circuit's accumulator, or `None` if it verifies no other proofs\")\n",
+);
 
 /// What differs again for PSE's fork.
 const PSE: [(&str, &str); 3] = [
@@ -101,6 +119,9 @@ pub(super) fn finish(folder: &Path, name: &str, from: &Crate) -> anyhow::Result<
         "the crate's default features bring none of halo2_proofs, zakura-halo2-proofs and halo2-axiom: \
          leave out --from, and add it to Cargo.toml with the features that it needs",
     )?;
+    if let Some(warning) = halo2.warning()? {
+        print::remark(format_args!("warning: {warning}"));
+    }
     let wrapper = "aureole-axiom = { path = \".aureole-sdk/plugins/axiom\"";
     let changes = match halo2.family {
         Family::Zcash => Vec::new(),
@@ -115,8 +136,7 @@ pub(super) fn finish(folder: &Path, name: &str, from: &Crate) -> anyhow::Result<
     };
     let names = [("__name__", name), ("__crate__", &halo2.through)];
     let changes = changes.into_iter().chain(names);
-    let source = changes.fold(SOURCE.to_owned(), |text, (from, to)| text.replace(from, to));
-    put(&folder.join("src/lib.rs"), source.as_bytes())?;
+    let mut source = changes.fold(SOURCE.to_owned(), |text, (from, to)| text.replace(from, to));
     let mut workspace = Workspace::open(folder)?;
     let package = &workspace.plugins_in(folder)?[0];
     match workspace.prepare(package, &folder.join(checkout::PLACE), Locked::No) {
@@ -124,6 +144,16 @@ pub(super) fn finish(folder: &Path, name: &str, from: &Crate) -> anyhow::Result<
         Err(error @ Error::Differs { .. }) => print::remark(format_args!("warning: {error}")),
         prepared => drop(prepared?),
     }
+    let lock = fs::read_to_string(folder.join("Cargo.lock"))
+        .context("could not read the new Cargo.lock")?;
+    if halo2.family != Family::Zcash && lock.contains("\nname = \"snark-verifier") {
+        source = source.replace(CHOICE.0, CHOICE.1);
+        print::remark(
+            "note: the crate uses snark-verifier. If its circuit verifies other proofs, the plugin must declare the \
+             accumulator, or it accepts false ones. It compiles once you have chosen, at place 6 of src/lib.rs",
+        );
+    }
+    put(&folder.join("src/lib.rs"), source.as_bytes())?;
     // Nothing was compiled: the folder has only the lock by which builds take turns.
     drop(fs::remove_dir_all(folder.join("target")));
     Ok(halo2)
